@@ -54,9 +54,9 @@ dist: ## Archives for linux and darwin in dist/, with checksums and bills of mat
 ##@ Test
 
 .PHONY: test
-test: ## All that protects a merge; a real-engine test that fails is repeated once and listed as unsteady
+test: ## All that protects a merge, compat included; a real-engine test that fails is repeated once and listed as unsteady
 	@# One build begins beside the packages, and leaves the standard library to the others.
-	$(MAKE) --no-print-directory -j2 test-packages $(BIN)/suite tools test-consul
+	$(MAKE) --no-print-directory -j2 test-packages $(BIN)/suite tools test-consul compat-deps
 	$(BIN)/suite -beside '$(MAKE) --no-print-directory -j2 --output-sync lint verify' unit sim tools integration e2e
 
 .PHONY: test-all
@@ -73,6 +73,10 @@ integration: test-deps $(BIN)/suite ## What needs more than Go: a real Consul an
 .PHONY: e2e
 e2e: test-deps $(BIN)/suite ## End-to-end tests: the real binary, a real browser, a real Prometheus
 	$(BIN)/suite e2e
+
+.PHONY: compat
+compat: test-consul compat-deps ## Compare with the release in testdata/released: contract, Go API, settings, metrics, events, stores, a rolling upgrade
+	$(GO) test -tags e2e -count=1 -run '^TestCompat' ./test/e2e ./test/e2e/compat
 
 .PHONY: stress
 stress: test-deps $(BIN)/suite ## The tests on real engines and in the browser again and again for STRESS_TIME, every core kept busy; prints what failed how often
@@ -174,7 +178,7 @@ clean: ## Remove what was built (tools included) and the test cache
 tools: $(BIN)/golangci-lint $(BIN)/oapi-codegen $(BIN)/templ $(BIN)/openapilint ## Build the pinned tools into bin/
 
 .PHONY: test-deps
-test-deps: test-packages test-consul ## Install what the tests need (a browser, Prometheus, RabbitMQ, …) and build Consul; quick when it is there
+test-deps: test-packages test-consul compat-deps ## Install what the tests need (a browser, Prometheus, RabbitMQ, …) and build Consul; quick when it is there
 
 .PHONY: test-packages
 test-packages:
@@ -184,6 +188,18 @@ test-packages:
 .PHONY: test-consul
 test-consul:
 	scripts/services install consul
+
+.PHONY: compat-deps
+compat-deps: $(BIN)/oasdiff $(BIN)/apidiff $(BIN)/released/coordsvc
+
+$(BIN)/released/coordsvc: testdata/released/source.tar.gz
+	rm -rf $(@D) && mkdir -p $(@D) && tar -xzf $< -C $(@D)
+	$(GO) -C $(@D) build -buildvcs=false -o coordsvc ./cmd/coordsvc
+
+$(BIN)/oasdiff: PKG := github.com/oasdiff/oasdiff
+$(BIN)/apidiff: PKG := golang.org/x/exp/cmd/apidiff
+$(BIN)/oasdiff $(BIN)/apidiff: $(TOOLS)/compat/go.mod $(TOOLS)/compat/go.sum
+	$(GO) -C $(TOOLS)/compat build -ldflags '-s -w' -o $(CURDIR)/$@ $(PKG)
 
 $(BIN)/golangci-lint: PKG := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 $(BIN)/oapi-codegen: PKG := github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -41,6 +42,7 @@ type cluster struct {
 	t        *testing.T
 	name     string
 	consul   string // the agent's address
+	program  string // of the replicas that start from now on; "": this build
 	args     []string
 	env      []string
 	replicas []*service
@@ -69,7 +71,7 @@ func identity(i int) string { return string(rune('a' + i)) }
 
 func (c *cluster) start(i int, args ...string) *service {
 	c.t.Helper()
-	s, err := tryServeIn(c.t, c.env, c.t.TempDir(),
+	s, err := tryServeWith(c.t, cmp.Or(c.program, binary), c.env, c.t.TempDir(),
 		slices.Concat([]string{"--cluster", c.name, "--identity", identity(i), "--consul-addr", c.consul}, c.args,
 			args)...)
 	require.NoError(c.t, err)

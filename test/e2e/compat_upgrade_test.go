@@ -1,0 +1,116 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// balanced sends a request as a worker with a list of replicas does: to the next one if one is unavailable.
+func balanced(replicas []*service, first int, path string, body object) (status int, answer object) {
+	for i := range replicas {
+		status, answer, _ = replicas[(first+i)%len(replicas)].try(http.MethodPost, path, body)
+		if status != 0 && status != http.StatusServiceUnavailable {
+			break
+		}
+	}
+	return status, answer
+}
+
+func TestCompatRollingUpgradeUnderLoad(t *testing.T) {
+	t.Parallel()
+	const workers, writers = 200, 4
+	c := newCluster(t, consulOf(t).Addr(1), "--heartbeat-timeout", "15s", "--leader-wait", "1m")
+	c.program = releasedProgram
+	addresses := []*service{c.start(0), c.start(1), c.start(2)} // they stay the same
+	c.replicas = append(c.replicas, addresses...)
+	first := c.leader()
+	fleet := &fleet{t: t, cluster: c, leaving: map[int]bool{}}
+	defer fleet.run(workers)()
+
+	var tokens sync.Map // of the acknowledged claims, by id
+	var claims atomic.Int64
+	var writing sync.WaitGroup
+	ctx, stop := context.WithCancel(t.Context())
+	defer func() { stop(); writing.Wait() }()
+	for w := range writers {
+		id := fmt.Sprint("writer-", w)
+		acquire, candidate := "/v1/elections/"+id+"/acquire", object{"identity": id, "ttl_seconds": 60}
+		epoch := addresses[0].post(200, acquire, candidate)["epoch"]
+		writing.Go(func() {
+			for n, pace := 0, time.Tick(20*time.Millisecond); ctx.Err() == nil; n++ {
+				_, reply := balanced(addresses, n, "/v1/heartbeats", object{"instance_id": id})
+				assert.Equal(t, "healthy", reply["status"], "%v", reply)
+				_, term := balanced(addresses, n, acquire, candidate)
+				assert.Equal(t, epoch, term["epoch"], "%v", term)
+				status, claim := balanced(addresses, n, "/v1/claims",
+					object{"instance_id": id, "subscription": fmt.Sprint(id, "-", n)})
+				assert.Contains(t, []int{200, 201}, status, "%v", claim)
+				tokens.Store(claim["id"], claim["fencing_token"])
+				claims.Add(1)
+				<-pace
+			}
+		})
+	}
+	work := func() {
+		until := claims.Load() + 40
+		eventually(t, "the writers make progress", func() bool { return claims.Load() >= until })
+	}
+	c.program = binary
+	// The leader goes second, so that either version may succeed it.
+	for n, i := range []int{(first + 1) % 3, first, (first + 2) % 3} {
+		work()
+		fleet.leave(n)
+		c.replicas[i].terminate()
+		fleet.replace(i, c.start(i, "--listen", strings.TrimPrefix(addresses[i].url, "http://")))
+	}
+	work()
+	stop()
+	writing.Wait()
+
+	s := c.replicas[c.leader()]
+	for id, token := range tokens.Range {
+		claim := s.get(fmt.Sprint("/v1/claims/", id))
+		assert.Equal(t, []any{token, "active"}, []any{claim["fencing_token"], claim["state"]})
+	}
+	assert.EqualValues(t, workers-3+writers, s.get("/v1/peers?status=healthy&limit=1")["total"])
+	assert.Empty(t, s.events("peer.stale", "group.mass_staleness"))
+	assert.Len(t, s.events("orphan.detected"), 3)
+}
+
+// The same requests lead to the same series: names, labels and buckets.
+func TestCompatMetricSeries(t *testing.T) {
+	t.Parallel()
+	name := regexp.MustCompile(`(?m)^coordsvc_\w+(\{.*\})?`)
+	series := func(program string) []string {
+		s, err := tryServeWith(t, program, nil, t.TempDir(), timeless...)
+		require.NoError(t, err)
+		s.beat("a", object{"subscriptions": []string{"a"}})
+		s.drain("a")
+		s.post(201, "/v1/claims", object{"instance_id": "b", "subscription": "a"})
+		s.post(200, "/v1/elections/e/acquire", object{"identity": "b", "ttl_seconds": 60})
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/metrics", nil)
+		require.NoError(t, err)
+		resp, err := s.client.Do(req)
+		require.NoError(t, err)
+		defer resp.Body.Close()
+		text, err := io.ReadAll(resp.Body)
+		require.NoError(t, err)
+		return name.FindAllString(string(text), -1)
+	}
+	released := series(releasedProgram)
+	require.Greater(t, len(released), 50)
+	assert.Subset(t, series(binary), released)
+}

@@ -1,0 +1,3879 @@
+openapi: 3.0.3
+info:
+  title: coordsvc
+  version: 1.0.0
+  description: |
+    coordsvc coordinates the processes of one subscription workload: who is alive, who is leaving and how many
+    seconds are left, which subscriptions nobody serves any more, exactly one survivor to take each over, and a call
+    to your own automation when it matters.
+
+    **Bodies** are JSON in snake_case. Unknown fields are ignored, so that a newer worker keeps working with an older
+    service. `null` in an optional field means that the field is absent. Wrong types are refused with 400, wrong values
+    with 422, each naming the field by JSON pointer. A body is at most 1 MiB (a batch of heartbeats 8 MiB) and 32
+    levels deep by default.
+
+    **Errors** are `application/problem+json` (RFC 9457). `type` is one of the `urn:coordsvc:problem:` names listed at
+    the Problem schema and is what programs should branch on.
+
+    **Names** (groups, peers, subscriptions, incarnations) are 1 to 255 bytes of UTF-8 without control characters. In a
+    path they are percent-encoded, a slash as `%2F`.
+
+    **Times** are RFC 3339 with an offset. What Python's `isoformat()` prints for an aware datetime is accepted; a time
+    without a zone is refused. Answers are in UTC with at most microseconds. Durations are seconds.
+
+    **Lists** answer `{items, next_cursor, total}` and cover all groups unless `group` narrows them. Pass `next_cursor`
+    as `cursor` to read on; it is null on the last page. `total` counts everything that the filters match. A cursor is
+    opaque and stays valid while records come and go.
+
+    **Durability.** A 2xx on a shutdown notification, claim, assignment, webhook or dismissal, and on a change of an
+    election, means that it is durable.
+    A 2xx on a heartbeat promises memory only.
+
+    **Credentials.** A service with a token file (`--auth-file`) asks for a bearer token: `Authorization: Bearer coordsvc_…`. Its
+    scope is worker, viewer, operator or admin, and it may be bound to groups and instances. Without a valid one the answer is
+    401, with one that does not allow the call 403. Only `/livez`, `/healthz` and `/readyz` without `verbose` need none.
+  license:
+    name: Apache-2.0
+    url: https://www.apache.org/licenses/LICENSE-2.0
+servers:
+  - url: /
+    description: This replica; whichever is asked, the one that leads answers.
+security:
+  - {}
+  - token: []
+tags:
+  - name: workers
+    description: What a worker sends - heartbeats and shutdown notifications.
+  - name: peers
+    description: Who is alive, who is leaving, who has gone.
+  - name: orphans
+    description: Subscriptions that their peer will not serve, or no longer serves.
+  - name: claims
+    description: One peer's exclusive right to take over one subscription.
+  - name: assignments
+    description: Work that somebody asked a particular peer to take.
+  - name: plans
+    description: Who could take over what nobody serves; a proposal until somebody applies it.
+  - name: elections
+    description: Leader election for workers, with a lease and an epoch that only grows.
+  - name: integrations
+    description: What other systems say of workers, in their own words.
+  - name: leader
+    description: Which replica does the once-only duties.
+  - name: events
+    description: What happened, in order, as pages or as a stream.
+  - name: webhooks
+    description: Calls to your own automation, signed as the Standard Webhooks specification says.
+  - name: silences
+    description: Times in which deliveries are not made, for planned maintenance.
+  - name: operations
+    description: Probes, metrics and this contract.
+paths:
+  /v1/heartbeats:
+    post:
+      tags: [workers]
+      operationId: postHeartbeat
+      summary: Report that a peer is alive
+      description: |
+        Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
+        heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
+        `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
+        `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+
+        The answer carries what the worker should know: its claims, its pending assignments, and directives.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/HeartbeatRequest'}
+            examples:
+              smallest:
+                summary: The least a worker can send
+                value: {instance_id: worker-1}
+              full:
+                summary: Every field
+                value:
+                  instance_id: worker-1
+                  group: orders
+                  timestamp: '2026-07-27T12:00:00.123456+00:00'
+                  subscriptions: [order-projection, inventory-sync]
+                  in_flight_count: 5
+                  is_leader: false
+                  load_factor: 0.75
+                  incarnation: 2f6c1d0e
+                  labels: {version: 1.4.2, zone: eu-1a}
+      responses:
+        '200':
+          description: The heartbeat counts.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/HeartbeatReply'}
+              examples:
+                healthy:
+                  value:
+                    status: healthy
+                    outcome: accepted
+                    received_at: '2026-07-27T12:00:00.124001Z'
+                    heartbeat_timeout_seconds: 15
+                    next_heartbeat_seconds: 4.83
+                    leader: node-a
+                    claims:
+                      - id: clm_01J3T0V6M2
+                        group: orders
+                        subscription: billing-export
+                        instance_id: worker-1
+                        fencing_token: 42
+                        state: active
+                        ready: false
+                        not_before: '2026-07-27T12:00:20Z'
+                        claimed_at: '2026-07-27T11:59:58Z'
+                        ended_at: null
+                        orphan_id: orp_9f2c
+                    assignments: []
+                    directives: []
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/heartbeats/batch:
+    post:
+      tags: [workers]
+      operationId: postHeartbeatBatch
+      summary: Report many heartbeats at once
+      description: |
+        For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
+        `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
+        10,000 heartbeats and 8 MiB by default.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/HeartbeatBatchRequest'}
+            examples:
+              two:
+                value:
+                  heartbeats:
+                    - {instance_id: worker-1, group: orders, subscriptions: [order-projection]}
+                    - {instance_id: worker-2, group: orders, labels: {zone: "eu\u0007"}}
+      responses:
+        '200':
+          description: The batch was read; see which heartbeats were refused.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/HeartbeatBatchReply'}
+              examples:
+                oneRefused:
+                  value:
+                    accepted: 1
+                    rejected:
+                      - index: 1
+                        problem:
+                          type: urn:coordsvc:problem:invalid
+                          title: A value is out of its range
+                          status: 422
+                          detail: '/heartbeats/1/labels/zone holds the control character U+0007; send printable characters'
+                          errors:
+                            - {pointer: /heartbeats/1/labels/zone, detail: 'holds the control character U+0007; send printable characters'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/shutdowns:
+    post:
+      tags: [workers]
+      operationId: postShutdown
+      summary: Announce that a peer is leaving
+      description: |
+        Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
+        heartbeat with another `incarnation` says that its next process runs. The window ends at
+        `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
+        A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
+        newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
+        empty, replaces what the heartbeats reported.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ShutdownRequest'}
+            examples:
+              rollingUpdate:
+                summary: A preStop hook
+                value: {instance_id: worker-3, intent: graceful, drain_timeout_seconds: 25}
+              spot:
+                summary: A spot termination with everything said
+                value:
+                  instance_id: worker-3
+                  group: orders
+                  intent: preemption
+                  initiated_at: '2026-07-27T12:00:00+00:00'
+                  expected_completion_at: '2026-07-27T12:02:00+00:00'
+                  subscriptions: [order-projection]
+                  in_flight_count: 15
+                  metadata: {spot_termination_time: '2026-07-27T12:02:00Z'}
+                  incarnation: 2f6c1d0e
+      responses:
+        '202':
+          description: The notification is durable; `outcome` says what became of it.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ShutdownReply'}
+              examples:
+                draining:
+                  value:
+                    notification:
+                      group: orders
+                      instance_id: worker-3
+                      intent: preemption
+                      initiated_at: '2026-07-27T12:00:00Z'
+                      expected_completion_at: '2026-07-27T12:02:00Z'
+                      deadline: '2026-07-27T12:02:00Z'
+                      received_at: '2026-07-27T12:00:00.2Z'
+                      subscriptions: [order-projection]
+                      in_flight_count: 15
+                      metadata: {spot_termination_time: '2026-07-27T12:02:00Z'}
+                      incarnation: 2f6c1d0e
+                    status: draining
+                    outcome: accepted
+                    time_remaining_seconds: 119.8
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/integrations/aws-nth:
+    post:
+      tags: [integrations]
+      operationId: postNodeTermination
+      summary: Drain the peers of a node that AWS takes away
+      description: |
+        For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
+        peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
+        when answered with 2xx.
+
+        | kind | intent | window |
+        | --- | --- | --- |
+        | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
+        | `STATE_CHANGE` | `preemption` | 30 s |
+        | `SCHEDULED_EVENT` | `maintenance` | 120 s |
+        | `ASG_LIFECYCLE` | `graceful` | 120 s |
+        | `REBALANCE_RECOMMENDATION` | nothing is done | |
+
+        A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
+        one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+
+        One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+        Calling again does the rest of more than 250; `group` narrows the search.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NodeTermination'}
+            examples:
+              spot:
+                value:
+                  kind: SPOT_ITN
+                  node_name: ip-10-0-3-17.eu-west-1.compute.internal
+                  event_id: spot-itn-8f3c
+                  ec2_instance_id: i-0b662ef9931388ba0
+                  start_time: '2026-07-27T12:02:00Z'
+      responses:
+        '202':
+          description: Every announcement that is listed is durable.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/NodeTerminationReply'}
+              examples:
+                drained:
+                  value:
+                    drained:
+                      - {group: orders, instance_id: worker-3, deadline: '2026-07-27T12:02:00Z'}
+                    total: 1
+                    more: false
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/peers:
+    get:
+      tags: [peers]
+      operationId: listPeers
+      summary: List peers
+      description: Ordered by group, then instance id, byte by byte.
+      parameters:
+        - {$ref: '#/components/parameters/GroupFilter'}
+        - name: status
+          in: query
+          description: Only peers with one of these statuses. Repeat it for several.
+          schema:
+            type: array
+            items: {$ref: '#/components/schemas/PeerStatus'}
+          style: form
+          explode: true
+          example: [draining, terminated]
+        - name: subscription
+          in: query
+          description: Only peers that report this subscription.
+          schema: {type: string}
+          example: order-projection
+        - name: q
+          in: query
+          description: |
+            Only peers whose instance id contains this text, case-insensitively. One request looks at 20,000 peers at most:
+            over more, a page may hold fewer than `limit`, and `total` counts what this page's look found.
+          schema: {type: string}
+          example: worker-
+        - name: label
+          in: query
+          description: Only peers with this label, as `key=value`. Repeat it; all must match.
+          schema:
+            type: array
+            items: {type: string}
+          style: form
+          explode: true
+          example: [zone=eu-1a]
+        - name: overdue
+          in: query
+          description: Only peers past their drain deadline that still report work in flight.
+          schema: {type: boolean}
+          example: false
+        - name: stuck
+          in: query
+          description: Only peers whose work in flight makes no progress.
+          schema: {type: boolean}
+          example: false
+        - name: flapping
+          in: query
+          description: Only peers that turned stale and came back again and again.
+          schema: {type: boolean}
+          example: false
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of peers.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PeerList'}
+              examples:
+                page:
+                  value:
+                    items:
+                      - group: orders
+                        instance_id: worker-1
+                        status: healthy
+                        overdue: false
+                        stuck: false
+                        progress_at: null
+                        flapping: false
+                        flapping_until: null
+                        incarnation: 2f6c1d0e
+                        first_seen: '2026-07-27T11:00:00Z'
+                        last_seen: '2026-07-27T12:00:00.124001Z'
+                        last_heartbeat:
+                          group: orders
+                          instance_id: worker-1
+                          timestamp: '2026-07-27T12:00:00.123456Z'
+                          received_at: '2026-07-27T12:00:10.1Z'
+                          subscriptions: [order-projection]
+                          in_flight_count: 5
+                          is_leader: false
+                          load_factor: 0.75
+                          progress: 120934
+                        shutdown: null
+                        time_remaining_seconds: null
+                        subscriptions: [order-projection]
+                        clock_skew_seconds: -0.0005
+                        labels: {zone: eu-1a}
+                        directives: [{type: drain, reason: node pool is replaced, requested_at: '2026-07-27T11:59:58Z', expires_at: '2026-07-27T12:09:58Z'}]
+                    next_cursor: null
+                    total: 1
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/peers/{instance_id}:
+    parameters:
+      - {$ref: '#/components/parameters/InstanceIDPath'}
+      - {$ref: '#/components/parameters/GroupOfPath'}
+    get:
+      tags: [peers]
+      operationId: getPeer
+      summary: Read one peer
+      responses:
+        '200':
+          description: The peer.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Peer'}
+              examples:
+                draining:
+                  value:
+                    group: default
+                    instance_id: worker-3
+                    status: draining
+                    overdue: false
+                    stuck: false
+                    progress_at: null
+                    flapping: false
+                    flapping_until: null
+                    incarnation: null
+                    first_seen: '2026-07-27T11:00:00Z'
+                    last_seen: '2026-07-27T12:00:10Z'
+                    last_heartbeat:
+                      group: default
+                      instance_id: worker-3
+                      timestamp: '2026-07-27T12:00:10Z'
+                      received_at: '2026-07-27T12:00:10.1Z'
+                      subscriptions: [order-projection]
+                      in_flight_count: 12
+                      is_leader: false
+                      load_factor: 0
+                      progress: null
+                    shutdown:
+                      group: default
+                      instance_id: worker-3
+                      intent: graceful
+                      initiated_at: '2026-07-27T12:00:00Z'
+                      expected_completion_at: '2026-07-27T12:00:30Z'
+                      deadline: '2026-07-27T12:00:30Z'
+                      received_at: '2026-07-27T12:00:00.2Z'
+                      subscriptions: [order-projection]
+                      in_flight_count: 15
+                      metadata: {}
+                    time_remaining_seconds: 18.2
+                    subscriptions: [order-projection]
+                    clock_skew_seconds: 0.002
+                    labels: {}
+                    directives: []
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [peers]
+      operationId: deletePeer
+      summary: Forget a peer
+      description: The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat makes it known anew.
+      responses:
+        '204':
+          description: The peer is forgotten.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/peers/{instance_id}/shutdown:
+    parameters:
+      - {$ref: '#/components/parameters/InstanceIDPath'}
+      - {$ref: '#/components/parameters/GroupOfPath'}
+    delete:
+      tags: [peers]
+      operationId: cancelShutdown
+      summary: Cancel a drain
+      description: |
+        The notification is withdrawn and the peer's status is again what its heartbeats say. Too late once the peer is
+        terminated (409 `peer-terminated`); 409 `not-draining` when there is nothing to cancel.
+      responses:
+        '200':
+          description: The drain is cancelled.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Peer'}
+              examples:
+                back:
+                  value:
+                    group: default
+                    instance_id: worker-3
+                    status: healthy
+                    overdue: false
+                    stuck: false
+                    progress_at: null
+                    flapping: false
+                    flapping_until: null
+                    incarnation: null
+                    first_seen: '2026-07-27T11:00:00Z'
+                    last_seen: '2026-07-27T12:00:10Z'
+                    last_heartbeat: null
+                    shutdown: null
+                    time_remaining_seconds: null
+                    subscriptions: [order-projection]
+                    clock_skew_seconds: 0.002
+                    labels: {}
+                    directives: []
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/peers/{instance_id}/directives:
+    parameters:
+      - {$ref: '#/components/parameters/InstanceIDPath'}
+      - {$ref: '#/components/parameters/GroupOfPath'}
+    post:
+      tags: [peers]
+      operationId: createDirective
+      summary: Ask a peer to drain
+      description: |
+        Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
+        the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
+        minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+        answers 200 with that one.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/DirectiveRequest'}
+            examples:
+              drain:
+                value: {type: drain, reason: node pool is replaced}
+      responses:
+        '200':
+          description: The peer is asked already.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Directive'}
+              examples:
+                open: {$ref: '#/components/examples/Directive'}
+        '201':
+          description: The peer is asked.
+          headers:
+            Location: {$ref: '#/components/headers/Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Directive'}
+              examples:
+                open: {$ref: '#/components/examples/Directive'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/peers/{instance_id}/directives/{type}:
+    parameters:
+      - {$ref: '#/components/parameters/InstanceIDPath'}
+      - {$ref: '#/components/parameters/DirectiveTypePath'}
+      - {$ref: '#/components/parameters/GroupOfPath'}
+    get:
+      tags: [peers]
+      operationId: getDirective
+      summary: Read what a peer is asked to do
+      responses:
+        '200':
+          description: The directive, which is open.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Directive'}
+              examples:
+                open: {$ref: '#/components/examples/Directive'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [peers]
+      operationId: withdrawDirective
+      summary: Withdraw what a peer was asked to do
+      description: A worker that has heard of it already may follow it all the same. 404 when nothing is open.
+      responses:
+        '204':
+          description: The directive is withdrawn.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/orphaned-subscriptions:
+    get:
+      tags: [orphans]
+      operationId: getOrphanedSubscriptions
+      summary: The original protocol's view of orphans
+      description: |
+        Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
+        whether another peer covers them or not. `GET /v1/orphans` tells more.
+      parameters:
+        - {$ref: '#/components/parameters/GroupOfPath'}
+      responses:
+        '200':
+          description: The map; empty when nobody is leaving or gone.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/OrphanedSubscriptions'}
+              examples:
+                one:
+                  value: {worker-3: [order-projection, inventory-sync]}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/orphans:
+    get:
+      tags: [orphans]
+      operationId: listOrphans
+      summary: List orphan records
+      description: One record per group, subscription and episode of a peer, newest first.
+      parameters:
+        - {$ref: '#/components/parameters/GroupFilter'}
+        - name: state
+          in: query
+          description: Only records in one of these states. Repeat it for several.
+          schema:
+            type: array
+            items: {$ref: '#/components/schemas/OrphanState'}
+          style: form
+          explode: true
+          example: [open]
+        - name: cause
+          in: query
+          description: Only records with this cause.
+          schema: {$ref: '#/components/schemas/OrphanCause'}
+          example: stale
+        - {$ref: '#/components/parameters/SubscriptionFilter'}
+        - name: instance_id
+          in: query
+          description: Only records of this peer, the one that left.
+          schema: {type: string}
+          example: worker-3
+        - name: claimable
+          in: query
+          description: Only open records that nobody claims. `false` is the same as leaving it out.
+          schema: {type: boolean}
+          example: true
+        - name: wait
+          in: query
+          description: |
+            With `claimable=true`: while nothing matches, hold the answer back this long, and answer as soon as something
+            does. When the time is over the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+          schema: {type: string, default: '0'}
+          example: 30s
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of orphan records.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/OrphanList'}
+              examples:
+                page:
+                  value:
+                    items:
+                      - id: orp_9f2c
+                        group: orders
+                        subscription: order-projection
+                        instance_id: worker-3
+                        episode: 3
+                        cause: terminated
+                        intent: preemption
+                        state: open
+                        resolution: null
+                        dismiss_reason: null
+                        opened_at: '2026-07-27T12:00:00Z'
+                        resolved_at: null
+                        deadline: '2026-07-27T12:02:00Z'
+                        last_seen: '2026-07-27T12:01:58Z'
+                        covered_by: []
+                        held_until: null
+                        claim:
+                          id: clm_01J3T0V6M2
+                          group: orders
+                          subscription: order-projection
+                          instance_id: worker-1
+                          fencing_token: 42
+                          state: active
+                          ready: true
+                          not_before: null
+                          claimed_at: '2026-07-27T12:02:01Z'
+                          ended_at: null
+                          orphan_id: orp_9f2c
+                    next_cursor: null
+                    total: 1
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/orphans/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    get:
+      tags: [orphans]
+      operationId: getOrphan
+      summary: Read one orphan record
+      responses:
+        '200':
+          description: The record.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Orphan'}
+              examples:
+                stale:
+                  value:
+                    id: orp_9f2c
+                    group: orders
+                    subscription: order-projection
+                    instance_id: worker-3
+                    episode: 3
+                    cause: stale
+                    intent: null
+                    state: open
+                    resolution: null
+                    dismiss_reason: null
+                    opened_at: '2026-07-27T12:00:15Z'
+                    resolved_at: null
+                    deadline: null
+                    last_seen: '2026-07-27T12:00:00Z'
+                    covered_by: []
+                    held_until: null
+                    claim: null
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/orphans/{id}/dismiss:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    post:
+      tags: [orphans]
+      operationId: dismissOrphan
+      summary: Dismiss an orphan
+      description: |
+        Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+        ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
+        left out.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/DismissRequest'}
+            examples:
+              why:
+                value: {reason: retired with the old pipeline}
+      responses:
+        '200':
+          description: The record, resolved as `dismissed`.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Orphan'}
+              examples:
+                dismissed:
+                  value:
+                    id: orp_9f2c
+                    group: orders
+                    subscription: order-projection
+                    instance_id: worker-3
+                    episode: 3
+                    cause: terminated
+                    intent: graceful
+                    state: resolved
+                    resolution: dismissed
+                    dismiss_reason: retired with the old pipeline
+                    opened_at: '2026-07-27T12:00:00Z'
+                    resolved_at: '2026-07-27T12:05:00Z'
+                    deadline: '2026-07-27T12:00:30Z'
+                    last_seen: '2026-07-27T12:00:28Z'
+                    covered_by: []
+                    held_until: null
+                    claim: null
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/claims:
+    post:
+      tags: [claims]
+      operationId: createClaim
+      summary: Claim a subscription
+      description: |
+        Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
+        every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
+        work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+        `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+
+        A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
+        turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+
+        409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
+        with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ClaimRequest'}
+            examples:
+              claim:
+                value: {subscription: order-projection, instance_id: worker-1, group: orders}
+      responses:
+        '200':
+          description: The claim was this peer's already.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Claim'}
+              examples:
+                again: {$ref: '#/components/examples/Claim'}
+        '201':
+          description: The claim is this peer's now.
+          headers:
+            Location: {$ref: '#/components/headers/Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Claim'}
+              examples:
+                claimed: {$ref: '#/components/examples/Claim'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    get:
+      tags: [claims]
+      operationId: listClaims
+      summary: List claims
+      description: Newest first.
+      parameters:
+        - {$ref: '#/components/parameters/GroupFilter'}
+        - name: state
+          in: query
+          description: Only claims in one of these states. Repeat it for several.
+          schema:
+            type: array
+            items: {$ref: '#/components/schemas/ClaimState'}
+          style: form
+          explode: true
+          example: [active]
+        - {$ref: '#/components/parameters/SubscriptionFilter'}
+        - name: instance_id
+          in: query
+          description: Only claims of this holder.
+          schema: {type: string}
+          example: worker-1
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of claims.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ClaimList'}
+              examples:
+                page:
+                  value:
+                    items:
+                      - id: clm_01J3T0V6M2
+                        group: orders
+                        subscription: order-projection
+                        instance_id: worker-1
+                        fencing_token: 42
+                        state: done
+                        ready: true
+                        not_before: null
+                        claimed_at: '2026-07-27T12:02:01Z'
+                        ended_at: '2026-07-27T12:02:06Z'
+                        orphan_id: orp_9f2c
+                    next_cursor: null
+                    total: 1
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/claims/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    get:
+      tags: [claims]
+      operationId: getClaim
+      summary: Read one claim
+      responses:
+        '200':
+          description: The claim.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Claim'}
+              examples:
+                claim: {$ref: '#/components/examples/Claim'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [claims]
+      operationId: releaseClaim
+      summary: Release a claim
+      description: |
+        The orphan, if it is still open, can be claimed again, with a larger token. Releasing again answers the same; 409
+        `ended` when the claim has ended otherwise.
+      responses:
+        '200':
+          description: The claim, released.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Claim'}
+              examples:
+                released:
+                  value:
+                    id: clm_01J3T0V6M2
+                    group: orders
+                    subscription: order-projection
+                    instance_id: worker-1
+                    fencing_token: 42
+                    state: released
+                    ready: false
+                    not_before: null
+                    claimed_at: '2026-07-27T12:00:01Z'
+                    ended_at: '2026-07-27T12:00:09Z'
+                    orphan_id: orp_9f2c
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/assignments:
+    post:
+      tags: [assignments]
+      operationId: createAssignment
+      summary: Assign subscriptions to a peer
+      description: |
+        Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
+        heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
+        request, not a lock: claim for exclusiveness.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/AssignmentRequest'}
+            examples:
+              assign:
+                value:
+                  target_instance_id: worker-2
+                  group: orders
+                  subscriptions: [order-projection]
+                  source_instance_id: worker-3
+                  priority: 7
+      responses:
+        '201':
+          description: The assignment is made.
+          headers:
+            Location: {$ref: '#/components/headers/Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Assignment'}
+              examples:
+                pending: {$ref: '#/components/examples/Assignment'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    get:
+      tags: [assignments]
+      operationId: listAssignments
+      summary: List assignments
+      description: Newest first.
+      parameters:
+        - {$ref: '#/components/parameters/GroupFilter'}
+        - name: state
+          in: query
+          description: Only assignments in one of these states. Repeat it for several.
+          schema:
+            type: array
+            items: {$ref: '#/components/schemas/AssignmentState'}
+          style: form
+          explode: true
+          example: [pending, delivered]
+        - name: target_instance_id
+          in: query
+          description: Only assignments to this peer.
+          schema: {type: string}
+          example: worker-2
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of assignments.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AssignmentList'}
+              examples:
+                none:
+                  value: {items: [], next_cursor: null, total: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/assignments/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    get:
+      tags: [assignments]
+      operationId: getAssignment
+      summary: Read one assignment
+      responses:
+        '200':
+          description: The assignment.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Assignment'}
+              examples:
+                pending: {$ref: '#/components/examples/Assignment'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/assignments/{id}/ack:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    post:
+      tags: [assignments]
+      operationId: acknowledgeAssignment
+      summary: Acknowledge an assignment
+      description: |
+        The target says that it took the work; the assignment is no longer handed out. Acknowledging twice answers the
+        same. 409 `ended` when it has expired. Takes no body.
+      responses:
+        '200':
+          description: The assignment, acknowledged.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Assignment'}
+              examples:
+                acknowledged:
+                  value:
+                    id: asg_01J3T0ZK4P
+                    group: orders
+                    target_instance_id: worker-2
+                    subscriptions: [order-projection]
+                    source_instance_id: worker-3
+                    assigned_at: '2026-07-27T12:00:00Z'
+                    priority: 7
+                    state: acknowledged
+                    expires_at: '2026-07-27T12:05:00Z'
+                    delivered_at: '2026-07-27T12:00:03Z'
+                    acknowledged_at: '2026-07-27T12:00:05Z'
+                    ended_at: '2026-07-27T12:00:05Z'
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/plans:
+    post:
+      tags: [plans]
+      operationId: createPlan
+      summary: Propose who takes over what nobody serves
+      description: |
+        Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+        healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
+        for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
+        subscriptions; `omitted` counts the others.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/PlanRequest'}
+            examples:
+              fewest:
+                value: {group: orders, strategy: least_loaded}
+      responses:
+        '201':
+          description: The plan.
+          headers:
+            Location: {$ref: '#/components/headers/Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Plan'}
+              examples:
+                proposed: {$ref: '#/components/examples/Plan'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    get:
+      tags: [plans]
+      operationId: listPlans
+      summary: List plans
+      description: Newest first, all that are kept, in one page.
+      parameters:
+        - {$ref: '#/components/parameters/GroupFilter'}
+      responses:
+        '200':
+          description: The plans.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PlanList'}
+              examples:
+                none:
+                  value: {items: [], next_cursor: null, total: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/plans/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    get:
+      tags: [plans]
+      operationId: getPlan
+      summary: Read one plan
+      responses:
+        '200':
+          description: The plan.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Plan'}
+              examples:
+                proposed: {$ref: '#/components/examples/Plan'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/plans/{id}/apply:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    post:
+      tags: [plans]
+      operationId: applyPlan
+      summary: Turn a plan into assignments
+      description: |
+        One assignment for each peer that it chose. 409 `plan-changed`, naming what changed, when what the plan rests on is not
+        so any more: then make another one. Applying a plan once more answers the same. A claim still decides who may start.
+        Takes no body.
+      responses:
+        '200':
+          description: The plan, applied.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Plan'}
+              examples:
+                applied:
+                  value:
+                    id: pln_01j3t0zk4p
+                    group: orders
+                    strategy: least_loaded
+                    choices:
+                      - subscription: order-projection
+                        orphan_id: orp_9f2c
+                        target_instance_id: worker-2
+                        reason: it serves 3 subscriptions, the next, worker-1, serves 4
+                    omitted: 0
+                    created_at: '2026-07-27T12:00:00Z'
+                    expires_at: '2026-07-27T12:15:00Z'
+                    applied_at: '2026-07-27T12:01:00Z'
+                    assignment_ids: [asg_01J3T0ZK4P]
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/silences:
+    post:
+      tags: [silences]
+      operationId: createSilence
+      summary: Silence deliveries for planned maintenance
+      description: |
+        While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
+        webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
+        and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
+        silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
+        about any peer.
+
+        When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
+        every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SilenceRequest'}
+            examples:
+              maintenance:
+                value: {group: orders, instance_id: worker-eu-*, duration_seconds: 3600, reason: new kernel}
+      responses:
+        '201':
+          description: The silence, in effect for every event committed from now on.
+          headers:
+            Location: {$ref: '#/components/headers/Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Silence'}
+              examples:
+                active: {$ref: '#/components/examples/Silence'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    get:
+      tags: [silences]
+      operationId: listSilences
+      summary: List silences
+      description: Newest first, all that are kept, in one page.
+      responses:
+        '200':
+          description: The silences.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SilenceList'}
+              examples:
+                none:
+                  value: {items: [], next_cursor: null, total: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/silences/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    get:
+      tags: [silences]
+      operationId: getSilence
+      summary: Read one silence
+      responses:
+        '200':
+          description: The silence.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Silence'}
+              examples:
+                active: {$ref: '#/components/examples/Silence'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [silences]
+      operationId: endSilence
+      summary: End a silence before its time
+      description: It stays listed for a day, as ended. Ending one that is over already changes nothing.
+      responses:
+        '204':
+          description: The silence is over.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/elections:
+    get:
+      tags: [elections]
+      operationId: listElections
+      summary: List elections
+      description: |
+        One record an election, by group and name. An election is there from its first `acquire` on, for ever: its epochs
+        must only grow.
+      parameters:
+        - {$ref: '#/components/parameters/GroupFilter'}
+        - name: identity
+          in: query
+          description: Only elections that this identity holds.
+          schema: {type: string}
+          example: worker-1
+        - name: state
+          in: query
+          description: Only elections in one of these states. Repeat it for several.
+          schema:
+            type: array
+            items: {$ref: '#/components/schemas/ElectionState'}
+          style: form
+          explode: true
+          example: [held]
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of elections.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ElectionList'}
+              examples:
+                page:
+                  value:
+                    items:
+                      - group: orders
+                        name: nightly-report
+                        state: held
+                        current_leader: worker-1/2f6c1d0e
+                        epoch: 7
+                        ttl_seconds: 15
+                        lease_remaining_seconds: 11.27
+                        acquired_at: '2026-07-27T12:00:00Z'
+                        renewed_at: '2026-07-27T12:04:55Z'
+                        ended_at: null
+                        version: 7-held
+                    next_cursor: null
+                    total: 1
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/elections/{name}:
+    parameters:
+      - {$ref: '#/components/parameters/ElectionPath'}
+      - {$ref: '#/components/parameters/GroupOfPath'}
+    get:
+      tags: [elections]
+      operationId: getElection
+      summary: Read an election, or wait for its next change
+      description: |
+        With `wait`, the answer is held back until the election has another holder, or its term ends, or the time is
+        over; renewals are no change. Pass the `version` of the answer before, so that nothing in between is missed: when
+        it is another one by now, the answer comes at once.
+      parameters:
+        - name: wait
+          in: query
+          description: |
+            How long to wait for a change. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+          schema: {type: string, default: '0'}
+          example: 30s
+        - name: version
+          in: query
+          description: The `version` that the caller knows; the one at the beginning of the request when absent.
+          schema: {type: string}
+          example: 7-held
+      responses:
+        '200':
+          description: The election as this replica knows it.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Election'}
+              examples:
+                held: {$ref: '#/components/examples/Election'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/elections/{name}/acquire:
+    parameters:
+      - {$ref: '#/components/parameters/ElectionPath'}
+      - {$ref: '#/components/parameters/GroupOfPath'}
+    post:
+      tags: [elections]
+      operationId: acquireElection
+      summary: Try to become the leader, once
+      description: |
+        Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
+        earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+        held, was released, or its lease ran out.
+
+        **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
+        renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+        whatever you write to, and let that refuse smaller ones.
+
+        An answer of 503, or none, leaves open whether it happened: ask again.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/AcquireRequest'}
+            examples:
+              short:
+                value: {identity: worker-1/2f6c1d0e, ttl_seconds: 15}
+      responses:
+        '200':
+          description: The attempt was made.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ElectionAttempt'}
+              examples:
+                won: {$ref: '#/components/examples/ElectionAttempt'}
+                lost:
+                  value:
+                    group: orders
+                    name: nightly-report
+                    identity: worker-2/91aa07f3
+                    is_leader: false
+                    current_leader: worker-1/2f6c1d0e
+                    epoch: 7
+                    ttl_seconds: 15
+                    lease_remaining_seconds: 11.27
+                    version: 7-held
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/elections/{name}/renew:
+    parameters:
+      - {$ref: '#/components/parameters/ElectionPath'}
+      - {$ref: '#/components/parameters/GroupOfPath'}
+    post:
+      tags: [elections]
+      operationId: renewElection
+      summary: Extend one's lease
+      description: |
+        The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+        else leads: stop at once.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/TermRequest'}
+            examples:
+              mine:
+                value: {identity: worker-1/2f6c1d0e, epoch: 7}
+      responses:
+        '200':
+          description: The lease is extended.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ElectionAttempt'}
+              examples:
+                renewed: {$ref: '#/components/examples/ElectionAttempt'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/elections/{name}/release:
+    parameters:
+      - {$ref: '#/components/parameters/ElectionPath'}
+      - {$ref: '#/components/parameters/GroupOfPath'}
+    post:
+      tags: [elections]
+      operationId: releaseElection
+      summary: Give the leadership up
+      description: |
+        Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+        this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/TermRequest'}
+            examples:
+              mine:
+                value: {identity: worker-1/2f6c1d0e, epoch: 7}
+      responses:
+        '200':
+          description: The term has ended.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Election'}
+              examples:
+                released:
+                  value:
+                    group: orders
+                    name: nightly-report
+                    state: released
+                    current_leader: null
+                    epoch: 7
+                    ttl_seconds: 15
+                    lease_remaining_seconds: 0
+                    acquired_at: '2026-07-27T12:00:00Z'
+                    renewed_at: '2026-07-27T12:04:55Z'
+                    ended_at: '2026-07-27T12:05:00Z'
+                    version: 7-released
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/leader:
+    get:
+      tags: [leader]
+      operationId: getLeader
+      summary: Who leads
+      responses:
+        '200':
+          description: The leader as far as this replica knows.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Leader'}
+              examples:
+                leading:
+                  value: {identity: node-a, is_leader: true, epoch: 7, replica: node-a}
+                nobody:
+                  value: {identity: null, is_leader: false, epoch: 7, replica: node-a}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/leader/handoff:
+    post:
+      tags: [leader]
+      operationId: handOffLeadership
+      summary: Give leadership up
+      description: |
+        The replica that leads, whichever is asked, releases leadership, so that another can take it at once. One that is alone
+        leads again a moment later, with a larger epoch. Takes no body.
+      responses:
+        '200':
+          description: Whether leadership was released.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/HandoffReply'}
+              examples:
+                released:
+                  value: {released: true}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/summary:
+    get:
+      tags: [peers]
+      operationId: getSummary
+      summary: Counts at a glance
+      description: Costs the same however many peers there are.
+      responses:
+        '200':
+          description: Counts by group and status, open orphans, and the health of the parts.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Summary'}
+              examples:
+                summary:
+                  value:
+                    now: '2026-07-27T12:00:00Z'
+                    peers: {healthy: 11, stale: 0, draining: 1, terminated: 0, unknown: 0, total: 12, overdue: 0, stuck: 0, flapping: 0}
+                    open_orphans: 2
+                    open_claims: 1
+                    groups:
+                      - group: orders
+                        peers: {healthy: 11, stale: 0, draining: 1, terminated: 0, unknown: 0, total: 12, overdue: 0, stuck: 0, flapping: 0}
+                        open_orphans: 2
+                        conflicts: 0
+                        heartbeat_timeout_seconds: 15
+                        mass_staleness_until: null
+                        shared_subscriptions: false
+                    grace_until: null
+                    leader: {identity: node-a, is_leader: true, epoch: 7, replica: node-a}
+                    replicas: []
+                    crash_detection_suspended: false
+                    parts:
+                      - {name: store, kind: bbolt, ready: true, reason: null, since: '2026-07-27T09:00:00Z'}
+                      - {name: bus, kind: in-process, ready: true, reason: null, since: '2026-07-27T09:00:00Z'}
+                      - {name: elector, kind: in-memory, ready: true, reason: null, since: '2026-07-27T09:00:00Z'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/events:
+    get:
+      tags: [events]
+      operationId: listEvents
+      summary: Read events as a page or as a stream
+      description: |
+        With `Accept: application/json` (or none) a page of the journal, newest first unless `order` says otherwise. With
+        `Accept: text/event-stream` the events that match, as they happen, until the client leaves. To miss nothing
+        between the two, pass the page's `head` as `last_event_id` to the stream.
+
+        In the stream each event has `event:` its type, `id:` its position (`<revision>-<position>`), and `data:` the
+        event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
+        event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
+        position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
+        15 s keeps proxies awake. A client that reads too slowly is cut off and resumes by itself.
+      parameters:
+        - name: type
+          in: query
+          description: Only events whose type matches one of these patterns, such as `orphan.*`. Repeat it for several.
+          schema:
+            type: array
+            items: {type: string}
+          style: form
+          explode: true
+          example: ['orphan.*', peer.stale]
+        - {$ref: '#/components/parameters/GroupFilter'}
+        - name: instance_id
+          in: query
+          description: Only events about this peer.
+          schema: {type: string}
+          example: worker-3
+        - name: limit
+          in: query
+          description: Events a page. Without meaning for the stream.
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          example: 100
+        - {$ref: '#/components/parameters/Cursor'}
+        - name: order
+          in: query
+          description: Which events come first. Without meaning for the stream, which is oldest first.
+          schema: {type: string, enum: [newest, oldest], default: newest}
+          example: newest
+        - name: Last-Event-ID
+          in: header
+          x-go-name: LastEventIDHeader
+          description: The stream's position to resume after; browsers send it by themselves.
+          schema: {type: string}
+          example: 1042-3
+        - name: last_event_id
+          in: query
+          description: The same, for clients that cannot set the header. The header wins.
+          schema: {type: string}
+          example: 1042-3
+      responses:
+        '200':
+          description: A page of events, or the stream.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/EventList'}
+              examples:
+                page:
+                  value:
+                    items:
+                      - id: evt_5d1c
+                        type: orphan.detected
+                        timestamp: '2026-07-27T12:00:00Z'
+                        data:
+                          group: orders
+                          instance_id: worker-3
+                          epoch: 7
+                          cause: draining
+                          intent: preemption
+                          subscriptions: [order-projection, inventory-sync]
+                          uncovered: [order-projection]
+                          covered_by: {inventory-sync: [worker-1]}
+                          deadline: '2026-07-27T12:02:00Z'
+                          last_seen: '2026-07-27T11:59:58Z'
+                          orphan_ids: [orp_9f2c]
+                    next_cursor: null
+                    total: 1
+                    head: 1042-3
+            text/event-stream:
+              schema: {type: string}
+              example: |
+                retry: 2000
+
+                id: 1042-3
+                event: peer.stale
+                data: {"id":"evt_5d1c","type":"peer.stale","timestamp":"2026-07-27T12:00:15Z","data":{"group":"orders","instance_id":"worker-3","epoch":7}}
+
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/webhooks:
+    post:
+      tags: [webhooks]
+      operationId: createWebhook
+      summary: Register a webhook
+      description: |
+        Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
+        `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/WebhookRequest'}
+            examples:
+              orphans:
+                value:
+                  url: https://automation.example/hooks/coordsvc
+                  event_types: ['orphan.*']
+                  groups: [orders]
+                  description: Restarts what nobody took over
+      responses:
+        '201':
+          description: The webhook is registered.
+          headers:
+            Location: {$ref: '#/components/headers/Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhook'}
+              examples:
+                created:
+                  value:
+                    id: whk_01J3T12QFZ
+                    url: https://automation.example/hooks/coordsvc
+                    event_types: ['orphan.*']
+                    groups: [orders]
+                    headers: {}
+                    description: Restarts what nobody took over
+                    enabled: true
+                    disabled_reason: null
+                    disabled_at: null
+                    created_at: '2026-07-27T12:00:00Z'
+                    updated_at: '2026-07-27T12:00:00Z'
+                    old_secret_expires_at: null
+                    counts: {pending: 0, delivered: 0, dead: 0, failing_since: null, next_attempt_at: null}
+                    secret: whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+      callbacks:
+        event:
+          '{$request.body#/url}':
+            post:
+              operationId: deliverEvent
+              summary: What your endpoint receives
+              description: |
+                The body is the event. Answer 2xx within 15 s. A redirect is a failure. 410 disables the webhook; 429 and
+                503 may carry Retry-After; anything else is tried again at 1 s, 5 s, 15 s, 30 s, 1 min, 5 min, 30 min,
+                2 h, 5 h, 10 h, 14 h, 20 h and 24 h, with jitter, unless configured otherwise.
+              parameters:
+                - name: webhook-id
+                  in: header
+                  required: true
+                  description: The event's and endpoint's, the same on every attempt. Deduplicate by it.
+                  schema: {type: string}
+                  example: evt_5d1c.whk_01J3T12QFZ
+                - name: webhook-timestamp
+                  in: header
+                  required: true
+                  description: Of this attempt, in seconds since 1970-01-01 UTC.
+                  schema: {type: integer, format: int64}
+                  example: 1785153600
+                - name: webhook-signature
+                  in: header
+                  required: true
+                  description: |
+                    `v1,` and the base64 HMAC-SHA256 over `id.timestamp.body`; two, separated by a space, while a secret
+                    is being rotated out.
+                  schema: {type: string}
+                  example: v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN/H/pI4=
+              requestBody:
+                required: true
+                content:
+                  application/json:
+                    schema: {$ref: '#/components/schemas/Event'}
+                    examples:
+                      orphan: {$ref: '#/components/examples/OrphanEvent'}
+              responses:
+                '2XX':
+                  description: Delivered.
+                '410':
+                  description: The webhook is disabled.
+                default:
+                  description: Tried again later.
+    get:
+      tags: [webhooks]
+      operationId: listWebhooks
+      summary: List webhooks
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of webhooks.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/WebhookList'}
+              examples:
+                none:
+                  value: {items: [], next_cursor: null, total: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/webhooks/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    get:
+      tags: [webhooks]
+      operationId: getWebhook
+      summary: Read one webhook
+      responses:
+        '200':
+          description: The webhook, without its secret.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhook'}
+              examples:
+                webhook: {$ref: '#/components/examples/Webhook'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    patch:
+      tags: [webhooks]
+      operationId: updateWebhook
+      summary: Change a webhook
+      description: Only the fields present change. Enabling one that was disabled clears its failure state.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/WebhookPatch'}
+            examples:
+              pause:
+                value: {enabled: false}
+              widen:
+                value: {event_types: ['orphan.*', peer.stale]}
+      responses:
+        '200':
+          description: The webhook as it is now.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhook'}
+              examples:
+                webhook: {$ref: '#/components/examples/Webhook'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [webhooks]
+      operationId: deleteWebhook
+      summary: Delete a webhook
+      description: Its delivery log goes with it; deliveries that are due are not made any more.
+      responses:
+        '204':
+          description: The webhook is deleted.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/webhooks/{id}/test:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    post:
+      tags: [webhooks]
+      operationId: testWebhook
+      summary: Send a test event
+      description: |
+        Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
+        other. `GET /v1/deliveries/{id}` tells what became of it. Takes no body.
+      responses:
+        '202':
+          description: The delivery as queued.
+          headers:
+            Location: {$ref: '#/components/headers/Location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Delivery'}
+              examples:
+                queued: {$ref: '#/components/examples/PendingDelivery'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/webhooks/{id}/rotate-secret:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    post:
+      tags: [webhooks]
+      operationId: rotateWebhookSecret
+      summary: Replace a webhook's secret
+      description: |
+        The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
+        left out.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RotateSecretRequest'}
+            examples:
+              atOnce:
+                value: {overlap_seconds: 0}
+      responses:
+        '200':
+          description: The webhook with its new secret.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhook'}
+              examples:
+                rotated:
+                  value:
+                    id: whk_01J3T12QFZ
+                    url: https://automation.example/hooks/coordsvc
+                    event_types: ['orphan.*']
+                    groups: [orders]
+                    headers: {}
+                    description: Restarts what nobody took over
+                    enabled: true
+                    disabled_reason: null
+                    disabled_at: null
+                    created_at: '2026-07-27T12:00:00Z'
+                    updated_at: '2026-07-27T13:00:00Z'
+                    old_secret_expires_at: '2026-07-28T13:00:00Z'
+                    counts: {pending: 0, delivered: 12, dead: 0, failing_since: null, next_attempt_at: null}
+                    secret: whsec_C2FVsBQIhrscChlQIMV+b5sSYspob7oD
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/webhooks/{id}/deliveries:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    get:
+      tags: [webhooks]
+      operationId: listDeliveries
+      summary: List a webhook's deliveries
+      description: Newest first.
+      parameters:
+        - name: status
+          in: query
+          description: Only deliveries with this status.
+          schema: {$ref: '#/components/schemas/DeliveryStatus'}
+          example: dead
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of deliveries.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DeliveryList'}
+              examples:
+                none:
+                  value: {items: [], next_cursor: null, total: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/deliveries/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    get:
+      tags: [webhooks]
+      operationId: getDelivery
+      summary: Read one delivery
+      responses:
+        '200':
+          description: The delivery with its attempts.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Delivery'}
+              examples:
+                delivered: {$ref: '#/components/examples/Delivery'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/deliveries/{id}/retry:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    post:
+      tags: [webhooks]
+      operationId: retryDelivery
+      summary: Try a delivery again now
+      description: |
+        The delivery becomes due at once, with a fresh retry schedule under the same `webhook-id`. 409 `webhook-disabled`
+        while its webhook is disabled. Takes no body.
+      responses:
+        '202':
+          description: The delivery, due now.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Delivery'}
+              examples:
+                pending: {$ref: '#/components/examples/PendingDelivery'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /livez:
+    get:
+      tags: [operations]
+      operationId: getLivez
+      summary: Is the process alive
+      description: Says nothing about the parts. Restart the process when it fails.
+      responses:
+        '200':
+          description: Alive.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Liveness'}
+              examples:
+                alive:
+                  value: {status: ok}
+  /healthz:
+    get:
+      tags: [operations]
+      operationId: getHealthz
+      summary: The same as /livez
+      responses:
+        '200':
+          description: Alive.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Liveness'}
+              examples:
+                alive:
+                  value: {status: ok}
+  /readyz:
+    get:
+      tags: [operations]
+      operationId: getReadyz
+      summary: Should this replica get traffic
+      description: |
+        200 while the replica can serve. A part that is missing shows in `reasons` and, with `?verbose`, in `parts`. 503
+        while it starts or stops, and when it has not reached the leader for 15 s.
+      parameters:
+        - name: verbose
+          in: query
+          allowEmptyValue: true
+          description: Present, with any value but `false` or `0` - list every part with its state.
+          schema: {type: string}
+          example: ''
+      responses:
+        '200':
+          description: Ready.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Readiness'}
+              examples:
+                ready:
+                  value: {ready: true, reasons: []}
+                verbose:
+                  value:
+                    ready: true
+                    reasons: []
+                    parts:
+                      - {name: store, kind: bbolt, ready: true, reason: null, since: '2026-07-27T09:00:00Z'}
+                      - {name: bus, kind: in-process, ready: true, reason: null, since: '2026-07-27T09:00:00Z'}
+                      - {name: elector, kind: in-memory, ready: true, reason: null, since: '2026-07-27T09:00:00Z'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503':
+          description: Not ready, and why.
+          headers:
+            Retry-After: {$ref: '#/components/headers/Retry-After'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Readiness'}
+              examples:
+                stopping:
+                  value: {ready: false, reasons: ['shutting down']}
+  /metrics:
+    get:
+      tags: [operations]
+      operationId: getMetrics
+      summary: Metrics for Prometheus
+      responses:
+        '200':
+          description: Metrics in the text exposition format.
+          content:
+            text/plain:
+              schema: {type: string}
+              example: |
+                # TYPE coordsvc_peers gauge
+                coordsvc_peers{group="orders",status="healthy"} 11
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '500': {$ref: '#/components/responses/Internal'}
+  /openapi.yaml:
+    get:
+      tags: [operations]
+      operationId: getOpenAPI
+      summary: This contract
+      responses:
+        '200':
+          description: OpenAPI 3.0.3 in YAML.
+          content:
+            application/yaml:
+              schema: {type: string}
+              example: |
+                openapi: 3.0.3
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+  /docs:
+    get:
+      tags: [operations]
+      operationId: getDocs
+      summary: This contract as a page
+      description: Works without a network.
+      responses:
+        '200':
+          description: The reference page.
+          content:
+            text/html:
+              schema: {type: string}
+              example: <!doctype html>
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+  /docs/style.css:
+    get:
+      tags: [operations]
+      operationId: getDocsStyle
+      summary: The reference page's stylesheet
+      responses:
+        '200':
+          description: The stylesheet.
+          content:
+            text/css:
+              schema: {type: string}
+              example: 'body { margin: 0 }'
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+components:
+  securitySchemes:
+    token:
+      type: http
+      scheme: bearer
+      description: A token from the service's token file; none where the service has no such file.
+  parameters:
+    GroupFilter:
+      name: group
+      in: query
+      description: Only this group; all groups when absent.
+      schema: {type: string}
+      example: orders
+    GroupOfPath:
+      name: group
+      in: query
+      description: The group that the name in the path belongs to.
+      schema: {type: string, default: default}
+      example: orders
+    InstanceIDPath:
+      name: instance_id
+      in: path
+      required: true
+      description: The peer's id, percent-encoded (a slash as `%2F`).
+      schema: {type: string, minLength: 1, maxLength: 255}
+      example: worker-3
+    DirectiveTypePath:
+      name: type
+      in: path
+      required: true
+      description: The directive's type.
+      schema: {type: string, minLength: 1, maxLength: 64}
+      example: drain
+    IDPath:
+      name: id
+      in: path
+      required: true
+      description: The record's id, percent-encoded.
+      schema: {type: string, minLength: 1}
+      example: orp_9f2c
+    ElectionPath:
+      name: name
+      in: path
+      required: true
+      description: The election's name, unique within its group, percent-encoded (a slash as `%2F`).
+      schema: {type: string, minLength: 1, maxLength: 255}
+      example: nightly-report
+    SubscriptionFilter:
+      name: subscription
+      in: query
+      description: Only records of this subscription.
+      schema: {type: string}
+      example: order-projection
+    Limit:
+      name: limit
+      in: query
+      description: Records a page.
+      schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+      example: 100
+    Cursor:
+      name: cursor
+      in: query
+      description: '`next_cursor` of the page before.'
+      schema: {type: string}
+      example: b3JkZXJzAHdvcmtlci0x
+  headers:
+    Location:
+      required: true
+      description: The path of what was created.
+      schema: {type: string}
+      example: /v1/claims/clm_01J3T0V6M2
+    Retry-After:
+      description: When to try again, in whole seconds.
+      schema: {type: integer, minimum: 1}
+      example: 5
+    Allow:
+      required: true
+      description: The methods that the path knows.
+      schema: {type: string}
+      example: GET, HEAD, OPTIONS
+  responses:
+    BadRequest:
+      description: The body is not JSON, has a wrong type or shape, or a parameter cannot be read.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            malformed:
+              value:
+                type: urn:coordsvc:problem:malformed-json
+                title: The body is not valid JSON
+                status: 400
+                detail: unexpected end of the body at offset 28
+                errors:
+                  - {pointer: /subscriptions/1, detail: unexpected end of the body}
+            wrongType:
+              value:
+                type: urn:coordsvc:problem:wrong-type
+                title: A value has the wrong type
+                status: 400
+                detail: '/in_flight_count must be an integer, not a string'
+                errors:
+                  - {pointer: /in_flight_count, detail: 'must be an integer, not a string'}
+    Unauthorized:
+      description: The service asks for credentials, and the request has none that are known.
+      headers:
+        WWW-Authenticate:
+          description: How to send them.
+          schema: {type: string}
+          example: Bearer realm="coordsvc"
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            unauthenticated:
+              value:
+                type: urn:coordsvc:problem:unauthenticated
+                title: Credentials are needed
+                status: 401
+                detail: 'Send a token that is in the service''s token file: Authorization: Bearer coordsvc_…'
+    Forbidden:
+      description: The token does not allow it, by its scope or by what it is bound to; or a browser sent this from another site.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            bound:
+              value:
+                type: urn:coordsvc:problem:forbidden
+                title: The token does not allow it
+                status: 403
+                detail: The token is bound to the groups orders, and not to billing.
+            crossSite:
+              value:
+                type: urn:coordsvc:problem:cross-site
+                title: Cross-site requests are refused
+                status: 403
+                detail: The request comes from another origin.
+    NotFound:
+      description: There is no such record, or no such path.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            peer:
+              value:
+                type: urn:coordsvc:problem:not-found
+                title: No such record
+                status: 404
+                detail: 'peer "orders/worker-9": not found'
+    MethodNotAllowed:
+      description: The path does not know the method. Any path may answer this.
+      headers:
+        Allow: {$ref: '#/components/headers/Allow'}
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            put:
+              value:
+                type: urn:coordsvc:problem:method-not-allowed
+                title: The path does not know this method
+                status: 405
+                detail: PUT is not among GET, HEAD, OPTIONS.
+    Conflict:
+      description: The state of things forbids it; `type` says which rule, `holder` who stands in the way.
+      headers:
+        Retry-After: {$ref: '#/components/headers/Retry-After'}
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            claimHeld:
+              value:
+                type: urn:coordsvc:problem:claim-held
+                title: Another peer holds the claim
+                status: 409
+                detail: claim is held by worker-2
+                holder: worker-2
+            notHolder:
+              value:
+                type: urn:coordsvc:problem:not-holder
+                title: Not, or no longer, the holder of the election
+                status: 409
+                detail: 'worker-1 with epoch 7 is not the holder of nightly-report: worker-2 holds it with epoch 8'
+                holder: worker-2
+            terminated:
+              value:
+                type: urn:coordsvc:problem:peer-terminated
+                title: The drain is over and cannot be cancelled
+                status: 409
+                detail: peer is terminated
+    TooLarge:
+      description: The body is larger than the limit.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            body:
+              value:
+                type: urn:coordsvc:problem:too-large
+                title: The body is too large
+                status: 413
+                detail: The limit is 1048576 bytes.
+    UnsupportedMediaType:
+      description: The body is not declared as JSON.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            form:
+              value:
+                type: urn:coordsvc:problem:unsupported-media-type
+                title: The body must be JSON
+                status: 415
+                detail: 'Send Content-Type: application/json, not application/x-www-form-urlencoded.'
+    Invalid:
+      description: A value is out of its range; `errors` names every such field.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            fields:
+              value:
+                type: urn:coordsvc:problem:invalid
+                title: A value is out of its range
+                status: 422
+                detail: /instance_id must be 1 to 255 bytes; /load_factor must be 0 or more
+                errors:
+                  - {pointer: /instance_id, detail: must be 1 to 255 bytes}
+                  - {pointer: /load_factor, detail: must be 0 or more}
+    Limited:
+      description: A configured limit is reached.
+      headers:
+        Retry-After: {$ref: '#/components/headers/Retry-After'}
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            peers:
+              value:
+                type: urn:coordsvc:problem:limit-reached
+                title: A configured limit is reached
+                status: 429
+                detail: 'group orders: 1000000 peers: limit reached'
+    Internal:
+      description: The service failed. It logged why.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            internal:
+              value:
+                type: urn:coordsvc:problem:internal
+                title: The service failed
+                status: 500
+                detail: The cause is in the service's log.
+    Unavailable:
+      description: A part is away, so that the request cannot be made durable or answered now.
+      headers:
+        Retry-After: {$ref: '#/components/headers/Retry-After'}
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            store:
+              value:
+                type: urn:coordsvc:problem:unavailable
+                title: A part of the service is away
+                status: 503
+                detail: The store cannot be reached. Nothing was promised; try again.
+  schemas:
+    Problem:
+      type: object
+      description: |
+        An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
+        (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
+        (405), `peer-terminated`,
+        `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
+        `webhook-disabled`, `plan-changed` (409),
+        `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
+        `unavailable` (503). More may be added.
+      required: [type, title, status]
+      properties:
+        type: {type: string, description: 'Names the kind of problem; stable.'}
+        title: {type: string, description: 'The kind of problem in words; the same for one `type`.'}
+        status: {type: integer, minimum: 400, maximum: 599, description: 'The HTTP status.'}
+        detail: {type: string, description: 'What is wrong this time.'}
+        errors:
+          type: array
+          description: The fields that are wrong.
+          items: {$ref: '#/components/schemas/FieldError'}
+        holder: {type: string, description: 'At 409 the peer that holds the claim or serves the subscription, or the identity that holds the election.'}
+    FieldError:
+      type: object
+      required: [pointer, detail]
+      properties:
+        pointer:
+          type: string
+          description: JSON pointer (RFC 6901) into the body; for a parameter, a slash and its name.
+        detail: {type: string, description: 'What is wrong with it.'}
+    PeerStatus:
+      type: string
+      description: |
+        `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
+        `terminated` is past its drain deadline or finished early. Over a restart of
+        the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+        shutdown notification from the past, about a peer that is not held.
+      enum: [healthy, stale, draining, terminated, unknown]
+    Intent:
+      type: string
+      description: Why a peer leaves, from least to most urgent.
+      enum: [graceful, maintenance, preemption, health_failure]
+    HeartbeatRequest:
+      type: object
+      required: [instance_id]
+      properties:
+        instance_id:
+          type: string
+          minLength: 1
+          maxLength: 255
+          description: The peer's id, unique within its group.
+        group:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          default: default
+          description: The workload; its peers share subscriptions.
+        timestamp:
+          type: string
+          format: date-time
+          nullable: true
+          x-go-type: string
+          description: The sender's clock, with an offset. Default - when the service received it.
+        subscriptions:
+          type: array
+          nullable: true
+          maxItems: 1000
+          description: What the peer serves now. Duplicates fold, first order kept. Default - none. Together at most 56 KiB.
+          items: {type: string, minLength: 1, maxLength: 255}
+        in_flight_count:
+          type: integer
+          format: int64
+          nullable: true
+          minimum: 0
+          default: 0
+          description: Units of work that the peer is busy with.
+        is_leader:
+          type: boolean
+          nullable: true
+          default: false
+          description: Whether the worker leads its own workload; shown, not used.
+        load_factor:
+          type: number
+          format: double
+          nullable: true
+          minimum: 0
+          default: 0
+          description: How loaded the peer is; 1 is full. Finite. Shown, not used.
+        progress:
+          type: integer
+          format: int64
+          nullable: true
+          minimum: 0
+          maximum: 9007199254740991
+          description: |
+            What the process has done so far, as a number that changes whenever work moves on, such as messages handled. Default -
+            none. Shown, not used.
+        incarnation:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          description: New for every process start (a pod's UID, a start time); tells a restart under the same id.
+        labels:
+          type: object
+          nullable: true
+          maxProperties: 64
+          additionalProperties: {type: string, maxLength: 255}
+          description: Anything worth filtering by, such as version or zone.
+    HeartbeatReply:
+      type: object
+      required: [status, outcome, received_at, heartbeat_timeout_seconds, next_heartbeat_seconds, leader, claims, assignments, directives]
+      properties:
+        status: {$ref: '#/components/schemas/PeerStatus'}
+        outcome:
+          type: string
+          description: |
+            `accepted` in full; `ignored_older` refreshed liveness but older than the content held; `ignored_stale` of a
+            superseded incarnation, changed nothing; `rejoined` closed a shutdown notification.
+          enum: [accepted, ignored_older, ignored_stale, rejoined]
+        received_at: {type: string, format: date-time, description: 'The service''s clock.'}
+        heartbeat_timeout_seconds:
+          type: number
+          format: double
+          description: Silence for longer than this makes the peer stale.
+        next_heartbeat_seconds:
+          type: number
+          format: double
+          description: When to send the next one; about a third of the timeout, jittered.
+        leader: {type: string, nullable: true, description: 'The identity of the replica that leads; null if nobody.'}
+        claims:
+          type: array
+          description: This peer's active claims.
+          items: {$ref: '#/components/schemas/Claim'}
+        assignments:
+          type: array
+          description: What this peer was asked to take and has neither acknowledged nor reported.
+          items: {$ref: '#/components/schemas/Assignment'}
+        directives:
+          type: array
+          description: What an operator asks of this peer.
+          items: {$ref: '#/components/schemas/Directive'}
+    DirectiveType:
+      type: string
+      description: '`drain` - announce a shutdown and leave. More may be added; ignore what you do not know.'
+      enum: [drain]
+    DirectiveRequest:
+      type: object
+      required: [type]
+      properties:
+        type: {$ref: '#/components/schemas/DirectiveType'}
+        reason: {type: string, nullable: true, maxLength: 1024, description: 'Why; the worker is told.'}
+    Directive:
+      type: object
+      required: [type]
+      properties:
+        type:
+          type: string
+          description: '`drain` - announce a shutdown and leave. More may be added; ignore what you do not know.'
+        reason: {type: string, description: 'The operator''s words.'}
+        requested_at: {type: string, format: date-time, description: 'When the operator asked.'}
+        expires_at: {type: string, format: date-time, description: 'Until when it is handed out.'}
+    HeartbeatBatchRequest:
+      type: object
+      required: [heartbeats]
+      properties:
+        heartbeats:
+          type: array
+          maxItems: 10000
+          description: In the order in which they are applied.
+          items: {$ref: '#/components/schemas/HeartbeatRequest'}
+    HeartbeatBatchReply:
+      type: object
+      required: [accepted, rejected]
+      properties:
+        accepted: {type: integer, minimum: 0, description: 'How many heartbeats count.'}
+        rejected:
+          type: array
+          description: Which heartbeats were refused, and why.
+          items: {$ref: '#/components/schemas/RejectedHeartbeat'}
+    RejectedHeartbeat:
+      type: object
+      required: [index, problem]
+      properties:
+        index: {type: integer, minimum: 0, description: 'The place in `heartbeats`, from 0.'}
+        problem: {$ref: '#/components/schemas/Problem'}
+    ShutdownRequest:
+      type: object
+      required: [instance_id, intent]
+      properties:
+        instance_id:
+          type: string
+          minLength: 1
+          maxLength: 255
+          description: The peer that leaves.
+        intent: {$ref: '#/components/schemas/Intent'}
+        expected_completion_at:
+          type: string
+          format: date-time
+          nullable: true
+          x-go-type: string
+          description: When the peer will be gone, in its own clock, with an offset. Not together with `drain_timeout_seconds`.
+        drain_timeout_seconds:
+          type: number
+          format: double
+          nullable: true
+          minimum: 0
+          maximum: 86400
+          default: 30
+          description: How long the drain takes, from arrival. At most `max_drain` (24 h unless configured).
+        initiated_at:
+          type: string
+          format: date-time
+          nullable: true
+          x-go-type: string
+          description: When the peer began to leave, in its own clock. Default - on arrival.
+        subscriptions:
+          type: array
+          nullable: true
+          maxItems: 1000
+          description: What it leaves behind. Default - what its last heartbeat reported.
+          items: {type: string, minLength: 1, maxLength: 255}
+        in_flight_count:
+          type: integer
+          format: int64
+          nullable: true
+          minimum: 0
+          description: Units of work still to finish. Default - what its last heartbeat reported.
+        metadata:
+          type: object
+          nullable: true
+          additionalProperties: true
+          x-go-type: json.RawMessage
+          description: Anything else; kept and shown as it came. At most 16 KiB.
+        group:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          default: default
+          description: The peer's group.
+        incarnation:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          description: Which process leaves. Default - the last heartbeat's.
+    ShutdownReply:
+      type: object
+      required: [notification, status, outcome, time_remaining_seconds]
+      properties:
+        notification: {$ref: '#/components/schemas/ShutdownNotification'}
+        status: {$ref: '#/components/schemas/PeerStatus'}
+        outcome:
+          type: string
+          description: |
+            `accepted` opened a drain; `merged` joined a live one; `ignored_stale` belongs to the past, recorded only.
+          enum: [accepted, merged, ignored_stale]
+        time_remaining_seconds:
+          type: number
+          format: double
+          minimum: 0
+          nullable: true
+          description: Until the deadline, in the service's clock; null when there is no drain.
+    NodeTermination:
+      type: object
+      description: What the guide's template makes of the handler's event.
+      required: [kind, node_name]
+      properties:
+        kind:
+          type: string
+          description: The handler's kind of event.
+          enum: [SPOT_ITN, SQS_TERMINATE, STATE_CHANGE, SCHEDULED_EVENT, ASG_LIFECYCLE, REBALANCE_RECOMMENDATION]
+        node_name:
+          type: string
+          minLength: 1
+          maxLength: 255
+          description: The node's name in Kubernetes, which its peers have as their label `node`.
+        event_id:
+          type: string
+          nullable: true
+          maxLength: 255
+          description: The handler's name of the event; shown in the notifications' metadata.
+        ec2_instance_id:
+          type: string
+          nullable: true
+          maxLength: 255
+          description: The EC2 instance; shown in the notifications' metadata.
+        start_time:
+          type: string
+          format: date-time
+          nullable: true
+          x-go-type: string
+          description: When the instance will be interrupted or, from the handler's queue mode, when the notice was given. 0001-01-01T00:00:00Z is none.
+        group:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          description: Only peers of this group; all groups when absent.
+    NodeTerminationReply:
+      type: object
+      required: [drained, total, more]
+      properties:
+        drained:
+          type: array
+          description: The peers whose shutdown was announced.
+          items: {$ref: '#/components/schemas/DrainedPeer'}
+        total:
+          type: integer
+          minimum: 0
+          description: Peers of the node that were found and not leaving.
+        more: {type: boolean, description: 'There may be peers of the node that were not reached.'}
+    DrainedPeer:
+      type: object
+      required: [group, instance_id, deadline]
+      properties:
+        group: {type: string}
+        instance_id: {type: string}
+        deadline: {type: string, format: date-time}
+    HeartbeatMessage:
+      type: object
+      description: The original protocol's message, with its defaults filled in.
+      required: [group, instance_id, timestamp, received_at, subscriptions, in_flight_count, is_leader, load_factor, progress]
+      properties:
+        group: {type: string}
+        instance_id: {type: string}
+        timestamp: {type: string, format: date-time, description: 'The sender''s clock.'}
+        received_at: {type: string, format: date-time, description: 'The service''s clock.'}
+        subscriptions:
+          type: array
+          items: {type: string}
+        in_flight_count: {type: integer, format: int64, minimum: 0}
+        is_leader: {type: boolean}
+        load_factor: {type: number, format: double, minimum: 0}
+        progress: {type: integer, format: int64, minimum: 0, nullable: true, description: Null of a peer that sends none.}
+    ShutdownNotification:
+      type: object
+      description: The original protocol's message, with its defaults filled in.
+      required: [group, instance_id, intent, initiated_at, expected_completion_at, deadline, received_at, subscriptions, in_flight_count, metadata]
+      properties:
+        group: {type: string}
+        instance_id: {type: string}
+        intent: {$ref: '#/components/schemas/Intent'}
+        initiated_at: {type: string, format: date-time}
+        expected_completion_at: {type: string, format: date-time, description: 'The end of the drain window in the sender''s clock.'}
+        deadline:
+          type: string
+          format: date-time
+          description: The end of the drain window in the service's clock - corrected where the sender's was off by more than 2 s.
+        received_at: {type: string, format: date-time, description: 'When the service received it.'}
+        subscriptions:
+          type: array
+          items: {type: string}
+        in_flight_count: {type: integer, format: int64, minimum: 0}
+        metadata:
+          type: object
+          additionalProperties: true
+          x-go-type: json.RawMessage
+        incarnation: {type: string}
+    Peer:
+      type: object
+      required: [group, instance_id, status, overdue, stuck, progress_at, flapping, flapping_until, incarnation, first_seen, last_seen, last_heartbeat, shutdown, time_remaining_seconds, subscriptions, clock_skew_seconds, labels, directives]
+      properties:
+        group: {type: string}
+        instance_id: {type: string}
+        status: {$ref: '#/components/schemas/PeerStatus'}
+        overdue: {type: boolean, description: 'Past its drain deadline and still reporting work: some in flight, or subscriptions and no count.'}
+        stuck: {type: boolean, description: 'Work is in flight, but for the group''s `stuck_after` its count of progress did not move.'}
+        progress_at:
+          type: string
+          format: date-time
+          nullable: true
+          description: When the count of progress last moved, or its work began; null without work in flight or without a count.
+        flapping: {type: boolean, description: 'Three times within ten minutes it turned stale and came back. What it leaves behind is held for a while then.'}
+        flapping_until: {type: string, format: date-time, nullable: true, description: 'When it ceases to count as flapping, unless it turns stale and comes back again.'}
+        incarnation: {type: string, nullable: true}
+        first_seen: {type: string, format: date-time, nullable: true, description: 'When the service first heard of it.'}
+        last_seen: {type: string, format: date-time, nullable: true, description: 'When the service received the last heartbeat; null before the first.'}
+        last_heartbeat:
+          nullable: true
+          allOf: [{$ref: '#/components/schemas/HeartbeatMessage'}]
+        shutdown:
+          nullable: true
+          allOf: [{$ref: '#/components/schemas/ShutdownNotification'}]
+        time_remaining_seconds:
+          type: number
+          format: double
+          minimum: 0
+          nullable: true
+          description: Of the drain window; 0 once it is over, null without one.
+        subscriptions:
+          type: array
+          description: The shutdown notification's when it has any say, else the last heartbeat's.
+          items: {type: string}
+        clock_skew_seconds:
+          type: number
+          format: double
+          nullable: true
+          description: The sender's clock minus the service's, as the last heartbeat showed; positive is ahead.
+        labels:
+          type: object
+          additionalProperties: {type: string}
+        directives:
+          type: array
+          description: What an operator asks of this peer.
+          items: {$ref: '#/components/schemas/Directive'}
+    PeerList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The records of this page.
+          items: {$ref: '#/components/schemas/Peer'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
+    OrphanedSubscriptions:
+      type: object
+      additionalProperties:
+        type: array
+        items: {type: string}
+    OrphanState:
+      type: string
+      description: |
+        `open` waits for somebody; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
+        is over.
+      enum: [open, held, resolved]
+    OrphanCause:
+      type: string
+      description: What the peer's status was or became.
+      enum: [draining, terminated, stale]
+    OrphanResolution:
+      type: string
+      description: |
+        `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
+        `removed` its peer was forgotten.
+      enum: [recovered, taken_over, dismissed, removed]
+    Orphan:
+      type: object
+      required: [id, group, subscription, instance_id, episode, cause, intent, state, resolution, dismiss_reason, opened_at, resolved_at, deadline, last_seen, covered_by, held_until, claim]
+      properties:
+        id: {type: string, description: 'Names the record.'}
+        group: {type: string}
+        subscription: {type: string}
+        instance_id: {type: string, description: 'The peer that left.'}
+        episode: {type: integer, format: int64, minimum: 0, description: 'Numbers this leaving of the peer; shared by all orphans of it.'}
+        cause: {$ref: '#/components/schemas/OrphanCause'}
+        intent:
+          nullable: true
+          allOf: [{$ref: '#/components/schemas/Intent'}]
+        state: {$ref: '#/components/schemas/OrphanState'}
+        resolution:
+          nullable: true
+          allOf: [{$ref: '#/components/schemas/OrphanResolution'}]
+        dismiss_reason: {type: string, nullable: true, description: 'What the one who dismissed it wrote.'}
+        opened_at: {type: string, format: date-time, description: 'When its peer left.'}
+        resolved_at: {type: string, format: date-time, nullable: true, description: 'When it was over.'}
+        deadline: {type: string, format: date-time, nullable: true, description: 'The end of the drain window.'}
+        last_seen: {type: string, format: date-time, nullable: true, description: 'When the peer was last heard.'}
+        covered_by:
+          type: array
+          description: The healthy peers of the group that report the subscription.
+          items: {type: string}
+        held_until: {type: string, format: date-time, nullable: true, description: 'When a held record is announced, if its peer is still stale.'}
+        claim:
+          nullable: true
+          allOf: [{$ref: '#/components/schemas/Claim'}]
+    DismissRequest:
+      type: object
+      properties:
+        reason: {type: string, nullable: true, maxLength: 1024, description: 'Why nobody needs to take it over; kept with the record.'}
+    OrphanList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The records of this page.
+          items: {$ref: '#/components/schemas/Orphan'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
+    ClaimRequest:
+      type: object
+      required: [subscription, instance_id]
+      properties:
+        subscription: {type: string, minLength: 1, maxLength: 255, description: 'What to take over.'}
+        instance_id: {type: string, minLength: 1, maxLength: 255, description: 'The peer that takes it over.'}
+        group:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          default: default
+          description: The group of both.
+    ClaimState:
+      type: string
+      description: |
+        `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
+        turned stale or was never heard; `revoked` the orphan ended otherwise.
+      enum: [active, done, released, expired, revoked]
+    Claim:
+      type: object
+      required: [id, group, subscription, instance_id, fencing_token, state, ready, not_before, claimed_at, ended_at, orphan_id]
+      properties:
+        id: {type: string, description: 'Names the claim.'}
+        group: {type: string}
+        subscription: {type: string}
+        instance_id: {type: string, description: 'The holder.'}
+        fencing_token:
+          type: integer
+          format: int64
+          minimum: 1
+          description: Larger than every earlier one for this subscription.
+        state: {$ref: '#/components/schemas/ClaimState'}
+        ready: {type: boolean, description: 'Whether the holder may start now.'}
+        not_before:
+          type: string
+          format: date-time
+          nullable: true
+          description: >-
+            An estimate of when it will be ready (the old owner's drain deadline); null when it may start now, and while
+            the old owner works on past its deadline.
+        claimed_at: {type: string, format: date-time, description: 'When it was made.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'When it was over; null while active.'}
+        orphan_id: {type: string, nullable: true, description: 'The orphan it answers; null for a subscription that nobody left.'}
+    ClaimList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The records of this page.
+          items: {$ref: '#/components/schemas/Claim'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
+    AssignmentRequest:
+      type: object
+      required: [target_instance_id, subscriptions]
+      properties:
+        target_instance_id: {type: string, minLength: 1, maxLength: 255, description: 'Who should take the work.'}
+        subscriptions:
+          type: array
+          maxItems: 1000
+          description: What to take. Duplicates fold.
+          items: {type: string, minLength: 1, maxLength: 255}
+        source_instance_id:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          description: Who asks, or whom it is taken from.
+        assigned_at:
+          type: string
+          format: date-time
+          nullable: true
+          x-go-type: string
+          description: The sender's clock. Default - on arrival.
+        priority:
+          type: integer
+          format: int64
+          nullable: true
+          default: 0
+          description: Larger is more urgent; handed on, not used.
+        group:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          default: default
+          description: The target's group.
+    AssignmentState:
+      type: string
+      description: |
+        `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
+        the target reports all its subscriptions; `expired` none of these in time.
+      enum: [pending, delivered, acknowledged, expired, covered]
+    Assignment:
+      type: object
+      required: [id, group, target_instance_id, subscriptions, source_instance_id, assigned_at, priority, state, expires_at, delivered_at, acknowledged_at, ended_at]
+      properties:
+        id: {type: string, description: 'Names the assignment.'}
+        group: {type: string}
+        target_instance_id: {type: string}
+        subscriptions:
+          type: array
+          items: {type: string}
+        source_instance_id: {type: string, nullable: true}
+        assigned_at: {type: string, format: date-time}
+        priority: {type: integer, format: int64}
+        state: {$ref: '#/components/schemas/AssignmentState'}
+        expires_at: {type: string, format: date-time, nullable: true, description: 'When it is no longer handed out.'}
+        delivered_at: {type: string, format: date-time, nullable: true, description: 'When it was first handed out.'}
+        acknowledged_at: {type: string, format: date-time, nullable: true, description: 'When the target acknowledged it.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'When it was acknowledged, covered or expired.'}
+    AssignmentList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The records of this page.
+          items: {$ref: '#/components/schemas/Assignment'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
+    PlanStrategy:
+      type: string
+      enum: [least_loaded, rendezvous, sticky]
+      description: |
+        `least_loaded`: the peer that serves the fewest subscriptions, counting those that the plan gives it. `rendezvous`: the
+        peer whose hash with the subscription is the highest, so that who joins or leaves moves little. `sticky`: the peer that last
+        claimed the subscription, else as `least_loaded`.
+    PlanRequest:
+      type: object
+      properties:
+        group:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          description: '`default` when absent.'
+        strategy:
+          description: '`least_loaded` when absent.'
+          nullable: true
+          allOf: [{$ref: '#/components/schemas/PlanStrategy'}]
+    PlanChoice:
+      type: object
+      required: [subscription, orphan_id, target_instance_id, reason]
+      properties:
+        subscription: {type: string}
+        orphan_id: {type: string, description: 'The newest open orphan of the subscription.'}
+        target_instance_id: {type: string, description: 'Who is to take it over.'}
+        reason: {type: string, description: 'Why that peer, for people.'}
+    Plan:
+      type: object
+      required: [id, group, strategy, choices, omitted, created_at, expires_at, applied_at, assignment_ids]
+      properties:
+        id: {type: string, description: 'Names the plan.'}
+        group: {type: string}
+        strategy: {$ref: '#/components/schemas/PlanStrategy'}
+        choices:
+          type: array
+          description: By subscription; empty where nothing is to be given away, or nobody could take it.
+          items: {$ref: '#/components/schemas/PlanChoice'}
+        omitted: {type: integer, minimum: 0, description: 'Subscriptions beyond what one plan takes.'}
+        created_at: {type: string, format: date-time}
+        expires_at: {type: string, format: date-time, description: 'Until when it can be applied.'}
+        applied_at: {type: string, format: date-time, nullable: true, description: 'When it was turned into assignments.'}
+        assignment_ids:
+          type: array
+          description: What it was turned into.
+          items: {type: string}
+    PlanList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          items: {$ref: '#/components/schemas/Plan'}
+        next_cursor: {type: string, nullable: true, description: 'Always null.'}
+        total: {type: integer, minimum: 0, description: 'How many plans there are.'}
+    SilenceRequest:
+      type: object
+      required: [reason]
+      properties:
+        group: {type: string, nullable: true, minLength: 1, maxLength: 255, description: 'Left out: every group.'}
+        instance_id: {type: string, nullable: true, minLength: 1, maxLength: 255, description: 'A pattern of instance ids. Left out: any.'}
+        subscription: {type: string, nullable: true, minLength: 1, maxLength: 512, description: 'A pattern of subscriptions. Left out: any.'}
+        until: {type: string, format: date-time, nullable: true, x-go-type: string, description: 'When it ends, at most 30 days ahead. Either this or `duration_seconds`.'}
+        duration_seconds: {type: number, format: double, nullable: true, maximum: 2592000, description: 'How long it lasts, above 0. Either this or `until`.'}
+        reason: {type: string, minLength: 1, maxLength: 1024, description: 'Why, for people.'}
+    Silence:
+      type: object
+      required: [id, group, instance_id, subscription, reason, created_at, until, ended_at, active, silenced_deliveries]
+      properties:
+        id: {type: string, description: 'Names the silence.'}
+        group: {type: string, nullable: true, description: 'Null: every group.'}
+        instance_id: {type: string, nullable: true, description: 'A pattern. Null: any.'}
+        subscription: {type: string, nullable: true, description: 'A pattern. Null: any.'}
+        reason: {type: string}
+        created_at: {type: string, format: date-time}
+        until: {type: string, format: date-time, description: 'When it ends by itself.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'When it was ended before its time.'}
+        active: {type: boolean, description: 'It silences now.'}
+        silenced_deliveries: {type: integer, minimum: 0, description: 'Deliveries that were not made because of it.'}
+    SilenceList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          items: {$ref: '#/components/schemas/Silence'}
+        next_cursor: {type: string, nullable: true, description: 'Always null.'}
+        total: {type: integer, minimum: 0, description: 'How many silences there are.'}
+    AcquireRequest:
+      type: object
+      required: [identity, ttl_seconds]
+      properties:
+        identity:
+          type: string
+          minLength: 1
+          maxLength: 255
+          description: |
+            Who would lead. New for every start of a process (a pod's UID, a name with a start time): two that share one are
+            taken for the same.
+        ttl_seconds:
+          type: number
+          format: double
+          minimum: 1
+          maximum: 3600
+          description: How long the lease lasts from each acquire and renew.
+    TermRequest:
+      type: object
+      required: [identity, epoch]
+      properties:
+        identity: {type: string, minLength: 1, maxLength: 255, description: 'The holder, as it acquired.'}
+        epoch: {type: integer, format: int64, minimum: 1, description: 'What acquire answered.'}
+    ElectionState:
+      type: string
+      description: '`held` somebody leads; `released` its holder gave it up; `expired` the lease ran out.'
+      enum: [held, released, expired]
+    Election:
+      type: object
+      required: [group, name, state, current_leader, epoch, ttl_seconds, lease_remaining_seconds, acquired_at, renewed_at, ended_at, version]
+      properties:
+        group: {type: string, description: 'The group that the election belongs to.'}
+        name: {type: string, description: 'Names the election within its group.'}
+        state: {$ref: '#/components/schemas/ElectionState'}
+        current_leader: {type: string, nullable: true, description: 'Who holds it; null when nobody does.'}
+        epoch: {type: integer, format: int64, minimum: 1, description: 'The number of the newest term; the next is larger.'}
+        ttl_seconds: {type: number, format: double, description: 'The length of the lease.'}
+        lease_remaining_seconds:
+          type: number
+          format: double
+          minimum: 0
+          description: |
+            At most so long until somebody else can acquire it, by this replica's clock. Not for the holder: that
+            counts from when it sent its last request.
+        acquired_at: {type: string, format: date-time, description: 'When the newest term began.'}
+        renewed_at: {type: string, format: date-time, description: 'When its lease was last extended.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'When it ended; null while it is held.'}
+        version: {type: string, description: 'Changes with the holder and at the end of a term; opaque.'}
+    ElectionAttempt:
+      type: object
+      required: [group, name, identity, is_leader, current_leader, epoch, ttl_seconds, lease_remaining_seconds, version]
+      properties:
+        group: {type: string, description: 'The group that the election belongs to.'}
+        name: {type: string, description: 'Names the election within its group.'}
+        identity: {type: string, description: 'Who asked.'}
+        is_leader: {type: boolean, description: 'Whether that is the leader now.'}
+        current_leader: {type: string, nullable: true, description: 'Who is.'}
+        epoch: {type: integer, format: int64, minimum: 1, description: 'The number of the term of the current leader; its fencing token.'}
+        ttl_seconds: {type: number, format: double, description: 'The length of the current lease.'}
+        lease_remaining_seconds:
+          type: number
+          format: double
+          minimum: 0
+          description: |
+            At most so long until somebody else can acquire it, by this replica's clock. Not for the holder: that
+            counts from when it sent its request.
+        version: {type: string, description: 'For the parameter of the same name.'}
+    ElectionList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The elections of this page.
+          items: {$ref: '#/components/schemas/Election'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many elections the filters match.'}
+    Leader:
+      type: object
+      required: [identity, is_leader, epoch, replica]
+      properties:
+        identity: {type: string, nullable: true, description: 'Who leads; null if nobody.'}
+        is_leader: {type: boolean, description: 'Whether this replica leads.'}
+        epoch: {type: integer, format: int64, minimum: 0, description: 'The fencing token of the term; it only grows. 0 before the first.'}
+        replica: {type: string, description: 'The identity of the replica that answers.'}
+    HandoffReply:
+      type: object
+      required: [released]
+      properties:
+        released: {type: boolean, description: 'false if nobody led.'}
+    PeerCounts:
+      type: object
+      required: [healthy, stale, draining, terminated, unknown, total, overdue, stuck, flapping]
+      properties:
+        healthy: {type: integer, minimum: 0, description: 'Peers that beat.'}
+        stale: {type: integer, minimum: 0, description: 'Peers silent for longer than the timeout.'}
+        draining: {type: integer, minimum: 0, description: 'Peers that announced that they leave.'}
+        terminated: {type: integer, minimum: 0, description: 'Peers past their drain deadline or finished early.'}
+        unknown: {type: integer, minimum: 0, description: 'Not used any more: 0.'}
+        total: {type: integer, minimum: 0, description: 'All of these.'}
+        overdue: {type: integer, minimum: 0, description: 'The terminated ones that still report work.'}
+        stuck: {type: integer, minimum: 0, description: 'Those whose work in flight makes no progress.'}
+        flapping: {type: integer, minimum: 0, description: 'Those that turned stale and came back again and again.'}
+    GroupSummary:
+      type: object
+      required: [group, peers, open_orphans, conflicts, heartbeat_timeout_seconds, mass_staleness_until, shared_subscriptions]
+      properties:
+        group: {type: string, description: 'The group''s name.'}
+        peers: {$ref: '#/components/schemas/PeerCounts'}
+        open_orphans: {type: integer, minimum: 0, description: 'Open and held ones.'}
+        conflicts: {type: integer, minimum: 0, description: 'Subscriptions that more than one healthy peer reports.'}
+        heartbeat_timeout_seconds: {type: number, format: double, description: 'Silence for longer than this makes a peer stale.'}
+        mass_staleness_until:
+          type: string
+          format: date-time
+          nullable: true
+          description: At least half of the group turned stale at once; its orphan events are held until then. Else null.
+        shared_subscriptions: {type: boolean, description: 'Whether several peers may report one subscription without a conflict.'}
+    Part:
+      type: object
+      required: [name, kind, ready, reason, since]
+      properties:
+        name: {type: string, description: '`store`, `bus`, `elector`, or `tokens` where there is a token file.'}
+        kind: {type: string, description: 'The engine behind it, such as `bbolt`.'}
+        ready: {type: boolean}
+        reason: {type: string, nullable: true, description: 'What is wrong and what would help; null while ready.'}
+        since: {type: string, format: date-time, nullable: true, description: 'When it became so.'}
+    Replica:
+      type: object
+      required: [identity, url, version, started_at, seen_at, leading, self, parts]
+      properties:
+        identity: {type: string, description: 'Its stable, unique name.'}
+        url: {type: string, nullable: true, description: 'Where it is found; null when it does not say.'}
+        version: {type: string, nullable: true, description: 'Which build it runs.'}
+        started_at: {type: string, format: date-time, description: 'When it started, by its own clock.'}
+        seen_at: {type: string, format: date-time, description: 'When the replica that answers last heard of it.'}
+        leading: {type: boolean, description: 'It leads, as far as the replica that answers knows.'}
+        self: {type: boolean, description: 'It is the one that answers.'}
+        parts:
+          type: array
+          description: The store, the bus and the elector as that replica sees them.
+          items: {$ref: '#/components/schemas/Part'}
+    Summary:
+      type: object
+      required: [now, peers, open_orphans, open_claims, groups, grace_until, leader, parts, replicas, crash_detection_suspended]
+      properties:
+        now: {type: string, format: date-time, description: 'The service''s clock.'}
+        peers: {$ref: '#/components/schemas/PeerCounts'}
+        open_orphans: {type: integer, minimum: 0, description: 'Open and held ones of all groups.'}
+        open_claims: {type: integer, minimum: 0, description: 'Active claims of all groups.'}
+        groups:
+          type: array
+          description: Ordered by name.
+          items: {$ref: '#/components/schemas/GroupSummary'}
+        grace_until:
+          type: string
+          format: date-time
+          nullable: true
+          description: After an interruption of the service's own observation nobody turns stale before this. Else null.
+        leader: {$ref: '#/components/schemas/Leader'}
+        parts:
+          type: array
+          description: The store, the bus and the elector.
+          items: {$ref: '#/components/schemas/Part'}
+        replicas:
+          type: array
+          description: Those that are registered, ordered by identity; empty with the embedded store, which has one.
+          items: {$ref: '#/components/schemas/Replica'}
+        crash_detection_suspended:
+          type: boolean
+          description: The bus is away. Peers that are heard over it do not turn stale until it is back; those that are heard over HTTP do.
+    Event:
+      type: object
+      description: One object, the same wherever it shows - here, in the stream, on the dashboard, in a webhook's body, in the log.
+      x-go-type: json.RawMessage
+      required: [id, type, timestamp, data]
+      properties:
+        id: {type: string, description: 'Derives from peer, episode and type; a repeat carries the same one.'}
+        type: {$ref: '#/components/schemas/EventType'}
+        timestamp: {type: string, format: date-time}
+        data: {$ref: '#/components/schemas/EventData'}
+        traceparent:
+          type: string
+          description: The trace of the request or message that led to the event (W3C Trace Context); only where one is recorded.
+    EventType:
+      type: string
+      description: |
+        One of `peer.joined`, `peer.draining`, `peer.terminated`, `peer.stale`, `peer.recovered`, `peer.rejoined`,
+        `peer.removed`, `peer.id_conflict`, `peer.stuck`, `peer.stuck_ended`, `peer.flapping`, `peer.flapping_ended`,
+        `peer.drain_requested`, `peer.drain_request_ended`, `orphan.detected`, `orphan.escalated`, `orphan.claimed`, `orphan.resolved`, `subscription.conflict`, `subscription.conflict_resolved`,
+        `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
+        `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `webhook.disabled`, and in a test send
+        `webhook.test`. More may be added.
+    EventData:
+      type: object
+      description: What the type carries; absent keys do not apply. Every `orphan.*` event has `instance_id`, `cause`, `intent`,
+        `subscriptions`, `uncovered`, `covered_by`, `deadline`, `last_seen` and `orphan_ids`, null or empty where they do not apply.
+        Keys are only ever added.
+      required: [epoch]
+      properties:
+        group: {type: string}
+        instance_id: {type: string, nullable: true, description: 'The peer it is about; for `orphan.*` the peer that left, null when nobody did.'}
+        epoch: {type: integer, format: int64, minimum: 0, description: 'The term of the leader that raised it.'}
+        status: {$ref: '#/components/schemas/PeerStatus'}
+        previous_status: {$ref: '#/components/schemas/PeerStatus'}
+        incarnation: {type: string}
+        cause:
+          nullable: true
+          allOf: [{$ref: '#/components/schemas/OrphanCause'}]
+        intent:
+          description: Null in `orphan.*` of a peer that announced nothing.
+          nullable: true
+          allOf: [{$ref: '#/components/schemas/Intent'}]
+        subscriptions:
+          type: array
+          description: All of this event.
+          items: {type: string}
+        uncovered:
+          type: array
+          description: Those without a healthy co-owner.
+          items: {type: string}
+        covered_by:
+          type: object
+          description: Subscription → the healthy peers that report it; at most 20, and fewer where there are many subscriptions.
+          additionalProperties:
+            type: array
+            items: {type: string}
+        deadline: {type: string, format: date-time, nullable: true, description: 'The end of the drain window.'}
+        last_seen: {type: string, format: date-time, nullable: true}
+        in_flight_count: {type: integer, format: int64, minimum: 0}
+        metadata:
+          type: object
+          additionalProperties: true
+        orphan_ids:
+          type: array
+          description: The orphan records of this event.
+          items: {type: string}
+        claimant: {type: string, description: 'In `orphan.claimed` and `orphan.resolved`.'}
+        resolution: {$ref: '#/components/schemas/OrphanResolution'}
+        claim_id: {type: string, description: 'In `orphan.claimed` and `orphan.resolved`.'}
+        fencing_token: {type: integer, format: int64, minimum: 1}
+        subscription: {type: string, description: 'In `subscription.conflict` and its end.'}
+        peers:
+          type: array
+          description: Everybody who reports the subscription.
+          items: {type: string}
+        incarnations:
+          type: array
+          description: In `peer.id_conflict`.
+          items: {type: string}
+        assignment_id: {type: string, description: 'In `assignment.*`.'}
+        source_instance_id: {type: string}
+        priority: {type: integer, format: int64}
+        stale_count: {type: integer, minimum: 0, description: 'In `group.mass_staleness`.'}
+        peer_count: {type: integer, minimum: 0, description: 'Peers of the group, in `group.mass_staleness`.'}
+        held_until: {type: string, format: date-time}
+        progress: {type: integer, format: int64, minimum: 0, description: 'The peer''s count, in `peer.stuck` and `peer.stuck_ended`.'}
+        progress_at: {type: string, format: date-time, description: 'When that count last moved or the work began, in `peer.stuck`.'}
+        swings: {type: integer, minimum: 0, description: 'Returns from staleness that led to it, in `peer.flapping`.'}
+        identity: {type: string, description: 'In `leader.changed`.'}
+        previous_identity: {type: string, description: 'Who led before, in `leader.changed`.'}
+        webhook_id: {type: string}
+        url: {type: string, description: 'Without credentials and query.'}
+        reason: {type: string}
+    EventList:
+      type: object
+      required: [items, next_cursor, total, head]
+      properties:
+        items:
+          type: array
+          description: The records of this page.
+          items: {$ref: '#/components/schemas/Event'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
+        head: {type: string, description: 'The position of the newest event, to go on with as a stream (`last_event_id`).'}
+    WebhookRequest:
+      type: object
+      required: [url]
+      properties:
+        url: {type: string, minLength: 1, maxLength: 2048, description: 'http or https. Credentials in it are used and never shown again.'}
+        event_types:
+          type: array
+          nullable: true
+          maxItems: 100
+          minItems: 1
+          description: Patterns such as `orphan.*`; `*` is every type. Default - `orphan.*`.
+          items: {type: string, minLength: 1, maxLength: 255}
+        groups:
+          type: array
+          nullable: true
+          maxItems: 1000
+          description: Only events of these groups; those without a group always match. Default - all.
+          items: {type: string, minLength: 1, maxLength: 255}
+        enabled: {type: boolean, nullable: true, default: true, description: 'false registers it without delivering yet.'}
+        secret:
+          type: string
+          nullable: true
+          maxLength: 128
+          description: '`whsec_` and 24 to 64 bytes in base64. Default - made by the service.'
+        headers:
+          type: object
+          nullable: true
+          additionalProperties: {type: string, maxLength: 4096}
+          description: Sent with every attempt; for the endpoint's own authentication.
+        description: {type: string, nullable: true, maxLength: 1024, description: 'A note for people.'}
+    WebhookPatch:
+      type: object
+      description: A url or header value sent back as it was shown stays as it is.
+      properties:
+        url: {type: string, nullable: true, minLength: 1, maxLength: 2048, description: 'http or https.'}
+        event_types:
+          type: array
+          nullable: true
+          maxItems: 100
+          minItems: 1
+          description: Replaces all of them.
+          items: {type: string, minLength: 1, maxLength: 255}
+        groups:
+          type: array
+          nullable: true
+          maxItems: 1000
+          description: Replaces all of them; an empty list means all groups.
+          items: {type: string, minLength: 1, maxLength: 255}
+        headers:
+          type: object
+          nullable: true
+          description: Replaces all of them.
+          additionalProperties: {type: string, maxLength: 4096}
+        description: {type: string, nullable: true, maxLength: 1024, description: 'A note for people.'}
+        enabled: {type: boolean, nullable: true, description: 'true also clears what had disabled it.'}
+    WebhookCounts:
+      type: object
+      description: Sums up the delivery log. Finished deliveries leave the log by age.
+      required: [pending, delivered, dead, failing_since, next_attempt_at]
+      properties:
+        pending: {type: integer, minimum: 0, description: 'Deliveries still to be made.'}
+        delivered: {type: integer, minimum: 0, description: 'Deliveries made that the log still holds.'}
+        dead: {type: integer, minimum: 0, description: 'Deliveries given up that the log still holds; they can be retried by hand.'}
+        failing_since:
+          type: string
+          format: date-time
+          nullable: true
+          description: The first failed attempt with no successful one after it; null when the last one succeeded.
+        next_attempt_at: {type: string, format: date-time, nullable: true, description: 'When the earliest pending delivery is due.'}
+    Webhook:
+      type: object
+      required: [id, url, event_types, groups, headers, description, enabled, disabled_reason, disabled_at, created_at, updated_at, old_secret_expires_at, counts]
+      properties:
+        id: {type: string, description: 'Names the webhook.'}
+        url: {type: string, description: 'Where events go; a password in it is not shown.'}
+        event_types:
+          type: array
+          description: Which types it gets; patterns such as `orphan.*`.
+          items: {type: string}
+        groups:
+          type: array
+          description: Whose events it gets; empty for every group's.
+          items: {type: string}
+        headers:
+          type: object
+          description: Sent with every attempt. Their values are not shown.
+          additionalProperties: {type: string}
+        description: {type: string, description: 'A note for people.'}
+        enabled: {type: boolean, description: 'Whether deliveries are made.'}
+        disabled_reason: {type: string, nullable: true, description: 'Why the service disabled it, or `disabled by request`.'}
+        disabled_at: {type: string, format: date-time, nullable: true, description: 'When it was disabled.'}
+        created_at: {type: string, format: date-time, description: 'When it was registered.'}
+        updated_at: {type: string, format: date-time, description: 'When it was last changed.'}
+        old_secret_expires_at:
+          type: string
+          format: date-time
+          nullable: true
+          description: Until then each attempt is signed with the old secret too; null with one secret.
+        counts: {$ref: '#/components/schemas/WebhookCounts'}
+        secret: {type: string, description: 'Present in the answers of registration and rotation only: store it.'}
+    WebhookList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The records of this page.
+          items: {$ref: '#/components/schemas/Webhook'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
+    RotateSecretRequest:
+      type: object
+      properties:
+        secret:
+          type: string
+          nullable: true
+          maxLength: 128
+          description: '`whsec_` and 24 to 64 bytes in base64. Default - made by the service.'
+        overlap_seconds:
+          type: number
+          format: double
+          nullable: true
+          minimum: 0
+          maximum: 604800
+          default: 86400
+          description: How long the old secret goes on signing beside the new one; 0 is not at all.
+    DeliveryStatus:
+      type: string
+      description: '`pending` due at `next_attempt_at`, held while the webhook is disabled; `delivered` got a 2xx; `dead` given up, can be retried by hand.'
+      enum: [pending, delivered, dead]
+    DeliveryAttempt:
+      type: object
+      required: [at, status, duration_seconds, error, response, retry_after_seconds]
+      properties:
+        at: {type: string, format: date-time, description: 'When it began.'}
+        status: {type: integer, nullable: true, description: 'The HTTP status; null when no answer came.'}
+        duration_seconds: {type: number, format: double, minimum: 0, description: 'How long it took.'}
+        error: {type: string, nullable: true, description: 'Why no answer came.'}
+        response: {type: string, nullable: true, description: 'The first kilobyte of the answer''s body.'}
+        retry_after_seconds: {type: number, format: double, minimum: 0, nullable: true, description: 'What the receiver asked for.'}
+    Delivery:
+      type: object
+      required: [id, webhook_id, event_id, event_type, status, cause, test, created_at, next_attempt_at, finished_at, attempt_count, attempts, event]
+      properties:
+        id: {type: string, description: 'Also the `webhook-id` header, the same on every attempt.'}
+        webhook_id: {type: string, description: 'The endpoint.'}
+        event_id: {type: string, description: 'The event.'}
+        event_type: {type: string, description: 'The event''s type.'}
+        status: {$ref: '#/components/schemas/DeliveryStatus'}
+        cause:
+          type: string
+          nullable: true
+          enum: [attempts_exhausted, queue_full, gone, null]
+          x-go-type: string
+          description: Why it is dead - the retry schedule ran out, the queue was full when the event came, or the endpoint answered 410.
+        test: {type: boolean, description: 'Whether it is a test send.'}
+        created_at: {type: string, format: date-time, description: 'When the event was queued.'}
+        next_attempt_at: {type: string, format: date-time, nullable: true, description: 'While pending.'}
+        finished_at: {type: string, format: date-time, nullable: true, description: 'Once delivered or dead.'}
+        attempt_count: {type: integer, minimum: 0, description: 'All attempts made.'}
+        attempts:
+          type: array
+          description: The newest hundred, oldest first.
+          items: {$ref: '#/components/schemas/DeliveryAttempt'}
+        event:
+          nullable: true
+          x-go-type: json.RawMessage
+          allOf: [{$ref: '#/components/schemas/Event'}]
+    DeliveryList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The records of this page.
+          items: {$ref: '#/components/schemas/Delivery'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
+    Liveness:
+      type: object
+      required: [status]
+      properties:
+        status: {type: string, enum: [ok]}
+    Readiness:
+      type: object
+      required: [ready, reasons]
+      properties:
+        ready: {type: boolean}
+        reasons:
+          type: array
+          description: What is missing, ready or not.
+          items: {type: string}
+        parts:
+          type: array
+          description: With `?verbose` only.
+          items: {$ref: '#/components/schemas/Part'}
+  examples:
+    Directive:
+      summary: A request to drain
+      value: {type: drain, reason: node pool is replaced, requested_at: '2026-07-27T12:00:00Z', expires_at: '2026-07-27T12:10:00Z'}
+    Claim:
+      summary: A claim that must still wait
+      value:
+        id: clm_01J3T0V6M2
+        group: orders
+        subscription: order-projection
+        instance_id: worker-1
+        fencing_token: 42
+        state: active
+        ready: false
+        not_before: '2026-07-27T12:02:00Z'
+        claimed_at: '2026-07-27T12:00:01Z'
+        ended_at: null
+        orphan_id: orp_9f2c
+    Assignment:
+      summary: A new assignment
+      value:
+        id: asg_01J3T0ZK4P
+        group: orders
+        target_instance_id: worker-2
+        subscriptions: [order-projection]
+        source_instance_id: worker-3
+        assigned_at: '2026-07-27T12:00:00Z'
+        priority: 7
+        state: pending
+        expires_at: '2026-07-27T12:05:00Z'
+        delivered_at: null
+        acknowledged_at: null
+        ended_at: null
+    Plan:
+      summary: One subscription for the least loaded of two peers
+      value:
+        id: pln_01j3t0zk4p
+        group: orders
+        strategy: least_loaded
+        choices:
+          - subscription: order-projection
+            orphan_id: orp_9f2c
+            target_instance_id: worker-2
+            reason: it serves 3 subscriptions, the next, worker-1, serves 4
+        omitted: 0
+        created_at: '2026-07-27T12:00:00Z'
+        expires_at: '2026-07-27T12:15:00Z'
+        applied_at: null
+        assignment_ids: []
+    Silence:
+      summary: An hour of maintenance
+      value:
+        id: sil_01j3t0zk4p
+        group: orders
+        instance_id: worker-eu-*
+        subscription: null
+        reason: new kernel
+        created_at: '2026-07-27T12:00:00Z'
+        until: '2026-07-27T13:00:00Z'
+        ended_at: null
+        active: true
+        silenced_deliveries: 2
+    Election:
+      value:
+        group: orders
+        name: nightly-report
+        state: held
+        current_leader: worker-1/2f6c1d0e
+        epoch: 7
+        ttl_seconds: 15
+        lease_remaining_seconds: 11.27
+        acquired_at: '2026-07-27T12:00:00Z'
+        renewed_at: '2026-07-27T12:04:55Z'
+        ended_at: null
+        version: 7-held
+    ElectionAttempt:
+      value:
+        group: orders
+        name: nightly-report
+        identity: worker-1/2f6c1d0e
+        is_leader: true
+        current_leader: worker-1/2f6c1d0e
+        epoch: 7
+        ttl_seconds: 15
+        lease_remaining_seconds: 15
+        version: 7-held
+    OrphanEvent:
+      summary: An orphan was detected
+      value:
+        id: evt_5d1c
+        type: orphan.detected
+        timestamp: '2026-07-27T12:00:00Z'
+        data:
+          group: orders
+          instance_id: worker-3
+          epoch: 7
+          cause: draining
+          intent: preemption
+          subscriptions: [order-projection]
+          uncovered: [order-projection]
+          covered_by: {}
+          deadline: '2026-07-27T12:02:00Z'
+          last_seen: '2026-07-27T11:59:58Z'
+          orphan_ids: [orp_9f2c]
+    Webhook:
+      summary: A webhook in use
+      value:
+        id: whk_01J3T12QFZ
+        url: https://automation.example/hooks/coordsvc
+        event_types: ['orphan.*']
+        groups: [orders]
+        headers: {}
+        description: Restarts what nobody took over
+        enabled: true
+        disabled_reason: null
+        disabled_at: null
+        created_at: '2026-07-27T12:00:00Z'
+        updated_at: '2026-07-27T12:00:00Z'
+        old_secret_expires_at: null
+        counts: {pending: 0, delivered: 12, dead: 0, failing_since: null, next_attempt_at: null}
+    Delivery:
+      summary: Delivered at the first attempt
+      value:
+        id: evt_5d1c.whk_01J3T12QFZ
+        webhook_id: whk_01J3T12QFZ
+        event_id: evt_5d1c
+        event_type: peer.stale
+        status: delivered
+        cause: null
+        test: false
+        created_at: '2026-07-27T12:00:15Z'
+        next_attempt_at: null
+        finished_at: '2026-07-27T12:00:15.2Z'
+        attempt_count: 1
+        attempts:
+          - at: '2026-07-27T12:00:15.1Z'
+            status: 200
+            duration_seconds: 0.05
+            error: null
+            response: ok
+            retry_after_seconds: null
+        event:
+          id: evt_5d1c
+          type: peer.stale
+          timestamp: '2026-07-27T12:00:15Z'
+          data: {group: orders, instance_id: worker-3, epoch: 7}
+    PendingDelivery:
+      summary: Queued, due now
+      value:
+        id: evt_77b0.whk_01J3T12QFZ
+        webhook_id: whk_01J3T12QFZ
+        event_id: evt_77b0
+        event_type: webhook.test
+        status: pending
+        cause: null
+        test: true
+        created_at: '2026-07-27T12:00:15Z'
+        next_attempt_at: '2026-07-27T12:00:15Z'
+        finished_at: null
+        attempt_count: 0
+        attempts: []
+        event:
+          id: evt_77b0
+          type: webhook.test
+          timestamp: '2026-07-27T12:00:15Z'
+          data: {epoch: 7, webhook_id: whk_01J3T12QFZ}
