@@ -8,8 +8,8 @@ info:
     to your own automation when it matters.
 
     **Bodies** are JSON in snake_case. Unknown fields are ignored, so that a newer worker keeps working with an older
-    service. `null` in an optional field means that the field is absent. Wrong types are refused with 400, wrong values
-    with 422, each naming the field by JSON pointer. A body is at most 1 MiB (a batch of heartbeats 8 MiB) and 32
+    service. `null` in an optional field means that the field is absent. `3.0` counts as an integer.
+    Wrong types are refused with 400, wrong values with 422, each naming the field by JSON pointer. A body is at most 1 MiB (a batch of heartbeats 8 MiB) and 32
     levels deep by default.
 
     **Errors** are `application/problem+json` (RFC 9457). `type` is one of the `urn:coordsvc:problem:` names listed at
@@ -194,8 +194,9 @@ paths:
       operationId: postShutdown
       summary: Announce that a peer is leaving
       description: |
-        Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
-        heartbeat with another `incarnation` says that its next process runs. The window ends at
+        Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
+        work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
+        when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
         `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
         A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
         newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
@@ -209,6 +210,9 @@ paths:
               rollingUpdate:
                 summary: A preStop hook
                 value: {instance_id: worker-3, intent: graceful, drain_timeout_seconds: 25}
+              finished:
+                summary: The last call of a worker
+                value: {instance_id: worker-3, incarnation: 2f6c1d0e, intent: graceful, finished: true}
               spot:
                 summary: A spot termination with everything said
                 value:
@@ -697,6 +701,13 @@ paths:
           example: 30s
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
+        - name: version
+          in: query
+          description: |
+            With `wait`: the `version` of the previous answer, or `0` at first. The request also waits while the page has the
+            same records. Use it if you leave some orphans to others.
+          schema: {type: string}
+          example: '0'
       responses:
         '200':
           description: A page of orphan records.
@@ -848,7 +859,7 @@ paths:
       description: |
         Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
         every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-        work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+        work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
         `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 
         A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
@@ -915,6 +926,13 @@ paths:
           example: worker-1
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
+        - name: wait
+          in: query
+          description: |
+            Hold the answer back until a matching active claim is ready or ends, at most this long. The answer is the list
+            as it is then. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+          schema: {type: string, default: '0'}
+          example: 30s
       responses:
         '200':
           description: A page of claims.
@@ -2615,6 +2633,15 @@ components:
           maxItems: 1000
           description: What the peer serves now. Duplicates fold, first order kept. Default - none. Together at most 56 KiB.
           items: {type: string, minLength: 1, maxLength: 255}
+        pending:
+          type: array
+          nullable: true
+          maxItems: 1000
+          description: |
+            What the peer is starting or still stopping. If a draining peer sends both lists, even empty ones, claims on
+            what is in neither become ready. Without `pending` they wait for the end of the drain. The two lists share
+            the limits of `subscriptions`.
+          items: {type: string, minLength: 1, maxLength: 255}
         in_flight_count:
           type: integer
           format: int64
@@ -2688,6 +2715,24 @@ components:
           type: array
           description: What an operator asks of this peer.
           items: {$ref: '#/components/schemas/Directive'}
+        lost:
+          type: array
+          x-go-type-skip-optional-pointer: true
+          description: |
+            What this heartbeat reported although another process has taken it over. Stop that work, and stop reporting
+            it. Absent if there is none.
+          items: {$ref: '#/components/schemas/Loss'}
+    Loss:
+      type: object
+      required: [subscription, holder, fencing_token]
+      properties:
+        subscription: {type: string}
+        holder: {type: string, description: 'The peer that has it now. The sender''s own id means a newer process under that id.'}
+        fencing_token:
+          type: integer
+          format: int64
+          minimum: 0
+          description: The token of the holder's claim; 0 if the service knows of no such claim.
     DirectiveType:
       type: string
       description: '`drain` - announce a shutdown and leave. More may be added; ignore what you do not know.'
@@ -2792,7 +2837,15 @@ components:
           nullable: true
           minLength: 1
           maxLength: 255
-          description: Which process leaves. Default - the last heartbeat's.
+          description: |
+            Which process leaves. Default - the last heartbeat's, unless that process sent its first heartbeat after
+            `initiated_at`; the outcome is then `ignored_stale`.
+        finished:
+          type: boolean
+          nullable: true
+          description: |
+            The process has stopped all its work. The drain ends, everything that it served and nobody else serves is an
+            orphan, and claims on that are ready. No earlier notification is needed. Default - false.
     ShutdownReply:
       type: object
       required: [notification, status, outcome, time_remaining_seconds]
@@ -2976,8 +3029,10 @@ components:
       enum: [open, held, resolved]
     OrphanCause:
       type: string
-      description: What the peer's status was or became.
-      enum: [draining, terminated, stale]
+      description: |
+        What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
+        claimed it and never began.
+      enum: [draining, terminated, stale, dropped]
     OrphanResolution:
       type: string
       description: |
@@ -3022,6 +3077,7 @@ components:
       type: object
       required: [items, next_cursor, total]
       properties:
+        version: {type: string, description: 'Changes when the page has other records. Only if the request had `version`.'}
         items:
           type: array
           description: The records of this page.
@@ -3121,7 +3177,7 @@ components:
       type: string
       description: |
         `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-        the target reports all its subscriptions; `expired` none of these in time.
+        the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
       enum: [pending, delivered, acknowledged, expired, covered]
     Assignment:
       type: object
@@ -3257,12 +3313,24 @@ components:
           minimum: 1
           maximum: 3600
           description: How long the lease lasts from each acquire and renew.
+        group:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          description: The election's group, unless the query names one.
     TermRequest:
       type: object
       required: [identity, epoch]
       properties:
         identity: {type: string, minLength: 1, maxLength: 255, description: 'The holder, as it acquired.'}
-        epoch: {type: integer, format: int64, minimum: 1, description: 'What acquire answered.'}
+        epoch: {type: integer, format: int64, minimum: 0, description: 'What acquire answered. In a release, 0 means any term of the identity.'}
+        group:
+          type: string
+          nullable: true
+          minLength: 1
+          maxLength: 255
+          description: The election's group, unless the query names one.
     ElectionState:
       type: string
       description: '`held` somebody leads; `released` its holder gave it up; `expired` the lease ran out.'

@@ -224,6 +224,7 @@ func (e NodeTerminationKind) Valid() bool {
 // Defines values for OrphanCause.
 const (
 	OrphanCauseDraining   OrphanCause = "draining"
+	OrphanCauseDropped    OrphanCause = "dropped"
 	OrphanCauseStale      OrphanCause = "stale"
 	OrphanCauseTerminated OrphanCause = "terminated"
 )
@@ -232,6 +233,8 @@ const (
 func (e OrphanCause) Valid() bool {
 	switch e {
 	case OrphanCauseDraining:
+		return true
+	case OrphanCauseDropped:
 		return true
 	case OrphanCauseStale:
 		return true
@@ -376,6 +379,9 @@ func (e ListEventsParamsOrder) Valid() bool {
 
 // AcquireRequest defines model for AcquireRequest.
 type AcquireRequest struct {
+	// Group The election's group, unless the query names one.
+	Group *string `json:"group,omitempty"`
+
 	// Identity Who would lead. New for every start of a process (a pod's UID, a name with a start time): two that share one are
 	// taken for the same.
 	Identity string `json:"identity"`
@@ -406,7 +412,7 @@ type Assignment struct {
 	SourceInstanceID *string `json:"source_instance_id"`
 
 	// State `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-	// the target reports all its subscriptions; `expired` none of these in time.
+	// the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
 	State            AssignmentState `json:"state"`
 	Subscriptions    []string        `json:"subscriptions"`
 	TargetInstanceID string          `json:"target_instance_id"`
@@ -446,7 +452,7 @@ type AssignmentRequest struct {
 }
 
 // AssignmentState `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-// the target reports all its subscriptions; `expired` none of these in time.
+// the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
 type AssignmentState string
 
 // Claim defines model for Claim.
@@ -920,6 +926,10 @@ type HeartbeatReply struct {
 	// Leader The identity of the replica that leads; null if nobody.
 	Leader *string `json:"leader"`
 
+	// Lost What this heartbeat reported although another process has taken it over. Stop that work, and stop reporting
+	// it. Absent if there is none.
+	Lost []Loss `json:"lost,omitempty"`
+
 	// NextHeartbeatSeconds When to send the next one; about a third of the timeout, jittered.
 	NextHeartbeatSeconds float64 `json:"next_heartbeat_seconds"`
 
@@ -964,6 +974,11 @@ type HeartbeatRequest struct {
 	// LoadFactor How loaded the peer is; 1 is full. Finite. Shown, not used.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
 
+	// Pending What the peer is starting or still stopping. If a draining peer sends both lists, even empty ones, claims on
+	// what is in neither become ready. Without `pending` they wait for the end of the drain. The two lists share
+	// the limits of `subscriptions`.
+	Pending *[]string `json:"pending,omitempty"`
+
 	// Progress What the process has done so far, as a number that changes whenever work moves on, such as messages handled. Default -
 	// none. Shown, not used.
 	Progress *int64 `json:"progress,omitempty"`
@@ -1000,6 +1015,16 @@ type Liveness struct {
 
 // LivenessStatus defines model for Liveness.Status.
 type LivenessStatus string
+
+// Loss defines model for Loss.
+type Loss struct {
+	// FencingToken The token of the holder's claim; 0 if the service knows of no such claim.
+	FencingToken int64 `json:"fencing_token"`
+
+	// Holder The peer that has it now. The sender's own id means a newer process under that id.
+	Holder       string `json:"holder"`
+	Subscription string `json:"subscription"`
+}
 
 // NodeTermination What the guide's template makes of the handler's event.
 type NodeTermination struct {
@@ -1039,7 +1064,8 @@ type NodeTerminationReply struct {
 
 // Orphan defines model for Orphan.
 type Orphan struct {
-	// Cause What the peer's status was or became.
+	// Cause What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
+	// claimed it and never began.
 	Cause OrphanCause `json:"cause"`
 	Claim *Claim      `json:"claim"`
 
@@ -1082,7 +1108,8 @@ type Orphan struct {
 	Subscription string      `json:"subscription"`
 }
 
-// OrphanCause What the peer's status was or became.
+// OrphanCause What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
+// claimed it and never began.
 type OrphanCause string
 
 // OrphanList defines model for OrphanList.
@@ -1095,6 +1122,9 @@ type OrphanList struct {
 
 	// Total How many records the filters match.
 	Total int `json:"total"`
+
+	// Version Changes when the page has other records. Only if the request had `version`.
+	Version *string `json:"version,omitempty"`
 }
 
 // OrphanResolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
@@ -1425,13 +1455,18 @@ type ShutdownRequest struct {
 	// ExpectedCompletionAt When the peer will be gone, in its own clock, with an offset. Not together with `drain_timeout_seconds`.
 	ExpectedCompletionAt *string `json:"expected_completion_at,omitempty"`
 
+	// Finished The process has stopped all its work. The drain ends, everything that it served and nobody else serves is an
+	// orphan, and claims on that are ready. No earlier notification is needed. Default - false.
+	Finished *bool `json:"finished,omitempty"`
+
 	// Group The peer's group.
 	Group *string `json:"group,omitempty"`
 
 	// InFlightCount Units of work still to finish. Default - what its last heartbeat reported.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
-	// Incarnation Which process leaves. Default - the last heartbeat's.
+	// Incarnation Which process leaves. Default - the last heartbeat's, unless that process sent its first heartbeat after
+	// `initiated_at`; the outcome is then `ignored_stale`.
 	Incarnation *string `json:"incarnation,omitempty"`
 
 	// InitiatedAt When the peer began to leave, in its own clock. Default - on arrival.
@@ -1542,8 +1577,11 @@ type Summary struct {
 
 // TermRequest defines model for TermRequest.
 type TermRequest struct {
-	// Epoch What acquire answered.
+	// Epoch What acquire answered. In a release, 0 means any term of the identity.
 	Epoch int64 `json:"epoch"`
+
+	// Group The election's group, unless the query names one.
+	Group *string `json:"group,omitempty"`
 
 	// Identity The holder, as it acquired.
 	Identity string `json:"identity"`
@@ -1838,6 +1876,10 @@ type ListClaimsParams struct {
 
 	// Cursor `next_cursor` of the page before.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+
+	// Wait Hold the answer back until a matching active claim is ready or ends, at most this long. The answer is the list
+	// as it is then. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
 // ListElectionsParams defines parameters for ListElections.
@@ -1953,6 +1995,10 @@ type ListOrphansParams struct {
 
 	// Cursor `next_cursor` of the page before.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+
+	// Version With `wait`: the `version` of the previous answer, or `0` at first. The request also waits while the page has the
+	// same records. Use it if you leave some orphans to others.
+	Version *string `form:"version,omitempty" json:"version,omitempty"`
 }
 
 // ListPeersParams defines parameters for ListPeers.
@@ -2263,7 +2309,7 @@ type ClientInterface interface {
 	//
 	// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
 	// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-	// work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+	// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
 	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 	//
 	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
@@ -2281,7 +2327,7 @@ type ClientInterface interface {
 	//
 	// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
 	// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-	// work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+	// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
 	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 	//
 	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
@@ -2692,8 +2738,9 @@ type ClientInterface interface {
 
 	// PostShutdownWithBody Announce that a peer is leaving
 	//
-	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
-	// heartbeat with another `incarnation` says that its next process runs. The window ends at
+	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
+	// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
+	// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
 	// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
 	// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
 	// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
@@ -2706,8 +2753,9 @@ type ClientInterface interface {
 
 	// PostShutdown Announce that a peer is leaving
 	//
-	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
-	// heartbeat with another `incarnation` says that its next process runs. The window ends at
+	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
+	// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
+	// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
 	// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
 	// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
 	// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
@@ -3030,7 +3078,7 @@ func (c *Client) ListClaims(ctx context.Context, params *ListClaimsParams, reqEd
 //
 // Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
 // every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-// work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
 // `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 //
 // A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
@@ -3058,7 +3106,7 @@ func (c *Client) CreateClaimWithBody(ctx context.Context, contentType string, bo
 //
 // Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
 // every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-// work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
 // `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 //
 // A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
@@ -3869,8 +3917,9 @@ func (c *Client) ApplyPlan(ctx context.Context, id IDPath, reqEditors ...Request
 
 // PostShutdownWithBody Announce that a peer is leaving
 //
-// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
-// heartbeat with another `incarnation` says that its next process runs. The window ends at
+// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
+// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
+// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
 // `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
 // A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
 // newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
@@ -3893,8 +3942,9 @@ func (c *Client) PostShutdownWithBody(ctx context.Context, contentType string, b
 
 // PostShutdown Announce that a peer is leaving
 //
-// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
-// heartbeat with another `incarnation` says that its next process runs. The window ends at
+// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
+// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
+// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
 // `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
 // A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
 // newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
@@ -4642,6 +4692,18 @@ func NewListClaimsRequest(server string, params *ListClaimsParams) (*http.Reques
 		if params.Cursor != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "cursor", *params.Cursor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -5746,6 +5808,18 @@ func NewListOrphansRequest(server string, params *ListOrphansParams) (*http.Requ
 		if params.Cursor != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "cursor", *params.Cursor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Version != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "version", *params.Version, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -7287,7 +7361,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
 	// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-	// work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+	// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
 	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 	//
 	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
@@ -7305,7 +7379,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
 	// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-	// work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+	// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
 	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 	//
 	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
@@ -7758,8 +7832,9 @@ type ClientWithResponsesInterface interface {
 
 	// PostShutdownWithBodyWithResponse Announce that a peer is leaving
 	//
-	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
-	// heartbeat with another `incarnation` says that its next process runs. The window ends at
+	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
+	// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
+	// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
 	// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
 	// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
 	// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
@@ -7772,8 +7847,9 @@ type ClientWithResponsesInterface interface {
 
 	// PostShutdownWithResponse Announce that a peer is leaving
 	//
-	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
-	// heartbeat with another `incarnation` says that its next process runs. The window ends at
+	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
+	// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
+	// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
 	// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
 	// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
 	// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
@@ -14332,7 +14408,7 @@ func (c *ClientWithResponses) ListClaimsWithResponse(ctx context.Context, params
 //
 // Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
 // every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-// work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
 // `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 //
 // A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
@@ -14356,7 +14432,7 @@ func (c *ClientWithResponses) CreateClaimWithBodyWithResponse(ctx context.Contex
 //
 // Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
 // every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-// work when the claim reads `ready: true` (here, in `GET /v1/claims/{id}` or in a heartbeat's answer);
+// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
 // `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 //
 // A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
@@ -15049,8 +15125,9 @@ func (c *ClientWithResponses) ApplyPlanWithResponse(ctx context.Context, id IDPa
 
 // PostShutdownWithBodyWithResponse Announce that a peer is leaving
 //
-// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
-// heartbeat with another `incarnation` says that its next process runs. The window ends at
+// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
+// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
+// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
 // `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
 // A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
 // newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
@@ -15069,8 +15146,9 @@ func (c *ClientWithResponses) PostShutdownWithBodyWithResponse(ctx context.Conte
 
 // PostShutdownWithResponse Announce that a peer is leaving
 //
-// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on, until a
-// heartbeat with another `incarnation` says that its next process runs. The window ends at
+// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
+// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
+// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
 // `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
 // A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
 // newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even

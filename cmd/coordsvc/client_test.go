@@ -131,18 +131,22 @@ func TestShutdownSendsEveryField(t *testing.T) {
 			"--metadata", `{"node":{"n":12345678901234567890}}`,
 		},
 		{"--instance-id", "w1", "--expected-completion-at", "2026-01-02T03:04:05Z"},
+		{"--instance-id", "w1", "--incarnation", "i", "--finished"},
 	} {
 		code, _, errOut := execute(t, nil, append([]string{"shutdown", "--server", s.URL}, args...)...)
 		require.Equal(t, exitOK, code, errOut)
 	}
+	sent := s.bodies[0]["initiated_at"]
+	assert.Regexp(t, `^20.*Z$`, sent, "without an incarnation, the time tells which process is meant")
 	assert.Equal(t, []map[string]any{
-		{"instance_id": "w1", "intent": "graceful", "drain_timeout_seconds": 30.0},
+		{"instance_id": "w1", "intent": "graceful", "drain_timeout_seconds": 30.0, "initiated_at": sent},
 		{
 			"instance_id": "w1", "group": "g", "incarnation": "i", "intent": "preemption",
 			"drain_timeout_seconds": 90.0, "initiated_at": "2026-01-02T03:04:05Z", "subscriptions": []any{"a"},
 			"in_flight_count": 7.0, "metadata": map[string]any{"node": map[string]any{"n": 12345678901234567890.0}},
 		},
 		{"instance_id": "w1", "intent": "graceful", "expected_completion_at": "2026-01-02T03:04:05Z"},
+		{"instance_id": "w1", "intent": "graceful", "incarnation": "i", "drain_timeout_seconds": 0.0, "finished": true},
 	}, s.bodies)
 }
 

@@ -49,6 +49,11 @@ func (l *loader) load() (loaded, error) {
 		fromFlags[name] = given{text: text, from: fromFlag, as: "--" + name}
 	}
 	l.apply(&result, fromFlags)
+	// Clients read the same variable. A service without TLS has no use for it.
+	if g := result.origins["tls-ca-file"]; g.from == fromEnvironment && result.options.TLS.CertFile == "" {
+		result.options.TLS.CAFile = ""
+		delete(result.origins, "tls-ca-file")
+	}
 	var invalid *app.InvalidOptionsError
 	if err := result.options.Validate(); errors.As(err, &invalid) {
 		l.faults = append(l.faults, l.explain(invalid.Faults, result.origins)...)
@@ -101,11 +106,22 @@ func (l *loader) environment() map[string]given {
 	return values
 }
 
-// notASetting tells variables that bear our prefix for another reason: the clients' server and token, the agent's and
+// clientVariables are reserved for workers, which often share an environment with the service.
+func clientVariables() []string {
+	return []string{
+		"SERVER", "SERVERS", "URL", "TOKEN", "TOKEN_FILE", "CA_FILE", "GROUP", "INSTANCE_ID", "INCARNATION",
+		"SUBSCRIPTIONS", "LABELS", "DRAIN_TIMEOUT", "CLIENT_…", "WORKER_…",
+	}
+}
+
+// notASetting tells variables that bear our prefix for another reason: the clients' own, the agent's and
 // what it tells its child, and the links that Kubernetes gives every pod for a Service called coordsvc or
 // coordsvc-something.
 func notASetting(variable string) bool {
-	return variable == envServer || variable == envToken ||
+	return slices.ContainsFunc(clientVariables(), func(pattern string) bool {
+		prefix, isPrefix := strings.CutSuffix(envPrefix+pattern, "…")
+		return variable == prefix || isPrefix && strings.HasPrefix(variable, prefix)
+	}) ||
 		variable == agent.EnvEndpoint || strings.HasPrefix(variable, agent.EnvEndpoint+"_") ||
 		regexp.MustCompile(`^COORDSVC_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT(_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$`).MatchString(variable)
 }

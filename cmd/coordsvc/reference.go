@@ -116,6 +116,8 @@ the same settings and shows what is in force and why.
 | %s | the agent | the bearer token, where no file holds it |
 | %s | %s | OpenTelemetry's own variables; see [operations](operations.md#traces) |
 `, "`"+envServer+"`", "`"+envToken+"`", "`OTEL_…`", "`coordsvc serve`")
+	b.WriteString("\n`coordsvc serve` ignores the variables that are reserved for workers: `" + envPrefix +
+		strings.Join(clientVariables(), "`, `"+envPrefix) + "`. Without a certificate it also ignores `" + envCAFile + "`.\n")
 	return b.String()
 }
 

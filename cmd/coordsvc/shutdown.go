@@ -21,9 +21,12 @@ func shutdownCommand(s *streams) *cobra.Command {
 		Use:   "shutdown",
 		Short: "Announce that a worker is leaving, and wait for its drain if asked to",
 		Long: `Announce that a worker is leaving. Once this ends with exit code 0, the announcement is durable.
-With --wait it ends when the worker has finished (its last heartbeat said so) or its drain window is over.`,
-		Example: `  # a preStop hook
-  coordsvc shutdown --instance-id "$HOSTNAME" --drain-timeout 45s --wait`,
+With --wait it ends when the worker has finished or its drain window is over.
+With --finished it reports that the worker has stopped, so that the next owner can begin at once.`,
+		Example: `  # before the worker is stopped
+  coordsvc shutdown --instance-id "$HOSTNAME" --drain-timeout 45s
+  # after it has stopped
+  coordsvc shutdown --instance-id "$HOSTNAME" --finished`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			message, err := peer.fields(cmd)
 			if err != nil {
@@ -56,6 +59,7 @@ With --wait it ends when the worker has finished (its last heartbeat said so) or
 type shutdownFlags struct {
 	intent, initiatedAt, completionAt, metadata string
 	drain                                       time.Duration
+	finished                                    bool
 }
 
 func (n *shutdownFlags) register(cmd *cobra.Command) {
@@ -64,21 +68,28 @@ func (n *shutdownFlags) register(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&n.drain, "drain-timeout", 30*time.Second, "time that the worker has to finish, from now")
 	cmd.Flags().StringVar(&n.completionAt, "expected-completion-at", "", "the same as a time, RFC 3339 with offset")
 	cmd.Flags().StringVar(&n.initiatedAt, "initiated-at", "",
-		"when the shutdown began, RFC 3339 with offset; unset: stamped on arrival")
+		"when the shutdown began, RFC 3339 with offset; unset: now")
 	cmd.Flags().StringVar(&n.metadata, "metadata", "",
 		`a JSON object for whoever reads the event, such as '{"node": "n7"}'`)
+	cmd.Flags().BoolVar(&n.finished, "finished", false, "the worker has stopped all its work: end its drain now")
 	cmd.MarkFlagsMutuallyExclusive("drain-timeout", "expected-completion-at")
 }
 
 func (n *shutdownFlags) fill(cmd *cobra.Command, message map[string]any) error {
 	message["intent"] = n.intent
-	if n.completionAt != "" {
+	switch {
+	case n.finished: // an older service knows only the window
+		message["finished"], message["drain_timeout_seconds"] = true, 0
+	case n.completionAt != "":
 		message["expected_completion_at"] = n.completionAt
-	} else {
+	default:
 		message["drain_timeout_seconds"] = n.drain.Seconds()
 	}
 	if n.initiatedAt != "" {
 		message["initiated_at"] = n.initiatedAt
+	} else if message["incarnation"] == nil && n.completionAt == "" {
+		// A retry may arrive after the worker's next start. The time shows that it does not mean that process.
+		message["initiated_at"] = time.Now().UTC().Format(time.RFC3339Nano)
 	}
 	if cmd.Flags().Changed("metadata") {
 		var object map[string]json.RawMessage

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"math"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/coordination"
@@ -36,7 +37,7 @@ func (h *handlers) CreateClaim(
 
 // ListClaims implements apigen.StrictServerInterface.
 func (h *handlers) ListClaims(
-	_ context.Context, request apigen.ListClaimsRequestObject,
+	ctx context.Context, request apigen.ListClaimsRequestObject,
 ) (apigen.ListClaimsResponseObject, error) {
 	p := request.Params
 	at, err := page(p.Limit, p.Cursor)
@@ -51,7 +52,14 @@ func (h *handlers) ListClaims(
 	if err != nil {
 		return nil, err
 	}
-	list, err := h.service.Claims(service.ClaimQuery{
+	read := h.service.Claims
+	if p.Wait != nil {
+		if len(states) > 0 && !slices.Contains(states, coordination.ClaimActive) {
+			return nil, invalid("/wait", "is for active claims; add state=active, or leave state out")
+		}
+		read = func(q service.ClaimQuery) (service.List[service.Claim], error) { return h.service.AwaitClaims(ctx, q) }
+	}
+	list, err := read(service.ClaimQuery{
 		Page: at, Group: value(p.Group), InstanceID: value(p.InstanceID), Subscription: value(p.Subscription),
 		State: states,
 	})

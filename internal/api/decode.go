@@ -63,6 +63,8 @@ func (r *reader) shutdown(b *apigen.ShutdownRequest) {
 			set(&b.Subscriptions, r.texts)
 		case "in_flight_count":
 			set(&b.InFlightCount, r.integer)
+		case "finished":
+			set(&b.Finished, r.boolean)
 		case "metadata":
 			set(&b.Metadata, r.compact)
 		case "group":
@@ -154,6 +156,8 @@ func (r *reader) acquire(b *apigen.AcquireRequest) {
 		switch string(name) {
 		case "identity":
 			b.Identity, _ = r.text()
+		case "group":
+			set(&b.Group, r.text)
 		case "ttl_seconds":
 			b.TTLSeconds, _ = r.float()
 		default:
@@ -163,10 +167,13 @@ func (r *reader) acquire(b *apigen.AcquireRequest) {
 }
 
 func (r *reader) term(b *apigen.TermRequest) {
+	b.Epoch = -1 // a missing epoch must not read as 0, which releases any term
 	r.fields(func(name []byte) {
 		switch string(name) {
 		case "identity":
 			b.Identity, _ = r.text()
+		case "group":
+			set(&b.Group, r.text)
 		case "epoch":
 			b.Epoch, _ = r.integer()
 		default:

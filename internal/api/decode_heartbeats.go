@@ -100,6 +100,8 @@ func (r *reader) heartbeat(hb *coordination.Heartbeat) (wrong wrongFields) {
 			}
 		case "subscriptions":
 			hb.Subscriptions, hb.HasSubscriptions = r.texts()
+		case "pending":
+			hb.Pending, hb.HasPending = r.texts()
 		case "in_flight_count":
 			hb.InFlightCount, hb.HasInFlight = r.integer()
 		case "is_leader":

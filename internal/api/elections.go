@@ -13,8 +13,12 @@ func (h *handlers) AcquireElection(
 	ctx context.Context, request apigen.AcquireElectionRequestObject,
 ) (apigen.AcquireElectionResponseObject, error) {
 	b := request.Body
+	t, err := candidate(request.Params.Group, b.Group, request.Name, b.Identity)
+	if err != nil {
+		return nil, err
+	}
 	e, won, err := h.service.AcquireElection(ctx, service.AcquireRequest{
-		Group: value(request.Params.Group), Name: request.Name, Identity: b.Identity, TTL: duration(b.TTLSeconds),
+		Group: t.Group, GroupInBody: t.GroupInBody, Name: t.Name, Identity: t.Identity, TTL: duration(b.TTLSeconds),
 	})
 	if err != nil {
 		return nil, err
@@ -98,12 +102,24 @@ func (h *handlers) ListElections(
 	}, nil
 }
 
-// term is what a holder says that it holds. A negative epoch is no epoch that the service could judge.
-func term(group *string, name string, b *apigen.TermRequest) (service.Term, error) {
-	if b.Epoch < 0 {
-		return service.Term{}, invalid("/epoch", "is negative; it must be the epoch that acquire answered, at least 1")
+// candidate reads who calls, and about which election. A group in the query wins over one in the body.
+func candidate(inQuery, inBody *string, name, identity string) (service.Term, error) {
+	t := service.Term{Group: value(inQuery), Name: name, Identity: identity}
+	var wrong wrongFields
+	if t.Group == "" && inBody != nil {
+		t.Group, t.GroupInBody = wrong.group(inBody), true
 	}
-	return service.Term{Group: value(group), Name: name, Identity: b.Identity, Epoch: uint64(b.Epoch)}, nil
+	return t, wrong.err()
+}
+
+// term is what a holder says that it holds.
+func term(group *string, name string, b *apigen.TermRequest) (service.Term, error) {
+	t, err := candidate(group, b.Group, name, b.Identity)
+	if b.Epoch < 0 {
+		return t, invalid("/epoch", "is missing or negative; send the epoch that acquire answered")
+	}
+	t.Epoch = uint64(b.Epoch)
+	return t, err
 }
 
 func electionAttempt(e service.Election, identity string, won bool) apigen.ElectionAttempt {

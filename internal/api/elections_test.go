@@ -196,3 +196,24 @@ func TestNotHolderErrorsAreMapped(t *testing.T) {
 	assert.Equal(t, http.StatusConflict, out.problem.Status)
 	assert.Nil(t, out.problem.Holder)
 }
+
+func TestElectionCallsReadTheGroupInTheBodyAndReleaseWithEpochZero(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	var a apigen.ElectionAttempt
+	for _, group := range []string{"default", "one", "two"} {
+		h.want(200, "POST", "/v1/elections/e/acquire", fields{"group": group, "identity": group, "ttl_seconds": 600}).
+			decode(t, &a)
+		assert.Equal(t, []any{group, true}, []any{a.Group, a.IsLeader})
+	}
+	h.want(200, "POST", "/v1/elections/e/renew", fields{"group": "two", "identity": "two", "epoch": a.Epoch})
+	h.want(200, "POST", "/v1/elections/e/renew?group=two", fields{"group": "one", "identity": "two", "epoch": a.Epoch})
+	h.want(422, "POST", "/v1/elections/e/renew", `{"group":"two","identity":"two","epoch":0}`)
+	h.want(422, "POST", "/v1/elections/e/release", `{"group":"two","identity":"two"}`)
+	h.want(409, "POST", "/v1/elections/e/release", `{"group":"two","identity":"one","epoch":0}`)
+	for range 2 {
+		var e apigen.Election
+		h.want(200, "POST", "/v1/elections/e/release", `{"group":"two","identity":"two","epoch":0}`).decode(t, &e)
+		assert.Equal(t, []any{apigen.ElectionStateReleased, a.Epoch}, []any{e.State, e.Epoch})
+	}
+}

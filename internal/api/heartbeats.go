@@ -120,7 +120,7 @@ func inBatch(index int, err error) error {
 // appendHeartbeatReply is json.Marshal(heartbeatReply(reply)), several times as fast for the usual reply, which
 // has no lists.
 func appendHeartbeatReply(dst []byte, reply *service.HeartbeatReply) ([]byte, error) {
-	if len(reply.Claims) > 0 || len(reply.Assignments) > 0 || len(reply.Directives) > 0 || !plain(reply.Leader) {
+	if len(reply.Claims)+len(reply.Assignments)+len(reply.Directives)+len(reply.Lost) > 0 || !plain(reply.Leader) {
 		raw, err := json.Marshal(heartbeatReply(reply))
 		if err != nil {
 			return nil, fmt.Errorf("encode a heartbeat's answer: %w", err)
@@ -172,5 +172,10 @@ func heartbeatReply(reply *service.HeartbeatReply) apigen.HeartbeatReply {
 		Claims:                  each(reply.Claims, claim),
 		Assignments:             each(reply.Assignments, assignment),
 		Directives:              each(reply.Directives, directive),
+		Lost:                    each(reply.Lost, loss),
 	}
+}
+
+func loss(l coordination.Loss) apigen.Loss {
+	return apigen.Loss{Subscription: l.Subscription, Holder: l.Holder, FencingToken: signed(l.FencingToken)}
 }

@@ -26,6 +26,11 @@ func (r *routes) ListOrphans(c echo.Context, params apigen.ListOrphansParams) er
 	return r.api.longPoll(c, params.Wait, func() error { return r.ServerInterface.ListOrphans(c, params) })
 }
 
+// ListClaims implements apigen.ServerInterface.
+func (r *routes) ListClaims(c echo.Context, params apigen.ListClaimsParams) error {
+	return r.api.longPoll(c, params.Wait, func() error { return r.ServerInterface.ListClaims(c, params) })
+}
+
 // GetElection implements apigen.ServerInterface.
 func (r *routes) GetElection(c echo.Context, name string, params apigen.GetElectionParams) error {
 	return r.api.longPoll(c, params.Wait, func() error { return r.ServerInterface.GetElection(c, name, params) })

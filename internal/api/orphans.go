@@ -42,14 +42,14 @@ func (h *handlers) ListOrphans(
 	}
 	cause, err := knownOne[coordination.Status](
 		"/cause", p.Cause,
-		apigen.OrphanCauseDraining, apigen.OrphanCauseTerminated, apigen.OrphanCauseStale,
+		apigen.OrphanCauseDraining, apigen.OrphanCauseTerminated, apigen.OrphanCauseStale, apigen.OrphanCauseDropped,
 	)
 	if err != nil {
 		return nil, err
 	}
 	q := service.OrphanQuery{
 		Page: at, Group: value(p.Group), State: states, Cause: cause, Subscription: value(p.Subscription),
-		InstanceID: value(p.InstanceID), Claimable: value(p.Claimable),
+		InstanceID: value(p.InstanceID), Claimable: value(p.Claimable), Version: value(p.Version),
 	}
 	read := h.service.Orphans
 	if p.Wait != nil {
@@ -64,9 +64,13 @@ func (h *handlers) ListOrphans(
 	if err != nil {
 		return nil, err
 	}
-	return apigen.ListOrphans200JSONResponse{
+	out := apigen.ListOrphans200JSONResponse{
 		Items: each(list.Items, orphan), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
-	}, nil
+	}
+	if p.Version != nil {
+		out.Version = new(service.VersionOf(list))
+	}
+	return out, nil
 }
 
 // GetOrphan implements apigen.StrictServerInterface.

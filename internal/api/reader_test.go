@@ -51,7 +51,7 @@ func TestReaderNamesWhatIsWrongWithABody(t *testing.T) {
 		"Infinity":                  {`{"load_factor":-Infinity}`, "/load_factor", "a digit", true},
 		"a number beyond 64 bits":   {`{"load_factor":1e999}`, "/load_factor", "finite", false},
 		"a leading zero":            {`{"in_flight_count":01}`, "/in_flight_count", "leading zero", true},
-		"a fraction for an integer": {`{"in_flight_count":1.0}`, "/in_flight_count", "without a fraction", false},
+		"a fraction for an integer": {`{"in_flight_count":1.5}`, "/in_flight_count", "must be an integer", false},
 		"an integer beyond 64 bits": {
 			`{"in_flight_count":9223372036854775808}`, "/in_flight_count", "64 bits", false,
 		},
@@ -273,7 +273,7 @@ func FuzzReader(f *testing.F) {
 		`{}`,
 		`{"instance_id":"a","subscriptions":["x","y"],"in_flight_count":3,"load_factor":0.5,"is_leader":true,"labels":{"a":"b"}}`,
 		`{"x":[[{"y":[1,-2.5e+7,null]}]],"group":"\u00e9\ud83d\ude00"}`, `{"instance_id":"a",}`, `[1,2]`, `{"a":01}`,
-		"{\"\xff\":1}", `{"timestamp":"x"}`,
+		"{\"\xff\":1}", `{"timestamp":"x"}`, `{"in_flight_count":3.0,"pending":["a"]}`,
 	} {
 		f.Add([]byte(seed))
 	}
@@ -294,7 +294,7 @@ func FuzzReader(f *testing.F) {
 		var theirs struct {
 			InstanceID    *string           `json:"instance_id"`
 			Subscriptions *[]string         `json:"subscriptions"`
-			InFlightCount *int64            `json:"in_flight_count"`
+			InFlightCount *float64          `json:"in_flight_count"`
 			LoadFactor    *float64          `json:"load_factor"`
 			Labels        map[string]string `json:"labels"`
 		}
@@ -315,7 +315,7 @@ func FuzzReader(f *testing.F) {
 		}
 		assert.Equal(t, value(theirs.InstanceID), hb.InstanceID)
 		assert.Equal(t, theirs.InFlightCount != nil, hb.HasInFlight)
-		assert.Equal(t, value(theirs.InFlightCount), hb.InFlightCount)
+		assert.InDelta(t, value(theirs.InFlightCount), float64(hb.InFlightCount), 0)
 		assert.InDelta(t, value(theirs.LoadFactor), hb.LoadFactor, 0)
 		assert.Equal(t, theirs.Subscriptions != nil, hb.HasSubscriptions)
 		assert.Equal(t, coordination.FoldDuplicates(value(theirs.Subscriptions)), hb.Subscriptions)

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
 )
 
 // text reads a string.
@@ -161,7 +163,7 @@ func (r *reader) boolean() (value, ok bool) {
 	return false, false
 }
 
-// integer reads a whole number written as one: 5.0 and 5e0 are refused.
+// integer reads a whole number.
 func (r *reader) integer() (int64, bool) {
 	if !r.atNumber() {
 		r.mistyped("an integer")
@@ -171,9 +173,9 @@ func (r *reader) integer() (int64, bool) {
 	if r.broken != nil {
 		return 0, false
 	}
-	value, err := strconv.ParseInt(string(raw), 10, 64)
+	value, err := coordination.ParseInteger(string(raw))
 	if err != nil {
-		r.fault("must be an integer of at most 64 bits, without a fraction or an exponent")
+		r.fault(err.Error())
 		return 0, false
 	}
 	return value, true

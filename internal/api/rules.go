@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // The operations that are answered without the strict server.
@@ -145,11 +146,11 @@ func (a *API) subjectOf(ctx context.Context, request any) (subject, error) {
 	case apigen.CreateAssignmentRequestObject:
 		return subject{groupOf(r.Body.Group), r.Body.TargetInstanceID}, nil
 	case apigen.AcquireElectionRequestObject:
-		return subject{groupOf(r.Params.Group), r.Body.Identity}, nil
+		return a.subjectOfTerm(candidate(r.Params.Group, r.Body.Group, r.Name, r.Body.Identity))
 	case apigen.RenewElectionRequestObject:
-		return subject{groupOf(r.Params.Group), r.Body.Identity}, nil
+		return a.subjectOfTerm(term(r.Params.Group, r.Name, r.Body))
 	case apigen.ReleaseElectionRequestObject:
-		return subject{groupOf(r.Params.Group), r.Body.Identity}, nil
+		return a.subjectOfTerm(term(r.Params.Group, r.Name, r.Body))
 
 	case apigen.GetPeerRequestObject:
 		return subject{group: groupOf(r.Params.Group)}, nil
@@ -181,6 +182,10 @@ func (a *API) subjectOf(ctx context.Context, request any) (subject, error) {
 		return subject{group: value(r.Body.Group)}, nil
 	}
 	return a.subjectByID(ctx, request)
+}
+
+func (a *API) subjectOfTerm(t service.Term, err error) (subject, error) {
+	return subject{a.service.ElectionOf(t).Group, t.Identity}, err
 }
 
 // subjectByID looks up what a request names by an id.

@@ -2,15 +2,11 @@ package api
 
 import (
 	"context"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
-
-// defaultDrain is how long a drain takes when the notification does not say.
-const defaultDrain = 30 * time.Second
 
 // PostShutdown implements apigen.StrictServerInterface.
 func (h *handlers) PostShutdown(
@@ -50,12 +46,10 @@ func shutdownMessage(b *apigen.ShutdownRequest) (coordination.Shutdown, error) {
 		HasInFlight:          b.InFlightCount != nil,
 		Metadata:             value(b.Metadata),
 		Incarnation:          value(b.Incarnation),
+		Finished:             value(b.Finished),
 	}
-	switch {
-	case b.DrainTimeoutSeconds != nil:
+	if b.DrainTimeoutSeconds != nil {
 		n.DrainTimeout, n.HasDrainTimeout = duration(*b.DrainTimeoutSeconds), true
-	case b.ExpectedCompletionAt == nil:
-		n.DrainTimeout, n.HasDrainTimeout = defaultDrain, true
 	}
 	return n, wrong.err()
 }

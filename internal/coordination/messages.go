@@ -61,7 +61,10 @@ type Heartbeat struct {
 	HasSubscriptions bool
 	InFlightCount    int64
 	HasInFlight      bool
-	IsLeader         bool
+	// Pending is what the peer is starting or stopping. HasPending tells an empty list from an absent one.
+	Pending    []string
+	HasPending bool
+	IsLeader   bool
 	// LoadFactor is finite and ≥ 0.
 	LoadFactor float64
 	// Progress counts what the process has done, where HasProgress: a peer that sends none is told from one
@@ -95,6 +98,10 @@ type Shutdown struct {
 	// Metadata is the sender's JSON object, kept as it came (raw JSON); nil means {}.
 	Metadata    []byte
 	Incarnation string
+	// Finished: the process has stopped all its work.
+	Finished bool
+	// OnBehalf: the service made it from a cloud's notice, so the process may know nothing of it.
+	OnBehalf bool
 	// ReceivedAt is when another replica received it and passed it on, by which a repeat is known; zero where none did.
 	ReceivedAt time.Time
 }
@@ -134,6 +141,10 @@ const (
 	StatusTerminated Status = "terminated"
 	StatusUnknown    Status = "unknown"
 )
+
+// CauseDropped is the cause of an orphan that a living peer stopped reporting, or claimed and never began. The other
+// causes are statuses of the peer.
+const CauseDropped Status = "dropped"
 
 // Statuses lists them.
 func Statuses() []Status {

@@ -122,3 +122,10 @@ type SubscriptionKey struct {
 	Group        string
 	Subscription string
 }
+
+// Loss is a subscription that a worker reports although another process has taken it over.
+type Loss struct {
+	Subscription, Holder string
+	// FencingToken is that of the holder's claim; 0 if none is known.
+	FencingToken uint64
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -80,6 +81,7 @@ func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 	l.id(&wrong, "/instance_id", h.InstanceID)
 	l.id(&wrong, "/group", h.Group)
 	l.subscriptions(&wrong, h.Subscriptions)
+	l.pending(&wrong, h)
 	l.inFlight(&wrong, h.InFlightCount)
 	if !(h.LoadFactor >= 0) || math.IsInf(h.LoadFactor, 1) {
 		wrong.add("/load_factor", "must be a finite number of at least 0")
@@ -221,6 +223,24 @@ func (l Limits) subscriptions(wrong *fieldErrors, subscriptions []string) {
 	if total > l.SubscriptionsBytes {
 		wrong.add("/subscriptions",
 			fmt.Sprintf("has %d bytes together; a peer may have %d", total, l.SubscriptionsBytes))
+	}
+}
+
+// pending shares the limits of subscriptions, because one record stores both.
+func (l Limits) pending(wrong *fieldErrors, h *Heartbeat) {
+	if len(h.Pending) == 0 {
+		return
+	}
+	for i, name := range h.Pending {
+		l.id(wrong, "/pending/"+strconv.Itoa(i), name)
+	}
+	all, total := FoldDuplicates(slices.Concat(h.Subscriptions, h.Pending)), 0
+	for _, name := range all {
+		total += len(name)
+	}
+	if len(all) > l.Subscriptions || total > l.SubscriptionsBytes {
+		wrong.add("/pending", fmt.Sprintf("has %d names and %d bytes together with subscriptions; a peer may have %d and %d",
+			len(all), total, l.Subscriptions, l.SubscriptionsBytes))
 	}
 }
 

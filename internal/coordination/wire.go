@@ -1,15 +1,15 @@
 package coordination
 
 // DecodeHeartbeat reads a heartbeat in the original protocol's to_dict form, with this service's additive keys
-// (group, incarnation, labels, progress). It judges form and type only; Limits.CheckHeartbeat judges ranges. The error
-// is an *InvalidError.
+// (group, incarnation, labels, progress, pending). It judges form and type only; Limits.CheckHeartbeat judges ranges.
+// The error is an *InvalidError.
 func DecodeHeartbeat(data []byte) (Heartbeat, error) {
 	h := Heartbeat{Group: DefaultGroup}
 	var r wireReader
 	var hasID, hasTimestamp bool
 	names := []string{
 		"instance_id", "timestamp", "subscriptions", "in_flight_count", "is_leader", "load_factor",
-		"group", "incarnation", "labels", "progress",
+		"group", "incarnation", "labels", "progress", "pending",
 	}
 	r.read(data, names, func(i int) {
 		switch i {
@@ -33,6 +33,8 @@ func DecodeHeartbeat(data []byte) (Heartbeat, error) {
 			h.Labels = r.labels()
 		case 9:
 			h.HasProgress = r.integer(&h.Progress)
+		case 10:
+			h.HasPending = r.texts(&h.Pending)
 		}
 	})
 	r.require(!hasID, "instance_id")
@@ -43,7 +45,7 @@ func DecodeHeartbeat(data []byte) (Heartbeat, error) {
 	return h, nil
 }
 
-// DecodeShutdown reads a shutdown notification in the to_dict form, with the additive keys group and incarnation.
+// DecodeShutdown reads a shutdown notification in the to_dict form, plus the keys group, incarnation and finished.
 // A completion before its start is kept as it came: it is a drain of no time. The error is an *InvalidError.
 func DecodeShutdown(data []byte) (Shutdown, error) {
 	n := Shutdown{Group: DefaultGroup}
@@ -51,7 +53,7 @@ func DecodeShutdown(data []byte) (Shutdown, error) {
 	var hasID, hasIntent, hasInitiated, hasCompletion bool
 	names := []string{
 		"instance_id", "intent", "initiated_at", "expected_completion_at", "subscriptions", "in_flight_count",
-		"metadata", "group", "incarnation",
+		"metadata", "group", "incarnation", "finished",
 	}
 	r.read(data, names, func(i int) {
 		switch i {
@@ -73,6 +75,8 @@ func DecodeShutdown(data []byte) (Shutdown, error) {
 			r.group(&n.Group)
 		case 8:
 			r.text(&n.Incarnation)
+		case 9:
+			r.boolean(&n.Finished)
 		}
 	})
 	r.require(!hasID, "instance_id")

@@ -29,6 +29,9 @@ func EncodeHeartbeat(h Heartbeat) []byte {
 	w.group(h.Group)
 	w.optional("incarnation", h.Incarnation)
 	w.labels(h.Labels)
+	if h.HasPending {
+		w.texts("pending", h.Pending)
+	}
 	if h.HasProgress {
 		w.integer("progress", h.Progress)
 	}
@@ -59,6 +62,10 @@ func EncodeShutdown(n Shutdown) []byte {
 	}
 	w.group(n.Group)
 	w.optional("incarnation", n.Incarnation)
+	if n.Finished {
+		w.key("finished")
+		w.out = append(w.out, "true"...)
+	}
 	return w.end()
 }
 

@@ -175,7 +175,7 @@ func (r *wireReader) boolean(to *bool) {
 	}
 }
 
-// integer reads a whole number written as one: 5.0 and 5e0 are refused, as a generated client would.
+// integer reads a whole number.
 func (r *wireReader) integer(to *int64) (present bool) {
 	if r.absent() {
 		return false
@@ -188,9 +188,9 @@ func (r *wireReader) integer(to *int64) (present bool) {
 	if r.scan.fault != "" {
 		return true
 	}
-	value, err := strconv.ParseInt(text, 10, 64)
+	value, err := ParseInteger(text)
 	if err != nil {
-		r.wrong.add(r.at, "must be an integer of at most 64 bits, without a fraction or an exponent")
+		r.wrong.add(r.at, err.Error())
 		return true
 	}
 	*to = value

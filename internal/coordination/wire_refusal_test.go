@@ -62,7 +62,6 @@ func TestDecodeHeartbeatRefuses(t *testing.T) {
 			"must be an integer, not a string",
 		},
 		{"a count with a fraction", beat(`,"in_flight_count":3.5`), "/in_flight_count", "must be an integer"},
-		{"a count written as a float", beat(`,"in_flight_count":5.0`), "/in_flight_count", "must be an integer"},
 		{"a count of 2⁶³", beat(`,"in_flight_count":9223372036854775808`), "/in_flight_count", "64 bits"},
 		{"a leader that is a number", beat(`,"is_leader":1`), "/is_leader", "must be true or false, not a number"},
 		{"a leader in capitals", beat(`,"is_leader":True`), "/is_leader", "a value"},

@@ -99,14 +99,50 @@ func (c *Coordinator) Claims(q service.ClaimQuery) (service.List[service.Claim],
 	v := c.View()
 	list := listing[*state.Claim, service.Claim]{
 		kind: "c", from: v.Claims.Newest,
-		matches: func(r *state.Claim) bool {
-			return (q.Group == "" || q.Group == r.Group) && (q.InstanceID == "" || q.InstanceID == r.Holder) &&
-				(q.Subscription == "" || q.Subscription == r.Subscription) &&
-				(len(q.State) == 0 || slices.Contains(q.State, r.State))
-		},
-		show: func(r *state.Claim) service.Claim { return c.claim(v, r) },
+		matches: func(r *state.Claim) bool { return matchesClaim(&q, r) },
+		show:    func(r *state.Claim) service.Claim { return c.claim(v, r) },
 	}
 	return list.page(q.Page)
+}
+
+// AwaitClaims is Claims after a wait: until a matching active claim is ready or has ended, or until ctx ends.
+func (c *Coordinator) AwaitClaims(ctx context.Context, q service.ClaimQuery) (service.List[service.Claim], error) {
+	if _, _, err := q.Read("c"); err != nil {
+		return service.List[service.Claim]{}, err
+	}
+	var waiting []*state.Claim
+	for ctx.Err() == nil {
+		v, newer := c.ledger.Watch()
+		if slices.ContainsFunc(waiting, func(r *state.Claim) bool { return !v.Claims.ByID(r.ID).Active() }) {
+			break
+		}
+		// A claim that the query names may have ended just before the request.
+		if r := v.Claims.Get(state.Name(q.Group, q.Subscription)); r != nil && r.Holder == q.InstanceID && !r.Active() {
+			break
+		}
+		waiting = activeClaims(v, &q)
+		if slices.ContainsFunc(waiting, func(r *state.Claim) bool { return r.Ready }) {
+			break
+		}
+		awaitChange(ctx, newer)
+	}
+	return c.Claims(q)
+}
+
+// activeClaims are those that match a query. It looks only at the claims of the query's group and holder.
+func activeClaims(v *state.State, q *service.ClaimQuery) (claims []*state.Claim) {
+	for r := range v.Claims.ActiveIn(q.Group, q.InstanceID) {
+		if matchesClaim(q, r) {
+			claims = append(claims, r)
+		}
+	}
+	return claims
+}
+
+func matchesClaim(q *service.ClaimQuery, r *state.Claim) bool {
+	return (q.Group == "" || q.Group == r.Group) && (q.InstanceID == "" || q.InstanceID == r.Holder) &&
+		(q.Subscription == "" || q.Subscription == r.Subscription) &&
+		(len(q.State) == 0 || slices.Contains(q.State, r.State))
 }
 
 func assignment(r *state.Assignment) service.Assignment {

@@ -82,7 +82,8 @@ func (c *Coordinator) conclude(d *state.Draft) {
 		}
 	}
 	c.rules.Conclude(d)
-	if d.Now.Sub(c.term.looked) >= time.Second {
+	expired := func(e state.Event) bool { return e.Type == coordination.EventAssignmentExpired }
+	if d.Now.Sub(c.term.looked) >= time.Second || slices.ContainsFunc(d.Emitted(), expired) {
 		c.term.looked = d.Now
 		for group, auto := range c.opts.AutoAssign {
 			c.rules.AssignVacant(d, group, auto.Strategy, auto.After)

@@ -262,6 +262,7 @@ func (c *Coordinator) publish(ctx context.Context) {
 func (c *Coordinator) Look() {
 	now := c.opts.Now()
 	if missed := c.presence.Look(now); missed > 0 {
+		c.presence.Excuse(missed)
 		c.grantGrace(c.rules.Default.HeartbeatTimeout)
 		c.opts.Metrics.Paused(missed)
 		c.opts.Logger.Warn("own pause made up for", "gap_seconds", missed.Seconds())

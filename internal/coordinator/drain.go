@@ -19,6 +19,9 @@ const defaultDrain = 30 * time.Second
 func (c *Coordinator) Shutdown(ctx context.Context, n coordination.Shutdown) (service.ShutdownReply, error) {
 	n.Group = cmp.Or(n.Group, coordination.DefaultGroup)
 	n.Subscriptions = coordination.FoldDuplicates(n.Subscriptions)
+	if n.Finished && n.ExpectedCompletionAt.IsZero() {
+		n.HasDrainTimeout = true
+	}
 	if !n.HasDrainTimeout && n.ExpectedCompletionAt.IsZero() {
 		n.DrainTimeout, n.HasDrainTimeout = defaultDrain, true
 	}
@@ -34,6 +37,9 @@ func (c *Coordinator) Shutdown(ctx context.Context, n coordination.Shutdown) (se
 		known.ExpectedCompletionAt, known.Subscriptions, true
 	n.InFlightCount, n.HasInFlight = known.InFlightCount, true
 	n.DrainTimeout, n.HasDrainTimeout = 0, false
+	if n.Finished { // readers of the original protocol know only the window
+		n.ExpectedCompletionAt = n.InitiatedAt
+	}
 	if err := c.opts.Bus.PublishShutdown(ctx, n); err != nil {
 		c.opts.Logger.Warn("shutdown notification not published", "group", n.Group, "instance_id", n.InstanceID,
 			"error", err)

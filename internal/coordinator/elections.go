@@ -39,11 +39,23 @@ func inGroup(k coordination.ElectionKey) coordination.ElectionKey {
 	return k
 }
 
-func (c *Coordinator) checkElection(
-	k coordination.ElectionKey, identity string, more ...coordination.FieldError,
-) error {
+// ElectionOf is the election that a call is about.
+func (c *Coordinator) ElectionOf(t service.Term) coordination.ElectionKey {
+	return electionOf(c.View(), &t)
+}
+
+func electionOf(v *state.State, t *service.Term) coordination.ElectionKey {
+	k := inGroup(coordination.ElectionKey{Group: t.Group, Name: t.Name})
+	if t.GroupInBody {
+		return rules.ElectionOf(v, k, t.Identity, t.Epoch)
+	}
+	return k
+}
+
+func (c *Coordinator) checkTerm(t *service.Term, more ...coordination.FieldError) error {
+	k := inGroup(coordination.ElectionKey{Group: t.Group, Name: t.Name})
 	var wrong *coordination.InvalidError
-	if !errors.As(c.checkIDs(id{"/group", k.Group}, id{"/name", k.Name}, id{"/identity", identity}), &wrong) {
+	if !errors.As(c.checkIDs(id{"/group", k.Group}, id{"/name", k.Name}, id{"/identity", t.Identity}), &wrong) {
 		wrong = &coordination.InvalidError{}
 	}
 	if wrong.Fields = append(wrong.Fields, more...); len(wrong.Fields) > 0 {
@@ -56,7 +68,7 @@ func (c *Coordinator) checkElection(
 func (c *Coordinator) AcquireElection(
 	ctx context.Context, r service.AcquireRequest,
 ) (e service.Election, won bool, err error) {
-	k := inGroup(coordination.ElectionKey{Group: r.Group, Name: r.Name})
+	t := service.Term{Group: r.Group, Name: r.Name, Identity: r.Identity, GroupInBody: r.GroupInBody}
 	var more []coordination.FieldError
 	if r.TTL < minElectionTTL || r.TTL > maxElectionTTL {
 		more = append(more, coordination.FieldError{
@@ -65,9 +77,10 @@ func (c *Coordinator) AcquireElection(
 				maxElectionTTL.Seconds()),
 		})
 	}
-	if err := c.checkElection(k, r.Identity, more...); err != nil {
+	if err := c.checkTerm(&t, more...); err != nil {
 		return e, false, err
 	}
+	k := c.ElectionOf(t)
 	name := state.Name(k.Group, k.Name)
 	if held := c.View().Elections.Get(name); held.Held() && held.Identity == r.Identity && held.TTL == r.TTL &&
 		c.renew(name) {
@@ -75,7 +88,7 @@ func (c *Coordinator) AcquireElection(
 		return c.election(held), true, nil
 	}
 	done, err := do(ctx, c, func(d *state.Draft) (made[*state.Election], error) {
-		is, leads, refused := c.rules.Acquire(d, k, r.Identity, r.TTL)
+		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), r.Identity, r.TTL)
 		return made[*state.Election]{is, leads}, refused
 	})
 	switch {
@@ -85,7 +98,8 @@ func (c *Coordinator) AcquireElection(
 	case !done.created:
 		c.opts.Metrics.Acquire("lost")
 	default:
-		c.renew(name) // the lease runs from when it was stored: its holder's began before
+		k = done.record.Key()
+		c.renew(state.Name(k.Group, k.Name)) // the lease runs from when it was stored: its holder's began before
 		c.opts.Metrics.Acquire("won")
 		c.opts.Logger.Info("election won", "group", k.Group, "election", k.Name, "identity", r.Identity,
 			"epoch", done.record.Epoch, "ttl_seconds", r.TTL.Seconds())
@@ -93,23 +107,18 @@ func (c *Coordinator) AcquireElection(
 	return c.election(done.record), done.created, nil
 }
 
-func (c *Coordinator) checkTerm(t *service.Term) (coordination.ElectionKey, error) {
-	k := inGroup(coordination.ElectionKey{Group: t.Group, Name: t.Name})
+// RenewElection extends the holder's lease by its full length.
+func (c *Coordinator) RenewElection(ctx context.Context, t service.Term) (service.Election, error) {
 	var more []coordination.FieldError
 	if t.Epoch == 0 {
 		more = append(more, coordination.FieldError{
-			Pointer: "/epoch", Detail: "is 0 or missing; it must be the epoch that acquire answered, at least 1",
+			Pointer: "/epoch", Detail: "is 0; a renewal needs the epoch that acquire answered, at least 1",
 		})
 	}
-	return k, c.checkElection(k, t.Identity, more...)
-}
-
-// RenewElection extends the holder's lease by its full length.
-func (c *Coordinator) RenewElection(ctx context.Context, t service.Term) (service.Election, error) {
-	k, err := c.checkTerm(&t)
-	if err != nil {
+	if err := c.checkTerm(&t, more...); err != nil {
 		return service.Election{}, err
 	}
+	k := c.ElectionOf(t)
 	held, err := rules.Holds(c.View(), k, t.Identity, t.Epoch)
 	if err != nil || !c.renew(state.Name(k.Group, k.Name)) { // it ended, or is about to: the writer knows
 		held, err = do(ctx, c, func(d *state.Draft) (*state.Election, error) {
@@ -133,18 +142,18 @@ func (c *Coordinator) renew(name string) bool {
 
 // ReleaseElection ends the holder's term; doing so again answers the same.
 func (c *Coordinator) ReleaseElection(ctx context.Context, t service.Term) (service.Election, error) {
-	k, err := c.checkTerm(&t)
-	if err != nil {
+	if err := c.checkTerm(&t); err != nil {
 		return service.Election{}, err
 	}
 	ended, err := do(ctx, c, func(d *state.Draft) (*state.Election, error) {
+		k := electionOf(&d.State, &t)
 		return c.rules.Resign(d, k, t.Identity, t.Epoch, c.leases.Heard(state.Name(k.Group, k.Name)))
 	})
 	if err != nil {
 		return service.Election{}, err
 	}
-	c.opts.Logger.Info("election released", "group", k.Group, "election", k.Name, "identity", t.Identity,
-		"epoch", t.Epoch)
+	c.opts.Logger.Info("election released", "group", ended.Group, "election", t.Name, "identity", t.Identity,
+		"epoch", ended.Epoch)
 	return c.election(ended), nil
 }
 

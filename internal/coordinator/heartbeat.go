@@ -76,16 +76,20 @@ func (c *Coordinator) beat(
 		Leader: c.opts.Elector.CurrentLeader(),
 	}
 	name := state.Name(hb.Group, hb.InstanceID)
-	if p := c.recorded(name); p == nil || rules.Earlier(p, hb.Incarnation) {
+	p := c.recorded(name)
+	if p == nil || rules.Earlier(p, hb.Incarnation) {
 		// Presence hears of it once it is recorded: it remembers nobody for whom there is no room, and an earlier
 		// process says nothing about whether the present one lives, unless it turns out to be that itself.
 		if err = c.takeIn(ctx, hb, presence.Seen{Newest: true}, &reply); err == nil &&
 			reply.Outcome != coordination.OutcomeIgnoredStale {
 			c.hear(now, name, &hb, timeout, from)
 		}
+		p = c.recorded(name)
 	} else if seen, known := c.answerKnown(now, name, p, &hb, from, &reply); !known {
 		err = c.takeIn(ctx, hb, seen, &reply)
+		p = c.recorded(name)
 	}
+	reply.Lost = c.rules.Lost(c.View(), p, &hb)
 	if err != nil {
 		reply.Outcome = coordination.OutcomeRejected
 	}

@@ -168,3 +168,26 @@ func TestWhatANotificationDoesNotSayIsWhatItsPeerReportedLast(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, p.LastSeen.UTC(), orphans.Items[0].LastSeen, "it is heard still")
 }
+
+func TestLookGivesEveryPeerAFullTimeoutAfterAPause(t *testing.T) {
+	t.Parallel()
+	for _, pause := range []time.Duration{time.Second, time.Hour} {
+		c, now := fleet(t, 1, func(int) coordination.Heartbeat { return coordination.Heartbeat{InstanceID: "a"} })
+		staleAfter := func(d time.Duration) bool {
+			for end := now.Add(d); now.Before(end); c.Look() {
+				*now = now.Add(min(look, end.Sub(*now)))
+			}
+			require.NoError(t, c.Turn(t.Context()))
+			return c.View().Peers.Count(coordination.StatusStale) > 0
+		}
+		timeout := c.rules.Default.HeartbeatTimeout
+		require.False(t, staleAfter(timeout-time.Second))
+		*now = now.Add(pause)
+		c.Look()
+		assert.WithinDuration(t, now.Add(timeout), c.Summary().GraceUntil, 0)
+		assert.False(t, staleAfter(timeout))
+		*now = now.Add(time.Second)
+		c.Look()
+		assert.True(t, staleAfter(1), "repeated short pauses do not hide a crash")
+	}
+}

@@ -87,7 +87,7 @@ func (c *Coordinator) checkNotice(n *service.NodeNotice) (json.RawMessage, error
 func announcement(n *service.NodeNotice, p *service.Peer, metadata json.RawMessage) coordination.Shutdown {
 	a := coordination.Shutdown{
 		Group: p.Group, InstanceID: p.InstanceID, Incarnation: p.Incarnation, Intent: n.Intent,
-		DrainTimeout: n.Window, HasDrainTimeout: true, Metadata: metadata,
+		DrainTimeout: n.Window, HasDrainTimeout: true, Metadata: metadata, OnBehalf: true,
 	}
 	if p.LastHeartbeat != nil {
 		a.InFlightCount = p.LastHeartbeat.InFlightCount

@@ -28,6 +28,8 @@ const (
 func rankOf(r *state.Peer) int {
 	rank := rankOther
 	switch {
+	case !r.Gone(): // also with orphans that it dropped: the peer itself is well
+		return rest
 	case r.Overdue:
 		rank = rankOverdue
 	case r.Status == coordination.StatusDraining:

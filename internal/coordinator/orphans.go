@@ -20,7 +20,7 @@ func (c *Coordinator) orphan(v *state.State, o state.Left) service.Orphan {
 	a := o.Episode
 	view := service.Orphan{
 		ID: o.ID, Group: o.Group, Subscription: o.Subscription, InstanceID: o.InstanceID, Episode: a.Number,
-		Cause: a.Cause, Intent: a.Intent, State: o.State, Resolution: o.Resolution, OpenedAt: o.OpenedAt,
+		Cause: a.CauseOf(o.Orphan), Intent: a.Intent, State: o.State, Resolution: o.Resolution, OpenedAt: o.OpenedAt,
 		ResolvedAt: o.ResolvedAt, Deadline: a.Deadline, LastSeen: a.Heard, DismissReason: o.Reason,
 	}
 	view.CoveredBy, _ = named(v.Peers.ServedBy(o.Group, o.Subscription))
@@ -75,7 +75,7 @@ func matchesOrphan(q *service.OrphanQuery, v *state.State, o *state.Left) bool {
 	case q.Group != "" && q.Group != o.Group,
 		q.InstanceID != "" && q.InstanceID != o.InstanceID,
 		q.Subscription != "" && q.Subscription != o.Subscription,
-		q.Cause != "" && q.Cause != o.Episode.Cause,
+		q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan),
 		q.Claimable && len(q.State) > 0 && !slices.Contains(q.State, o.State),
 		q.Q != "" && !strings.Contains(strings.ToLower(o.Subscription), strings.ToLower(q.Q)):
 		return false
@@ -113,18 +113,22 @@ func (c *Coordinator) AwaitOrphans(ctx context.Context, q service.OrphanQuery) (
 	for {
 		_, newer := c.ledger.Watch()
 		list, err := c.Orphans(q)
-		if err != nil || list.Total > 0 {
+		if err != nil || list.Total > 0 && service.VersionOf(list) != q.Version || ctx.Err() != nil {
 			return list, err
 		}
-		select {
-		case <-ctx.Done():
-			return list, nil
-		case <-newer:
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(lookAgain):
-		}
+		awaitChange(ctx, newer)
+	}
+}
+
+// awaitChange waits for a newer view, and at least for lookAgain. After a quiet time it returns with the first change.
+func awaitChange(ctx context.Context, newer <-chan struct{}) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(lookAgain):
+	}
+	select {
+	case <-ctx.Done():
+	case <-newer:
 	}
 }
 

@@ -37,6 +37,8 @@ type sighting struct {
 	beat    Beat
 	overBus bool
 	stamped bool
+	// excused: a pause of this process has restarted its timeout since its newest heartbeat.
+	excused bool
 	clock   clock
 	work    work
 	// intervals are those between its newest heartbeats.
@@ -143,12 +145,28 @@ func (p *Presence) BusUp(doubted time.Time) {
 		return
 	}
 	p.busAway = false
+	p.renewAll(func(s *sighting) bool { return s.overBus })
+}
+
+// Excuse gives every peer a full timeout after a pause of this process. Short pauses do so once between two
+// heartbeats: a process that stalls every few seconds must still detect crashes.
+func (p *Presence) Excuse(pause time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.renewAll(func(s *sighting) bool {
+		again := s.excused
+		s.excused = true
+		return !again || pause > s.timeout/2
+	})
+}
+
+func (p *Presence) renewAll(which func(*sighting) bool) {
 	for _, waiting := range p.silent {
 		next := waiting.Front()
 		for range waiting.Len() { // those that are renewed go to the back, in their order
 			e := next
 			next = e.Next()
-			if s, _ := e.Value.(*sighting); s.overBus {
+			if s, _ := e.Value.(*sighting); which(s) {
 				p.renew(s)
 			}
 		}
@@ -222,7 +240,7 @@ func (p *Presence) Hear(
 	if !s.heard.IsZero() {
 		s.intervals.add(now.Sub(s.heard))
 	}
-	s.at, s.heard, s.overBus = p.at(now), now, overBus
+	s.at, s.heard, s.overBus, s.excused = p.at(now), now, overBus, false
 	if seen.Newest {
 		seen.Progressed = !s.beat.HasProgress || s.beat.InFlightCount == 0 || s.beat.Progress != hb.Progress
 		s.take(now, hb)
@@ -259,7 +277,7 @@ func (s *sighting) take(now time.Time, hb *coordination.Heartbeat) {
 func (w *work) hear(now time.Time, hb *coordination.Heartbeat) {
 	w.ever = w.ever || hb.InFlightCount > 0 || len(hb.Subscriptions) > 0
 	switch {
-	case hb.InFlightCount > 0:
+	case hb.InFlightCount > 0, len(hb.Pending) > 0:
 		w.busyAt, w.idleSince = now, time.Time{}
 	case len(hb.Subscriptions) == 0:
 		w.idleSince = time.Time{}

@@ -88,6 +88,24 @@ func (*Rules) completeAssignments(d *state.Draft, p *state.Peer) {
 	}
 }
 
+// expirePlanned ends what plans assigned to a peer that has left, so that another peer can be chosen. p is nil for a
+// removed peer. An assignment made by hand stays: its author may be waiting for a restart.
+func (*Rules) expirePlanned(d *state.Draft, name string, p *state.Peer) {
+	if p != nil && !p.Gone() {
+		return
+	}
+	target := state.Parts(name)
+	for _, id := range slices.Collect(d.Assignments.For(target[0], target[1])) {
+		if d.Full() {
+			d.Move(name, nil) // the rest is for the next entry
+			return
+		}
+		if a := d.Assignments.Get(id); a.Source == planSource {
+			endAssignment(d, a, coordination.AssignmentExpired, coordination.EventAssignmentExpired)
+		}
+	}
+}
+
 func (*Rules) expireAssignments(d *state.Draft) {
 	for a := d.Assignments.Expired(d.Now); a != nil && !d.Full(); a = d.Assignments.Expired(d.Now) {
 		endAssignment(d, a, coordination.AssignmentExpired, coordination.EventAssignmentExpired)

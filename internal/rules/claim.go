@@ -53,7 +53,7 @@ func (r *Rules) Claim(
 		o := orphan.Episode.Find(k.Subscription)
 		c.OrphanID = o.ID
 		a := orphan.Episode
-		data.InstanceID, data.Cause, data.OrphanIDs, data.LastSeen = orphan.ID, a.Cause, []string{o.ID},
+		data.InstanceID, data.Cause, data.OrphanIDs, data.LastSeen = orphan.ID, a.CauseOf(o), []string{o.ID},
 			optional(a.Heard)
 		data.Intent, data.Deadline = a.Intent, optional(a.Deadline)
 	}
@@ -93,7 +93,7 @@ func (r *Rules) NotBefore(s *state.State, c *state.Claim) (at time.Time) {
 }
 
 // Release gives a claim back; doing so again changes nothing.
-func (*Rules) Release(d *state.Draft, name, id string) (*state.Claim, error) {
+func (r *Rules) Release(d *state.Draft, name, id string) (*state.Claim, error) {
 	c := d.Claims.Get(name)
 	switch {
 	case c == nil || c.ID != id:
@@ -102,6 +102,11 @@ func (*Rules) Release(d *state.Draft, name, id string) (*state.Claim, error) {
 		return c, nil
 	case !c.Active():
 		return nil, coordination.ErrEnded
+	}
+	if holder := d.Peers.Get(state.Name(c.Group, c.Holder)); holder != nil && c.OrphanID == "" {
+		p := *holder
+		drop(d, &p, []string{c.Subscription}, d.Now.Add(r.Timeout(c.Group)))
+		d.PutPeer(&p)
 	}
 	return endClaim(d, c, coordination.ClaimReleased), nil
 }
@@ -130,7 +135,7 @@ func (*Rules) settleClaim(d *state.Draft, c *state.Claim) {
 	holder := d.Peers.Get(state.Name(c.Group, c.Holder))
 	switch {
 	case holder != nil && holder.Gone(), holder == nil && c.Until.IsZero(): // it left, or was removed
-		endClaim(d, c, coordination.ClaimExpired)
+		expireClaim(d, c)
 	case serves(holder, c.Subscription):
 		endClaim(d, c, coordination.ClaimDone)
 	case d.Peers.Served(c.Group, c.Subscription, ""), c.OrphanID != "" && unresolved(d, k) == nil:
@@ -159,10 +164,29 @@ func unresolved(d *state.Draft, k coordination.SubscriptionKey) *state.Peer {
 	return p
 }
 
-// expireClaims ends those whose holder, of whom nobody had heard, was not heard in time.
-func (*Rules) expireClaims(d *state.Draft) {
+// expireClaim ends a claim whose holder is gone. Survivors that follow events saw orphan.claimed last, so it emits
+// orphan.detected again.
+func expireClaim(d *state.Draft, c *state.Claim) {
+	endClaim(d, c, coordination.ClaimExpired)
+	p := unresolved(d, coordination.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
+	if p == nil {
+		return
+	}
+	o := p.Episode.Find(c.Subscription)
+	if o.State == coordination.OrphanOpen && (o.ID == c.OrphanID || o.OpenedAt.Before(d.Now)) {
+		d.Emit(coordination.EventOrphanDetected, orphanData(d, p, []string{c.Subscription}))
+	}
+}
+
+// expireClaims ends the claims of holders that sent no first heartbeat in time. An orphan belongs to a peer, so the
+// holder is recorded as stale if it leaves one.
+func (r *Rules) expireClaims(d *state.Draft) {
 	for c := d.Claims.Unheard(d.Now); c != nil && !d.Full(); c = d.Claims.Unheard(d.Now) {
-		endClaim(d, c, coordination.ClaimExpired)
+		p := &state.Peer{Group: c.Group, ID: c.Holder, FirstSeen: c.ClaimedAt, Status: coordination.StatusUnknown}
+		if c.OrphanID == "" && d.Peers.Get(p.Name()) == nil && r.admit(d, c.Group) == nil {
+			r.leave(d, p, coordination.StatusStale, coordination.EventPeerStale)
+		}
+		expireClaim(d, c)
 	}
 }
 

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -54,23 +55,36 @@ func (r *Rules) Shutdown(
 		return coordination.OutcomeIgnoredStale, nil
 	}
 	drain.Deadline = deadline(d, n, drain, clock).UTC()
-	outcome := coordination.OutcomeAccepted
-	if live := p.Drain; live != nil && p.Status == coordination.StatusDraining && sameProcess(live, drain) {
-		outcome = coordination.OutcomeMerged
+	// Without an incarnation, a notification right after a start may be the previous process's.
+	drain.Unconfirmed = n.OnBehalf || n.Incarnation == "" && d.Now.Sub(p.StartedAt) < r.Timeout(p.Group)
+	finished := finishes(&p, n, drain)
+	outcome := coordination.OutcomeMerged
+	switch live := p.Drain; {
+	case live != nil && sameProcess(live, drain) && (n.Finished || r.overtaken(d, &p, n)):
+		drain = closing(live, drain)
+	case live != nil && sameProcess(live, drain) && p.Status == coordination.StatusDraining:
 		drain = merged(live, drain)
-	} else {
+	default:
+		outcome = coordination.OutcomeAccepted
 		p.Drains++
 	}
 	p.Heard = later(p.Heard, clock.Heard.UTC())
-	if n.HasSubscriptions {
-		p.Serves = n.Subscriptions
+	if n.HasSubscriptions && (len(n.Subscriptions) > 0 || !n.Finished) {
+		if p.Serves = n.Subscriptions; !old.Gone() {
+			drop(d, &p, without(old.Serves, p.Serves), time.Time{})
+		}
 	}
 	if p.Incarnation == "" {
 		p.Incarnation = n.Incarnation
 	}
-	p.Drain, p.Quiet, p.Overdue = drain, false, false
+	p.Drain = drain
+	if finished {
+		markFinished(d, &p)
+	}
+	// A heartbeat from before the notification may lack what the peer has begun since, so it hands nothing over.
+	p.Quiet, p.Overdue, p.HandsOver = !drain.FinishedAt.IsZero(), false, false
 	if outcome == coordination.OutcomeMerged { // that it drains was told
-		r.reviseEpisode(d, &p)
+		r.reviseEpisode(d, &p, p.Serves)
 	} else {
 		r.leave(d, &p, coordination.StatusDraining, coordination.EventPeerDraining)
 	}
@@ -109,8 +123,13 @@ func newDrain(d *state.Draft, p *state.Peer, n *coordination.Shutdown, clock Clo
 // isPast: a notification that came before, one of a superseded incarnation, or one whose window ended more than one
 // timeout before the peer's newest heartbeat was sent.
 func (r *Rules) isPast(p *state.Peer, n *coordination.Shutdown, drain *state.Drain, lives bool, clock Clock) bool {
-	if superseded(p, n.Incarnation, n.InitiatedAt, lives) {
+	if superseded(p, n.Incarnation, n.InitiatedAt, lives) || predates(p, n, clock) {
 		return true
+	}
+	// The last notification of a drain may repeat initiated_at, and may come long after the window.
+	if open := cmp.Or(p.Drain, p.Undone); n.Finished && open != nil && (open == p.Drain || open.FinishedAt.IsZero()) &&
+		open.Incarnation == p.Incarnation && open.InitiatedAt.Equal(n.InitiatedAt) {
+		return false
 	}
 	if live := p.Drain; live != nil && !n.InitiatedAt.IsZero() && live.InitiatedAt.Equal(n.InitiatedAt) &&
 		sameProcess(live, drain) {
@@ -131,6 +150,8 @@ func sameProcess(a, b *state.Drain) bool {
 // deadline is the window's end in our clock.
 func deadline(d *state.Draft, n *coordination.Shutdown, drain *state.Drain, clock Clock) time.Time {
 	switch {
+	case n.Finished:
+		return d.Now
 	case n.HasDrainTimeout:
 		return d.Now.Add(n.DrainTimeout)
 	case !drain.ExpectedCompletionAt.After(drain.InitiatedAt):
@@ -153,6 +174,7 @@ func merged(live, drain *state.Drain) *state.Drain {
 			newest.Intent = other.Intent
 		}
 	}
+	newest.Unconfirmed = live.Unconfirmed && drain.Unconfirmed
 	return &newest
 }
 
@@ -200,7 +222,9 @@ func (r *Rules) endDrain(d *state.Draft, name string) {
 	r.leave(d, &p, coordination.StatusTerminated, coordination.EventPeerTerminated)
 }
 
-func busy(hb *coordination.Heartbeat) bool { return hb.InFlightCount > 0 || len(hb.Subscriptions) > 0 }
+func busy(hb *coordination.Heartbeat) bool { return finishing(hb) || len(hb.Subscriptions) > 0 }
+
+func finishing(hb *coordination.Heartbeat) bool { return hb.InFlightCount > 0 || len(hb.Pending) > 0 }
 
 // idle: the heartbeat says that nothing is left. Only keys that are present count.
 func idle(hb *coordination.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptions && !busy(hb) }
@@ -215,10 +239,25 @@ func (r *Rules) drainOn(d *state.Draft, old, p *state.Peer, hb *coordination.Hea
 	}
 	if over && seen.Newest {
 		p.Quiet = !p.Drain.FinishedAt.IsZero()
-		p.Overdue = !p.Quiet && (hb.InFlightCount > 0 || !hb.HasInFlight && len(hb.Subscriptions) > 0)
+		p.Overdue = !p.Quiet && (finishing(hb) || !hb.HasInFlight && len(hb.Subscriptions) > 0)
 	}
-	putChanged(d, old, p)
+	if begun := begunInDrain(old, p); len(begun) > 0 {
+		r.reviseEpisode(d, p, begun)
+	} else {
+		putChanged(d, old, p)
+	}
 	r.endDrain(d, p.Name())
+}
+
+// begunInDrain lists what a leaving peer reports for the first time: it may have begun a claim just as it was told to
+// stop. The next owner must wait for that, too.
+func begunInDrain(old, p *state.Peer) []string {
+	if !p.Drain.FinishedAt.IsZero() {
+		return nil
+	}
+	room := roomIn(p)
+	return slices.DeleteFunc(without(slices.Concat(p.Reported, p.Pending), old.Reported, old.Pending, p.Serves),
+		func(sub string) bool { return !room.take(sub) })
 }
 
 // putChanged writes a record that says more than that its peer was heard again.
@@ -235,11 +274,11 @@ func isAnother(drain *state.Drain, hb *coordination.Heartbeat) bool {
 	return hb.Incarnation != "" && hb.Incarnation != drain.Incarnation
 }
 
-// rejoins: another process runs under the id, or seems to, where processes have no names: there is work again a while
-// after the one that left was done, or it works on as if nobody had ever said that it leaves.
+// rejoins reports whether a heartbeat ends a drain: another process sends it, there is work again a while after the
+// drain finished, or the process has outlived its announcement. An incarnation may span restarts, as a pod's UID does.
 func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *coordination.Heartbeat, seen *Seen) bool {
-	if hb.Incarnation != "" {
-		return isAnother(p.Drain, hb)
+	if isAnother(p.Drain, hb) {
+		return true
 	}
 	if p.Status != coordination.StatusTerminated || !busy(hb) {
 		return false
@@ -248,7 +287,10 @@ func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *coordination.Heartbea
 	if done := p.Drain.FinishedAt; !done.IsZero() { // its last heartbeats may be under way for a while
 		return d.Now.Sub(done) >= third
 	}
-	if hb.InFlightCount > 0 || seen.IdleSince.IsZero() {
+	if p.Drain.Unconfirmed && len(hb.Subscriptions) > 0 && len(hb.Pending) == 0 {
+		return d.Now.Sub(p.Since) >= third
+	}
+	if finishing(hb) || seen.IdleSince.IsZero() {
 		return false
 	}
 	return d.Now.Sub(seen.IdleSince) >= third && (seen.BusyAt.IsZero() || d.Now.Sub(seen.BusyAt) >= third)

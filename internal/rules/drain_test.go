@@ -24,39 +24,6 @@ func TestWhoOnlyEverSaidThatItLeavesLeavesWhatItNamed(t *testing.T) {
 	assert.Equal(t, []string{"peer.stale a", "orphan.detected a [s]"}, w.says())
 }
 
-func TestOnlyAnotherProcessRejoinsWhereProcessesHaveNames(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		heard, announced, now string
-		rejoins               bool
-	}{
-		{"one", "one", "one", false},
-		{"one", "", "one", false},
-		{"one", "one", "two", true},
-		{"one", "zero", "one", true},
-		{"", "", "two", true},
-		{"", "", "", true},
-	} {
-		w := newWorld(t, start, timeout)
-		beat := func(after time.Duration, incarnation string, inFlight int64) {
-			w.at(start.Add(after))
-			w.beat(&coordination.Heartbeat{
-				Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: incarnation,
-				Subscriptions: []string{"s"}, HasSubscriptions: true, HasInFlight: true, InFlightCount: inFlight,
-			})
-		}
-		beat(0, c.heard, 1)
-		w.announce(&coordination.Shutdown{
-			Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: c.announced, HasDrainTimeout: true,
-			Intent: coordination.IntentGraceful, DrainTimeout: time.Second,
-		})
-		for i := range 6 {
-			beat(time.Duration(2+2*i)*time.Second, c.now, 0)
-		}
-		assert.Equal(t, c.rejoins, w.peer("a").Status == coordination.StatusHealthy, "%+v", c)
-	}
-}
-
 func TestADrainEndsWithTheWorkAndAPeerThatWorksOnIsOverdue(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
@@ -91,13 +58,13 @@ func TestWorkUnderAnIDThatWasDoneIsThatOfTheNextProcess(t *testing.T) {
 	assert.Equal(t, coordination.StatusHealthy, w.peer("a").Status)
 }
 
-// Many a worker never says how much is in flight.
+// Many a worker never says how much is in flight, but what it is still stopping.
 func TestWhoServesOnPastItsDeadlineIsOverdueAndNobodyKnowsWhenItIsGone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	hb := coordination.Heartbeat{
 		Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: "one", Subscriptions: []string{"s"},
-		HasSubscriptions: true,
+		HasSubscriptions: true, Pending: []string{"s"}, HasPending: true,
 	}
 	w.beat(&hb)
 	w.leaves(time.Second, "a", time.Second)

@@ -26,16 +26,30 @@ func (r *Rules) Acquire(
 	}
 	e = &state.Election{
 		Group: k.Group, Name: k.Name, Identity: identity, Epoch: d.Number, State: coordination.ElectionHeld, TTL: ttl,
-		AcquiredAt: d.Now.UTC(),
+		AcquiredAt: d.Now.UTC(), Grouped: true,
 	}
 	if old != nil {
 		e.Epoch = max(e.Epoch, old.Epoch+1)
 	}
 	if old.Held() { // with another lease
-		e.Epoch, e.AcquiredAt = old.Epoch, old.AcquiredAt
+		e.Epoch, e.AcquiredAt, e.Grouped = old.Epoch, old.AcquiredAt, old.Grouped
 	}
 	d.PutElection(e)
 	return e, true, nil
+}
+
+// ElectionOf returns the election of a call that names its group in the body; epoch is 0 if the call has none.
+// Version 4dae72d ignored that group. A term that it granted stays in the default group until it ends, or two would
+// lead.
+func ElectionOf(s *state.State, k coordination.ElectionKey, identity string, epoch uint64) coordination.ElectionKey {
+	own := s.Elections.Get(state.Name(k.Group, k.Name))
+	old := s.Elections.Get(state.Name(coordination.DefaultGroup, k.Name))
+	switch {
+	case old == nil, old.Grouped, own.Held() && own.Identity == identity:
+	case old.Held(), old.Identity == identity && old.Epoch == epoch:
+		k.Group = coordination.DefaultGroup
+	}
+	return k
 }
 
 // Holds returns an election that an identity holds under an epoch, or who does.
@@ -53,10 +67,14 @@ func Holds(s *state.State, k coordination.ElectionKey, identity string, epoch ui
 }
 
 // Resign ends the holder's term, whose lease was last renewed at an instant; doing so again changes nothing.
+// Epoch 0 stands for any term of the identity.
 func (*Rules) Resign(
 	d *state.Draft, k coordination.ElectionKey, identity string, epoch uint64, renewed time.Time,
 ) (*state.Election, error) {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
+	if e != nil && e.Identity == identity && epoch == 0 {
+		epoch = e.Epoch
+	}
 	if e != nil && e.State == coordination.ElectionReleased && e.Identity == identity && e.Epoch == epoch {
 		return e, nil
 	}

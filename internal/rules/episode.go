@@ -21,6 +21,9 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as coordination.Status, eve
 	if p.Episode != nil {
 		a = clone(p.Episode)
 	}
+	if a.Cause == coordination.CauseDropped { // its orphans move into the episode that begins now
+		a.Number, a.Cause, a.OpenedAt = p.Episodes+1, "", p.Since
+	}
 	a.HeldUntil = time.Time{}
 	if as == coordination.StatusStale {
 		a.HeldUntil = r.hold(d, p)
@@ -31,11 +34,13 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as coordination.Status, eve
 		a.Intent, a.Deadline = p.Drain.Intent, p.Drain.Deadline
 	}
 	p.Episodes, p.Episode = a.Number, a
-	found := r.orphan(d, p)
+	found := r.orphan(d, p, p.Serves)
+	dropClaimed(d, p, later(d.Now, a.HeldUntil))
 	if !held(d, p) { // those of a stale peer that announced itself after all
 		for o := range a.Open() {
-			found = found || o.State == coordination.OrphanHeld
-			o.State = coordination.OrphanOpen
+			if o.State == coordination.OrphanHeld {
+				found, o.State, o.Dropped = true, coordination.OrphanOpen, false
+			}
 		}
 	}
 	d.PutPeer(p)
@@ -47,11 +52,11 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as coordination.Status, eve
 	}
 }
 
-// reviseEpisode follows a notification that says more than the one before.
-func (r *Rules) reviseEpisode(d *state.Draft, p *state.Peer) {
+// reviseEpisode follows a notification or a heartbeat that adds to what a leaving peer has said.
+func (r *Rules) reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	p.Episode = clone(p.Episode)
 	p.Episode.Intent, p.Episode.Deadline = p.Drain.Intent, p.Drain.Deadline
-	found := r.orphan(d, p)
+	found := r.orphan(d, p, subs)
 	d.PutPeer(p)
 	if found {
 		d.Emit(coordination.EventOrphanDetected, orphanData(d, p, subscriptions(p.Episode, "")))
@@ -60,9 +65,10 @@ func (r *Rules) reviseEpisode(d *state.Draft, p *state.Peer) {
 
 // orphan adds an orphan for each subscription of the peer that its episode does not have yet, and reports whether
 // one is uncovered.
-func (*Rules) orphan(d *state.Draft, p *state.Peer) (found bool) {
-	for _, sub := range p.Serves {
-		if p.Episode.Find(sub) != nil {
+func (*Rules) orphan(d *state.Draft, p *state.Peer, subs []string) (found bool) {
+	for _, sub := range subs {
+		if o := p.Episode.Find(sub); o != nil && (!o.Dropped || o.State != coordination.OrphanResolved) {
+			o.Dropped = false
 			continue
 		}
 		o := state.Orphan{
@@ -77,9 +83,18 @@ func (*Rules) orphan(d *state.Draft, p *state.Peer) (found bool) {
 		default:
 			found = true
 		}
-		p.Episode.Orphans = append(p.Episode.Orphans, o)
+		putOrphan(p.Episode, &o)
 	}
 	return found
+}
+
+// putOrphan adds an orphan, in place of a resolved one of the same subscription.
+func putOrphan(a *state.Episode, o *state.Orphan) {
+	if old := a.Find(o.Subscription); old != nil {
+		*old = *o
+	} else {
+		a.Orphans = append(a.Orphans, *o)
+	}
 }
 
 func clone(a *state.Episode) *state.Episode {
@@ -88,10 +103,10 @@ func clone(a *state.Episode) *state.Episode {
 	return &c
 }
 
-// subscriptions lists those of an episode whose orphans are in a state; "": all.
+// subscriptions lists those of an episode whose orphans are in a state, "" for any, and have the episode's cause.
 func subscriptions(a *state.Episode, in coordination.OrphanState) (subs []string) {
 	for i := range a.Orphans {
-		if in == "" || a.Orphans[i].State == in {
+		if o := &a.Orphans[i]; a.CauseOf(o) == a.Cause && (in == "" || o.State == in) {
 			subs = append(subs, a.Orphans[i].Subscription)
 		}
 	}
@@ -101,12 +116,15 @@ func subscriptions(a *state.Episode, in coordination.OrphanState) (subs []string
 // orphanData describes some subscriptions of a peer's episode.
 func orphanData(d *state.Draft, p *state.Peer, subs []string) coordination.EventData {
 	data := coordination.EventData{
-		Group: p.Group, InstanceID: p.ID, Cause: p.Episode.Cause, Subscriptions: subs, Uncovered: []string{},
+		Group: p.Group, InstanceID: p.ID, Cause: coordination.CauseDropped, Subscriptions: subs, Uncovered: []string{},
 		Intent: p.Episode.Intent, Deadline: optional(p.Episode.Deadline), LastSeen: optional(p.Episode.Heard),
 	}
 	most, room := max(1, maxNamedInAll/max(1, len(subs))), maxNamedBytes
 	for _, sub := range subs {
 		o := p.Episode.Find(sub)
+		if !o.Dropped {
+			data.Cause = p.Episode.Cause
+		}
 		data.OrphanIDs = append(data.OrphanIDs, o.ID)
 		if o.State != coordination.OrphanResolved {
 			data.Uncovered = append(data.Uncovered, sub)
@@ -141,12 +159,15 @@ func servers(d *state.Draft, group, sub, but string) (ids []string) {
 	return ids
 }
 
-// comeBack makes a peer healthy: it serves what it reports, and what it left open is its own again.
+// comeBack makes a peer healthy: it serves what it reports, and those orphans are its own again.
 func (r *Rules) comeBack(d *state.Draft, p *state.Peer, event coordination.EventType) {
 	from := p.Status
-	p.Status, p.Since, p.Serves, p.Quiet, p.Overdue = coordination.StatusHealthy, d.Now.UTC(), p.Reported, false, false
+	p.Status, p.Since, p.Serves = coordination.StatusHealthy, d.Now.UTC(), serving(p)
+	p.Quiet, p.Overdue, p.HandsOver = false, false, false
 	emitStatus(d, event, p, from)
-	r.closeEpisode(d, p, coordination.ResolvedRecovered)
+	r.rankReplaced(d, p, nil)
+	forgetDrops(p, func(drop state.Drop) bool { return drop.Due.IsZero() })
+	keepDropped(d, p)
 	if from == coordination.StatusStale {
 		countReturn(d, p)
 	}
@@ -214,15 +235,17 @@ func (*Rules) Dismiss(d *state.Draft, name, id, reason string) error {
 	return nil
 }
 
-// settle compares what was left behind, where something moved, with who serves it: what a healthy peer serves is taken
-// over, and open again when the last one that did is gone without a record of its own. One peer's record is written at
-// a time; where others left the same behind, that has the next one looked at.
+// settle ends the orphans and drops that a healthy peer serves now. It writes one peer's record at a time; if other
+// peers left the same subscription behind, that write queues the next one.
 func (r *Rules) settle(d *state.Draft) {
 	for name := range d.Unsettled() {
-		if old := d.Peers.Get(name); old != nil && old.Episode != nil {
+		if old := d.Peers.Get(name); old != nil {
 			p := *old
+			served := forgetDrops(&p, func(drop state.Drop) bool {
+				return d.Peers.Served(p.Group, drop.Subscription, "")
+			})
 			taken := r.takeOver(d, &p)
-			if reopened := reopen(d, &p); taken || reopened {
+			if reduced := !p.Gone() && keepDropped(d, &p); reduced || taken || len(served) > 0 {
 				d.PutPeer(&p)
 			}
 		}
@@ -248,31 +271,4 @@ func (*Rules) takeOver(d *state.Draft, p *state.Peer) (taken bool) {
 		}) || taken
 	}
 	return taken
-}
-
-// reopen opens what was taken over and nobody serves any more, where no other record tells of it: it is vacant since
-// now, and told of once what its peer left behind is.
-func reopen(d *state.Draft, p *state.Peer) bool {
-	found, in := false, coordination.OrphanOpen
-	if held(d, p) {
-		in = coordination.OrphanHeld
-	}
-	a := clone(p.Episode)
-	for i := range a.Orphans {
-		o := &a.Orphans[i]
-		if o.Resolution != coordination.ResolvedTakenOver || d.Peers.Served(p.Group, o.Subscription, "") ||
-			d.Peers.LeftBy(p.Group, o.Subscription).ID != p.ID {
-			continue
-		}
-		o.State, o.Resolution, o.OpenedAt, o.ResolvedAt = in, "", d.Now.UTC(), time.Time{}
-		found = true
-	}
-	if !found {
-		return false
-	}
-	p.Episode = a
-	if in == coordination.OrphanOpen {
-		d.Emit(coordination.EventOrphanDetected, orphanData(d, p, subscriptions(a, "")))
-	}
-	return true
 }

@@ -30,7 +30,20 @@ func Known(p *state.Peer, hb *coordination.Heartbeat) bool {
 		return false
 	}
 	return (hb.Incarnation == "" || hb.Incarnation == p.Incarnation) && slices.Equal(p.Reported, hb.Subscriptions) &&
-		maps.Equal(p.Labels, hb.Labels)
+		maps.Equal(p.Labels, hb.Labels) && slices.Equal(p.Pending, hb.Pending) && p.HandsOver == handsOver(p, hb)
+}
+
+func handsOver(p *state.Peer, hb *coordination.Heartbeat) bool {
+	return p.Drain != nil && hb.HasPending && hb.HasSubscriptions
+}
+
+// serving is what a healthy peer serves: what it reports, and what it served before and is still stopping.
+func serving(p *state.Peer) []string {
+	if len(p.Pending) == 0 {
+		return p.Reported
+	}
+	starting := without(p.Pending, p.Serves)
+	return slices.Concat(p.Reported, without(p.Pending, p.Reported, starting))
 }
 
 // Heartbeat takes in one that brings something new; lives: somebody was heard under its id within the timeout.
@@ -59,7 +72,7 @@ func (r *Rules) Heartbeat(
 	if restarted {
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
-		seen = Seen{Newest: true}
+		p.StartedAt, seen = d.Now.UTC(), Seen{Newest: true}
 	}
 	r.report(d, &p, hb, seen.Newest)
 	if seen.Newest {
@@ -71,7 +84,9 @@ func (r *Rules) Heartbeat(
 	}
 	switch {
 	case p.Drain == nil && p.Status == coordination.StatusHealthy:
-		p.Serves = p.Reported
+		p.Serves = serving(&p)
+		r.rankReplaced(d, &p, old.Serves)
+		drop(d, &p, without(old.Serves, p.Serves), d.Now.Add(r.Timeout(p.Group)))
 		d.PutPeer(&p)
 	case p.Drain == nil:
 		r.comeBack(d, &p, coordination.EventPeerRecovered)
@@ -88,11 +103,12 @@ func (r *Rules) Heartbeat(
 // report takes what a heartbeat says of its sender.
 func (*Rules) report(d *state.Draft, p *state.Peer, hb *coordination.Heartbeat, newest bool) {
 	p.Heard = d.Now.UTC()
-	if p.Incarnation == "" {
-		p.Incarnation = hb.Incarnation
+	if p.Incarnation == "" && hb.Incarnation != "" {
+		p.Incarnation, p.StartedAt = hb.Incarnation, p.Heard
 	}
 	if newest {
 		p.Reported, p.Labels = hb.Subscriptions, hb.Labels
+		p.Pending, p.HandsOver = hb.Pending, handsOver(p, hb)
 	}
 }
 

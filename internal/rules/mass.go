@@ -66,7 +66,9 @@ func (*Rules) openHeld(d *state.Draft) {
 		p := *old
 		p.Episode = clone(p.Episode)
 		for o := range p.Episode.Open() {
-			o.State = coordination.OrphanOpen
+			if o.State == coordination.OrphanHeld { // the event must name it, so it gets the episode's cause
+				o.State, o.Dropped = coordination.OrphanOpen, !p.Gone()
+			}
 		}
 		d.PutPeer(&p)
 		d.Emit(coordination.EventOrphanDetected, orphanData(d, &p, subscriptions(p.Episode, "")))

@@ -184,16 +184,13 @@ func TestOnlyTheNewestOfWhatEndedIsKept(t *testing.T) {
 	assert.Greater(t, again.Token, uint64(keptEnded), "tokens grow, though nobody remembers the last one")
 }
 
-func TestWhatIsVacantAgainDuringAHoldIsToldAfterIt(t *testing.T) {
+func TestAHeldOrphanOpensAfterTheHoldIfItsPeerComesBackWithoutIt(t *testing.T) {
 	t.Parallel()
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")
-	w.beats(at+timeout+2*time.Second, "b", 1, "s")
-	w.says()
-	w.beats(at+timeout+3*time.Second, "b", 1)
-	assert.Empty(t, w.says())
+	w.beats(at+timeout+3*time.Second, "a", 1)
 	assert.Equal(t, 1, w.orphans(coordination.OrphanHeld))
-	w.beats(at+2*timeout+time.Second, "b", 1)
+	w.beats(at+2*timeout+time.Second, "a", 1)
 	assert.Equal(t, []string{"orphan.detected a [s]"}, w.says())
 }
 

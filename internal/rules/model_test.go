@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -32,6 +33,8 @@ type model struct {
 	// claims are the subscriptions that somebody claimed, tokens the largest one for each.
 	claims map[string]*state.Claim
 	tokens map[string]uint64
+	// owed is when each subscription was last served or claimed: a timeout later it must be an orphan.
+	owed map[string]time.Time
 }
 
 // pass lets time decide.
@@ -46,20 +49,20 @@ func (m *model) pass(now time.Time) {
 	}
 	for sub, c := range m.claims {
 		holder := m.peers[c.Holder]
-		if holder == nil && now.Sub(c.ClaimedAt) >= timeout || holder != nil && holder.gone() || m.served(sub) ||
-			c.OrphanID != "" && !m.left(sub) {
+		if holder == nil && now.Sub(c.ClaimedAt) >= timeout || holder != nil && holder.gone() || m.served(sub) {
+			if holder == nil && c.OrphanID == "" && now.Sub(c.ClaimedAt) >= timeout {
+				m.peers[c.Holder] = &modelPeer{status: coordination.StatusStale}
+				m.pass(now) // for its other claims
+			}
 			delete(m.claims, sub)
 		}
 	}
 }
 
-func (m *model) served(sub string) bool { return m.some(sub, false) }
-func (m *model) left(sub string) bool   { return m.some(sub, true) }
-
-func (m *model) some(sub string, gone bool) bool {
+func (m *model) served(sub string) bool {
 	for _, p := range m.peers {
 		for _, serves := range p.serves {
-			if serves == sub && p.gone() == gone {
+			if serves == sub && !p.gone() {
 				return true
 			}
 		}
@@ -110,6 +113,7 @@ func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		w := newWorld(t, start, timeout)
 		m := model{peers: map[string]*modelPeer{}, claims: map[string]*state.Claim{}, tokens: map[string]uint64{}}
+		m.owed = map[string]time.Time{}
 		for step := range 200 {
 			w.at(w.now.Add(time.Duration(rnd.IntN(6)) * time.Second))
 			w.tick()
@@ -141,8 +145,12 @@ func (m *model) step(w *world, rnd *rand.Rand) {
 		beat()
 	case n < 60:
 		within := time.Duration(rnd.IntN(3)) * 5 * time.Second
+		was := w.peer(id)
 		w.leaves(w.now.Sub(start), id, within)
-		m.leave(id, w.now.Add(within))
+		// A peer that has just finished begins no second drain.
+		if p == nil || !p.idle || was.Drain == nil || w.now.Sub(was.Drain.FinishedAt) >= timeout {
+			m.leave(id, w.now.Add(within))
+		}
 	case n < 65 && p != nil && p.gone(): // it has finished
 		w.beats(w.now.Sub(start), id, 0)
 		if p.heard, p.idle, p.reported = w.now, true, nil; p.status == coordination.StatusDraining && p.worked {
@@ -157,14 +165,16 @@ func (m *model) step(w *world, rnd *rand.Rand) {
 			p.heard = w.now // it has a full timeout to be heard
 			p.comeBack()
 			m.pass(w.now)
+			m.compare(w, "after a cancelled drain")
 			beat()
 		}
 	case n < 73:
 		_ = w.entry(func(d *state.Draft) error { w.rules.Remove(d, name, "removed"); return nil })
 		w.presence.Leave(name)
 		delete(m.peers, id)
+		clear(m.owed) // its orphans are removed with it
 		for sub, c := range m.claims {
-			if p != nil && c.Holder == id {
+			if p != nil && c.Holder == id || c.OrphanID != "" && unresolved(&w.draft, on(sub)) == nil {
 				delete(m.claims, sub)
 			}
 		}
@@ -192,7 +202,7 @@ func (m *model) tryClaim(w *world, sub, id string) {
 	var held *coordination.HeldError
 	if errors.As(err, &held) {
 		if err = held.Reason; errors.Is(err, coordination.ErrHeld) { // who left it flaps
-			require.True(w.t, m.left(sub))
+			require.False(w.t, m.served(sub))
 			return
 		}
 	}
@@ -220,7 +230,14 @@ func (m *model) compare(w *world, when string) {
 
 	for i := range 4 {
 		for _, sub := range []string{fmt.Sprint("s", i), fmt.Sprint("s", i, "+")} {
-			require.Equal(w.t, m.left(sub) && !m.served(sub), open[sub], "%s: %s is open", when, sub)
+			if since, owed := m.owed[sub]; m.served(sub) {
+				require.False(w.t, open[sub], "%s: %s is served and an orphan", when, sub)
+				m.owed[sub] = w.now
+			} else if c := m.claims[sub]; c != nil && m.peers[c.Holder] != nil {
+				m.owed[sub] = w.now
+			} else if owed && w.now.Sub(since) >= timeout && !heldDrop(w, sub) {
+				require.True(w.t, open[sub], "%s: %s is lost", when, sub)
+			}
 			c, is := m.claims[sub], w.draft.Claims.Get(state.Name(coordination.DefaultGroup, sub))
 			require.Equal(w.t, c != nil, is.Active(), "%s: %s is claimed", when, sub)
 			if c != nil && is.Ready && !c.Ready {
@@ -231,6 +248,16 @@ func (m *model) compare(w *world, when string) {
 			}
 		}
 	}
+}
+
+// heldDrop reports whether a drop waits because its peer flaps.
+func heldDrop(w *world, sub string) bool {
+	for _, p := range w.draft.Peers.All() {
+		if p.Flapping && slices.ContainsFunc(p.Drops, func(d state.Drop) bool { return d.Subscription == sub }) {
+			return true
+		}
+	}
+	return false
 }
 
 // ready demands that nobody works on what a holder may begin with.

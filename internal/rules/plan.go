@@ -20,15 +20,25 @@ const (
 	planSource = "coordsvc-plan"
 )
 
+// awaited reports whether an assignment's target may still begin. After it acknowledged, it has one timeout to claim
+// or report the subscriptions.
+func (r *Rules) awaited(d *state.Draft, a *state.Assignment) bool {
+	if !a.Open() && (a.State != coordination.AssignmentAcknowledged || d.Now.Sub(a.EndedAt) >= r.Timeout(a.Group)) {
+		return false
+	}
+	target := d.Peers.Get(state.Name(a.Group, a.Target))
+	return target == nil && a.Open() || target != nil && !target.Gone()
+}
+
 // Vacant lists what a plan for a group may give away, in the order of the names: what was left behind, and nobody
 // claims or was assigned.
-func Vacant(s *state.State, group string) (vacant []coordination.Vacancy) {
-	taken := map[string]bool{}
+func (r *Rules) Vacant(d *state.Draft, group string) (vacant []coordination.Vacancy) {
+	s, taken := &d.State, map[string]bool{}
 	for _, o := range s.Orphans("", coordination.OrphanHeld) {
 		taken[o.Subscription] = taken[o.Subscription] || o.Group == group
 	}
 	for _, a := range s.Assignments.All() {
-		if a.Group == group && a.Open() {
+		if a.Group == group && r.awaited(d, a) {
 			for _, sub := range a.Subscriptions {
 				taken[sub] = true
 			}
@@ -73,8 +83,8 @@ func Candidates(s *state.State, group string) (able []coordination.Candidate) {
 }
 
 // Plan proposes who takes over what nobody serves in a group, and keeps the proposal. It assigns nothing.
-func (*Rules) Plan(d *state.Draft, group string, by coordination.Strategy) *state.Plan {
-	vacant, able := Vacant(&d.State, group), Candidates(&d.State, group)
+func (r *Rules) Plan(d *state.Draft, group string, by coordination.Strategy) *state.Plan {
+	vacant, able := r.Vacant(d, group), Candidates(&d.State, group)
 	p := &state.Plan{
 		ID: d.ID("pln"), Group: group, Strategy: by, CreatedAt: d.Now.UTC(), ExpiresAt: d.Now.Add(planTTL).UTC(),
 		Basis: coordination.Basis(by, able),
@@ -89,7 +99,7 @@ func (*Rules) Plan(d *state.Draft, group string, by coordination.Strategy) *stat
 
 // Apply turns a plan into assignments, if what it rests on is still so; doing so again changes nothing. They are made
 // as entries have room.
-func (*Rules) Apply(d *state.Draft, id string) (*state.Plan, error) {
+func (r *Rules) Apply(d *state.Draft, id string) (*state.Plan, error) {
 	old := d.Plans.Get(id)
 	switch {
 	case old == nil:
@@ -97,7 +107,7 @@ func (*Rules) Apply(d *state.Draft, id string) (*state.Plan, error) {
 	case !old.AppliedAt.IsZero():
 		return old, nil
 	}
-	if err := stillHolds(d, old); err != nil {
+	if err := r.stillHolds(d, old); err != nil {
 		return nil, err
 	}
 	p := *old
@@ -110,12 +120,12 @@ func (*Rules) Apply(d *state.Draft, id string) (*state.Plan, error) {
 }
 
 // stillHolds looks at what a plan rests on.
-func stillHolds(d *state.Draft, p *state.Plan) error {
+func (r *Rules) stillHolds(d *state.Draft, p *state.Plan) error {
 	if !d.Now.Before(p.ExpiresAt) {
 		return &coordination.ChangedError{What: "it could be applied until " + p.ExpiresAt.Format(time.RFC3339)}
 	}
 	open := map[string]string{}
-	for _, v := range Vacant(&d.State, p.Group) {
+	for _, v := range r.Vacant(d, p.Group) {
 		open[v.Subscription] = v.OrphanID
 	}
 	able := Candidates(&d.State, p.Group)
@@ -176,7 +186,7 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 
 // AssignVacant assigns by a strategy what nobody took over for so long, as far as the entry has room.
 func (r *Rules) AssignVacant(d *state.Draft, group string, by coordination.Strategy, after time.Duration) {
-	vacant := slices.DeleteFunc(Vacant(&d.State, group),
+	vacant := slices.DeleteFunc(r.Vacant(d, group),
 		func(v coordination.Vacancy) bool { return d.Now.Sub(v.OpenedAt) < after })
 	if len(vacant) == 0 {
 		return

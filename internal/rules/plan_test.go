@@ -119,3 +119,31 @@ func TestAPlanGivesNothingToAStuckPeerNorToOneThatIsToDrain(t *testing.T) {
 	assert.Equal(t, []coordination.Candidate{{InstanceID: "able"}},
 		Candidates(&w.draft.State, coordination.DefaultGroup))
 }
+
+func TestAssignVacantChoosesAgainWhenTheTargetLeavesOrNeverBegins(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, start, timeout)
+	assign := func() []string {
+		_ = w.entry(func(d *state.Draft) error {
+			w.rules.AssignVacant(d, coordination.DefaultGroup, coordination.StrategyLeastLoaded, 0)
+			return nil
+		})
+		return w.says()
+	}
+	w.beats(0, "a", 1, "s")
+	w.beats(0, "b", 0)
+	w.beats(0, "c", 0)
+	w.leaves(0, "a", 0)
+	assert.Equal(t, []string{"assignment.created b"}, assign())
+	w.leaves(0, "b", time.Minute)
+	assert.Equal(t, []string{"peer.draining b", "assignment.expired b"}, w.says())
+	require.Equal(t, []string{"assignment.created c"}, assign())
+	require.NoError(t, w.entry(func(d *state.Draft) error {
+		_, err := w.rules.Acknowledge(d, w.emitted[0].Data.AssignmentID)
+		return err
+	}))
+	w.beats(timeout-1, "c", 0)
+	assert.Empty(t, assign())
+	w.beats(timeout, "c", 0)
+	assert.Equal(t, []string{"assignment.created c"}, assign())
+}

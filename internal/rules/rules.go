@@ -36,7 +36,7 @@ func (r *Rules) StuckAfter(group string) time.Duration { return r.settings(group
 func (r *Rules) Conclude(d *state.Draft) {
 	r.expireDrains(d)
 	for _, step := range []func(*state.Draft){
-		r.follow, r.settle, r.settleClaims, r.expireClaims, r.expireAssignments, r.expireDirectives,
+		r.follow, r.settle, r.settleClaims, r.expireClaims, r.openDrops, r.expireAssignments, r.expireDirectives,
 		r.announceConflicts, r.endMassStaleness, r.openHeld, r.endFlapping, r.assignPlanned,
 		r.forget, r.forgetPlans, r.endSilences, r.forgetWebhooks,
 	} {
@@ -53,6 +53,7 @@ func (r *Rules) follow(d *state.Draft) {
 		if p != nil {
 			r.completeAssignments(d, p)
 		}
+		r.expirePlanned(d, m.Name, p)
 		r.answer(d, m.Name, p)
 		r.followConflicts(d, state.Parts(m.Name)[0], m.Served)
 		if d.Full() {

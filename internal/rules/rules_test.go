@@ -87,7 +87,7 @@ func TestADrainEndsAtItsDeadline(t *testing.T) {
 		})
 }
 
-func TestWhatAPeerLeavesIsTakenOverOpenedAgainAndItsOwnOnceItIsBack(t *testing.T) {
+func TestWhatAPeerLeavesIsTakenOverOrItsOwnOnceItIsBack(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s", "u")
@@ -96,66 +96,15 @@ func TestWhatAPeerLeavesIsTakenOverOpenedAgainAndItsOwnOnceItIsBack(t *testing.T
 	assert.Equal(t, []string{"peer.draining a", "orphan.detected a [s u]"}, w.says())
 	w.beats(2*time.Second, "b", 1, "s")
 	assert.Equal(t, []string{"peer.joined b", "orphan.resolved a taken_over [s]"}, w.says())
-	w.beats(3*time.Second, "b", 1)
-	assert.Equal(t, []string{"orphan.detected a [s u]"}, w.says(),
-		"its last cover is gone, and no record of its own tells of that")
 	assert.Equal(t, coordination.StatusTerminated, w.status(11*time.Second, "a"))
-	assert.Equal(t, []string{"peer.terminated a", "orphan.escalated a [s u]"}, w.says())
+	assert.Equal(t, []string{"peer.terminated a", "orphan.escalated a [u]"}, w.says())
 	w.at(start.Add(12 * time.Second))
 	w.beats(12*time.Second, "a", 0, "s", "u")
-	w.beats(18*time.Second, "a", 0, "s", "u")
-	assert.Equal(t, []string{"peer.rejoined a", "orphan.resolved a recovered [s u]"}, w.says(),
+	w.beats(12*time.Second, "b", 1, "s")
+	w.beats(17*time.Second, "a", 0, "s", "u")
+	assert.Equal(t, []string{"peer.rejoined a", "orphan.resolved a recovered [u]"}, w.says(),
 		"it works on as if it had never left")
 	assert.Nil(t, w.peer("a").Episode)
-}
-
-func TestWhatIsVacantAgainIsVacantSinceThen(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, start, timeout)
-	w.beats(0, "a", 1, "s")
-	w.leaves(time.Second, "a", 0)
-	w.beats(2*time.Second, "b", 1, "s")
-	w.beats(9*time.Second, "b", 1)
-	o := w.peer("a").Episode.Find("s")
-	assert.Equal(t, coordination.OrphanOpen, o.State)
-	assert.Equal(t, start.Add(9*time.Second), o.OpenedAt)
-}
-
-func TestWhatTheLastOneWhoTookItOverGivesUpIsOpenAgain(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, start, timeout)
-	w.beats(0, "a", 1, "s")
-	w.beats(0, "b", 1, "s")
-	w.leaves(time.Second, "a", 0)
-	assert.Equal(t, coordination.StatusStale, w.status(timeout+1, "b"))
-	assert.Equal(t, []string{"peer.stale b", "orphan.detected b [s]"}, w.says())
-	w.beats(timeout+2, "b", 1, "u") // and it is b's no more
-	assert.Equal(t, []string{"peer.recovered b", "orphan.resolved b recovered [s]", "orphan.detected a [s]"}, w.says())
-}
-
-func TestOfWhatManyLeftTheNewestRecordIsOpenAgain(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, start, timeout)
-	for i := range 3 {
-		w.beats(0, fmt.Sprint("w", i), 1, "s")
-	}
-	for i := range 3 {
-		w.leaves(time.Duration(i+1)*time.Second, fmt.Sprint("w", i), time.Minute)
-	}
-	assert.Equal(t, []string{"peer.draining w2", "orphan.detected w2 [s]"}, w.says())
-	w.beats(4*time.Second, "a", 1, "s")
-	assert.Equal(t, []string{"peer.joined a", "orphan.resolved w2 taken_over [s]"}, w.says())
-	w.beats(5*time.Second, "a", 1)
-	assert.Equal(t, []string{"orphan.detected w2 [s]"}, w.says())
-	w.beats(6*time.Second, "b", 1, "s")
-	w.leaves(7*time.Second, "b", time.Minute)
-	assert.Equal(t, []string{"peer.draining b", "orphan.detected b [s]"}, w.says())
-	require.NoError(t, w.entry(func(d *state.Draft) error {
-		w.rules.Remove(d, w.peer("b").Name(), "removed")
-		return nil
-	}))
-	assert.Equal(t, []string{"orphan.resolved b removed [s]", "peer.removed b", "orphan.detected w2 [s]"}, w.says(),
-		"the record that told of it is gone")
 }
 
 func TestWhatIsCoveredWhenItsPeerLeavesIsNoOrphan(t *testing.T) {

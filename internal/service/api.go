@@ -102,6 +102,8 @@ type Coordinator interface {
 	Claim(ctx context.Context, r ClaimRequest) (c Claim, created bool, err error)
 	ClaimByID(id string) (Claim, error)
 	Claims(q ClaimQuery) (List[Claim], error)
+	// AwaitClaims is Claims after a wait: until a matching active claim is ready or has ended, or until ctx ends.
+	AwaitClaims(ctx context.Context, q ClaimQuery) (List[Claim], error)
 	ReleaseClaim(ctx context.Context, id string) (Claim, error)
 
 	Assign(ctx context.Context, a coordination.Assignment) (Assignment, error)
@@ -117,6 +119,8 @@ type Coordinator interface {
 
 	// AcquireElection makes one attempt; whether it won is whether it leads afterwards.
 	AcquireElection(ctx context.Context, r AcquireRequest) (e Election, won bool, err error)
+	// ElectionOf is the election that a call is about.
+	ElectionOf(t Term) coordination.ElectionKey
 	RenewElection(ctx context.Context, t Term) (Election, error)
 	ReleaseElection(ctx context.Context, t Term) (Election, error)
 	Election(k coordination.ElectionKey) (Election, error)

@@ -32,6 +32,8 @@ type AcquireRequest struct {
 	Name     string
 	Identity string
 	TTL      time.Duration
+	// GroupInBody is as in Term.
+	GroupInBody bool
 }
 
 // Term names what a holder says that it holds.
@@ -40,6 +42,8 @@ type Term struct {
 	Name     string
 	Identity string
 	Epoch    uint64
+	// GroupInBody: only the body of the request named Group. See rules.ElectionOf.
+	GroupInBody bool
 }
 
 // ElectionQuery filters and pages elections. Order is by group, then name.

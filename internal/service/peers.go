@@ -20,6 +20,8 @@ type HeartbeatReply struct {
 	Claims      []Claim
 	Assignments []Assignment
 	Directives  []Directive
+	// Lost is what the heartbeat reported although another process has taken it over.
+	Lost []coordination.Loss
 }
 
 // Directive is an operator's request to a worker, handed out in its heartbeat replies.

@@ -1,6 +1,8 @@
 package service
 
 import (
+	"fmt"
+	"hash/fnv"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
@@ -45,6 +47,17 @@ type OrphanQuery struct {
 	Claimable bool
 	// Claimed keeps unresolved ones that somebody claims.
 	Claimed bool
+	// Version is that of a page which the caller has seen: it does not end a wait.
+	Version string
+}
+
+// VersionOf identifies the orphans of a page.
+func VersionOf(list List[Orphan]) string {
+	h := fnv.New64a()
+	for i := range list.Items {
+		h.Write([]byte(list.Items[i].ID))
+	}
+	return fmt.Sprintf("%d-%x", list.Total, h.Sum64())
 }
 
 // Claim is one peer's exclusive right to take over one subscription.

@@ -15,7 +15,7 @@ import (
 // it is about, and one more command of any size fit in between that and most.
 const (
 	MostRecords, fullRecords, commandRecords = 126, 100, 50
-	MostBytes, fullBytes, commandBytes       = 360 << 10, 175 << 10, 48 << 10
+	MostBytes, fullBytes, commandBytes       = 360 << 10, 110 << 10, 48 << 10
 )
 
 // Draft is the next entry while it is made: the writer's own state, at one instant.
@@ -140,7 +140,7 @@ func (d *Draft) Settle() {
 		}
 	}
 	for name, p := range d.Peers.All() {
-		if p.Episode != nil {
+		if p.Episode != nil || len(p.Drops) > 0 {
 			d.unsettled.Insert(name)
 		}
 	}

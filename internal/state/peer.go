@@ -26,15 +26,24 @@ type Peer struct {
 	// Earlier are those before it, and Began what the sender's clock showed when it took over.
 	Earlier []string  `json:"earlier,omitempty"`
 	Began   time.Time `json:"began,omitzero"`
+	// StartedAt is when the first heartbeat of the incarnation arrived.
+	StartedAt time.Time `json:"started_at,omitzero"`
 
 	// IDConflict is another process that runs under the same id.
 	IDConflict *IDConflict `json:"id_conflict,omitempty"`
 
-	// Reported is what the newest heartbeat named. Serves is the same, or what the notification names that the
-	// peer leaves by.
+	// Reported is what the newest heartbeat named. Serves is the same with what the peer is still stopping, or
+	// what its shutdown notification names.
 	Reported []string          `json:"reported,omitempty"`
 	Serves   []string          `json:"serves,omitempty"`
 	Labels   map[string]string `json:"labels,omitempty"`
+	// Pending is what the peer is starting or stopping.
+	Pending []string `json:"pending,omitempty"`
+	// Drops are subscriptions that it no longer serves, and that are not orphans yet.
+	Drops []Drop `json:"drops,omitempty"`
+	// Yields ranks the peer on subscriptions that it reports although another peer took them over. Of the peers that
+	// serve one, the lowest rank owns it. Absent means 0.
+	Yields map[string]int `json:"yields,omitempty"`
 
 	// Drains counts the notifications. Drain is the one that the peer leaves by, Undone the newest that it
 	// came back from.
@@ -44,6 +53,8 @@ type Peer struct {
 	// Overdue: past the deadline with work in flight. Quiet: nobody needs to wait for it any more.
 	Overdue bool `json:"overdue,omitempty"`
 	Quiet   bool `json:"quiet,omitempty"`
+	// HandsOver: its newest heartbeat in this drain listed all that it still runs, so the rest can be taken over.
+	HandsOver bool `json:"hands_over,omitempty"`
 
 	// Swings are the newest returns from staleness; Holds counts how often the peer's orphans were held since
 	// it began to flap.
@@ -56,6 +67,13 @@ type Peer struct {
 	// Episodes counts the times that it was gone; Episode is the one that lasts.
 	Episodes uint64   `json:"episodes,omitempty"`
 	Episode  *Episode `json:"episode,omitempty"`
+}
+
+// Drop is a subscription that lost its last worker.
+type Drop struct {
+	Subscription string `json:"subscription"`
+	// Due is when it becomes an orphan. Zero: a shutdown notification left it out, so it waits for "finished".
+	Due time.Time `json:"due,omitzero"`
 }
 
 // IDConflict is an earlier process of a peer that goes on beside the present one.
@@ -79,6 +97,8 @@ type Drain struct {
 	Incarnation          string          `json:"incarnation,omitempty"`
 	// FinishedAt is when the process said that nothing is left.
 	FinishedAt time.Time `json:"finished_at,omitzero"`
+	// Unconfirmed: the process may not be leaving at all, so its work in flight does not make it a late worker.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 // Stuck is the count that does not move, and since when.
@@ -87,7 +107,8 @@ type Stuck struct {
 	Since    time.Time `json:"since"`
 }
 
-// Episode is one stay outside of healthy, with every subscription that was left behind.
+// Episode is one stay outside of healthy, with every subscription that was left behind. A healthy peer has one
+// while subscriptions that it dropped are orphans.
 type Episode struct {
 	Number   uint64              `json:"number"`
 	Cause    coordination.Status `json:"cause"`
@@ -110,6 +131,16 @@ type Orphan struct {
 	ResolvedAt   time.Time                `json:"resolved_at,omitzero"`
 	State        coordination.OrphanState `json:"state"`
 	Reason       string                   `json:"reason,omitempty"`
+	// Dropped: the peer does not run it, whatever the peer's status is.
+	Dropped bool `json:"dropped,omitempty"`
+}
+
+// CauseOf is the cause of one of the episode's orphans.
+func (a *Episode) CauseOf(o *Orphan) coordination.Status {
+	if o.Dropped {
+		return coordination.CauseDropped
+	}
+	return a.Cause
 }
 
 // Name is the record's.
@@ -187,6 +218,49 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 			d.unsettled.Insert(by.Name())
 		}
 	}
+	for _, sub := range changed {
+		for by := range d.Peers.listed(byDrop, group, sub) {
+			d.unsettled.Insert(by)
+		}
+	}
+	if p != nil && !p.Gone() && p.Episode != nil {
+		d.unsettled.Insert(name)
+	}
+}
+
+// Set returns the names of some lists as a set.
+func Set(lists ...[]string) map[string]bool {
+	set := map[string]bool{}
+	for _, list := range lists {
+		for _, name := range list {
+			set[name] = true
+		}
+	}
+	return set
+}
+
+// mayRun lists the orphans' subscriptions that a leaving peer may still work on.
+func (p *Peer) mayRun() (subs []string) {
+	if p.Episode == nil {
+		return nil
+	}
+	runs := Set(p.Reported, p.Pending)
+	for i := range p.Episode.Orphans {
+		if o := &p.Episode.Orphans[i]; !o.Dropped && (!p.HandsOver || runs[o.Subscription]) {
+			subs = append(subs, o.Subscription)
+		}
+	}
+	return subs
+}
+
+// nextDrop is when the first of the peer's drops is due; zero for never.
+func (p *Peer) nextDrop() (at time.Time) {
+	for _, drop := range p.Drops {
+		if !drop.Due.IsZero() && (at.IsZero() || drop.Due.Before(at)) {
+			at = drop.Due
+		}
+	}
+	return at
 }
 
 // difference lists what is in one of two lists, and not in both.

@@ -25,6 +25,8 @@ const (
 	byStatus
 	byLabel
 	byOrphan
+	byDrop
+	byDropDue
 
 	countStatuses = 0
 	countStanding = 1
@@ -43,6 +45,11 @@ func newPeers() Peers {
 		for _, sub := range p.Serves {
 			list(p.Group, sub, as)
 		}
+		for o := range p.Episode.Open() {
+			if o.Dropped {
+				list(p.Group, o.Subscription, served)
+			}
+		}
 	})
 	t.by(func(p *Peer, list func(key ...string)) { // byLeft: see LeftBy
 		if p.Episode != nil {
@@ -60,7 +67,7 @@ func newPeers() Peers {
 		if p.Status == coordination.StatusTerminated {
 			end = p.Since
 		}
-		for _, sub := range p.left() {
+		for _, sub := range p.mayRun() {
 			list(p.Group, sub, string(p.Status), EventName(math.MaxUint64-uint64(end.UnixNano())))
 		}
 	})
@@ -70,6 +77,9 @@ func newPeers() Peers {
 		}
 	})
 	t.by(func(p *Peer, list func(key ...string)) { // byGone: those who can be forgotten
+		if !p.nextDrop().IsZero() {
+			return
+		}
 		if p.Episode == nil && p.Gone() || p.Episode.over() && (p.Status == coordination.StatusStale || p.Quiet) {
 			list("", dueKey(p.Since))
 			list(p.Group, dueKey(p.Since))
@@ -99,7 +109,17 @@ func newPeers() Peers {
 		}
 	})
 	t.by(func(p *Peer, list func(key ...string)) { p.Episode.places(list) }) // byOrphan
-	t.counting(func(p *Peer, count func(n int, of ...string)) {              // countStatuses
+	t.by(func(p *Peer, list func(key ...string)) {                           // byDrop
+		for _, drop := range p.Drops {
+			list(p.Group, drop.Subscription)
+		}
+	})
+	t.by(func(p *Peer, list func(key ...string)) { // byDropDue
+		if at := p.nextDrop(); !at.IsZero() {
+			list(dueKey(at))
+		}
+	})
+	t.counting(func(p *Peer, count func(n int, of ...string)) { // countStatuses
 		count(1, p.Group, string(p.Status))
 		count(1, string(p.Status))
 		count(1, p.Group, "")
@@ -204,7 +224,7 @@ func (t *Peers) ServedBy(group, subscription string) iter.Seq[string] {
 	return t.listed(byServed, group, subscription, serving)
 }
 
-// NotServedBy are the names of the peers that are to serve a subscription, and are not healthy.
+// NotServedBy are the names of the peers that are to serve a subscription, and are not healthy or dropped it.
 func (t *Peers) NotServedBy(group, subscription string) iter.Seq[string] {
 	return t.listed(byServed, group, subscription, served)
 }
@@ -219,7 +239,7 @@ func (t *Peers) Served(group, subscription, but string) bool {
 	return false
 }
 
-// LeftBy is who left a subscription behind and is still gone; nil for nobody. Of several it is the newest whose record
+// LeftBy is who left a subscription behind, or dropped it; nil for nobody. Of several it is the newest whose record
 // is open, else the newest whose record is held, else the newest.
 func (t *Peers) LeftBy(group, subscription string) *Peer {
 	return first(&t.Table, byLeft, group, subscription)
@@ -244,6 +264,9 @@ func (t *Peers) LongestGone(group string) *Peer {
 
 // NoLongerHeld is the first peer of whose orphans nobody was told yet, and everybody may be; nil for none.
 func (t *Peers) NoLongerHeld(now time.Time) *Peer { return due(&t.Table, byHeld, now) }
+
+// WithDueDrop is the first peer with a drop that is due; nil for none.
+func (t *Peers) WithDueDrop(now time.Time) *Peer { return due(&t.Table, byDropDue, now) }
 
 // NoLongerFlapping is the first flapping peer that has not swung for long enough; nil for none.
 func (t *Peers) NoLongerFlapping(now time.Time) *Peer { return due(&t.Table, byFlapping, now) }

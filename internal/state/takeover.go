@@ -73,6 +73,22 @@ func newClaims() Claims {
 // HeldBy are the names of the active claims of a peer.
 func (t *Claims) HeldBy(group, id string) iter.Seq[string] { return t.listed(byHolder, group, id) }
 
+// ActiveIn are the active claims of one holder in a group. Without a holder they are those of the group, and without a
+// group all.
+func (t *Claims) ActiveIn(group, holder string) iter.Seq[*Claim] {
+	under := groupPart(group)
+	if group != "" && holder != "" {
+		under = append(under, holder)
+	}
+	return func(yield func(*Claim) bool) {
+		for entry := range t.listed(byHolder, under...) {
+			if parts := Parts(entry); len(parts) >= 2 && !yield(t.Get(Name(parts[len(parts)-2:]...))) {
+				return
+			}
+		}
+	}
+}
+
 // Newest are the claims with their places, the newest first, from a place on.
 func (t *Claims) Newest(from string) iter.Seq2[string, *Claim] {
 	return placed(&t.Table, claimsByPlace, from)
@@ -310,6 +326,8 @@ type Election struct {
 	// RenewedAt is when the lease was last extended, once it is over: until then only memory knows.
 	RenewedAt time.Time `json:"renewed_at,omitzero"`
 	EndedAt   time.Time `json:"ended_at,omitzero"`
+	// Grouped: the version that granted the term read the group from request bodies too.
+	Grouped bool `json:"grouped,omitempty"`
 }
 
 // Key names the election.

@@ -105,7 +105,7 @@ func TestWrongAddressesNameTheParameter(t *testing.T) {
 		{"/peers?sort=size", http.StatusBadRequest, "/sort: must be name, heartbeat, load or version"},
 		{"/peers?label=x", http.StatusBadRequest, "/label: must be name=value"},
 		{"/orphans?state=dead", http.StatusBadRequest, "/state: must be open, held, resolved or all"},
-		{"/orphans?cause=healthy", http.StatusBadRequest, "/cause: must be draining, terminated or stale"},
+		{"/orphans?cause=healthy", http.StatusBadRequest, "/cause: must be draining, terminated, stale or dropped"},
 		{"/orphans?claim=maybe", http.StatusBadRequest, "/claim: must be no or yes"},
 		{"/events?type=peer.born", http.StatusBadRequest, "/type: must be peer.*, peer.joined,"},
 		{"/events?cursor=nonsense", http.StatusBadRequest, "/cursor"},

@@ -80,7 +80,13 @@ func claimOptions() []option {
 }
 
 func causeOptions() []option {
-	return []option{{"", "Any cause"}, {"draining", "Draining"}, {"terminated", "Terminated"}, {"stale", "Stale"}}
+	return []option{
+		{"", "Any cause"},
+		{"draining", "Draining"},
+		{"terminated", "Terminated"},
+		{"stale", "Stale"},
+		{"dropped", "Dropped"},
+	}
 }
 
 func flagOptions() []option {

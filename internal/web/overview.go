@@ -161,6 +161,8 @@ func statusLabel(st coordination.Status) string {
 		return "Terminated"
 	case coordination.StatusUnknown:
 		return "Unknown"
+	case coordination.CauseDropped:
+		return "Dropped"
 	}
 	return string(st)
 }

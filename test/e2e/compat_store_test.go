@@ -169,3 +169,24 @@ func TestCompatReleasedStoreOnConsul(t *testing.T) {
 	}
 	checkReleasedStore(t, start)
 }
+
+func TestCompatElectionStaysInTheDefaultGroupUntilItIsFree(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s, err := tryServeWith(t, releasedProgram, nil, dir)
+	require.NoError(t, err)
+	acquire := func(identity string, ttl int) object {
+		return s.post(200, "/v1/elections/e/acquire", object{"group": "g", "identity": identity, "ttl_seconds": ttl})
+	}
+	term := object{"group": "g", "identity": "holder", "epoch": acquire("holder", 600)["epoch"]}
+	s.terminate()
+	s = serve(t, dir)
+	assert.Equal(t, term["epoch"], acquire("holder", 900)["epoch"])
+	assert.Equal(t, "holder", acquire("rival", 600)["current_leader"])
+	for _, call := range []string{"renew", "release", "release"} {
+		assert.Equal(t, "default", s.post(200, "/v1/elections/e/"+call, term)["group"])
+	}
+	next := acquire("rival", 600)
+	assert.Equal(t, []any{"g", true}, []any{next["group"], next["is_leader"]})
+	assert.Greater(t, next["epoch"], term["epoch"])
+}

@@ -101,7 +101,7 @@ func TestCompatMetricSeries(t *testing.T) {
 		s.drain("a")
 		s.post(201, "/v1/claims", object{"instance_id": "b", "subscription": "a"})
 		s.post(200, "/v1/elections/e/acquire", object{"identity": "b", "ttl_seconds": 60})
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/metrics", nil)
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/metrics", http.NoBody)
 		require.NoError(t, err)
 		resp, err := s.client.Do(req)
 		require.NoError(t, err)

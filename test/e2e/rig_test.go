@@ -111,7 +111,7 @@ func tryServeIn(t *testing.T, env []string, dir string, args ...string) (*servic
 }
 
 // tryServeWith is tryServeIn with another build of the service.
-func tryServeWith(t *testing.T, program string, env []string, dir string, args ...string) (*service, error) {
+func tryServeWith(t *testing.T, build string, env []string, dir string, args ...string) (*service, error) {
 	t.Helper()
 	s := &service{
 		t: t, exited: make(chan struct{}),
@@ -121,7 +121,7 @@ func tryServeWith(t *testing.T, program string, env []string, dir string, args .
 		"serve", "--listen", "127.0.0.1:0", "--data-dir", dir, "--log-format", "json", "--heartbeat-timeout", "2s",
 	}, args...)
 	s.cmd = command(context.WithoutCancel(t.Context()), args...)
-	s.cmd.Path, s.cmd.Env = program, append(s.cmd.Env, env...)
+	s.cmd.Path, s.cmd.Env = build, append(s.cmd.Env, env...)
 	pipe, err := s.cmd.StderrPipe()
 	require.NoError(t, err)
 	require.NoError(t, s.cmd.Start())

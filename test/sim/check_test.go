@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -48,9 +49,14 @@ func (w *world) check() {
 	for _, k := range w.workers {
 		p := s.Peers.Get(state.Name("g", k.hb.InstanceID))
 		switch {
+		case k.ended && !k.leaving: // its last call may have been lost
 		case p == nil:
 			if !k.silent {
 				w.failf("%s is not known", k.hb.InstanceID)
+			}
+		case k.manner == outlives:
+			if k.silent == (p.Status == coordination.StatusHealthy) {
+				w.failf("%s outlives its announcement and is %s; silent %t", p.ID, p.Status, k.silent)
 			}
 		case k.leaving && p.Status != coordination.StatusTerminated,
 			!k.leaving && !k.silent && p.Status == coordination.StatusStale,
@@ -60,6 +66,7 @@ func (w *world) check() {
 	}
 	w.checkOrphans(s)
 	w.checkClaims(s)
+	w.checkNothingRunsTwice(s)
 	w.checkElections(s)
 	w.checkReceived()
 	for _, r := range w.replicas {
@@ -69,22 +76,17 @@ func (w *world) check() {
 	}
 }
 
-// checkOrphans compares what is recorded with what is so: a subscription that somebody left and nobody serves is open
-// once at least, and one that is served never.
+// checkOrphans: no served subscription is an orphan, and no drop is overdue. checkEntry has shown that nothing is lost.
 func (w *world) checkOrphans(s *state.State) {
-	open, left := map[string]bool{}, map[string]bool{}
 	for _, p := range s.Peers.All() {
-		for _, sub := range p.Serves {
-			left[sub] = left[sub] || p.Gone()
-		}
 		for o := range p.Episode.Open() {
-			open[o.Subscription] = true
+			if s.Peers.Served("g", o.Subscription, "") {
+				w.failf("%s is served and an orphan", o.Subscription)
+			}
 		}
 	}
-	for sub := range left {
-		if served := s.Peers.Served("g", sub, ""); left[sub] && served == open[sub] {
-			w.failf("%s: served %t, open %t", sub, served, open[sub])
-		}
+	if p := s.Peers.WithDueDrop(time.Now()); p != nil {
+		w.failf("%s dropped %v, and there is no orphan", p.ID, p.Drops)
 	}
 }
 

@@ -52,10 +52,20 @@ var mistakes = []mistake{
 		"what is taken over stays open", "rules/episode.go", "if d.Peers.Served(p.Group, o.Subscription, p.Name()) {",
 		"if false {",
 	},
+	{"a shorter list drops nothing", "rules/heartbeat.go", "without(old.Serves, p.Serves)", "nil"},
+	{"a drop never becomes an orphan", "rules/drop.go", "orphanDropped(d, &p, subs)", "_ = subs"},
+	{"a claim that was never begun is forgotten", "rules/drop.go", "without(subs, p.Serves)", "subs[:0]"},
+	{"a peer recovers what it does not serve", "rules/drop.go", "serves[o.Subscription] ||", "serves != nil ||"},
+	{"finished is ignored", "rules/finish.go", "n.Finished || emptied", "emptied"},
+	{"a late announcement undoes finished", "rules/drain.go", " || r.overtaken(d, &p, n)", ""},
 	{
-		"what nobody serves any more stays resolved", "rules/episode.go", "reopened := reopen(d, &p)",
-		"reopened := false",
+		"a process with an incarnation never rejoins", "rules/drain.go",
+		"if isAnother(p.Drain, hb) {\n		return true",
+		"if hb.Incarnation != \"\" {\n		return isAnother(p.Drain, hb)",
 	},
+	{"a woken worker is not told what it lost", "rules/episode.go", "	r.rankReplaced(d, p, nil)\n", ""},
+	{"a pending subscription is handed over", "state/peer.go", "Set(p.Reported, p.Pending)", "Set(p.Reported)"},
+	{"a stopped subscription waits for the others", "state/peer.go", "!p.HandsOver ||", "true ||"},
 	{"a deposed leader confirms what it knows", "ledger/ledger.go", "if !l.opts.Leads() {", "if false {"},
 	{"who leaves keeps its claims", "rules/claim.go", "holder != nil && holder.Gone(), ", ""},
 	{
@@ -84,12 +94,12 @@ var mistakes = []mistake{
 		"	if r != nil {\n		d.writes[stored] = value\n	}\n	d.bytes",
 	},
 	{
-		"who serves less than before leaves nothing", "state/peer.go",
+		"only one of several orphans is resolved", "state/peer.go",
 		"slices.Concat(changed, old.left(), p.left())", "changed",
 	},
 	{
 		"what a silent peer served is no orphan", "rules/episode.go",
-		"		p.Episode.Orphans = append(p.Episode.Orphans, o)\n", "",
+		"		putOrphan(p.Episode, &o)\n", "",
 	},
 	{
 		"a webhook that arrived stays due", "rules/webhook.go", "	d.Sent(s.Place, s.Webhook)\n	return First",

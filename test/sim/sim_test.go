@@ -188,8 +188,12 @@ func (w *world) chance(percent int) bool { return w.rnd.IntN(100) < percent }
 func (w *world) step() {
 	i := w.rnd.IntN(len(w.workers))
 	switch n := w.rnd.IntN(100); {
-	case n < 45:
+	case n < 39:
 		w.beat(i)
+	case n < 42:
+		w.begin(i)
+	case n < 45:
+		w.shorten(i)
 	case n < 52:
 		w.leave(i)
 	case n < 57:
@@ -288,6 +292,9 @@ func (w *world) settle() {
 	for round := range 40 {
 		w.sleep(timeout / 12)
 		w.turn()
+		if round == 13 {
+			w.replacePaused()
+		}
 		if round == 15 {
 			w.swap()
 		}

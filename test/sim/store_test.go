@@ -81,6 +81,7 @@ func (s *engine) remember(e ledger.Entry) {
 				old.State)
 		}
 	}
+	s.w.checkEntry(before, &s.ever)
 	for name, c := range s.ever.Elections.All() {
 		if old := before.Elections.Get(name); c.Held() && old != nil && c.Identity != old.Identity &&
 			(c.Epoch <= old.Epoch || old.Held()) {

@@ -22,6 +22,9 @@ type worker struct {
 	leaving bool // was told that its shutdown is stored
 	// announced is when a replica received its shutdown first; it is sent again whenever an answer is missing.
 	announced time.Time
+	manner    manner
+	// ended: the process has stopped for good.
+	ended bool
 }
 
 // ask sends a worker's request to a replica that believes to lead, mostly to the one that it asked last, and lets it
@@ -53,11 +56,14 @@ func (w *world) ask(k *worker, request func(context.Context, *replica) error) {
 }
 
 func (w *world) beat(i int) {
-	if k := w.workers[i]; !k.silent {
+	if k := w.workers[i]; !k.silent && !k.ended {
 		hb := k.hb
 		w.ask(k, func(ctx context.Context, r *replica) error {
 			reply, err := r.Heartbeat(ctx, hb)
 			w.logf("%s beats: %s %s %v", hb.InstanceID, reply.Status, reply.Outcome, err)
+			if err == nil {
+				w.stopLost(k, hb.InstanceID, reply.Lost)
+			}
 			return err
 		})
 	}
@@ -70,11 +76,15 @@ func (w *world) leave(i int) {
 	}
 	n := coordination.Shutdown{
 		ReceivedAt: k.announced, Group: "g", InstanceID: id, Intent: coordination.IntentGraceful, HasDrainTimeout: true,
-		DrainTimeout: time.Second,
+		DrainTimeout: time.Second, Incarnation: k.hb.Incarnation,
 	}
+	w.leaveInItsManner(k, &n)
 	w.ask(k, func(ctx context.Context, r *replica) error {
 		reply, err := r.Shutdown(ctx, n)
 		w.logf("%s leaves: %s %v", id, reply.Outcome, err)
+		if err == nil && n.Finished {
+			w.once("the end of "+id, 0, id)
+		}
 		if err == nil && k.hb.InstanceID == id {
 			w.mu.Lock() // several of its calls may be answered at once
 			k.leaving = true
@@ -99,7 +109,7 @@ func (w *world) once(what string, number uint64, to string) {
 func (w *world) claim(i int) {
 	k, id := w.workers[i], w.workers[i].hb.InstanceID
 	if w.chance(30) {
-		k.wants = w.rnd.IntN(4) // else it asks again for what it may have
+		k.wants = w.rnd.IntN(5) // else it asks again for what it may have
 	}
 	on := coordination.SubscriptionKey{Group: "g", Subscription: fmt.Sprintf("sub-%d", k.wants)}
 	w.ask(k, func(ctx context.Context, r *replica) error {
@@ -157,22 +167,27 @@ func (w *world) stand(i int) {
 func (w *world) restart(i int) {
 	k := w.workers[i]
 	k.life++
-	k.has = service.Claim{}
+	k.has, k.manner, k.ended = service.Claim{}, manner(w.rnd.IntN(int(manners))), false
+	k.hb.Incarnation, k.hb.InFlightCount, k.hb.Pending, k.hb.HasPending = "1", 1, nil, false
 	k.hb.InstanceID, k.silent, k.leaving, k.announced = fmt.Sprintf("w%d-%d", i, k.life), false, false, time.Time{}
 	w.change(i)
 }
 
 // change has a worker serve something else from now on.
 func (w *world) change(i int) {
+	if k := w.workers[i]; k.manner == outlives && !k.announced.IsZero() {
+		return
+	}
 	w.workers[i].hb.Subscriptions = []string{fmt.Sprintf("sub-%d", w.rnd.IntN(4))}
 }
 
-// swap has some silent workers come back with other work, and others fall silent.
+// swap has some silent workers wake, with the same or other work, and others fall silent.
 func (w *world) swap() {
 	for i, k := range w.workers {
 		if w.chance(40) {
-			k.silent = !k.silent
-			w.change(i)
+			if k.silent = !k.silent; w.chance(50) {
+				w.change(i)
+			}
 		}
 	}
 }

@@ -224,6 +224,7 @@ func (e NodeTerminationKind) Valid() bool {
 // Defines values for OrphanCause.
 const (
 	OrphanCauseDraining   OrphanCause = "draining"
+	OrphanCauseDropped    OrphanCause = "dropped"
 	OrphanCauseStale      OrphanCause = "stale"
 	OrphanCauseTerminated OrphanCause = "terminated"
 )
@@ -232,6 +233,8 @@ const (
 func (e OrphanCause) Valid() bool {
 	switch e {
 	case OrphanCauseDraining:
+		return true
+	case OrphanCauseDropped:
 		return true
 	case OrphanCauseStale:
 		return true
@@ -376,6 +379,9 @@ func (e ListEventsParamsOrder) Valid() bool {
 
 // AcquireRequest defines model for AcquireRequest.
 type AcquireRequest struct {
+	// Group The election's group, unless the query names one.
+	Group *string `json:"group,omitempty"`
+
 	// Identity Who would lead. New for every start of a process (a pod's UID, a name with a start time): two that share one are
 	// taken for the same.
 	Identity string `json:"identity"`
@@ -406,7 +412,7 @@ type Assignment struct {
 	SourceInstanceID *string `json:"source_instance_id"`
 
 	// State `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-	// the target reports all its subscriptions; `expired` none of these in time.
+	// the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
 	State            AssignmentState `json:"state"`
 	Subscriptions    []string        `json:"subscriptions"`
 	TargetInstanceID string          `json:"target_instance_id"`
@@ -446,7 +452,7 @@ type AssignmentRequest struct {
 }
 
 // AssignmentState `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-// the target reports all its subscriptions; `expired` none of these in time.
+// the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
 type AssignmentState string
 
 // Claim defines model for Claim.
@@ -920,6 +926,10 @@ type HeartbeatReply struct {
 	// Leader The identity of the replica that leads; null if nobody.
 	Leader *string `json:"leader"`
 
+	// Lost What this heartbeat reported although another process has taken it over. Stop that work, and stop reporting
+	// it. Absent if there is none.
+	Lost []Loss `json:"lost,omitempty"`
+
 	// NextHeartbeatSeconds When to send the next one; about a third of the timeout, jittered.
 	NextHeartbeatSeconds float64 `json:"next_heartbeat_seconds"`
 
@@ -964,6 +974,11 @@ type HeartbeatRequest struct {
 	// LoadFactor How loaded the peer is; 1 is full. Finite. Shown, not used.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
 
+	// Pending What the peer is starting or still stopping. If a draining peer sends both lists, even empty ones, claims on
+	// what is in neither become ready. Without `pending` they wait for the end of the drain. The two lists share
+	// the limits of `subscriptions`.
+	Pending *[]string `json:"pending,omitempty"`
+
 	// Progress What the process has done so far, as a number that changes whenever work moves on, such as messages handled. Default -
 	// none. Shown, not used.
 	Progress *int64 `json:"progress,omitempty"`
@@ -1000,6 +1015,16 @@ type Liveness struct {
 
 // LivenessStatus defines model for Liveness.Status.
 type LivenessStatus string
+
+// Loss defines model for Loss.
+type Loss struct {
+	// FencingToken The token of the holder's claim; 0 if the service knows of no such claim.
+	FencingToken int64 `json:"fencing_token"`
+
+	// Holder The peer that has it now. The sender's own id means a newer process under that id.
+	Holder       string `json:"holder"`
+	Subscription string `json:"subscription"`
+}
 
 // NodeTermination What the guide's template makes of the handler's event.
 type NodeTermination struct {
@@ -1039,7 +1064,8 @@ type NodeTerminationReply struct {
 
 // Orphan defines model for Orphan.
 type Orphan struct {
-	// Cause What the peer's status was or became.
+	// Cause What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
+	// claimed it and never began.
 	Cause OrphanCause `json:"cause"`
 	Claim *Claim      `json:"claim"`
 
@@ -1082,7 +1108,8 @@ type Orphan struct {
 	Subscription string      `json:"subscription"`
 }
 
-// OrphanCause What the peer's status was or became.
+// OrphanCause What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
+// claimed it and never began.
 type OrphanCause string
 
 // OrphanList defines model for OrphanList.
@@ -1095,6 +1122,9 @@ type OrphanList struct {
 
 	// Total How many records the filters match.
 	Total int `json:"total"`
+
+	// Version Changes when the page has other records. Only if the request had `version`.
+	Version *string `json:"version,omitempty"`
 }
 
 // OrphanResolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
@@ -1425,13 +1455,18 @@ type ShutdownRequest struct {
 	// ExpectedCompletionAt When the peer will be gone, in its own clock, with an offset. Not together with `drain_timeout_seconds`.
 	ExpectedCompletionAt *string `json:"expected_completion_at,omitempty"`
 
+	// Finished The process has stopped all its work. The drain ends, everything that it served and nobody else serves is an
+	// orphan, and claims on that are ready. No earlier notification is needed. Default - false.
+	Finished *bool `json:"finished,omitempty"`
+
 	// Group The peer's group.
 	Group *string `json:"group,omitempty"`
 
 	// InFlightCount Units of work still to finish. Default - what its last heartbeat reported.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
-	// Incarnation Which process leaves. Default - the last heartbeat's.
+	// Incarnation Which process leaves. Default - the last heartbeat's, unless that process sent its first heartbeat after
+	// `initiated_at`; the outcome is then `ignored_stale`.
 	Incarnation *string `json:"incarnation,omitempty"`
 
 	// InitiatedAt When the peer began to leave, in its own clock. Default - on arrival.
@@ -1542,8 +1577,11 @@ type Summary struct {
 
 // TermRequest defines model for TermRequest.
 type TermRequest struct {
-	// Epoch What acquire answered.
+	// Epoch What acquire answered. In a release, 0 means any term of the identity.
 	Epoch int64 `json:"epoch"`
+
+	// Group The election's group, unless the query names one.
+	Group *string `json:"group,omitempty"`
 
 	// Identity The holder, as it acquired.
 	Identity string `json:"identity"`
@@ -1838,6 +1876,10 @@ type ListClaimsParams struct {
 
 	// Cursor `next_cursor` of the page before.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+
+	// Wait Hold the answer back until a matching active claim is ready or ends, at most this long. The answer is the list
+	// as it is then. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
 // ListElectionsParams defines parameters for ListElections.
@@ -1953,6 +1995,10 @@ type ListOrphansParams struct {
 
 	// Cursor `next_cursor` of the page before.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+
+	// Version With `wait`: the `version` of the previous answer, or `0` at first. The request also waits while the page has the
+	// same records. Use it if you leave some orphans to others.
+	Version *string `form:"version,omitempty" json:"version,omitempty"`
 }
 
 // ListPeersParams defines parameters for ListPeers.
@@ -2503,6 +2549,13 @@ func (w *ServerInterfaceWrapper) ListClaims(ctx echo.Context) error {
 		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter cursor: %s", err))
 	}
 
+	// ------------- Optional query parameter "wait" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "wait", ctx.QueryParams(), &params.Wait, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter wait: %s", err))
+	}
+
 	// Invoke the callback with all the unmarshaled arguments
 	err = w.Handler.ListClaims(ctx, params)
 	return err
@@ -2948,6 +3001,13 @@ func (w *ServerInterfaceWrapper) ListOrphans(ctx echo.Context) error {
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "cursor", ctx.QueryParams(), &params.Cursor, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
 	if err != nil {
 		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter cursor: %s", err))
+	}
+
+	// ------------- Optional query parameter "version" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "version", ctx.QueryParams(), &params.Version, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter version: %s", err))
 	}
 
 	// Invoke the callback with all the unmarshaled arguments

@@ -20,7 +20,7 @@ import (
 // path returns the absolute path of a file of the repository.
 func path(t *testing.T, name string) string {
 	t.Helper()
-	abs, err := filepath.Abs(filepath.Join("../../..", name))
+	abs, err := filepath.Abs(filepath.Join("..", "..", "..", name))
 	require.NoError(t, err)
 	return abs
 }
@@ -73,7 +73,7 @@ func TestCompatGoAPI(t *testing.T) {
 }
 
 var (
-	commandLine = regexp.MustCompile(`(?m)^  ([a-z]+) +[A-Z]`)
+	commandLine = regexp.MustCompile(`(?m)^ {2}([a-z]+) +[A-Z]`)
 	flagLine    = regexp.MustCompile(`(?m)^  (-\w,|   ) (--[a-z-]+(?: \S+)?).*?(\(default [^)]*\))?$`)
 )
 

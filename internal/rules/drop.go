@@ -1,0 +1,149 @@
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// dropRoom counts what a peer's record can still take of dropped subscriptions, orphans among them. The record must
+// fit into one entry, so it takes as much as one heartbeat may report by default.
+type dropRoom struct{ names, bytes int }
+
+func roomIn(p *state.Peer) *dropRoom {
+	limits := coordination.DefaultLimits()
+	room := &dropRoom{limits.Subscriptions, limits.SubscriptionsBytes}
+	for _, drop := range p.Drops {
+		room.take(drop.Subscription)
+	}
+	if p.Episode != nil {
+		serves := state.Set(p.Serves)
+		for i := range p.Episode.Orphans {
+			if sub := p.Episode.Orphans[i].Subscription; !serves[sub] {
+				room.take(sub)
+			}
+		}
+	}
+	return room
+}
+
+func (r *dropRoom) take(sub string) bool {
+	r.names, r.bytes = r.names-1, r.bytes-len(sub)
+	return r.names >= 0 && r.bytes >= 0
+}
+
+// without lists the names that are in none of the other lists.
+func without(names []string, others ...[]string) []string {
+	if len(names) == 0 {
+		return nil
+	}
+	in := state.Set(others...)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return in[name] })
+}
+
+// drop records subscriptions that become orphans of the peer at due, unless a healthy peer reports them before.
+func drop(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
+	if len(subs) == 0 {
+		return
+	}
+	outdated := state.Set(subs, p.Serves)
+	p.Drops = slices.DeleteFunc(slices.Clone(p.Drops), func(old state.Drop) bool { return outdated[old.Subscription] })
+	room := roomIn(p)
+	for _, sub := range subs {
+		if !d.Peers.Served(p.Group, sub, p.Name()) && room.take(sub) {
+			p.Drops = append(p.Drops, state.Drop{Subscription: sub, Due: due.UTC()})
+		}
+	}
+}
+
+// dropClaimed drops what a leaving peer claimed and never reported, unless it is an orphan already.
+func dropClaimed(d *state.Draft, p *state.Peer, due time.Time) {
+	var subs []string
+	for name := range d.Claims.HeldBy(p.Group, p.ID) {
+		if c := d.Claims.Get(name); c.OrphanID == "" {
+			subs = append(subs, c.Subscription)
+		}
+	}
+	drop(d, p, without(subs, p.Serves), due)
+}
+
+// forgetDrops removes some of a peer's drops, and returns their subscriptions.
+func forgetDrops(p *state.Peer, which func(state.Drop) bool) (subs []string) {
+	var kept []state.Drop
+	for _, drop := range p.Drops {
+		if which(drop) {
+			subs = append(subs, drop.Subscription)
+		} else {
+			kept = append(kept, drop)
+		}
+	}
+	p.Drops = kept
+	return subs
+}
+
+// openDrops turns the drops that are due into orphans.
+func (*Rules) openDrops(d *state.Draft) {
+	for old := d.Peers.WithDueDrop(d.Now); old != nil && !d.Full(); old = d.Peers.WithDueDrop(d.Now) {
+		p := *old
+		subs := forgetDrops(&p, func(drop state.Drop) bool { return !drop.Due.IsZero() && !d.Now.Before(drop.Due) })
+		subs = slices.DeleteFunc(subs, func(sub string) bool {
+			return d.Peers.Served(p.Group, sub, "") ||
+				unresolved(d, coordination.SubscriptionKey{Group: p.Group, Subscription: sub}) != nil
+		})
+		if len(subs) > 0 {
+			orphanDropped(d, &p, subs)
+		}
+		d.PutPeer(&p)
+	}
+}
+
+func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
+	if p.Episode == nil {
+		p.Episodes++
+		p.Episode = &state.Episode{
+			Number: p.Episodes, Cause: coordination.CauseDropped, OpenedAt: d.Now.UTC(), Heard: p.Heard,
+		}
+	}
+	p.Episode = clone(p.Episode)
+	for _, sub := range subs {
+		putOrphan(p.Episode, &state.Orphan{
+			ID: d.ID("orp"), Subscription: sub, State: coordination.OrphanOpen, OpenedAt: d.Now.UTC(), Dropped: true,
+		})
+	}
+	d.Emit(coordination.EventOrphanDetected, orphanData(d, p, subs))
+}
+
+// keepDropped reduces the episode of a healthy peer to the unresolved orphans that it does not serve. The others go
+// to the history. It reports whether anything changed.
+func keepDropped(d *state.Draft, p *state.Peer) bool {
+	if p.Episode == nil {
+		return false
+	}
+	serves, room := state.Set(p.Serves), roomIn(&state.Peer{Drops: p.Drops})
+	resolve(d, p, coordination.ResolvedRecovered, "", func(o *state.Orphan) bool {
+		return serves[o.Subscription] || !room.take(o.Subscription)
+	})
+	past := *p.Episode
+	kept := &state.Episode{
+		Number: past.Number, Cause: coordination.CauseDropped, OpenedAt: past.OpenedAt, Heard: past.Heard,
+		HeldUntil: past.HeldUntil,
+	}
+	past.Orphans = nil
+	for _, o := range p.Episode.Orphans {
+		if o.State == coordination.OrphanResolved {
+			past.Orphans = append(past.Orphans, o)
+		} else {
+			o.Dropped = true
+			kept.Orphans = append(kept.Orphans, o)
+		}
+	}
+	if p.Episode = kept; len(kept.Orphans) == 0 {
+		p.Episode = nil
+	}
+	if len(past.Orphans) > 0 {
+		d.PutPast(&state.Past{Group: p.Group, ID: p.ID, ClosedAt: d.Now.UTC(), Episode: past})
+	}
+	return len(past.Orphans) > 0
+}

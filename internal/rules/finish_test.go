@@ -1,0 +1,159 @@
+package rules
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
+)
+
+// heartbeatOf is one of the process "one" of the peer a.
+func heartbeatOf(inFlight int64, subs ...string) *coordination.Heartbeat {
+	return &coordination.Heartbeat{
+		Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: "one", Subscriptions: subs,
+		HasSubscriptions: true, InFlightCount: inFlight, HasInFlight: true,
+	}
+}
+
+// notify sends a notification of the peer a.
+func (w *world) notify(n coordination.Shutdown) coordination.Outcome {
+	n.Group, n.InstanceID, n.Intent = coordination.DefaultGroup, "a", coordination.IntentGraceful
+	n.HasDrainTimeout = true
+	return w.announce(&n)
+}
+
+// mayBegin claims a subscription for the peer b, and reports whether the claim is ready.
+func (w *world) mayBegin(sub string) bool {
+	c, err := w.claims("b", sub)
+	require.NoError(w.t, err)
+	return c.Ready
+}
+
+func TestFinishedHandsOverWhateverCameBeforeOrAfter(t *testing.T) {
+	t.Parallel()
+	calls := map[string]func(*world){
+		"nothing": func(*world) {},
+		"window": func(w *world) {
+			w.notify(coordination.Shutdown{DrainTimeout: time.Minute, InitiatedAt: start})
+		},
+		"no window":     func(w *world) { w.notify(coordination.Shutdown{}) },
+		"empty list":    func(w *world) { w.notify(coordination.Shutdown{HasSubscriptions: true}) },
+		"idle":          func(w *world) { w.beat(heartbeatOf(0)) },
+		"busy":          func(w *world) { w.beat(heartbeatOf(1, "s")) },
+		"finished, too": func(w *world) { w.notify(coordination.Shutdown{Finished: true, HasSubscriptions: true}) },
+	}
+	for a, first := range calls {
+		for b, second := range calls {
+			for c, late := range calls {
+				order, w := fmt.Sprint(a, "; ", b, "; finished; ", c), newWorld(t, start, timeout)
+				w.beat(heartbeatOf(1, "s"))
+				first(w)
+				second(w)
+				w.notify(coordination.Shutdown{Finished: true, InitiatedAt: start})
+				late(w)
+				require.Equal(t, coordination.StatusTerminated, w.peer("a").Status, order)
+				require.Equal(t, 1, w.orphans(coordination.OrphanOpen), order)
+				require.True(t, w.mayBegin("s"), order)
+			}
+		}
+	}
+}
+
+func TestFinishedOfAnotherProcessHandsNothingOver(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, start, timeout)
+	w.beat(heartbeatOf(1, "s"))
+	w.notify(coordination.Shutdown{Finished: true, Incarnation: "zero"})
+	assert.False(t, w.mayBegin("s"))
+	assert.Equal(t, coordination.OutcomeRejoined, w.beat(heartbeatOf(1, "s")))
+}
+
+func TestAnEmptyHeartbeatAndNoWindowCountAsFinished(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, start, timeout)
+	w.beat(heartbeatOf(1, "s"))
+	w.beat(heartbeatOf(0))
+	w.notify(coordination.Shutdown{Subscriptions: []string{"s"}, HasSubscriptions: true})
+	assert.Equal(t, 1, w.orphans(coordination.OrphanOpen))
+	assert.True(t, w.mayBegin("s"))
+}
+
+func TestPendingHandsOverOneSubscriptionAtATime(t *testing.T) {
+	t.Parallel()
+	for _, uses := range []bool{true, false} {
+		w := newWorld(t, start, timeout)
+		hb := heartbeatOf(1, "quick", "slow", "running")
+		w.beat(hb)
+		w.leaves(0, "a", time.Minute)
+		assert.False(t, w.mayBegin("quick"))
+		if hb = heartbeatOf(0, "running", "just begun"); uses {
+			hb.Pending, hb.HasPending = []string{"slow"}, true
+		}
+		w.beat(hb)
+		assert.Equal(t, uses, w.mayBegin("quick"))
+		for _, sub := range []string{"slow", "running", "just begun"} {
+			assert.False(t, w.mayBegin(sub), sub)
+		}
+		hb.Subscriptions = nil
+		w.beat(hb)
+		assert.Equal(t, !uses, w.mayBegin("slow"), "an empty heartbeat ends the drain only if nothing is pending")
+	}
+}
+
+func TestRejoinsAfterAnAnnouncementThatTheProcessOutlives(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		notification coordination.Shutdown
+		age          time.Duration
+		inFlight     int64
+		rejoins      bool
+	}{
+		"idle":                       {coordination.Shutdown{Incarnation: "one"}, 0, 0, true},
+		"restarted in its pod":       {coordination.Shutdown{Incarnation: "one", Finished: true}, 0, 1, true},
+		"maintenance cancelled":      {coordination.Shutdown{Incarnation: "one", OnBehalf: true}, 0, 1, true},
+		"predecessor's, unnamed":     {coordination.Shutdown{}, timeout - 1, 1, true},
+		"still finishing":            {coordination.Shutdown{Incarnation: "one"}, 0, 1, false},
+		"still finishing, by a hook": {coordination.Shutdown{}, timeout, 1, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			around(t, timeout/3, [3]bool{false, c.rejoins, c.rejoins}, func(w *world, at time.Duration) bool {
+				w.beat(heartbeatOf(1, "s"))
+				w.at(start.Add(c.age))
+				w.notify(c.notification)
+				w.beat(heartbeatOf(c.inFlight, "s"))
+				w.at(w.now.Add(at))
+				if w.beat(heartbeatOf(c.inFlight, "s")) != coordination.OutcomeRejoined {
+					assert.True(t, c.rejoins || w.peer("a").Overdue)
+					return false
+				}
+				_, err := w.claims("b", "s")
+				require.ErrorIs(t, err, coordination.ErrServed)
+				return true
+			})
+		})
+	}
+}
+
+func TestANotificationThatPredatesTheProcessIsIgnored(t *testing.T) {
+	t.Parallel()
+	const restart = 1500 * time.Millisecond
+	want := [3]coordination.Outcome{
+		coordination.OutcomeIgnoredStale, coordination.OutcomeAccepted, coordination.OutcomeAccepted,
+	}
+	for _, skew := range []time.Duration{0, time.Hour, -time.Hour} {
+		around(t, restart, want, func(w *world, sent time.Duration) coordination.Outcome {
+			hb := heartbeatOf(1, "s")
+			w.beat(hb)
+			w.at(start.Add(restart))
+			hb.Incarnation, hb.Timestamp = "two", w.now.Add(skew)
+			w.beat(hb)
+			w.at(start.Add(2 * restart))
+			return w.notify(coordination.Shutdown{Finished: true, InitiatedAt: start.Add(sent + skew)})
+		})
+	}
+}

@@ -1,0 +1,83 @@
+package rules
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
+)
+
+// lost sends a heartbeat of the process "one" of a peer, and returns what the answer names as lost.
+func (w *world) lost(id string, subs ...string) []coordination.Loss {
+	hb := heartbeatOf(1, subs...)
+	hb.InstanceID = id
+	w.beat(hb)
+	return w.rules.Lost(&w.draft.State, w.peer(id), hb)
+}
+
+// paused is a world in which a, with s and u, is stale.
+func paused(t *testing.T) *world {
+	t.Helper()
+	w := newWorld(t, start, timeout)
+	w.lost("a", "s", "u")
+	w.status(timeout+1, "a")
+	return w
+}
+
+func TestLostNamesWhatWasTakenOverUntilItIsNoLongerReported(t *testing.T) {
+	t.Parallel()
+	w := paused(t)
+	require.True(t, w.mayBegin("s"))
+	want := []coordination.Loss{{Subscription: "s", Holder: "b", FencingToken: w.claimOn("s").Token}}
+	for range 2 {
+		assert.Empty(t, w.lost("b", "s"))
+		assert.Equal(t, want, w.lost("a", "s", "u"))
+	}
+	assert.Empty(t, w.lost("a", "u"))
+	assert.Empty(t, w.peer("a").Yields)
+	assert.Empty(t, w.peer("a").Drops)
+}
+
+func TestLostHasOneLoserWhenBothArePausedInTurn(t *testing.T) {
+	t.Parallel()
+	w := paused(t)
+	w.lost("b", "s")
+	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "b"}}, w.lost("a", "s"))
+	w.at(w.now.Add(timeout + 1))
+	assert.Empty(t, w.lost("a", "s"), "b is stale")
+	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "a"}}, w.lost("b", "s"))
+	assert.Empty(t, w.lost("a", "s"))
+}
+
+func TestLostStopsAClaimantThatReportsAfterTheOwnerIsBack(t *testing.T) {
+	t.Parallel()
+	w := paused(t)
+	require.True(t, w.mayBegin("s"))
+	assert.Empty(t, w.lost("a", "s"))
+	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "a"}}, w.lost("b", "s"))
+}
+
+func TestLostReachesAProcessThatWasReplacedUnderItsIDOrInItsDrain(t *testing.T) {
+	t.Parallel()
+	w, next := paused(t), heartbeatOf(1, "s")
+	next.Incarnation = "two"
+	w.beat(next)
+	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "a"}}, w.lost("a", "s"))
+
+	w = paused(t)
+	require.True(t, w.mayBegin("s"))
+	w.leaves(timeout+1, "a", timeout)
+	assert.Len(t, w.lost("a", "s", "u"), 1)
+}
+
+func TestLostIsEmptyInAPlainConflictAndInASharedGroup(t *testing.T) {
+	t.Parallel()
+	w := paused(t)
+	for _, id := range []string{"b", "c", "b"} {
+		assert.Empty(t, w.lost(id, "s"))
+	}
+	w.rules.Default.Shared = true
+	assert.Empty(t, w.lost("a", "s"))
+}
