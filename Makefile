@@ -57,7 +57,7 @@ dist: ## Archives for linux and darwin in dist/, with checksums and bills of mat
 test: ## All that protects a merge, compat included; a real-engine test that fails is repeated once and listed as unsteady
 	@# One build begins beside the packages, and leaves the standard library to the others.
 	$(MAKE) --no-print-directory -j2 test-packages $(BIN)/suite tools test-consul compat-deps
-	$(BIN)/suite -beside '$(MAKE) --no-print-directory -j2 --output-sync lint verify' unit sim tools integration e2e
+	$(BIN)/suite -beside '$(MAKE) --no-print-directory -j2 --output-sync lint verify' unit sim tools integration e2e clients
 
 .PHONY: test-all
 test-all: test kubernetes-check dist-test compose-check fuzz-short ## That, and what only releases and manifests need
@@ -72,7 +72,7 @@ integration: test-deps $(BIN)/suite ## What needs more than Go: a real Consul an
 
 .PHONY: e2e
 e2e: test-deps $(BIN)/suite ## End-to-end tests: the real binary, a real browser, a real Prometheus
-	$(BIN)/suite e2e
+	$(BIN)/suite e2e clients
 
 .PHONY: compat
 compat: test-consul compat-deps ## Compare with the release in testdata/released: contract, Go API, settings, metrics, events, stores, a rolling upgrade

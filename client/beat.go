@@ -29,11 +29,9 @@ type answer struct {
 }
 
 // beat is the worker's own loop: it sends one heartbeat after the other until the work has ended, and
-// then the last one.
+// then the last notification.
 func (w *Worker) beat(life context.Context) {
-	retry := &backoff.ExponentialBackOff{
-		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: assumedInterval,
-	}
+	retry := retries()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -58,7 +56,7 @@ func (w *Worker) beatOnce(life context.Context, retry *backoff.ExponentialBackOf
 	defer cancel()
 	// The end of the work need not wait for a server that hangs.
 	defer context.AfterFunc(w.beating, cancel)()
-	reply, err := w.send(ctx, w.message(false))
+	reply, err := w.send(ctx, w.message())
 	if err != nil {
 		retry.MaxInterval = w.interval
 		wait := min(max(retry.NextBackOff(), retryAfter(err)), w.interval)
@@ -111,12 +109,13 @@ func (w *Worker) note(reply *answer, err error) {
 	w.mu.Unlock()
 	if reply != nil {
 		poke(w.answered)
+		poke(w.claimed)
 	}
 }
 
-// message is the next heartbeat; last says that nothing is left. No other one says so while the worker drains: the
-// service would take it for the end.
-func (w *Worker) message(last bool) *rest.HeartbeatRequest {
+// message is the next heartbeat. It never says that nothing is left while the worker drains: the service would take
+// that for the end.
+func (w *Worker) message() *rest.HeartbeatRequest {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := &w.state
@@ -128,11 +127,12 @@ func (w *Worker) message(last bool) *rest.HeartbeatRequest {
 		m.Labels = &s.labels
 	}
 	m.Subscriptions, m.InFlightCount = new(slices.Clone(s.subscriptions)), s.inFlight
-	switch {
-	case last:
-		m.Subscriptions, m.InFlightCount = &[]string{}, new(int64(0))
-	case s.departure != nil && len(s.subscriptions) == 0 && s.inFlight != nil && *s.inFlight == 0:
-		m.InFlightCount = nil
+	if s.departure != nil {
+		s.stopping = unique(append(s.stopping, s.subscriptions...))
+		m.Pending = new(slices.Clone(s.stopping))
+		if len(s.subscriptions) == 0 && s.inFlight != nil && *s.inFlight == 0 {
+			m.InFlightCount = nil
+		}
 	}
 	return m
 }

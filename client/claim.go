@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -36,23 +37,38 @@ func (w *Worker) Release(ctx context.Context, id string) error {
 	return err
 }
 
-// longestWait is how long one question for work stays open.
-const longestWait = 30 * time.Second
+const (
+	// longestWait is how long one waiting request stays open.
+	longestWait = 30 * time.Second
+	// poll is the pause between requests for claims: they do not wait while one claim is ready and not begun.
+	poll = 300 * time.Millisecond
+	// betweenClaims lets other survivors claim their share.
+	betweenClaims = 10 * time.Millisecond
+)
 
-// takeOver claims what others leave, one subscription after the other.
-func (w *Worker) takeOver(ctx context.Context) {
-	retry := &backoff.ExponentialBackOff{
+func retries() *backoff.ExponentialBackOff {
+	return &backoff.ExponentialBackOff{
 		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: assumedInterval,
 	}
+}
+
+// takeOver claims what others leave.
+func (w *Worker) takeOver(ctx context.Context) {
+	retry, seen := retries(), &rest.OrphanList{}
 	for {
-		won, err := w.takeOne(ctx)
+		won := false
+		list, err := w.awaitWork(ctx, seen)
+		if err == nil {
+			won, err = w.claimOrphans(ctx, list.Items)
+		}
 		if err != nil && ctx.Err() == nil {
 			w.opts.Logger.Warn("no server knows what can be taken over", "instance_id", w.opts.InstanceID, "error", err)
 		}
 		pause := spacing
-		if won {
+		if err == nil && (won || list.Version != nil) {
 			retry.Reset()
-		} else { // what was left is somebody else's, or not for this worker: it stays in the answer for a while
+			seen = list
+		} else { // a service without versions answers at once while an unwanted orphan is open
 			pause = max(retry.NextBackOff(), retryAfter(err))
 		}
 		if !wait(ctx, pause) {
@@ -61,12 +77,13 @@ func (w *Worker) takeOver(ctx context.Context) {
 	}
 }
 
-// takeOne claims one of those that can be claimed and that the host would serve.
-func (w *Worker) takeOne(ctx context.Context) (won bool, err error) {
-	names, err := w.awaitWork(ctx)
-	if err != nil {
-		return false, err
+// claimOrphans claims those that the host would serve.
+func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won bool, err error) {
+	names := make([]string, len(orphans))
+	for i := range orphans {
+		names[i] = orphans[i].Subscription
 	}
+	names = unique(names)
 	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] }) //nolint:gosec // spreads claimants, hides nothing
 	for _, name := range names {
 		would := false
@@ -78,28 +95,76 @@ func (w *Worker) takeOne(ctx context.Context) (won bool, err error) {
 		var refused *RefusedError
 		switch {
 		case err == nil:
-			return true, nil
+			won = true
+			wait(ctx, betweenClaims)
 		case !errors.As(err, &refused) || refused.elsewhere():
-			return false, err
+			return won, err
 		} // somebody else was faster
 	}
-	return false, nil
+	return won, nil
 }
 
-// awaitWork waits until subscriptions of the group can be claimed; nothing came up when the answer is empty.
-func (w *Worker) awaitWork(ctx context.Context) ([]string, error) {
-	list, err := askWithin[rest.OrphanList](ctx, w.replicas, longestWait+w.opts.RequestTimeout,
+// awaitClaims sends a heartbeat as soon as a claim becomes ready. Its answer leads to OnClaim.
+func (w *Worker) awaitClaims(ctx context.Context) {
+	for retry := retries(); ctx.Err() == nil; {
+		if len(w.unready()) == 0 {
+			select {
+			case <-ctx.Done():
+			case <-w.claimed:
+			}
+			continue
+		}
+		list, err := askWithin[rest.ClaimList](ctx, w.replicas, longestWait+w.opts.RequestTimeout,
+			func(ctx context.Context, c *rest.Client) (*http.Response, error) {
+				return c.ListClaims(ctx, &rest.ListClaimsParams{
+					Group: &w.opts.Group, InstanceID: &w.opts.InstanceID, Wait: new(longestWait.String()),
+					State: &[]rest.ClaimState{rest.ClaimStateActive}, Limit: new(1000),
+				})
+			})
+		if err != nil { // the regular heartbeats bring the same news, later
+			wait(ctx, max(retry.NextBackOff(), retryAfter(err)))
+			continue
+		}
+		retry.Reset()
+		changed := w.unready()
+		for i := range list.Items {
+			if !list.Items[i].Ready {
+				delete(changed, list.Items[i].ID)
+			}
+		}
+		if len(changed) > 0 {
+			w.hurry()
+		}
+		wait(ctx, poll)
+	}
+}
+
+// unready are the ids of the claims that were not ready in the newest answer.
+func (w *Worker) unready() map[string]bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	ids := map[string]bool{}
+	if newest := w.state.newest; newest != nil {
+		for i := range newest.Claims {
+			if !newest.Claims[i].Ready {
+				ids[newest.Claims[i].ID] = true
+			}
+		}
+	}
+	return ids
+}
+
+// awaitWork waits until other orphans of the group can be claimed than those seen.
+func (w *Worker) awaitWork(ctx context.Context, seen *rest.OrphanList) (*rest.OrphanList, error) {
+	longest := longestWait
+	if len(seen.Items) > 0 { // the host may want later what it declined
+		longest = assumedInterval
+	}
+	return askWithin[rest.OrphanList](ctx, w.replicas, longest+w.opts.RequestTimeout,
 		func(ctx context.Context, c *rest.Client) (*http.Response, error) {
 			return c.ListOrphans(ctx, &rest.ListOrphansParams{
-				Group: &w.opts.Group, Claimable: new(true), Wait: new(longestWait.String()),
+				Group: &w.opts.Group, Claimable: new(true), Wait: new(longest.String()),
+				Version: cmp.Or(seen.Version, new("0")),
 			})
 		})
-	if err != nil {
-		return nil, err
-	}
-	names := make([]string, 0, len(list.Items))
-	for i := range list.Items {
-		names = append(names, list.Items[i].Subscription)
-	}
-	return unique(names), nil
 }

@@ -7,7 +7,7 @@
 //	})
 //
 // A Worker beats on a goroutine of its own, at the interval that the service advises, until ctx ends. Then it announces
-// that it leaves, calls OnDrain, goes on beating while that runs, and says at its end that nothing is left, so that
+// that it leaves, calls OnDrain, goes on beating while that runs, and reports at its end that it has finished, so that
 // others may take over at once.
 //
 // What it promises its host:

@@ -78,12 +78,16 @@ func (w *Worker) departure() Departure {
 // announce tells that the worker leaves until somebody acknowledges it.
 func (w *Worker) announce(ctx context.Context, began time.Time) {
 	defer close(w.announced)
+	if w.departure().Within == 0 { // the work has usually ended already: one notification then says both
+		wait(ctx, 10*time.Millisecond)
+	}
 	retry := &backoff.ExponentialBackOff{
 		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: time.Second,
 	}
 	for {
 		err := w.notify(ctx, began)
 		if err == nil {
+			w.hurryHandOver()
 			return
 		}
 		if ctx.Err() == nil {
@@ -96,6 +100,15 @@ func (w *Worker) announce(ctx context.Context, began time.Time) {
 	}
 }
 
+// hurryHandOver repeats a HandOver that came before the announcement: the service counts only later heartbeats.
+func (w *Worker) hurryHandOver() {
+	w.edit(func(s *state) {
+		if !slices.Equal(s.stopping, s.leftWith) {
+			w.hurry()
+		}
+	})
+}
+
 // notify makes one call with a shutdown notification. Its window is what is left of the departure's; none once the
 // work has ended.
 func (w *Worker) notify(ctx context.Context, began time.Time) error {
@@ -103,7 +116,8 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	d, ended, failure := *w.state.departure, w.state.workEnded, w.state.failure
 	body := rest.ShutdownRequest{
 		Group: &w.opts.Group, InstanceID: w.opts.InstanceID, Incarnation: &w.opts.Incarnation,
-		Subscriptions: new(slices.Clone(w.state.subscriptions)), InFlightCount: w.state.inFlight,
+		Subscriptions: new(unique(slices.Concat(w.state.leftWith, w.state.subscriptions))),
+		InFlightCount: w.state.inFlight,
 	}
 	w.mu.Unlock()
 	if failure != nil {
@@ -115,7 +129,7 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	}
 	left := max(0, time.Until(began.Add(d.Within)))
 	if ended {
-		left, body.InFlightCount = 0, nil
+		left, body.InFlightCount, body.Finished = 0, nil, new(true)
 	}
 	body.Intent, body.DrainTimeoutSeconds = d.Intent, new(left.Seconds())
 	if len(d.Metadata) > 0 {
@@ -130,38 +144,35 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 			return at.PostShutdown(ctx, body)
 		})
 	if err == nil {
-		w.edit(func(s *state) { s.acknowledged = &acknowledgedDeparture{gone: left == 0, intent: d.Intent} })
+		w.edit(func(s *state) { s.acknowledged = &acknowledgedDeparture{finished: ended} })
 	}
 	return err
 }
 
 // acknowledgedDeparture is what was acknowledged of a departure.
 type acknowledgedDeparture struct {
-	// gone: no window was left.
-	gone   bool
-	intent Intent
+	finished bool
 }
 
-// farewell says that nothing is left: by the last heartbeat, which ends the drain early, or where that is not enough by
-// a notification without a window. Not announced at all, there is no service that it could be said to.
+// farewell reports that the work has finished, unless the announcement did so already or found no service.
 func (w *Worker) farewell(life context.Context) {
 	ctx, cancel := context.WithDeadline(life, w.farewellBy)
 	defer cancel()
 	w.mu.Lock()
-	acknowledged, failure := w.state.acknowledged, w.state.failure
+	acknowledged := w.state.acknowledged
 	w.mu.Unlock()
 	switch {
 	case acknowledged == nil:
 		w.opts.Logger.Warn("left without a word: no server answered", "instance_id", w.opts.InstanceID)
 		return
-	case acknowledged.gone && (failure == nil || acknowledged.intent == HealthFailure):
+	case acknowledged.finished:
 		return
 	}
 	retry := &backoff.ExponentialBackOff{
 		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: time.Second,
 	}
 	for {
-		err := w.leaveForGood(ctx, failure)
+		err := w.notify(ctx, time.Now())
 		if err == nil {
 			return
 		}
@@ -170,16 +181,6 @@ func (w *Worker) farewell(life context.Context) {
 			return
 		}
 	}
-}
-
-func (w *Worker) leaveForGood(ctx context.Context, failure error) error {
-	if failure == nil {
-		reply, err := w.send(ctx, w.message(true))
-		if err != nil || reply.Status == rest.PeerStatusTerminated {
-			return err
-		}
-	}
-	return w.notify(ctx, time.Now())
 }
 
 // wait is false when the context ended first.

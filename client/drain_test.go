@@ -40,19 +40,19 @@ func TestTheEndOfTheContextIsAnnouncedAccompaniedAndSealed(t *testing.T) {
 		assert.Equal(t, 19*time.Second, time.Since(n.began))
 		assert.Equal(t, 20*time.Second, window)
 		notices := n.to("/v1/shutdowns")
-		require.Len(t, notices, 1)
+		require.Len(t, notices, 2)
+		assert.NotContains(t, notices[0].body, "finished")
 		assert.Equal(t, "graceful", notices[0].body["intent"])
 		assert.InDelta(t, 20, notices[0].body["drain_timeout_seconds"], 0.001)
 		assert.Equal(t, []string{"invoices"}, names(notices[0].body["subscriptions"]))
 		assert.InDelta(t, 4, notices[0].body["in_flight_count"], 0)
-		beats := n.beats()
-		for _, b := range beats[:len(beats)-1] {
+		for _, b := range n.beats() {
 			assert.False(t, b.body["in_flight_count"] == 0.0 && len(names(b.body["subscriptions"])) == 0, "%v", b)
 		}
-		last := beats[len(beats)-1]
+		last := notices[1]
 		assert.Equal(t, 19*time.Second, last.at)
-		assert.InDelta(t, 0, last.body["in_flight_count"], 0)
-		assert.Empty(t, last.body["subscriptions"])
+		assert.Equal(t, true, last.body["finished"])
+		assert.Equal(t, []string{"invoices"}, names(last.body["subscriptions"]))
 	})
 }
 
@@ -87,7 +87,8 @@ func TestAWorkerThatIsOverdueGoesOnBeating(t *testing.T) {
 		end()
 		<-w.Done()
 		assert.Equal(t, 29*time.Second, time.Since(n.began))
-		assert.Len(t, n.beats(), 7)
+		assert.Len(t, n.beats(), 6)
+		assert.Equal(t, []string{"invoices"}, names(n.beats()[5].body["pending"]), "or the service takes it back")
 	})
 }
 
@@ -124,24 +125,30 @@ func TestADrainThatFailedIsReportedAsSuch(t *testing.T) {
 	}
 }
 
-// Where the last heartbeat does not end the drain (the operator cancelled it, or nothing was ever reported), the
-// notification does.
-func TestALastHeartbeatThatIsNotEnoughIsFollowedByANotification(t *testing.T) {
+func TestAnIdleWorkerReportsThatItHasFinished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork()
-		n.set("a", func(r request) (int, any) {
-			status, answer := serving(nil)(r)
-			if reply, ok := answer.(object); ok && r.path == "/v1/heartbeats" {
-				reply["status"] = "healthy"
-			}
-			return status, answer
-		})
+		n := newNetwork("a")
 		w, end := n.worker(t, client.Options{}, "a")
 		pass(time.Second)
 		end()
 		<-w.Done()
-		notices := n.to("/v1/shutdowns")
-		assert.InDelta(t, 0, notices[len(notices)-1].body["drain_timeout_seconds"], 0)
+		assert.Equal(t, true, n.last(t, "/v1/shutdowns").body["finished"])
+	})
+}
+
+func TestHandOverReleasesASubscriptionInADrainAndCeaseDoesNot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork("a")
+		w, end := n.worker(t, client.Options{Subscriptions: []string{"quick", "ceased", "slow"}}, "a")
+		w.SetInFlight(1)
+		end()
+		<-w.Announced()
+		w.Cease("ceased")
+		w.HandOver("quick")
+		pass(200 * time.Millisecond)
+		beat := n.last(t, "/v1/heartbeats").body
+		assert.Equal(t, []string{"slow"}, names(beat["subscriptions"]))
+		assert.Equal(t, []string{"ceased", "slow"}, names(beat["pending"]))
 	})
 }
 
@@ -200,7 +207,8 @@ func TestAServiceThatComesBackDuringTheDrainIsToldWhatIsLeftOfTheWindow(t *testi
 			return serving(nil)(r)
 		})
 		<-w.Done()
-		left := n.last(t, "/v1/shutdowns").body["drain_timeout_seconds"]
+		notices := n.to("/v1/shutdowns")
+		left := notices[len(notices)-2].body["drain_timeout_seconds"]
 		assert.InDelta(t, 17.5, left, 1)
 	})
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"runtime/debug"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/client/rest"
 )
@@ -18,6 +20,7 @@ type handling struct {
 	claims     map[string]*held
 	taken      map[string]bool
 	directives map[string]bool
+	lost       map[string]bool
 }
 
 // held is a claim of this worker.
@@ -45,6 +48,7 @@ func (w *Worker) handle(life context.Context) {
 		w.mu.Lock()
 		newest, leaving := w.state.newest, w.state.departure != nil
 		w.mu.Unlock()
+		h.notifyLost(ctx, newest.Lost)
 		h.notifyStatus(ctx, newest.Status)
 		h.notifyDirectives(ctx, newest.Directives)
 		if leaving { // it takes nothing on any more
@@ -62,6 +66,29 @@ func (h *handling) notifyStatus(ctx context.Context, status PeerStatus) {
 	h.status = status
 	if call := h.w.opts.OnStatus; call != nil {
 		h.w.callback("OnStatus", func() { call(ctx, status) })
+	}
+}
+
+// notifyLost stops what other processes have taken over.
+func (h *handling) notifyLost(ctx context.Context, losses []Loss) {
+	logged, call := h.lost, h.w.opts.OnClaimLost
+	h.lost = map[string]bool{}
+	for _, l := range losses {
+		if h.lost[l.Subscription] = true; !logged[l.Subscription] {
+			h.w.opts.Logger.Warn("subscription was taken over", "subscription", l.Subscription, "holder", l.Holder)
+		}
+		// An answer may be to a heartbeat from before the subscription was stopped.
+		if call == nil || !slices.Contains(h.w.Subscriptions(), l.Subscription) {
+			continue
+		}
+		maps.DeleteFunc(h.claims, func(_ string, c *held) bool { return c.Subscription == l.Subscription })
+		h.w.Cease(l.Subscription)
+		h.w.callback("OnClaimLost", func() {
+			call(ctx, Claim{
+				Group: h.w.opts.Group, Subscription: l.Subscription, InstanceID: l.Holder, FencingToken: l.FencingToken,
+				State: rest.ClaimStateRevoked,
+			})
+		})
 	}
 }
 
@@ -102,7 +129,7 @@ func (h *handling) notifyClaims(ctx context.Context, claims []Claim) {
 // begin starts what was claimed, once.
 func (h *handling) begin(ctx context.Context, known *held) {
 	call := h.w.opts.OnClaim
-	if call == nil || !known.Ready || known.begun {
+	if call == nil || !known.Ready || known.begun || h.w.staying.Err() != nil {
 		return
 	}
 	if !known.refused {

@@ -267,3 +267,26 @@ func TestARefusedClaimNamesItsHolder(t *testing.T) {
 		assert.Equal(t, client.DefaultRequestTimeout, time.Since(began))
 	})
 }
+
+func TestOnClaimLostStopsWhatWasTakenOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		n.set("a", serving(func() object {
+			return object{"lost": []object{{"subscription": "invoices", "holder": "w2", "fencing_token": 9}}}
+		}))
+		stopped := &calls{}
+		w, _ := n.worker(t, client.Options{
+			Subscriptions: []string{"invoices", "stock"},
+			OnClaimLost: func(_ context.Context, c client.Claim) {
+				stopped.add(c.Subscription + " " + c.InstanceID)
+				assert.EqualValues(t, 9, c.FencingToken)
+			},
+		}, "a")
+		unable, _ := n.worker(t, client.Options{}, "a")
+		pass(time.Minute)
+		assert.Equal(t, []string{"invoices w2"}, stopped.all())
+		assert.Equal(t, []string{"stock"}, w.Subscriptions())
+		assert.Equal(t, []string{"invoices"}, unable.Subscriptions(), "without a handler the work goes on")
+		assert.Equal(t, []client.Loss{{Subscription: "invoices", Holder: "w2", FencingToken: 9}}, unable.Lost())
+	})
+}

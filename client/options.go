@@ -20,6 +20,8 @@ type (
 	Assignment = rest.Assignment
 	// Directive is one, as the contract has it.
 	Directive = rest.Directive
+	// Loss is a subscription that another process has taken over.
+	Loss = rest.Loss
 	// Intent is why a worker leaves.
 	Intent = rest.Intent
 	// PeerStatus is how the service sees the worker.
@@ -74,14 +76,17 @@ type Options struct {
 	// has that method. Nil: the worker has finished once InFlight is 0.
 	OnDrain func(ctx context.Context, d Departure) error
 	// TakeOver is asked about each subscription of the group that somebody left and nobody claimed: whether this worker
-	// would serve it. Of several it claims one at random, for all survivors see the same. Nil: it claims only what
+	// would serve it. It claims several in random order, for all survivors see the same. Nil: it claims only what
 	// Claim is called for.
 	TakeOver func(subscription string) bool
 	// OnClaim is called once for each claim of this worker that may be started now. It begins the work and returns;
 	// without an error the subscription is reported from then on, with one the claim is released. The token belongs to
 	// whatever is written.
 	OnClaim func(ctx context.Context, c Claim) error
-	// OnClaimLost is called for a claim that ended before it could be started.
+	// OnClaimLost is called for a claim that ended before it was reported, and for a subscription that another process
+	// took over, such as after a pause of this one. It stops that work, which the worker no longer reports. For a
+	// subscription that was taken over, the claim has no ID and names the new holder and its token. Nil: the worker
+	// logs the loss and goes on reporting the subscription, so that operators see the conflict.
 	OnClaimLost func(ctx context.Context, c Claim)
 	// OnAssignment is called for work that this worker is asked to take. Without an error it is acknowledged and
 	// reported; with one it is offered again with the next heartbeat. Nil: assignments are left alone and expire.

@@ -63,9 +63,6 @@ func serving(more func() object) func(request) (int, any) {
 			if more != nil {
 				maps.Copy(reply, more())
 			}
-			if subs, ok := r.body["subscriptions"].([]any); ok && len(subs) == 0 && r.body["in_flight_count"] == 0.0 {
-				reply["status"] = "terminated"
-			}
 			return http.StatusOK, reply
 		case r.path == "/v1/shutdowns":
 			return http.StatusAccepted, object{

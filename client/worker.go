@@ -29,8 +29,8 @@ type Worker struct {
 
 // signals are what a worker's goroutines wait for.
 type signals struct {
-	// wake asks for a heartbeat soon, answered tells the handlers that there is a new answer.
-	wake, answered chan struct{}
+	// wake asks for a heartbeat soon, answered tells the handlers that there is a new answer, claimed awaitClaims.
+	wake, answered, claimed chan struct{}
 	// ended is closed when OnDrain has returned, announced when the departure was acknowledged or need not be any more,
 	// done at the end.
 	ended, announced, done chan struct{}
@@ -68,6 +68,8 @@ type leaving struct {
 	workEnded    bool
 	failure      error
 	acknowledged *acknowledgedDeparture
+	// leftWith is what it served when the drain began, stopping what it has served since and not handed over.
+	leftWith, stopping []string
 }
 
 // Snapshot is what a worker knows of how it is seen.
@@ -101,7 +103,7 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	w := &Worker{
 		opts: o, replicas: at, interval: assumedInterval, spans: spans{abandon: abandon},
 		signals: signals{
-			wake: make(chan struct{}, 1), answered: make(chan struct{}, 1),
+			wake: make(chan struct{}, 1), answered: make(chan struct{}, 1), claimed: make(chan struct{}, 1),
 			ended: make(chan struct{}), announced: make(chan struct{}), done: make(chan struct{}),
 		},
 		state: state{
@@ -114,6 +116,9 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	w.running.Go(func() { w.beat(life) })
 	w.running.Go(func() { w.handle(life) })
 	w.running.Go(func() { w.drain(life, ctx.Done()) })
+	if o.OnClaim != nil {
+		w.running.Go(func() { w.awaitClaims(w.staying) })
+	}
 	if o.TakeOver != nil {
 		w.running.Go(func() { w.takeOver(w.staying) })
 	}
@@ -152,6 +157,7 @@ func (w *Worker) Drain(d Departure) {
 	}
 	d.Intent = orElse(d.Intent, Graceful)
 	w.state.departure = &d
+	w.state.leftWith, w.state.stopping = slices.Clone(w.state.subscriptions), slices.Clone(w.state.subscriptions)
 	w.leave()
 }
 
@@ -184,12 +190,33 @@ func (w *Worker) Serve(names ...string) {
 	w.hurry()
 }
 
-// Cease takes away from what the worker serves.
+// Cease takes away from what the worker serves. Unless another worker reports it within the heartbeat timeout, it
+// becomes an orphan.
 func (w *Worker) Cease(names ...string) {
 	w.edit(func(s *state) {
 		s.subscriptions = slices.DeleteFunc(s.subscriptions, func(n string) bool { return slices.Contains(names, n) })
 	})
 	w.hurry()
+}
+
+// HandOver is Cease for subscriptions whose work has stopped completely. Call it from OnDrain: their next owner then
+// begins without waiting for the rest of the drain.
+func (w *Worker) HandOver(names ...string) {
+	w.Cease(names...)
+	w.edit(func(s *state) {
+		s.stopping = slices.DeleteFunc(s.stopping, func(n string) bool { return slices.Contains(names, n) })
+	})
+	w.hurry()
+}
+
+// Lost returns what the newest answered heartbeat reported although another process has taken it over.
+func (w *Worker) Lost() []Loss {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.state.newest == nil {
+		return nil
+	}
+	return slices.Clone(w.state.newest.Lost)
 }
 
 // SetInFlight says how many units of work the worker is busy with. The next heartbeat tells.

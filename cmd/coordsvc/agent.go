@@ -85,6 +85,8 @@ signal that ended it; 2 for wrong flags, 126 and 127 for a program that cannot b
 		"PEM certificates that an https:// server's is checked against ["+envCAFile+"] (default the system's)")
 	flags.DurationVar(&o.Worker.DrainTimeout, "drain-timeout", o.Worker.DrainTimeout,
 		"the time that the program has to finish")
+	flags.BoolVar(&o.StopOnLost, "stop-on-lost", false,
+		"stop the program when another process has taken over one of its subscriptions")
 	flags.BoolVar(&o.Overstay, "overstay", false,
 		"do not kill a program that is still there at the end of that; it shows as overdue")
 	flags.StringVar(&o.Endpoint, "endpoint", o.Endpoint,

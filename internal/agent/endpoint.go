@@ -34,7 +34,8 @@ func openEndpoint(ctx context.Context, address string) (*endpoint, error) {
 	}
 	e := &endpoint{listener: l}
 	mux := http.NewServeMux()
-	mux.HandleFunc("POST /subscriptions", e.subscriptions)
+	mux.HandleFunc("POST /subscriptions", e.names((*client.Worker).SetSubscriptions))
+	mux.HandleFunc("POST /hand-over", e.names(func(w *client.Worker, names []string) { w.HandOver(names...) }))
 	mux.HandleFunc("POST /in-flight", e.count((*client.Worker).SetInFlight))
 	mux.HandleFunc("POST /progress", e.count((*client.Worker).SetProgress))
 	mux.HandleFunc("POST /state", e.state)
@@ -68,18 +69,20 @@ func local(next http.Handler) http.Handler {
 	})
 }
 
-func (e *endpoint) subscriptions(w http.ResponseWriter, r *http.Request) {
-	text, ok := body(w, r)
-	if !ok {
-		return
+func (e *endpoint) names(set func(*client.Worker, []string)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		text, ok := body(w, r)
+		if !ok {
+			return
+		}
+		names, err := readNames(text)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusUnprocessableEntity)
+			return
+		}
+		set(e.worker, names)
+		w.WriteHeader(http.StatusNoContent)
 	}
-	names, err := readNames(text)
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusUnprocessableEntity)
-		return
-	}
-	e.worker.SetSubscriptions(names)
-	w.WriteHeader(http.StatusNoContent)
 }
 
 func (e *endpoint) count(set func(*client.Worker, int64)) http.HandlerFunc {
@@ -118,6 +121,7 @@ func (e *endpoint) status(w http.ResponseWriter, _ *http.Request) {
 	answer := map[string]any{
 		"status": s.Status, "server": s.Server, "answered_at": s.AnsweredAt.UTC(), "isolated": s.Isolated,
 		"draining": s.Draining, "subscriptions": e.worker.Subscriptions(),
+		"lost": append([]client.Loss{}, e.worker.Lost()...),
 	}
 	if s.Err != nil {
 		answer["error"] = s.Err.Error()

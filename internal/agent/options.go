@@ -38,6 +38,8 @@ type Options struct {
 	// Overstay: a child that is still there at the end of its drain window goes on, and is reported as overdue.
 	// Else it is killed.
 	Overstay bool
+	// StopOnLost stops the child as SIGTERM does when another process has taken over one of its subscriptions.
+	StopOnLost bool
 	// Preemption is what is watched for the notice that the machine will be taken away.
 	Preemption preemption.Options
 	Logger     *slog.Logger

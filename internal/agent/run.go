@@ -63,6 +63,16 @@ func Run(ctx context.Context, o Options) (int, error) {
 	}
 	// What is wrong with the worker's options is said before there is a child; nothing is sent before there is one.
 	o.Worker.OnDrain = a.drained
+	if o.StopOnLost { // the agent cannot stop a part of the child, so it stops all of it
+		var lose context.CancelFunc
+		ctx, lose = context.WithCancel(ctx)
+		defer lose()
+		o.Worker.OnClaimLost = func(_ context.Context, c client.Claim) {
+			if c.ID == "" { // not a claim that the child made and never began
+				lose()
+			}
+		}
+	}
 	if err := a.begin(life, o.Worker); err != nil {
 		return 0, err
 	}

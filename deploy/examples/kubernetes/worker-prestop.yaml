@@ -2,7 +2,7 @@
 # that the service knows that the worker leaves before the worker does.
 #
 # The program is told who it is by the variables below. It gets SIGTERM when the announcement was made, finishes within
-# DRAIN_SECONDS, and reports with its last heartbeat that nothing is left (no subscriptions, in_flight_count 0).
+# DRAIN_SECONDS, and then sends a shutdown notification with "finished": true.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -51,8 +51,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            # The pod's, known to the program and to preStop alike. A container that is started again in its pod counts as the
-            # same process that fell silent for a while.
+            # The pod's, known to the program and to preStop alike. A container that is started again in its pod is healthy
+            # again a few seconds after its drain has ended.
             - name: INCARNATION
               valueFrom:
                 fieldRef:

@@ -50,7 +50,15 @@ func stages() []stage {
 		// all the time: its package takes five minutes of two cores, and shares them.
 		{
 			name: "e2e", dir: ".", timeout: 10 * time.Minute, repeat: true,
-			args: []string{"-p", "2", "-parallel", "4", "-tags", "e2e", "./test/e2e/..."},
+			args: []string{
+				"-p", "2", "-parallel", "4", "-tags", "e2e",
+				"./test/e2e", "./test/e2e/browser", "./test/e2e/compat", "./test/e2e/tour",
+			},
+		},
+		// These measure how long a handover takes, so nothing else may compete for the processor.
+		{
+			name: "clients", dir: ".", timeout: 10 * time.Minute, repeat: true,
+			args: []string{"-tags", "e2e", "./test/e2e/clients"},
 		},
 	}
 }

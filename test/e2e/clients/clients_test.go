@@ -5,11 +5,13 @@ package clients_test
 import (
 	"bufio"
 	"context"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -51,14 +53,16 @@ func copyTo(t *testing.T, dir, language string) {
 	require.NoError(t, os.CopyFS(dir, os.DirFS(language)))
 }
 
-// block is the first fenced block of a guide in a language.
-func block(t *testing.T, guide, language string) string {
+// blocks are the fenced blocks of a guide in a language.
+func blocks(t *testing.T, guide, language string) (all [][]byte) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", "guides", guide))
 	require.NoError(t, err)
-	m := regexp.MustCompile("(?s)\n```" + language + "\n(.*?)```").FindSubmatch(text)
-	require.NotNil(t, m, "%s has no block of %s", guide, language)
-	return string(m[1])
+	for _, m := range regexp.MustCompile("(?s)\n```"+language+"\n(.*?)```").FindAllSubmatch(text, -1) {
+		all = append(all, m[1])
+	}
+	require.NotEmpty(t, all, "%s has no block of %s", guide, language)
+	return all
 }
 
 // serve starts the service with a short heartbeat timeout and answers its URL.
@@ -71,15 +75,16 @@ func serve(t *testing.T) string {
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())
 	lines := bufio.NewScanner(stderr)
+	var reading sync.WaitGroup
 	t.Cleanup(func() {
 		require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
-		for lines.Scan() { // until it has ended
-		}
+		reading.Wait()
 		require.NoError(t, cmd.Wait())
 	})
 	address := regexp.MustCompile(`\blisten=(127\.0\.0\.1:\d+)\b`)
 	for lines.Scan() {
 		if m := address.FindStringSubmatch(lines.Text()); m != nil {
+			reading.Go(func() { _, _ = io.Copy(io.Discard, stderr) }) // a full pipe would stop the service
 			return "http://" + m[1]
 		}
 	}
@@ -92,9 +97,10 @@ func TestAGeneratedTypeScriptClientLivesAWholeLife(t *testing.T) {
 	copyTo(t, dir, "typescript")
 	in(t, dir, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
 	in(t, dir, "npx", "openapi-typescript", contract(t), "--default-non-nullable", "false", "--output", "coordsvc.d.ts")
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.ts"), []byte(block(t, "typescript.md", "ts")), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.ts"), blocks(t, "typescript.md", "ts")[0], 0o600))
 	in(t, dir, "npx", "tsc")
 	require.Contains(t, in(t, dir, "node", "built/life.js", serve(t)), "a whole life")
+	checkHandover(t, plain("node", filepath.Join(dir, "built", "handover.js")))
 }
 
 func TestAGeneratedPythonClientLivesAWholeLife(t *testing.T) {
@@ -104,7 +110,38 @@ func TestAGeneratedPythonClientLivesAWholeLife(t *testing.T) {
 	jar := filepath.Join("node_modules", "@openapitools", "openapi-generator-cli", "bin", "openapi-generator.jar")
 	in(t, dir, "java", "-jar", jar, "generate", "-g", "python-experimental", "--package-name", "coordsvc_client", "-i",
 		contract(t), "-o", ".")
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.py"), []byte(block(t, "python.md", "python")), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.py"), blocks(t, "python.md", "python")[0], 0o600))
 	// Debian's, which has the libraries that the generated code needs.
 	require.Contains(t, in(t, dir, "/usr/bin/python3", "life.py", serve(t)), "a whole life")
+	checkHandover(t, plain("/usr/bin/python3", filepath.Join(dir, "handover.py")))
+}
+
+func TestHandoverWithTheGoClient(t *testing.T) {
+	worker := filepath.Join(t.TempDir(), "worker")
+	in(t, ".", "go", "build", "-buildvcs=false", "-o", worker, "./testdata/goworker")
+	t.Run("idle", func(t *testing.T) { checkHandover(t, plain(worker)) })
+	t.Run("busy", func(t *testing.T) { checkHandover(t, plain("env", "FINISHING=200ms", worker)) })
+}
+
+func TestHandoverWithTheAgent(t *testing.T) {
+	coordsvc, err := program.Coordsvc()
+	require.NoError(t, err)
+	checkHandover(t, func(server, id string) []string {
+		return []string{
+			coordsvc, "agent", "--server", server, "--instance-id", id, "--stop-on-lost", "--",
+			"/usr/bin/python3", "testdata/agent_child.py", server, id,
+		}
+	})
+}
+
+func TestHandoverWithTheJavaGuide(t *testing.T) {
+	dir := t.TempDir()
+	copyTo(t, dir, "java")
+	for i, name := range []string{"Processors.java", "CoordsvcWorker.java"} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), blocks(t, "java.md", "java")[i], 0o600))
+	}
+	const jackson = ":/usr/share/java/jackson-" // where scripts/install-test-deps puts it
+	path := dir + jackson + "core.jar" + jackson + "databind.jar" + jackson + "annotations.jar"
+	in(t, dir, "javac", "-cp", path, "Handover.java")
+	checkHandover(t, plain("java", "-XX:TieredStopAtLevel=1", "-cp", path, "Handover"))
 }
