@@ -112,6 +112,9 @@ func (a *agent) begin(life context.Context, w client.Options) error {
 	return nil
 }
 
+// signalLag is how long a signal may take to reach Signals after it has ended the context.
+const signalLag = 50 * time.Millisecond
+
 // supervise is the child's life: it hands signals on until the child is gone.
 func (a *agent) supervise(ctx context.Context) {
 	defer a.due.Stop()
@@ -130,7 +133,7 @@ func (a *agent) supervise(ctx context.Context) {
 			select { // whoever listened to both hears of one signal twice
 			case s := <-a.opts.Signals:
 				announced = a.signalled(s)
-			default:
+			case <-time.After(signalLag):
 				if a.leaving == nil {
 					announced = a.signalled(syscall.SIGTERM)
 				}
