@@ -2675,7 +2675,7 @@ components:
           nullable: true
           minLength: 1
           maxLength: 255
-          description: New for every process start (a pod's UID, a start time); tells a restart under the same id.
+          description: New for every process start (a UUID, a start time); tells a restart under the same id.
         labels:
           type: object
           nullable: true

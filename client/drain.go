@@ -37,7 +37,7 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 	within, cancel := context.WithDeadline(life, began.Add(departure.Within))
 	err := w.contained("OnDrain", func() error { return w.opts.drained(within, w, departure) })
 	cancel()
-	w.edit(func(s *state) { s.workEnded, s.failure = true, err })
+	w.edit(func(s *state) { s.workEnded, s.failure, s.finished = true, err, w.opts.finished(s, err) })
 	if err != nil {
 		w.opts.Logger.Warn("the work ended with an error", "instance_id", w.opts.InstanceID, "error", err)
 	}
@@ -67,6 +67,15 @@ func (o *Options) drained(ctx context.Context, w *Worker, d Departure) error {
 			return nil
 		}
 	}
+}
+
+// finished reports whether all work has stopped when drained has returned err.
+func (o *Options) finished(s *state, err error) bool {
+	if err != nil {
+		var known interface{ Finished() bool }
+		return errors.As(err, &known) && known.Finished()
+	}
+	return o.OnDrain != nil || s.inFlight == nil || *s.inFlight == 0
 }
 
 func (w *Worker) departure() Departure {
@@ -119,6 +128,9 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 		Subscriptions: new(unique(slices.Concat(w.state.leftWith, w.state.subscriptions))),
 		InFlightCount: w.state.inFlight,
 	}
+	if w.state.finished {
+		body.Finished = new(true)
+	}
 	w.mu.Unlock()
 	if failure != nil {
 		d.Intent = HealthFailure
@@ -129,7 +141,7 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	}
 	left := max(0, time.Until(began.Add(d.Within)))
 	if ended {
-		left, body.InFlightCount, body.Finished = 0, nil, new(true)
+		left, body.InFlightCount = 0, nil
 	}
 	body.Intent, body.DrainTimeoutSeconds = d.Intent, new(left.Seconds())
 	if len(d.Metadata) > 0 {
@@ -144,17 +156,17 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 			return at.PostShutdown(ctx, body)
 		})
 	if err == nil {
-		w.edit(func(s *state) { s.acknowledged = &acknowledgedDeparture{finished: ended} })
+		w.edit(func(s *state) { s.acknowledged = &acknowledgedDeparture{ended: ended} })
 	}
 	return err
 }
 
 // acknowledgedDeparture is what was acknowledged of a departure.
 type acknowledgedDeparture struct {
-	finished bool
+	ended bool
 }
 
-// farewell reports that the work has finished, unless the announcement did so already or found no service.
+// farewell reports that the drain has ended, unless the announcement did so already or found no service.
 func (w *Worker) farewell(life context.Context) {
 	ctx, cancel := context.WithDeadline(life, w.farewellBy)
 	defer cancel()
@@ -165,7 +177,7 @@ func (w *Worker) farewell(life context.Context) {
 	case acknowledged == nil:
 		w.opts.Logger.Warn("left without a word: no server answered", "instance_id", w.opts.InstanceID)
 		return
-	case acknowledged.finished:
+	case acknowledged.ended:
 		return
 	}
 	retry := &backoff.ExponentialBackOff{
@@ -174,12 +186,25 @@ func (w *Worker) farewell(life context.Context) {
 	for {
 		err := w.notify(ctx, time.Now())
 		if err == nil {
+			w.sendEmptyHeartbeat(ctx)
 			return
 		}
 		if !wait(ctx, retry.NextBackOff()) {
 			w.opts.Logger.Warn("the last message was not taken", "instance_id", w.opts.InstanceID, "error", err)
 			return
 		}
+	}
+}
+
+// sendEmptyHeartbeat repeats "finished" in the form that version 4dae72d of the service understands.
+func (w *Worker) sendEmptyHeartbeat(ctx context.Context) {
+	w.mu.Lock()
+	finished := w.state.finished
+	w.mu.Unlock()
+	if finished {
+		m := w.message()
+		m.Subscriptions, m.Pending, m.InFlightCount = &[]string{}, nil, new(int64(0))
+		_, _ = w.send(ctx, m) // without it, that version waits for a heartbeat timeout
 	}
 }
 

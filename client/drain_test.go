@@ -46,7 +46,10 @@ func TestTheEndOfTheContextIsAnnouncedAccompaniedAndSealed(t *testing.T) {
 		assert.InDelta(t, 20, notices[0].body["drain_timeout_seconds"], 0.001)
 		assert.Equal(t, []string{"invoices"}, names(notices[0].body["subscriptions"]))
 		assert.InDelta(t, 4, notices[0].body["in_flight_count"], 0)
-		for _, b := range n.beats() {
+		beats := n.beats()
+		assert.Equal(t, []any{}, beats[len(beats)-1].body["subscriptions"])
+		assert.InDelta(t, 0, beats[len(beats)-1].body["in_flight_count"], 0, "for an older service")
+		for _, b := range beats[:len(beats)-1] {
 			assert.False(t, b.body["in_flight_count"] == 0.0 && len(names(b.body["subscriptions"])) == 0, "%v", b)
 		}
 		last := notices[1]
@@ -87,7 +90,7 @@ func TestAWorkerThatIsOverdueGoesOnBeating(t *testing.T) {
 		end()
 		<-w.Done()
 		assert.Equal(t, 29*time.Second, time.Since(n.began))
-		assert.Len(t, n.beats(), 6)
+		assert.Len(t, n.beats(), 7)
 		assert.Equal(t, []string{"invoices"}, names(n.beats()[5].body["pending"]), "or the service takes it back")
 	})
 }
@@ -117,6 +120,7 @@ func TestADrainThatFailedIsReportedAsSuch(t *testing.T) {
 				assert.Equal(t, "health_failure", last["intent"])
 				assert.InDelta(t, 0, last["drain_timeout_seconds"], 0)
 				assert.Equal(t, []string{"invoices"}, names(last["subscriptions"]))
+				assert.NotContains(t, last, "finished", "work may still run")
 				if name == "error" {
 					assert.Equal(t, object{"lost": 2.0}, last["metadata"])
 				}
@@ -231,5 +235,33 @@ func TestAnOperatorsRequestToDrainIsFollowed(t *testing.T) {
 		<-w.Done()
 		assert.ElementsMatch(t, []string{"new one", "drain", "maintenance"}, asked.all(), "each once")
 		assert.Equal(t, "maintenance", n.to("/v1/shutdowns")[0].body["intent"])
+	})
+}
+
+func TestADrainThatEndsWithWorkInFlightIsNotFinished(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork("a")
+		w, end := n.worker(t, client.Options{}, "a")
+		w.SetInFlight(3)
+		end()
+		<-w.Done()
+		assert.NotContains(t, n.last(t, "/v1/shutdowns").body, "finished")
+	})
+}
+
+func TestADrainNamesWhatOnClaimIsBeginning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		n.set("a", serving(func() object {
+			return object{"claims": []object{{"id": "c", "subscription": "stock", "ready": true}}}
+		}))
+		w, end := n.worker(t, client.Options{OnClaim: func(ctx context.Context, _ client.Claim) error {
+			<-ctx.Done()
+			return nil
+		}}, "a")
+		pass(time.Second)
+		end()
+		<-w.Done()
+		assert.Equal(t, []string{"invoices", "stock"}, names(n.to("/v1/shutdowns")[0].body["subscriptions"]))
 	})
 }

@@ -129,7 +129,12 @@ func (h *handling) notifyClaims(ctx context.Context, claims []Claim) {
 // begin starts what was claimed, once.
 func (h *handling) begin(ctx context.Context, known *held) {
 	call := h.w.opts.OnClaim
-	if call == nil || !known.Ready || known.begun || h.w.staying.Err() != nil {
+	if call == nil || !known.Ready || known.begun {
+		return
+	}
+	h.w.edit(func(s *state) { s.starting = []string{known.Subscription} })
+	defer h.w.edit(func(s *state) { s.starting = nil })
+	if h.w.staying.Err() != nil { // a later drain names the subscription, so that its next owner waits
 		return
 	}
 	if !known.refused {

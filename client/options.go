@@ -49,7 +49,7 @@ type Options struct {
 	Servers []string
 	// Group is the workload; empty: "default". InstanceID is the worker's name, unique in the group.
 	Group, InstanceID string
-	// Incarnation is new for every start of the process, such as the pod's UID. Empty: made up.
+	// Incarnation is new for every start of the process. Empty: made up.
 	Incarnation string
 	// Subscriptions are what the worker serves at first, Labels what it can be found by.
 	Subscriptions []string
@@ -73,7 +73,8 @@ type Options struct {
 
 	// OnDrain ends the work. Its context ends with the drain window; the worker beats until it returns, even later.
 	// With an error the worker leaves as failed (health_failure), with the Metadata() map[string]any of the error if it
-	// has that method. Nil: the worker has finished once InFlight is 0.
+	// has that method. After an error work may still run, so the next owners wait for a heartbeat timeout, unless the
+	// error has a method Finished() bool that returns true. Nil: the worker has finished once InFlight is 0.
 	OnDrain func(ctx context.Context, d Departure) error
 	// TakeOver is asked about each subscription of the group that somebody left and nobody claimed: whether this worker
 	// would serve it. It claims several in random order, for all survivors see the same. Nil: it claims only what

@@ -51,6 +51,8 @@ type state struct {
 	progress      *int64
 	loadFactor    *float64
 	isLeader      *bool
+	// starting is what OnClaim is beginning now.
+	starting []string
 	// changed is closed and replaced when the number in flight changes.
 	changed chan struct{}
 	leaving
@@ -68,6 +70,8 @@ type leaving struct {
 	workEnded    bool
 	failure      error
 	acknowledged *acknowledgedDeparture
+	// finished: all work is known to have stopped.
+	finished bool
 	// leftWith is what it served when the drain began, stopping what it has served since and not handed over.
 	leftWith, stopping []string
 }
@@ -157,7 +161,8 @@ func (w *Worker) Drain(d Departure) {
 	}
 	d.Intent = orElse(d.Intent, Graceful)
 	w.state.departure = &d
-	w.state.leftWith, w.state.stopping = slices.Clone(w.state.subscriptions), slices.Clone(w.state.subscriptions)
+	w.state.leftWith = unique(slices.Concat(w.state.subscriptions, w.state.starting))
+	w.state.stopping = slices.Clone(w.state.leftWith)
 	w.leave()
 }
 

@@ -18,7 +18,7 @@ func (p *peerFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&p.instanceID, "instance-id", "", "the worker's id, unique in its group (required)")
 	cmd.Flags().StringVar(&p.group, "group", "", `the worker's group (default "default")`)
 	cmd.Flags().StringVar(&p.incarnation, "incarnation", "",
-		"new for every start of the process, such as the pod's UID")
+		"new for every start of the process, such as its start time")
 	cmd.Flags().StringArrayVar(&p.subscriptions, "subscription", nil,
 		"a subscription that the worker serves; repeat for more")
 	cmd.Flags().BoolVar(&p.noSubscriptions, "no-subscriptions", false,

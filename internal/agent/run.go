@@ -216,6 +216,9 @@ func (a *agent) drained(context.Context, client.Departure) error {
 	return failedError{a.end}
 }
 
+// Finished tells the worker that the child runs no more, although it failed.
+func (failedError) Finished() bool { return true }
+
 // goodbye is how long the last message may take where the service answered before; where it did not, hardly at all.
 const goodbye, shortGoodbye = time.Second, 100 * time.Millisecond
 

@@ -50,6 +50,8 @@ type Vacancy struct {
 	OpenedAt time.Time `json:"opened_at"`
 	// LastHolder is who last claimed it, "" for nobody that is known.
 	LastHolder string `json:"last_holder,omitempty"`
+	// DroppedBy is the peer that gave it up. It gets it back only if there is no other candidate.
+	DroppedBy string `json:"-"`
 }
 
 // Candidate is a peer that may take work over: healthy, heard by this replica, neither stuck nor asked to drain.
@@ -93,6 +95,11 @@ func lessLoaded(a, b Candidate) int {
 type distribution struct{ loads []Candidate }
 
 func (d *distribution) choose(strategy Strategy, v Vacancy) (target, reason string) {
+	dropper := slices.IndexFunc(d.loads, func(c Candidate) bool { return c.InstanceID == v.DroppedBy })
+	if dropper >= 0 && len(d.loads) > 1 {
+		defer d.insert(d.loads[dropper])
+		d.loads = slices.Delete(d.loads, dropper, dropper+1)
+	}
 	switch strategy {
 	case StrategyRendezvous:
 		at, runnerUp := d.highest(v.Subscription)
@@ -124,9 +131,13 @@ func (d *distribution) choose(strategy Strategy, v Vacancy) (target, reason stri
 func (d *distribution) give(at int) {
 	c := d.loads[at]
 	c.Subscriptions++
-	rest := slices.Delete(d.loads, at, at+1)
-	i, _ := slices.BinarySearchFunc(rest, c, lessLoaded)
-	d.loads = slices.Insert(rest, i, c)
+	d.loads = slices.Delete(d.loads, at, at+1)
+	d.insert(c)
+}
+
+func (d *distribution) insert(c Candidate) {
+	i, _ := slices.BinarySearchFunc(d.loads, c, lessLoaded)
+	d.loads = slices.Insert(d.loads, i, c)
 }
 
 func (d *distribution) highest(subscription string) (at int, runnerUp string) {

@@ -75,9 +75,13 @@ func (c *Coordinator) announce(ctx context.Context, n *coordination.Shutdown) (r
 	if p != nil && p.Drain != nil {
 		reply.Notification = *shutdown(p)
 	} else { // it belongs to the past
+		end := n.ExpectedCompletionAt
+		if n.HasDrainTimeout {
+			end = cmp.Or(n.InitiatedAt, now).Add(n.DrainTimeout)
+		}
 		reply.Notification = service.ShutdownView{
 			Group: n.Group, InstanceID: n.InstanceID, Intent: n.Intent, InitiatedAt: n.InitiatedAt, ReceivedAt: now,
-			ExpectedCompletionAt: n.ExpectedCompletionAt, Deadline: n.ExpectedCompletionAt,
+			ExpectedCompletionAt: end, Deadline: end,
 			Subscriptions: n.Subscriptions, InFlightCount: n.InFlightCount, Metadata: n.Metadata,
 			Incarnation: n.Incarnation,
 		}

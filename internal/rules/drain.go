@@ -70,8 +70,12 @@ func (r *Rules) Shutdown(
 	}
 	p.Heard = later(p.Heard, clock.Heard.UTC())
 	if n.HasSubscriptions && (len(n.Subscriptions) > 0 || !n.Finished) {
-		if p.Serves = n.Subscriptions; !old.Gone() {
-			drop(d, &p, without(old.Serves, p.Serves), time.Time{})
+		var due time.Time // an empty list retires the subscriptions
+		if p.Serves = n.Subscriptions; len(p.Serves) > 0 {
+			due = d.Now.Add(r.Timeout(p.Group))
+		}
+		if !old.Gone() {
+			drop(d, &p, without(old.Serves, p.Serves), due)
 		}
 	}
 	if p.Incarnation == "" {
@@ -229,6 +233,10 @@ func finishing(hb *coordination.Heartbeat) bool { return hb.InFlightCount > 0 ||
 // idle: the heartbeat says that nothing is left. Only keys that are present count.
 func idle(hb *coordination.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptions && !busy(hb) }
 
+// inTransit is how long after "finished" earlier heartbeats may still arrive. Work in a later one is probably that of
+// the next process, so new claims wait until the peer rejoins or is silent.
+const inTransit = time.Second
+
 // drainOn takes in a heartbeat of a peer that leaves, or left.
 func (r *Rules) drainOn(d *state.Draft, old, p *state.Peer, hb *coordination.Heartbeat, seen *Seen) {
 	over := p.Status == coordination.StatusTerminated
@@ -238,8 +246,9 @@ func (r *Rules) drainOn(d *state.Draft, old, p *state.Peer, hb *coordination.Hea
 		p.Drain = &drain
 	}
 	if over && seen.Newest {
-		p.Quiet = !p.Drain.FinishedAt.IsZero()
-		p.Overdue = !p.Quiet && (finishing(hb) || !hb.HasInFlight && len(hb.Subscriptions) > 0)
+		done := p.Drain.FinishedAt
+		p.Quiet = !done.IsZero() && (!busy(hb) || p.Drain.Final && d.Now.Sub(done) < inTransit)
+		p.Overdue = done.IsZero() && (finishing(hb) || !hb.HasInFlight && len(hb.Subscriptions) > 0)
 	}
 	if begun := begunInDrain(old, p); len(begun) > 0 {
 		r.reviseEpisode(d, p, begun)
@@ -255,8 +264,8 @@ func begunInDrain(old, p *state.Peer) []string {
 	if !p.Drain.FinishedAt.IsZero() {
 		return nil
 	}
-	room := roomIn(p)
-	return slices.DeleteFunc(without(slices.Concat(p.Reported, p.Pending), old.Reported, old.Pending, p.Serves),
+	room := roomIn(&state.Peer{Drops: p.Drops, Episode: p.Episode}) // what it serves counts too
+	return slices.DeleteFunc(without(p.Reported, old.Reported, p.Serves),
 		func(sub string) bool { return !room.take(sub) })
 }
 
@@ -280,10 +289,14 @@ func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *coordination.Heartbea
 	if isAnother(p.Drain, hb) {
 		return true
 	}
-	if p.Status != coordination.StatusTerminated || !busy(hb) {
+	if p.Status != coordination.StatusTerminated {
 		return false
 	}
 	third := r.Timeout(p.Group) / 3
+	if !busy(hb) { // a spare worker has no work to show, and gets none before it rejoins
+		return p.Drain.Final && d.Now.Sub(p.Drain.FinishedAt) >= r.Timeout(p.Group) ||
+			p.Drain.Unconfirmed && len(p.Serves) == 0 && d.Now.Sub(p.Drain.Deadline) >= third
+	}
 	if done := p.Drain.FinishedAt; !done.IsZero() { // its last heartbeats may be under way for a while
 		return d.Now.Sub(done) >= third
 	}

@@ -54,6 +54,7 @@ func TestWorkUnderAnIDThatWasDoneIsThatOfTheNextProcess(t *testing.T) {
 	w.beats(2*time.Second, "a", 0)
 	w.beats(3*time.Second, "a", 3, "s")
 	assert.Equal(t, coordination.StatusTerminated, w.peer("a").Status, "it was under way when the last word was sent")
+	assert.False(t, w.mayBegin("s"), "or it is the next process")
 	w.beats(2*time.Second+timeout/3, "a", 3, "s")
 	assert.Equal(t, coordination.StatusHealthy, w.peer("a").Status)
 }

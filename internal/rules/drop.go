@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -56,6 +57,14 @@ func drop(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 			p.Drops = append(p.Drops, state.Drop{Subscription: sub, Due: due.UTC()})
 		}
 	}
+}
+
+// dropUnreported drops what a healthy peer no longer serves. What it had lost does not wait: it was not its own.
+func (r *Rules) dropUnreported(d *state.Draft, old, p *state.Peer) {
+	gone := without(old.Serves, p.Serves)
+	own := without(gone, slices.Collect(maps.Keys(old.Yields)))
+	drop(d, p, own, d.Now.Add(r.Timeout(p.Group)))
+	drop(d, p, without(gone, own), d.Now)
 }
 
 // dropClaimed drops what a leaving peer claimed and never reported, unless it is an orphan already.
@@ -122,8 +131,12 @@ func keepDropped(d *state.Draft, p *state.Peer) bool {
 		return false
 	}
 	serves, room := state.Set(p.Serves), roomIn(&state.Peer{Drops: p.Drops})
-	resolve(d, p, coordination.ResolvedRecovered, "", func(o *state.Orphan) bool {
-		return serves[o.Subscription] || !room.take(o.Subscription)
+	resolve(d, p, coordination.ResolvedRecovered, "", func(o *state.Orphan) bool { return serves[o.Subscription] })
+	resolve(d, p, coordination.ResolvedDismissed, "", func(o *state.Orphan) bool {
+		if !room.take(o.Subscription) {
+			o.Reason = "the peer has too many dropped subscriptions"
+		}
+		return o.Reason != ""
 	})
 	past := *p.Episode
 	kept := &state.Episode{

@@ -77,7 +77,7 @@ func TestADroppedOrphanEndsLikeAnyOther(t *testing.T) {
 	}))
 	assert.Len(t, w.peer("a").Episode.Orphans, 1)
 
-	w.leaves(timeout, "a", time.Minute)
+	w.leaves(timeout+1, "a", time.Minute)
 	assert.Equal(t, []string{"peer.draining a", "orphan.detected a [kept back]"}, w.says())
 	assert.Equal(t, map[string]coordination.Status{"a kept": "draining", "a back": "draining", "a open": "dropped"},
 		w.causes())
@@ -156,4 +156,24 @@ func TestDropsOfAPeerThatKeepsRenamingFitIntoAnEntry(t *testing.T) {
 	assert.Len(t, w.causes(), limits.Subscriptions)
 	w.notify(coordination.Shutdown{Finished: true})
 	assert.Less(t, w.size, state.MostBytes)
+}
+
+func TestADrainHoldsBackWhatWasJustDroppedLeftOutOrStarting(t *testing.T) {
+	t.Parallel()
+	w, hb := newWorld(t, start, timeout), heartbeatOf(1, "s", "left out")
+	hb.Pending, hb.HasPending = []string{"starting"}, true
+	w.beat(heartbeatOf(1, "s", "left out", "dropped"))
+	w.beat(hb)
+	w.notify(coordination.Shutdown{DrainTimeout: time.Hour, Subscriptions: []string{"s"}, HasSubscriptions: true})
+	check := func(ready bool) {
+		for _, sub := range []string{"left out", "dropped", "starting"} {
+			assert.Equal(t, ready, w.mayBegin(sub), sub)
+		}
+	}
+	check(false)
+	w.beats(timeout, "b", 0)
+	assert.Len(t, w.causes(), 3)
+	check(false)
+	w.notify(coordination.Shutdown{Finished: true})
+	check(true)
 }

@@ -12,6 +12,9 @@ func finishes(p *state.Peer, n *coordination.Shutdown, drain *state.Drain) bool 
 	if !p.Quiet && p.Status != coordination.StatusStale && p.Incarnation != "" && drain.Incarnation != p.Incarnation {
 		return false // it says nothing about the process that the heartbeats came from
 	}
+	if drain.Unconfirmed && !p.Gone() && len(p.Earlier) > 0 {
+		return false // it may be the previous process's
+	}
 	// Workers that do not know "finished" send an empty heartbeat, then a notification without a window.
 	emptied := !p.Gone() && len(p.Serves) == 0 && len(p.Drops) > 0 && n.InFlightCount == 0
 	return n.Finished || emptied && n.HasDrainTimeout && n.DrainTimeout == 0
@@ -19,7 +22,7 @@ func finishes(p *state.Peer, n *coordination.Shutdown, drain *state.Drain) bool 
 
 // markFinished records that the process has stopped, and makes its drops due. p.Drain must not be stored yet.
 func markFinished(d *state.Draft, p *state.Peer) {
-	p.Drain.FinishedAt, p.Drain.InFlightCount = d.Now.UTC(), 0
+	p.Drain.FinishedAt, p.Drain.InFlightCount, p.Drain.Final = d.Now.UTC(), 0, true
 	p.Reported, p.Pending = nil, nil
 	drop(d, p, forgetDrops(p, func(state.Drop) bool { return true }), d.Now)
 }

@@ -157,3 +157,38 @@ func TestANotificationThatPredatesTheProcessIsIgnored(t *testing.T) {
 		})
 	}
 }
+
+func TestRejoinsWithoutWork(t *testing.T) {
+	t.Parallel()
+	for after, n := range map[time.Duration]coordination.Shutdown{
+		timeout: {Incarnation: "one", Finished: true}, timeout / 3: {Incarnation: "one", OnBehalf: true},
+	} {
+		around(t, after, [3]bool{false, true, true}, func(w *world, at time.Duration) bool {
+			w.beat(heartbeatOf(0))
+			w.notify(n)
+			w.at(start.Add(at))
+			return w.beat(heartbeatOf(0)) == coordination.OutcomeRejoined
+		})
+	}
+}
+
+func TestWorkAfterFinishedHoldsNewClaimsBack(t *testing.T) {
+	t.Parallel()
+	around(t, inTransit, [3]bool{true, false, false}, func(w *world, at time.Duration) bool {
+		w.beat(heartbeatOf(1, "s"))
+		w.notify(coordination.Shutdown{Finished: true})
+		w.at(start.Add(at))
+		w.beat(heartbeatOf(1, "s"))
+		return w.mayBegin("s")
+	})
+}
+
+func TestFinishedWithoutIncarnationHandsNothingOverRightAfterARestart(t *testing.T) {
+	t.Parallel()
+	w, hb := newWorld(t, start, timeout), heartbeatOf(1, "s")
+	w.beat(hb)
+	hb.Incarnation = "two"
+	w.beat(hb)
+	w.notify(coordination.Shutdown{Finished: true})
+	assert.False(t, w.mayBegin("s"))
+}

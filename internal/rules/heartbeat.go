@@ -86,7 +86,7 @@ func (r *Rules) Heartbeat(
 	case p.Drain == nil && p.Status == coordination.StatusHealthy:
 		p.Serves = serving(&p)
 		r.rankReplaced(d, &p, old.Serves)
-		drop(d, &p, without(old.Serves, p.Serves), d.Now.Add(r.Timeout(p.Group)))
+		r.dropUnreported(d, old, &p)
 		d.PutPeer(&p)
 	case p.Drain == nil:
 		r.comeBack(d, &p, coordination.EventPeerRecovered)

@@ -18,6 +18,9 @@ func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 			rank = p.Yields[sub]
 		} else if by := owner(&d.State, p.Group, sub, p.ID); by != nil && replaced(d, p, by, sub) {
 			rank = by.Yields[sub] + 1
+		} else if o := p.Episode.Find(sub); o != nil && o.Resolution == coordination.ResolvedTakenOver &&
+			stillDraining(&d.State, p, sub) != "" {
+			rank = 1
 		}
 		if rank > 0 {
 			ranks[sub] = rank
@@ -47,6 +50,14 @@ func owner(s *state.State, group, sub, but string) (best *state.Peer) {
 	return best
 }
 
+// stillDraining is the id of another peer that may still run a subscription in its drain; "" for none.
+func stillDraining(s *state.State, p *state.Peer, sub string) string {
+	if by := s.Peers.LastToLeave(p.Group, sub, coordination.StatusDraining); by != nil && by.ID != p.ID {
+		return by.ID
+	}
+	return ""
+}
+
 // tokenOf is the fencing token that a peer may work with by a claim; 0 for none.
 func tokenOf(c *state.Claim, id string) uint64 {
 	if c == nil || c.Holder != id || !c.Ready && c.State != coordination.ClaimDone {
@@ -69,9 +80,12 @@ func (r *Rules) Lost(s *state.State, p *state.Peer, hb *coordination.Heartbeat) 
 		} else if c.Active() && c.Ready {
 			holder = c.Holder
 		}
+		if holder == p.ID && !earlier {
+			holder = stillDraining(s, p, sub)
+		}
 		token := tokenOf(c, holder)
 		switch {
-		case holder == "", holder == p.ID && !earlier:
+		case holder == "":
 		case earlier, p.Yields[sub] > 0, p.Status == coordination.StatusTerminated, p.Gone() && token > 0:
 			lost = append(lost, coordination.Loss{Subscription: sub, Holder: holder, FencingToken: token})
 		}

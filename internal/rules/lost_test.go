@@ -81,3 +81,15 @@ func TestLostIsEmptyInAPlainConflictAndInASharedGroup(t *testing.T) {
 	w.rules.Default.Shared = true
 	assert.Empty(t, w.lost("a", "s"))
 }
+
+func TestLostNamesAHolderThatIsDraining(t *testing.T) {
+	t.Parallel()
+	w := paused(t)
+	w.lost("c", "s")
+	w.leaves(timeout+1, "c", timeout)
+	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "c"}}, w.lost("a", "s", "u"))
+	assert.Empty(t, w.lost("c", "s"))
+	w.lost("a", "u")
+	assert.Equal(t, []string{"orphan.detected a [s]"}, w.says())
+	assert.False(t, w.mayBegin("s"))
+}

@@ -50,6 +50,9 @@ func (r *Rules) Vacant(d *state.Draft, group string) (vacant []coordination.Vaca
 		}
 		taken[o.Subscription] = true
 		v := coordination.Vacancy{Subscription: o.Subscription, OrphanID: o.ID, OpenedAt: o.OpenedAt}
+		if o.Dropped {
+			v.DroppedBy = o.InstanceID
+		}
 		if c := s.Claims.Get(state.Name(group, o.Subscription)); c.Active() {
 			continue
 		} else if c != nil {

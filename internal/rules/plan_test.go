@@ -147,3 +147,19 @@ func TestAssignVacantChoosesAgainWhenTheTargetLeavesOrNeverBegins(t *testing.T) 
 	w.beats(timeout, "c", 0)
 	assert.Equal(t, []string{"assignment.created c"}, assign())
 }
+
+func TestPlanPrefersAnyPeerToTheOneThatDroppedTheSubscription(t *testing.T) {
+	t.Parallel()
+	for _, strategy := range coordination.Strategies() {
+		w := newWorld(t, start, timeout)
+		w.beats(0, "a", 1, "s")
+		w.beats(0, "a", 1)
+		for _, id := range []string{"a", "b"} {
+			w.beats(timeout, id, 1, "of "+id)
+			_ = w.entry(func(d *state.Draft) error {
+				assert.Equal(t, id, w.rules.Plan(d, coordination.DefaultGroup, strategy).Choices[0].TargetInstanceID)
+				return nil
+			})
+		}
+	}
+}

@@ -72,7 +72,7 @@ type Peer struct {
 // Drop is a subscription that lost its last worker.
 type Drop struct {
 	Subscription string `json:"subscription"`
-	// Due is when it becomes an orphan. Zero: a shutdown notification left it out, so it waits for "finished".
+	// Due is when it becomes an orphan. Zero: a notification with an empty list retired it, so it waits for "finished".
 	Due time.Time `json:"due,omitzero"`
 }
 
@@ -97,6 +97,8 @@ type Drain struct {
 	Incarnation          string          `json:"incarnation,omitempty"`
 	// FinishedAt is when the process said that nothing is left.
 	FinishedAt time.Time `json:"finished_at,omitzero"`
+	// Final: a notification said "finished", after which the process sends nothing.
+	Final bool `json:"final,omitempty"`
 	// Unconfirmed: the process may not be leaving at all, so its work in flight does not make it a late worker.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
@@ -131,7 +133,7 @@ type Orphan struct {
 	ResolvedAt   time.Time                `json:"resolved_at,omitzero"`
 	State        coordination.OrphanState `json:"state"`
 	Reason       string                   `json:"reason,omitempty"`
-	// Dropped: the peer does not run it, whatever the peer's status is.
+	// Dropped: its cause is dropped, whatever the episode's is.
 	Dropped bool `json:"dropped,omitempty"`
 }
 
@@ -239,18 +241,27 @@ func Set(lists ...[]string) map[string]bool {
 	return set
 }
 
-// mayRun lists the orphans' subscriptions that a leaving peer may still work on.
-func (p *Peer) mayRun() (subs []string) {
-	if p.Episode == nil {
+// mayRun lists what a leaving peer may still work on. That includes what it dropped shortly before it left: many
+// workers unsubscribe first, and then finish what is in flight.
+func (p *Peer) mayRun() []string {
+	if p == nil || p.Drain == nil {
 		return nil
 	}
-	runs := Set(p.Reported, p.Pending)
-	for i := range p.Episode.Orphans {
-		if o := &p.Episode.Orphans[i]; !o.Dropped && (!p.HandsOver || runs[o.Subscription]) {
-			subs = append(subs, o.Subscription)
+	subs := slices.Clone(p.Pending)
+	for _, drop := range p.Drops {
+		if !drop.Due.IsZero() {
+			subs = append(subs, drop.Subscription)
 		}
 	}
-	return subs
+	if a := p.Episode; a != nil {
+		for i := range a.Orphans {
+			if o := &a.Orphans[i]; !o.Dropped || !o.OpenedAt.Before(a.OpenedAt) {
+				subs = append(subs, o.Subscription)
+			}
+		}
+	}
+	runs := Set(p.Reported, p.Pending)
+	return slices.DeleteFunc(subs, func(sub string) bool { return p.HandsOver && !runs[sub] })
 }
 
 // nextDrop is when the first of the peer's drops is due; zero for never.
@@ -294,7 +305,7 @@ func (d *Draft) touch(name string, old, p *Peer) {
 	for held := range d.Claims.HeldBy(parts[0], parts[1]) {
 		d.claimed.Insert(held)
 	}
-	for _, sub := range slices.Concat(old.served(), p.served(), old.left(), p.left()) {
+	for _, sub := range slices.Concat(old.served(), p.served(), old.left(), p.left(), old.mayRun()) {
 		if on := Name(parts[0], sub); d.Claims.Get(on).Active() {
 			d.claimed.Insert(on)
 		}

@@ -181,7 +181,7 @@ func dismissConsequences(c *chosenOrphans) []views.Sentence {
 		list = append(list, say(words(counted(claimed, "claim is revoked: its holder must stop.",
 			"claims are revoked: their holders must stop."))))
 	}
-	return append(list, say(words("It opens anew when a peer that serves it leaves again.")))
+	return append(list, say(words("It opens anew when a peer that serves it leaves or drops it.")))
 }
 
 func (s *site) dismiss(ctx context.Context, c *chosenOrphans, reason string) (outcome, error) {

@@ -124,7 +124,7 @@ func (w *world) checkEntry(before, after *state.State) {
 			if c.Ready && (old == nil || !old.Ready) && stopping(p, c) && stopping(before.Peers.Get(name), c) {
 				w.failf("%s may begin %s, which %s is still stopping", c.Holder, c.Subscription, p.ID)
 			}
-			waits = waits || p.Drain != nil && !p.Quiet && p.Episode.Find(c.Subscription) != nil &&
+			waits = waits || p.Drain != nil && !p.Quiet &&
 				(!p.HandsOver || slices.Contains(p.Reported, c.Subscription) || stopping(p, c))
 		}
 		if !c.Ready && !waits {

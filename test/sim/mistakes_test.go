@@ -52,10 +52,10 @@ var mistakes = []mistake{
 		"what is taken over stays open", "rules/episode.go", "if d.Peers.Served(p.Group, o.Subscription, p.Name()) {",
 		"if false {",
 	},
-	{"a shorter list drops nothing", "rules/heartbeat.go", "without(old.Serves, p.Serves)", "nil"},
+	{"a shorter list drops nothing", "rules/heartbeat.go", "r.dropUnreported(d, old, &p)", ""},
 	{"a drop never becomes an orphan", "rules/drop.go", "orphanDropped(d, &p, subs)", "_ = subs"},
 	{"a claim that was never begun is forgotten", "rules/drop.go", "without(subs, p.Serves)", "subs[:0]"},
-	{"a peer recovers what it does not serve", "rules/drop.go", "serves[o.Subscription] ||", "serves != nil ||"},
+	{"a peer recovers what it does not serve", "rules/drop.go", "serves[o.Subscription]", "serves != nil"},
 	{"finished is ignored", "rules/finish.go", "n.Finished || emptied", "emptied"},
 	{"a late announcement undoes finished", "rules/drain.go", " || r.overtaken(d, &p, n)", ""},
 	{
@@ -65,7 +65,7 @@ var mistakes = []mistake{
 	},
 	{"a woken worker is not told what it lost", "rules/episode.go", "	r.rankReplaced(d, p, nil)\n", ""},
 	{"a pending subscription is handed over", "state/peer.go", "Set(p.Reported, p.Pending)", "Set(p.Reported)"},
-	{"a stopped subscription waits for the others", "state/peer.go", "!p.HandsOver ||", "true ||"},
+	{"a stopped subscription waits for the others", "state/peer.go", "p.HandsOver &&", "false &&"},
 	{"a deposed leader confirms what it knows", "ledger/ledger.go", "if !l.opts.Leads() {", "if false {"},
 	{"who leaves keeps its claims", "rules/claim.go", "holder != nil && holder.Gone(), ", ""},
 	{

@@ -51,12 +51,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            # The pod's, known to the program and to preStop alike. A container that is started again in its pod is healthy
-            # again a few seconds after its drain has ended.
-            - name: INCARNATION
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.uid
+            # The program makes up a new incarnation at each start. The pod's UID would not do: it stays the same when a
+            # liveness probe restarts the container.
             # For the heartbeats' labels, by which the dashboard groups.
             - name: VERSION
               valueFrom:
@@ -76,7 +72,7 @@ spec:
                   - |
                     curl -sS --fail --max-time 3 --retry 5 --retry-delay 1 --retry-max-time 7 --retry-all-errors \
                       -H "Authorization: Bearer $(cat /etc/coordsvc/token)" -H 'Content-Type: application/json' \
-                      -d "{\"group\": \"$GROUP\", \"instance_id\": \"$INSTANCE_ID\", \"incarnation\": \"$INCARNATION\",
+                      -d "{\"group\": \"$GROUP\", \"instance_id\": \"$INSTANCE_ID\",
                            \"intent\": \"graceful\", \"drain_timeout_seconds\": $DRAIN_SECONDS}" \
                       "$COORDSVC_SERVER/v1/shutdowns"
           resources:

@@ -959,7 +959,7 @@ type HeartbeatRequest struct {
 	// InFlightCount Units of work that the peer is busy with.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
-	// Incarnation New for every process start (a pod's UID, a start time); tells a restart under the same id.
+	// Incarnation New for every process start (a UUID, a start time); tells a restart under the same id.
 	Incarnation *string `json:"incarnation,omitempty"`
 
 	// InstanceID The peer's id, unique within its group.

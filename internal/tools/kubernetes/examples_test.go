@@ -238,7 +238,7 @@ func TestThePreStopHookAnnouncesTheWorker(t *testing.T) {
 		output(t, "heartbeat", "--server", server, "--group", env["GROUP"], "--instance-id", env["INSTANCE_ID"],
 			"--incarnation", incarnation, "--subscription", "invoices")
 	}
-	beat(env["INCARNATION"])
+	beat("first")
 	command := c.Lifecycle.PreStop.Exec.Command
 	hook := exec.CommandContext(t.Context(), command[0], command[1], inPlace(t, t.TempDir(), &c, command[2]))
 	hook.Env = environ(env)
@@ -248,12 +248,16 @@ func TestThePreStopHookAnnouncesTheWorker(t *testing.T) {
 	var p peer
 	url := server + "/v1/peers/" + env["INSTANCE_ID"] + "?group=" + env["GROUP"]
 	if status := get(t, url, &p); status != http.StatusOK || p.Status != "draining" ||
-		p.Incarnation != env["INCARNATION"] || p.Shutdown == nil || p.Shutdown.Intent != "graceful" {
+		p.Incarnation != "first" || p.Shutdown == nil || p.Shutdown.Intent != "graceful" {
 		t.Fatalf("%d: %+v", status, p)
 	}
 	if window := float64(number(t, `^(\d+)$`, env["DRAIN_SECONDS"])); p.Remaining == nil || *p.Remaining > window ||
 		*p.Remaining < window-patience.Seconds() {
 		t.Errorf("it has %v s left, want about %v", p.Remaining, window)
+	}
+	beat("restarted in its pod")
+	if get(t, url, &p); p.Status != "healthy" {
+		t.Errorf("after a restart it is %s", p.Status)
 	}
 }
 
