@@ -78,7 +78,9 @@ func (w *world) stopLost(k *worker, id string, lost []coordination.Loss) {
 // checkNothingRunsTwice: a worker that took a subscription over by a claim is the only one that serves it.
 func (w *world) checkNothingRunsTwice(s *state.State) {
 	for _, c := range s.Claims.All() {
-		by := slices.Collect(s.Peers.ServedBy("g", c.Subscription))
+		by := slices.DeleteFunc(slices.Collect(s.Peers.ServedBy("g", c.Subscription)), func(name string) bool {
+			return !slices.Contains(s.Peers.Get(name).Reported, c.Subscription) // it is stopping already
+		})
 		if c.State == coordination.ClaimDone && len(by) > 1 && slices.Contains(by, state.Name("g", c.Holder)) {
 			w.failf("%s took %s over, and %q serve it", c.Holder, c.Subscription, by)
 		}
