@@ -63,7 +63,8 @@ func (c *Coordinator) Orphans(q service.OrphanQuery) (service.List[service.Orpha
 	}
 	states = slices.Compact(slices.Sorted(slices.Values(states)))
 	list := listing[state.Left, service.Orphan]{
-		kind: "o", from: func(place string) iter.Seq2[string, state.Left] { return v.Orphans(place, states...) },
+		kind:    "o",
+		from:    func(place string) iter.Seq2[string, state.Left] { return v.OrphansIn(q.Group, place, states...) },
 		matches: func(o state.Left) bool { return matchesOrphan(&q, v, &o) },
 		show:    func(o state.Left) service.Orphan { return c.orphan(v, o) },
 	}
@@ -72,8 +73,7 @@ func (c *Coordinator) Orphans(q service.OrphanQuery) (service.List[service.Orpha
 
 func matchesOrphan(q *service.OrphanQuery, v *state.State, o *state.Left) bool {
 	switch {
-	case q.Group != "" && q.Group != o.Group,
-		q.InstanceID != "" && q.InstanceID != o.InstanceID,
+	case q.InstanceID != "" && q.InstanceID != o.InstanceID,
 		q.Subscription != "" && q.Subscription != o.Subscription,
 		q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan),
 		q.Claimable && len(q.State) > 0 && !slices.Contains(q.State, o.State),

@@ -33,9 +33,12 @@ func (r *Rules) awaited(d *state.Draft, a *state.Assignment) bool {
 // Vacant lists what a plan for a group may give away, in the order of the names: what was left behind, and nobody
 // claims or was assigned.
 func (r *Rules) Vacant(d *state.Draft, group string) (vacant []coordination.Vacancy) {
+	if d.Peers.Orphaned(group) == 0 {
+		return nil
+	}
 	s, taken := &d.State, map[string]bool{}
-	for _, o := range s.Orphans("", coordination.OrphanHeld) {
-		taken[o.Subscription] = taken[o.Subscription] || o.Group == group
+	for _, o := range s.OrphansIn(group, "", coordination.OrphanHeld) {
+		taken[o.Subscription] = true
 	}
 	for _, a := range s.Assignments.All() {
 		if a.Group == group && r.awaited(d, a) {
@@ -44,8 +47,8 @@ func (r *Rules) Vacant(d *state.Draft, group string) (vacant []coordination.Vaca
 			}
 		}
 	}
-	for _, o := range s.Orphans("", coordination.OrphanOpen) { // the newest first, of several on one subscription
-		if o.Group != group || taken[o.Subscription] {
+	for _, o := range s.OrphansIn(group, "", coordination.OrphanOpen) { // the newest first
+		if taken[o.Subscription] {
 			continue
 		}
 		taken[o.Subscription] = true

@@ -47,7 +47,7 @@ type PastEpisodes struct{ Table[Past] }
 
 func newPastEpisodes() PastEpisodes {
 	t := newTable[Past]("past")
-	t.by(func(p *Past, list func(key ...string)) { p.Episode.places(list) })
+	t.by(func(p *Past, list func(key ...string)) { p.Episode.places(p.Group, list) })
 	return PastEpisodes{t}
 }
 

@@ -15,22 +15,25 @@ type Left struct {
 	*Orphan
 }
 
-// places lists the orphans of an episode by state, newest first, each with where it stands in the episode.
-func (a *Episode) places(list func(key ...string)) {
+// places lists the orphans of an episode by state, newest first, each with where it stands in the episode. It lists
+// them under their group, and under "" for all groups.
+func (a *Episode) places(group string, list func(key ...string)) {
 	if a == nil {
 		return
 	}
 	for i := range a.Orphans {
-		list(string(a.Orphans[i].State), Place(a.Orphans[i].ID), strconv.Itoa(i))
+		in, place, at := string(a.Orphans[i].State), Place(a.Orphans[i].ID), strconv.Itoa(i)
+		list("", in, place, at)
+		list(group, in, place, at)
 	}
 }
 
 // orphans are those of an index that places filled.
 func orphans[R any](
-	t *Table[R], index int, in coordination.OrphanState, from string, of func(*R) Left,
+	t *Table[R], index int, in coordination.OrphanState, group, from string, of func(*R) Left,
 ) iter.Seq2[string, Left] {
 	return func(yield func(string, Left) bool) {
-		for entry := range t.listedFrom(index, from, string(in)) {
+		for entry := range t.listedFrom(index, from, group, string(in)) {
 			place, rest, _ := strings.Cut(entry, sep)
 			at, name, _ := strings.Cut(rest, sep)
 			i, _ := strconv.Atoi(at) // places wrote it
@@ -45,13 +48,18 @@ func orphans[R any](
 // Orphans are those in some states, the newest first, with their places and from one on: also those of
 // episodes that are over.
 func (s *State) Orphans(from string, states ...coordination.OrphanState) iter.Seq2[string, Left] {
+	return s.OrphansIn("", from, states...)
+}
+
+// OrphansIn is Orphans for one group, "" for all. Its cost does not depend on other groups.
+func (s *State) OrphansIn(group, from string, states ...coordination.OrphanState) iter.Seq2[string, Left] {
 	var all iter.Seq2[string, Left] = func(func(string, Left) bool) {}
 	for _, in := range states {
-		all = merge(all, orphans(&s.Peers.Table, byOrphan, in, from, func(p *Peer) Left {
+		all = merge(all, orphans(&s.Peers.Table, byOrphan, in, group, from, func(p *Peer) Left {
 			return Left{Group: p.Group, InstanceID: p.ID, Episode: p.Episode}
 		}))
 		if in == coordination.OrphanResolved {
-			all = merge(all, orphans(&s.Past.Table, 0, in, from, func(p *Past) Left {
+			all = merge(all, orphans(&s.Past.Table, 0, in, group, from, func(p *Past) Left {
 				return Left{Group: p.Group, InstanceID: p.ID, Episode: &p.Episode}
 			}))
 		}

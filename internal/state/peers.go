@@ -108,8 +108,8 @@ func newPeers() Peers {
 			list(label, p.Labels[label])
 		}
 	})
-	t.by(func(p *Peer, list func(key ...string)) { p.Episode.places(list) }) // byOrphan
-	t.by(func(p *Peer, list func(key ...string)) {                           // byDrop
+	t.by(func(p *Peer, list func(key ...string)) { p.Episode.places(p.Group, list) }) // byOrphan
+	t.by(func(p *Peer, list func(key ...string)) {                                    // byDrop
 		for _, drop := range p.Drops {
 			list(p.Group, drop.Subscription)
 		}
