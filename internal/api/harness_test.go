@@ -170,6 +170,7 @@ func (h *harness) awaitEvent(want coordination.EventType) coordination.Event {
 		require.NoError(h.t, err, "waiting for %s", want)
 		for _, e := range entries {
 			if pos = e.Position; e.Event.Type == want {
+				require.NoError(h.t, json.Unmarshal(e.Raw, &e.Event))
 				return e.Event
 			}
 		}

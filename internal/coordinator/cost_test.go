@@ -39,3 +39,13 @@ func TestOrphansAndVacantDoNotVisitOtherGroups(t *testing.T) {
 	assert.Equal(t, 1, list.Total)
 	assert.Len(t, c.rules.Vacant(&state.Draft{State: *c.View()}, "calm"), 1)
 }
+
+func TestAfterDoesNotDecodeEvents(t *testing.T) {
+	c := leads(t)
+	orphaning(t, c, "g", 1000)
+	assert.Less(t, testing.AllocsPerRun(20, func() {
+		entries, err := c.After(t.Context(), service.Position{}, 100)
+		require.NoError(t, err)
+		require.Len(t, entries, 3)
+	}), 500.0, "decoding allocates for each subscription")
+}

@@ -37,6 +37,13 @@ func entry(at service.Position, e *state.Event) service.JournalEntry {
 	return je
 }
 
+// undecoded is entry with only the fields that events are filtered by. Every stream reads every event.
+func undecoded(at service.Position, e *state.Event) service.JournalEntry {
+	return service.JournalEntry{Position: at, Raw: e.JSON, Event: coordination.Event{
+		Type: e.Type, Data: coordination.EventData{Group: e.Group, InstanceID: e.InstanceID},
+	}}
+}
+
 // newest are all events that are kept, the newest first.
 func newest(v *state.State) iter.Seq2[service.Position, *state.Event] {
 	return func(yield func(service.Position, *state.Event) bool) {
@@ -107,7 +114,7 @@ func (c *Coordinator) After(ctx context.Context, pos service.Position, limit int
 		}
 		var entries []service.JournalEntry
 		for at, e := range eventsAfter(v, pos) {
-			if entries = append(entries, entry(at, e)); len(entries) == limit {
+			if entries = append(entries, undecoded(at, e)); len(entries) == limit {
 				break
 			}
 		}

@@ -138,7 +138,7 @@ type Coordinator interface {
 
 	Events(q EventQuery) (List[JournalEntry], error)
 	// After returns up to limit events after pos, waiting for the first one until ctx ends. ErrGap when pos has
-	// left the journal.
+	// left the journal. Of each Event only type, group and instance id are set; Raw has all of it.
 	After(ctx context.Context, pos Position, limit int) ([]JournalEntry, error)
 	// Head is the position of the newest event.
 	Head() Position
