@@ -83,7 +83,7 @@ func (c *Coordinator) AcquireElection(
 	k := c.ElectionOf(t)
 	name := state.Name(k.Group, k.Name)
 	if held := c.View().Elections.Get(name); held.Held() && held.Identity == r.Identity && held.TTL == r.TTL &&
-		c.renew(name) {
+		c.renew(held) {
 		c.opts.Metrics.Acquire("renewed")
 		return c.election(held), true, nil
 	}
@@ -99,7 +99,7 @@ func (c *Coordinator) AcquireElection(
 		c.opts.Metrics.Acquire("lost")
 	default:
 		k = done.record.Key()
-		c.renew(state.Name(k.Group, k.Name)) // the lease runs from when it was stored: its holder's began before
+		c.renew(done.record) // the lease runs from when it was stored: its holder's began before
 		c.opts.Metrics.Acquire("won")
 		c.opts.Logger.Info("election won", "group", k.Group, "election", k.Name, "identity", r.Identity,
 			"epoch", done.record.Epoch, "ttl_seconds", r.TTL.Seconds())
@@ -120,7 +120,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t service.Term) (servic
 	}
 	k := c.ElectionOf(t)
 	held, err := rules.Holds(c.View(), k, t.Identity, t.Epoch)
-	if err != nil || !c.renew(state.Name(k.Group, k.Name)) { // it ended, or is about to: the writer knows
+	if err != nil || !c.renew(held) { // it ended, or is about to: the writer knows
 		held, err = do(ctx, c, func(d *state.Draft) (*state.Election, error) {
 			return rules.Holds(&d.State, k, t.Identity, t.Epoch)
 		})
@@ -132,8 +132,10 @@ func (c *Coordinator) RenewElection(ctx context.Context, t service.Term) (servic
 }
 
 // renew begins a lease anew, while nobody else can lead among the replicas, and it has not run out.
-func (c *Coordinator) renew(name string) bool {
-	if !c.leases.Again(name) || !c.opts.Elector.IsLeader() {
+func (c *Coordinator) renew(held *state.Election) bool {
+	name := state.Name(held.Group, held.Name)
+	// The lease may be the next holder's by now, so the record is compared afterwards.
+	if !c.leases.Again(name) || !c.opts.Elector.IsLeader() || c.View().Elections.Get(name) != held {
 		return false
 	}
 	c.heard.renewals.Add(1)

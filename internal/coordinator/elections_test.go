@@ -31,6 +31,7 @@ func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		}
 		first, won := acquire("a")
 		assert.True(t, won)
+		_, read := c.View().Elections.Last()
 		time.Sleep(ttl / 2)
 		term := service.Term{Name: "e", Identity: "a", Epoch: first.Epoch}
 		renewed, err := c.RenewElection(t.Context(), term)
@@ -46,6 +47,7 @@ func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		second, won := acquire("b")
 		assert.True(t, won, "it has ended")
 		assert.Greater(t, second.Epoch, first.Epoch)
+		assert.False(t, c.renew(read), "a renewal that read the term before it ended")
 		_, err = c.RenewElection(t.Context(), term)
 		require.ErrorIs(t, err, coordination.ErrNotHolder)
 	})

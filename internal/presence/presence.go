@@ -322,6 +322,9 @@ func (p *Presence) drop(s *sighting) {
 	if s.expected != nil {
 		p.waiting(s.timeout).Remove(s.expected)
 		s.expected = nil
+		if p.waiting(s.timeout).Len() == 0 { // leases come in any length, and every turn visits each list
+			delete(p.silent, s.timeout)
+		}
 	}
 }
 

@@ -179,3 +179,14 @@ func TestTheTimeBetweenTwoTermsIsNoPause(t *testing.T) {
 		assert.Equal(t, timeout, p.UntilSilent(time.Minute))
 	})
 }
+
+func TestLeaveKeepsNothingOfATimeoutThatNobodyHas(t *testing.T) {
+	p := New(time.Now)
+	p.Expect("stays", time.Second)
+	for i := range 100 {
+		p.Expect("lease", time.Second+time.Duration(i))
+		p.Leave("lease")
+	}
+	assert.Len(t, p.silent, 1)
+	assert.True(t, p.Again("stays"))
+}
