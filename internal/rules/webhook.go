@@ -51,6 +51,7 @@ func (r *Rules) Recipients(d *state.Draft, e *coordination.Event, text json.RawM
 			finish(d, dead, DeadQueueFull)
 			d.Refused++
 			d.PutDelivery(dead)
+			r.trimLog(d, id)
 		}
 		return full
 	})
@@ -129,10 +130,15 @@ func (r *Rules) Record(d *state.Draft, s *Sent) *state.Delivery {
 	}
 	d.PutDelivery(one)
 	r.followEndpoint(d, w, one, s)
-	for d.Deliveries.Count(w.ID, "delivered")+d.Deliveries.Count(w.ID, "dead") > r.Sending.Log && !d.Full() {
-		d.ForgetDelivery(d.Deliveries.OldestFinished(w.ID).ID)
-	}
+	r.trimLog(d, w.ID)
 	return one
+}
+
+// trimLog removes the oldest finished deliveries of an endpoint beyond the limit, as far as the entry has room.
+func (r *Rules) trimLog(d *state.Draft, id string) {
+	for d.Deliveries.Count(id, "delivered")+d.Deliveries.Count(id, "dead") > r.Sending.Log && !d.Full() {
+		d.ForgetDelivery(d.Deliveries.OldestFinished(id).ID)
+	}
 }
 
 // maxAttempts bounds the record of a delivery that is retried by hand again and again.
@@ -153,11 +159,8 @@ func attempted(d *state.Draft, s *Sent) *state.Delivery {
 
 // FirstDelivery is an event that an endpoint is to be sent for the first time.
 func FirstDelivery(s *state.State, webhook, place string) *state.Delivery {
-	var e coordination.Event
 	emitted := s.Event(place)
-	if err := json.Unmarshal(emitted.JSON, &e); err != nil {
-		panic(err) // it was read with its record
-	}
+	e := coordination.Event{ID: emitted.ID, Type: emitted.Type, Timestamp: emitted.Timestamp}
 	return NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, place)
 }
 

@@ -254,3 +254,21 @@ func TestEndpointIsDisabledAfterFiveDaysOfFailures(t *testing.T) {
 		}
 	}
 }
+
+func TestRecipientsKeepsTheLogsLimitWithoutAnyAttempt(t *testing.T) {
+	t.Parallel()
+	w := sending(t, map[string][]string{"hangs": {"*"}})
+	for i := range 50 {
+		w.beats(0, fmt.Sprint("w", i), 1)
+	}
+	assert.Equal(t, w.rules.Sending.Log, w.draft.Deliveries.Count("hangs", "dead"))
+}
+
+func TestFirstDeliveryDoesNotDecodeItsEvent(t *testing.T) {
+	t.Parallel()
+	w := sending(t, map[string][]string{"all": {"*"}})
+	w.beats(0, "a", 1)
+	place := state.EventPlace(w.draft.Number, 0)
+	w.draft.Event(place).JSON = nil
+	assert.Equal(t, DeliveryID(w.emitted[0].ID, "all"), FirstDelivery(&w.draft.State, "all", place).ID)
+}

@@ -19,6 +19,7 @@ type Event struct {
 	JSON json.RawMessage `json:"event"`
 
 	// What events are asked for by follows from that.
+	ID         string                 `json:"-"`
 	Type       coordination.EventType `json:"-"`
 	Group      string                 `json:"-"`
 	InstanceID string                 `json:"-"`
@@ -34,6 +35,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	var said struct {
+		ID        string                 `json:"id"`
 		Type      coordination.EventType `json:"type"`
 		Timestamp time.Time              `json:"timestamp"`
 		Data      struct {
@@ -45,7 +47,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	*e = Event{
-		JSON: stored.Event, Type: said.Type, Group: said.Data.Group, InstanceID: said.Data.InstanceID,
+		JSON: stored.Event, ID: said.ID, Type: said.Type, Group: said.Data.Group, InstanceID: said.Data.InstanceID,
 		Timestamp: said.Timestamp,
 	}
 	return nil
@@ -87,7 +89,7 @@ func (d *Draft) Emit(t coordination.EventType, data coordination.EventData) {
 	}
 	place := EventPlace(d.Number, len(d.emitted))
 	d.emitted = append(d.emitted, Event{
-		JSON: text, Type: t, Group: data.Group, InstanceID: data.InstanceID, Timestamp: e.Timestamp,
+		JSON: text, ID: e.ID, Type: t, Group: data.Group, InstanceID: data.InstanceID, Timestamp: e.Timestamp,
 	})
 	var to []string
 	if d.Recipients != nil {

@@ -90,6 +90,9 @@ func (s *sender) next(v *state.State, w *state.Webhook) (d *state.Delivery, wait
 	}
 	var again *state.Delivery
 	for one := range v.Deliveries.Waiting(w.ID) {
+		if !w.Enabled && !one.Manual { // only tests are sent, and they come first
+			break
+		}
 		if !s.busy[w.ID][one.ID] && (w.Enabled || one.Test) {
 			again = one
 			break
@@ -169,7 +172,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 // record takes an attempt down. It goes on until that is done or another replica leads: an attempt that is made twice
 // because its record was given up early is a nuisance.
 func (e *Webhooks) record(ctx context.Context, s *rules.Sent) {
-	for {
+	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		d, err := e.ledger.RecordAttempt(context.WithoutCancel(ctx), s)
 		if err == nil {
 			e.report(ctx, d)
@@ -179,6 +182,10 @@ func (e *Webhooks) record(ctx context.Context, s *rules.Sent) {
 			return
 		}
 		e.log.WarnContext(ctx, "attempt not recorded yet", "delivery_id", s.ID, "error", err)
+		select { // a busy ledger refuses at once
+		case <-ctx.Done():
+		case <-time.After(pause):
+		}
 	}
 }
 

@@ -1,0 +1,59 @@
+package webhook
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// overloaded is a leader whose ledger refuses every attempt.
+type overloaded struct {
+	Ledger
+
+	calls int
+}
+
+func (l *overloaded) Fence() (service.Fence, bool) { return service.Fence{}, l.calls < 1000 }
+
+func (l *overloaded) RecordAttempt(context.Context, *rules.Sent) (*state.Delivery, error) {
+	l.calls++
+	return nil, service.ErrUnavailable
+}
+
+func TestRecordBacksOffFromABusyLedger(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &overloaded{}
+		ctx, cancel := context.WithTimeoutCause(t.Context(), 10*time.Second, errCut)
+		defer cancel()
+		New(l, Options{Elector: l}).record(ctx, &rules.Sent{})
+		assert.Equal(t, 17, l.calls)
+	})
+}
+
+func TestNextLooksOnlyAtManualDeliveriesOfADisabledEndpoint(t *testing.T) {
+	d, disabled := &state.Draft{State: state.New()}, &state.Webhook{ID: "wh"}
+	d.Open(time.Now())
+	s := &sender{e: New(nil, Options{})}
+	fastest := func() time.Duration {
+		least := time.Hour
+		for range 100 {
+			began := time.Now()
+			s.next(&d.State, disabled)
+			least = min(least, time.Since(began))
+		}
+		return max(least, time.Microsecond)
+	}
+	empty := fastest()
+	for i := range 5000 {
+		d.PutDelivery(&state.Delivery{ID: fmt.Sprint(i), WebhookID: "wh", NextAttemptAt: d.Now})
+	}
+	assert.Less(t, fastest(), 50*empty)
+}
