@@ -143,6 +143,7 @@ func (o Options) withDefaults() (Options, error) {
 			return o, fmt.Errorf("client: Options.%s is %s; give a positive duration, or 0 for the default", name, *d)
 		}
 	}
+	o.Token = strings.TrimSpace(o.Token) // a secret often ends with a newline
 	o.Group = orElse(o.Group, "default")
 	o.Incarnation = orElse(o.Incarnation, madeUp())
 	o.RequestTimeout = orElse(o.RequestTimeout, DefaultRequestTimeout)

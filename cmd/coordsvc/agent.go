@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -142,6 +143,10 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	if o.Worker.InstanceID == "" {
 		return usageError("--instance-id is missing")
 	}
+	for i, name := range o.Worker.Subscriptions {
+		o.Worker.Subscriptions[i] = strings.TrimSpace(name)
+	}
+	o.Worker.Subscriptions = slices.DeleteFunc(o.Worker.Subscriptions, func(name string) bool { return name == "" })
 	o.Worker.CAFile = orDefault(o.Worker.CAFile, s.getenv(envCAFile))
 	if o.Worker.TokenFile == "" {
 		o.Worker.Token = s.getenv(envToken)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestWhatTheAgentWatchesMayComeFromTheEnvironment(t *testing.T) {
@@ -44,4 +45,18 @@ func TestWhatTheAgentWatchesMayComeFromTheEnvironment(t *testing.T) {
 		assert.Equal(t, exitUsage, code, "%v", c.environ)
 		assert.Contains(t, errOut, c.want)
 	}
+}
+
+func TestAgentAndHeartbeatIgnoreSpaceAroundTokenAndListedNames(t *testing.T) {
+	s := newFakeService(t, answer{status: 200, body: `{}`})
+	for _, args := range [][]string{
+		{"heartbeat", "--server", s.URL, "--instance-id", "w1"},
+		{"agent", "--server", s.URL, "--instance-id", "w1", "--subscriptions", "invoices, shipping,", "--", "true"},
+	} {
+		code, _, errOut := execute(t, []string{"COORDSVC_TOKEN=abc\n"}, args...)
+		require.Equal(t, exitOK, code, errOut)
+	}
+	s.Close()
+	require.Greater(t, len(s.bodies), 1)
+	assert.Equal(t, []any{"invoices", "shipping"}, s.bodies[1]["subscriptions"])
 }

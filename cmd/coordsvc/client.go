@@ -155,7 +155,7 @@ func (f *clientFlags) call(ctx context.Context, method, path string, body any) (
 // tokenOf reads the bearer token from a file where one is named, else from the environment; "" for none.
 func tokenOf(s *streams, file string) (string, error) {
 	if file == "" {
-		return s.getenv(envToken), nil
+		return strings.TrimSpace(s.getenv(envToken)), nil
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
