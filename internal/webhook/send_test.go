@@ -53,7 +53,7 @@ func TestNextLooksOnlyAtManualDeliveriesOfADisabledEndpoint(t *testing.T) {
 	}
 	empty := fastest()
 	for i := range 5000 {
-		d.PutDelivery(&state.Delivery{ID: fmt.Sprint(i), WebhookID: "wh", NextAttemptAt: d.Now})
+		d.PutDelivery(&state.Delivery{ID: fmt.Sprint("msg_", i), WebhookID: "wh", NextAttemptAt: d.Now})
 	}
 	assert.Less(t, fastest(), 50*empty)
 }
