@@ -303,6 +303,9 @@ func (w *world) settle() {
 		}
 		w.turn()
 	}
+	for range rules.Waiting(w.stored(), hook) { // a turn records one delivery
+		w.turn()
+	}
 }
 
 // meanwhile: the writer is held up, and another replica leads.

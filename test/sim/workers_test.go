@@ -3,7 +3,9 @@ package sim
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
+	"sync/atomic"
 	"testing/synctest"
 	"time"
 
@@ -25,6 +27,9 @@ type worker struct {
 	manner    manner
 	// ended: the process has stopped for good.
 	ended bool
+	// sent is its newest heartbeat; unanswered counts those that are under way.
+	sent       coordination.Heartbeat
+	unanswered atomic.Int64
 }
 
 // ask sends a worker's request to a replica that believes to lead, mostly to the one that it asked last, and lets it
@@ -57,8 +62,15 @@ func (w *world) ask(k *worker, request func(context.Context, *replica) error) {
 
 func (w *world) beat(i int) {
 	if k := w.workers[i]; !k.silent && !k.ended {
+		// Presence hears a new peer's heartbeats of one entry in any order, so those that are under way say the same.
 		hb := k.hb
+		if k.unanswered.Load() > 0 && k.sent.InstanceID == hb.InstanceID && !reflect.DeepEqual(k.sent, hb) {
+			return
+		}
+		k.sent = hb
 		w.ask(k, func(ctx context.Context, r *replica) error {
+			k.unanswered.Add(1)
+			defer k.unanswered.Add(-1)
 			reply, err := r.Heartbeat(ctx, hb)
 			w.logf("%s beats: %s %s %v", hb.InstanceID, reply.Status, reply.Outcome, err)
 			if err == nil {
@@ -125,7 +137,7 @@ func (w *world) claim(i int) {
 		}
 		if err == nil && k.hb.InstanceID == id {
 			w.mu.Lock()
-			if k.has.ID == "" || c.FencingToken > k.has.FencingToken ||
+			if k.has.ID == "" || c.ID == k.has.ID && c.Ready || c.FencingToken > k.has.FencingToken ||
 				c.FencingToken == k.has.FencingToken && c.Subscription > k.has.Subscription {
 				k.has = c // of several that are answered at once, always the same one
 			}
