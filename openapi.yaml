@@ -343,6 +343,7 @@ paths:
           description: |
             Only peers whose instance id contains this text, case-insensitively. One request looks at 20,000 peers at most:
             over more, a page may hold fewer than `limit`, and `total` counts what this page's look found.
+            A peer with exactly this id is on the first page.
           schema: {type: string}
           example: worker-
         - name: label
@@ -3246,7 +3247,7 @@ components:
           type: array
           description: By subscription; empty where nothing is to be given away, or nobody could take it.
           items: {$ref: '#/components/schemas/PlanChoice'}
-        omitted: {type: integer, minimum: 0, description: 'Subscriptions beyond what one plan takes.'}
+        omitted: {type: integer, minimum: 0, description: 'Subscriptions beyond what one plan takes. Above 500 it may include some that are assigned already.'}
         created_at: {type: string, format: date-time}
         expires_at: {type: string, format: date-time, description: 'Until when it can be applied.'}
         applied_at: {type: string, format: date-time, nullable: true, description: 'When it was turned into assignments.'}

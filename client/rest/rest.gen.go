@@ -1269,7 +1269,7 @@ type Plan struct {
 	// ID Names the plan.
 	ID string `json:"id"`
 
-	// Omitted Subscriptions beyond what one plan takes.
+	// Omitted Subscriptions beyond what one plan takes. Above 500 it may include some that are assigned already.
 	Omitted int `json:"omitted"`
 
 	// Strategy `least_loaded`: the peer that serves the fewest subscriptions, counting those that the plan gives it. `rendezvous`: the
@@ -2014,6 +2014,7 @@ type ListPeersParams struct {
 
 	// Q Only peers whose instance id contains this text, case-insensitively. One request looks at 20,000 peers at most:
 	// over more, a page may hold fewer than `limit`, and `total` counts what this page's look found.
+	// A peer with exactly this id is on the first page.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Label Only peers with this label, as `key=value`. Repeat it; all must match.

@@ -166,7 +166,7 @@ func (h *harness) awaitEvent(want coordination.EventType) coordination.Event {
 	defer cancel()
 	var pos service.Position
 	for {
-		entries, err := h.service.After(ctx, pos, 100)
+		entries, err := h.service.After(ctx, pos, service.EventQuery{}, 100)
 		require.NoError(h.t, err, "waiting for %s", want)
 		for _, e := range entries {
 			if pos = e.Position; e.Event.Type == want {

@@ -174,7 +174,7 @@ func (s *eventStream) wait(ctx context.Context) ([]service.JournalEntry, error) 
 	silent := s.api.opts.StreamKeepAlive - s.api.opts.Now().Sub(s.sent)
 	ctx, cancel := context.WithTimeout(ctx, max(silent, 0))
 	defer cancel()
-	return s.api.service.After(ctx, s.pos, streamBatch)
+	return s.api.service.After(ctx, s.pos, s.query, streamBatch)
 }
 
 // gap tells the client that events are missing and goes on with the oldest that there is.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"iter"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
@@ -30,7 +29,7 @@ func (c *Coordinator) Claim(
 		id{"/group", r.Group}); err != nil {
 		return claim, false, err
 	}
-	done, err := do(ctx, c, func(d *state.Draft) (made[service.Claim], error) {
+	done, err := do(ctx, c, r.Group, func(d *state.Draft) (made[service.Claim], error) {
 		given, is, refused := c.rules.Claim(d,
 			coordination.SubscriptionKey{Group: r.Group, Subscription: r.Subscription}, r.InstanceID)
 		if refused != nil {
@@ -73,7 +72,7 @@ func (c *Coordinator) checkIDs(ids ...id) error {
 
 // ReleaseClaim gives a claim back; doing so again answers the same.
 func (c *Coordinator) ReleaseClaim(ctx context.Context, id string) (service.Claim, error) {
-	return do(ctx, c, func(d *state.Draft) (claim service.Claim, refused error) {
+	return do(ctx, c, operatorLane, func(d *state.Draft) (claim service.Claim, refused error) {
 		r := d.Claims.ByID(id)
 		if r == nil {
 			return claim, coordination.NotFound("claim", id)
@@ -98,9 +97,11 @@ func (c *Coordinator) ClaimByID(id string) (service.Claim, error) {
 func (c *Coordinator) Claims(q service.ClaimQuery) (service.List[service.Claim], error) {
 	v := c.View()
 	list := listing[*state.Claim, service.Claim]{
-		kind: "c", from: v.Claims.Newest,
-		matches: func(r *state.Claim) bool { return matchesClaim(&q, r) },
-		show:    func(r *state.Claim) service.Claim { return c.claim(v, r) },
+		kind: "c", of: v.Claims.Newest(state.Narrowest(q.Group, q.InstanceID, q.Subscription), q.State...),
+		show: func(r *state.Claim) service.Claim { return c.claim(v, r) },
+	}
+	if q.InstanceID != "" || q.Subscription != "" {
+		list.matches = func(r *state.Claim) bool { return matchesClaim(&q, r) }
 	}
 	return list.page(q.Page)
 }
@@ -112,8 +113,12 @@ func (c *Coordinator) AwaitClaims(ctx context.Context, q service.ClaimQuery) (se
 	}
 	var waiting []*state.Claim
 	for ctx.Err() == nil {
-		v, newer := c.ledger.Watch()
-		if slices.ContainsFunc(waiting, func(r *state.Claim) bool { return !v.Claims.ByID(r.ID).Active() }) {
+		changed := c.signals.handovers.on(q.Group)
+		v := c.View()
+		if slices.ContainsFunc(waiting, func(r *state.Claim) bool {
+			now := v.Claims.Get(r.Name())
+			return !now.Active() || now.ID != r.ID
+		}) {
 			break
 		}
 		// A claim that the query names may have ended just before the request.
@@ -124,14 +129,15 @@ func (c *Coordinator) AwaitClaims(ctx context.Context, q service.ClaimQuery) (se
 		if slices.ContainsFunc(waiting, func(r *state.Claim) bool { return r.Ready }) {
 			break
 		}
-		awaitChange(ctx, newer)
+		awaitChange(ctx, changed)
 	}
 	return c.Claims(q)
 }
 
-// activeClaims are those that match a query. It looks only at the claims of the query's group and holder.
+// activeClaims are those that match a query.
 func activeClaims(v *state.State, q *service.ClaimQuery) (claims []*state.Claim) {
-	for r := range v.Claims.ActiveIn(q.Group, q.InstanceID) {
+	scope := state.Narrowest(q.Group, q.InstanceID, q.Subscription)
+	for _, r := range v.Claims.Newest(scope, coordination.ClaimActive).From("") {
 		if matchesClaim(q, r) {
 			claims = append(claims, r)
 		}
@@ -163,17 +169,21 @@ func (c *Coordinator) Assign(ctx context.Context, a coordination.Assignment) (se
 	if len(a.Subscriptions) == 0 {
 		return service.Assignment{}, invalid("/subscriptions", "is empty; name at least one subscription")
 	}
-	return do(ctx, c, func(d *state.Draft) (service.Assignment, error) {
+	return do(ctx, c, a.Group, func(d *state.Draft) (service.Assignment, error) {
 		if a.AssignedAt.IsZero() {
 			a.AssignedAt = d.Now.UTC()
 		}
-		return assignment(c.rules.Assign(d, &a)), nil
+		r, refused := c.rules.Assign(d, &a)
+		if refused != nil {
+			return service.Assignment{}, refused
+		}
+		return assignment(r), nil
 	})
 }
 
 // AcknowledgeAssignment ends an assignment because its target takes it; doing so again answers the same.
 func (c *Coordinator) AcknowledgeAssignment(ctx context.Context, id string) (service.Assignment, error) {
-	return do(ctx, c, func(d *state.Draft) (service.Assignment, error) {
+	return do(ctx, c, operatorLane, func(d *state.Draft) (service.Assignment, error) {
 		taken, refused := c.rules.Acknowledge(d, id)
 		if refused != nil {
 			return service.Assignment{}, refused
@@ -193,23 +203,11 @@ func (c *Coordinator) AssignmentByID(id string) (service.Assignment, error) {
 // Assignments pages assignments, newest first.
 func (c *Coordinator) Assignments(q service.AssignmentQuery) (service.List[service.Assignment], error) {
 	list := listing[*state.Assignment, service.Assignment]{
-		kind: "a", from: c.View().Assignments.Newest,
-		matches: func(r *state.Assignment) bool {
-			return (q.Group == "" || q.Group == r.Group) &&
-				(q.TargetInstanceID == "" || q.TargetInstanceID == r.Target) &&
-				(len(q.State) == 0 || slices.Contains(q.State, r.State))
-		},
+		kind: "a", of: c.View().Assignments.Newest(state.Narrowest(q.Group, q.TargetInstanceID, ""), q.State...),
 		show: assignment,
 	}
-	return list.page(q.Page)
-}
-
-// named are the instance ids in some names of peers, the first of them, and how many there are.
-func named(names iter.Seq[string]) (ids []string, n int) {
-	for name := range names {
-		if n++; n <= maxNamed {
-			ids = append(ids, state.Parts(name)[1])
-		}
+	if q.Group != "" && q.TargetInstanceID != "" {
+		list.matches = func(r *state.Assignment) bool { return q.Group == r.Group }
 	}
-	return ids, n
+	return list.page(q.Page)
 }

@@ -3,7 +3,6 @@ package coordinator
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -54,6 +53,7 @@ func (c *Coordinator) expect(d *state.Draft) {
 			c.leases.Expect(name, e.TTL)
 		}
 	}
+	c.wake(d)
 }
 
 // conclude is what time, silence and the commands before led to.
@@ -82,13 +82,6 @@ func (c *Coordinator) conclude(d *state.Draft) {
 		}
 	}
 	c.rules.Conclude(d)
-	expired := func(e state.Event) bool { return e.Type == coordination.EventAssignmentExpired }
-	if d.Now.Sub(c.term.looked) >= time.Second || slices.ContainsFunc(d.Emitted(), expired) {
-		c.term.looked = d.Now
-		for group, auto := range c.opts.AutoAssign {
-			c.rules.AssignVacant(d, group, auto.Strategy, auto.After)
-		}
-	}
 	c.rules.ForgetEvents(d, c.opts.JournalSize)
 }
 

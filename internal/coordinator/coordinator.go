@@ -32,9 +32,10 @@ type Coordinator struct {
 	progress *presence.Presence
 	term     term
 	// broken says why the store cannot be used at all.
-	broken chan error
-	heard  heard
-	around surroundings
+	broken  chan error
+	heard   heard
+	around  surroundings
+	signals signals
 	// delivered are the assignments that were handed out, until that is recorded.
 	delivered ids
 	// assigned are those that the bus is to tell of.
@@ -49,10 +50,8 @@ type term struct {
 	epoch   atomic.Uint64
 	// serving: it is led.
 	serving atomic.Bool
-	// announced is the epoch of the last leader.changed, looked when the writer last looked for what is to be
-	// assigned by itself.
+	// announced is the epoch of the last leader.changed.
 	announced uint64
-	looked    time.Time
 	// silent are peers that are to be concluded on: a mass of them is more than one entry.
 	silent []unheard
 	// peers has the newest record of each by its name: a heartbeat finds its own as quickly in a large fleet.
@@ -146,6 +145,7 @@ func (c *Coordinator) Begin(ctx context.Context, term string) (epoch uint64, err
 			c.leases.Expect(name, e.TTL)
 		}
 	}
+	c.wakeAll()
 	return epoch, nil
 }
 
@@ -208,6 +208,7 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 	var beside sync.WaitGroup
 	beside.Go(func() { c.keepLooking(ctx) })
 	beside.Go(func() { c.publish(ctx) })
+	beside.Go(func() { c.autoAssign(ctx) })
 	defer func() { cancel(); beside.Wait() }()
 	c.term.writing.Lock()
 	defer c.term.writing.Unlock()
@@ -280,10 +281,14 @@ func (c *Coordinator) View() *state.State { return c.ledger.View() }
 // Watch is View, with a channel that is closed when there is a newer one.
 func (c *Coordinator) Watch() (*state.State, <-chan struct{}) { return c.ledger.Watch() }
 
+// The lanes of the commands that name no group. No group has such a name.
+const operatorLane, deliveryLane = "\x00operator", "\x00delivery"
+
 var errSlow = errors.New("the store does not answer")
 
-// do makes a change, and returns what it answers once that is stored.
-func do[T any](ctx context.Context, c *Coordinator, change func(*state.Draft) (T, error)) (T, error) {
+// do makes a change, and returns what it answers once that is stored. lane is the group that it is for, so that one
+// group's backlog does not delay another's; see also operatorLane.
+func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.opts.Patience, errSlow)
 	defer cancel()
 	answer := new(T)                                 // who gave up waiting must not read it: the writer may be at it
@@ -293,7 +298,7 @@ func do[T any](ctx context.Context, c *Coordinator, change func(*state.Draft) (T
 		defer span.End()
 	}
 	cause := traceparent(ctx)
-	err := c.ledger.Do(ctx, func(d *state.Draft) (refused error) {
+	err := c.ledger.Do(ctx, lane, func(d *state.Draft) (refused error) {
 		d.Cause = cause
 		defer func() { d.Cause = "" }()
 		*answer, refused = change(d)
@@ -313,7 +318,7 @@ func do[T any](ctx context.Context, c *Coordinator, change func(*state.Draft) (T
 
 // Change makes a change, and returns once that is stored.
 func (c *Coordinator) Change(ctx context.Context, change func(*state.Draft) error) error {
-	_, err := do(ctx, c, func(d *state.Draft) (struct{}, error) { return struct{}{}, change(d) })
+	_, err := do(ctx, c, operatorLane, func(d *state.Draft) (struct{}, error) { return struct{}{}, change(d) })
 	return err
 }
 

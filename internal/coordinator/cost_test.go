@@ -1,15 +1,18 @@
 package coordinator
 
 import (
+	"errors"
 	"fmt"
+	"strconv"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/service"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // orphaning has a peer of a group leave so many subscriptions behind.
@@ -25,27 +28,89 @@ func orphaning(t *testing.T, c *Coordinator, group string, n int) {
 	require.NoError(t, err)
 }
 
-func TestOrphansAndVacantDoNotVisitOtherGroups(t *testing.T) {
-	c := leads(t)
-	orphaning(t, c, "calm", 1)
-	orphaning(t, c, "troubled", 1000)
-	visited := 0
-	for range c.View().OrphansIn("calm", "", coordination.OrphanOpen) {
-		visited++
-	}
-	assert.Equal(t, 1, visited)
-	list, err := c.Orphans(service.OrphanQuery{Group: "calm", Claimable: true})
-	require.NoError(t, err)
-	assert.Equal(t, 1, list.Total)
-	assert.Len(t, c.rules.Vacant(&state.Draft{State: *c.View()}, "calm"), 1)
-}
-
 func TestAfterDoesNotDecodeEvents(t *testing.T) {
 	c := leads(t)
 	orphaning(t, c, "g", 1000)
 	assert.Less(t, testing.AllocsPerRun(20, func() {
-		entries, err := c.After(t.Context(), service.Position{}, 100)
+		entries, err := c.After(t.Context(), service.Position{}, service.EventQuery{}, 100)
 		require.NoError(t, err)
 		require.Len(t, entries, 3)
 	}), 500.0, "decoding allocates for each subscription")
+}
+
+// crowded has n peers that serve the same, n groups, and n leaving peers with a claimed and an unclaimed orphan each.
+func crowded(t *testing.T, n int) *Coordinator {
+	t.Helper()
+	now := time.Now()
+	c := inMemory(t, Options{Now: func() time.Time { return now }})
+	var all errgroup.Group
+	all.SetLimit(100)
+	for i := range n {
+		all.Go(func() error {
+			id, ctx := strconv.Itoa(i), t.Context()
+			_, joined := c.Heartbeat(ctx, coordination.Heartbeat{
+				Group: "g", InstanceID: id, Subscriptions: []string{"all"}, Labels: map[string]string{"version": "1"},
+			})
+			_, alone := c.Heartbeat(ctx, coordination.Heartbeat{Group: id, InstanceID: id})
+			_, left := c.Shutdown(ctx, coordination.Shutdown{
+				Group: "g", InstanceID: "old" + id, Intent: coordination.IntentGraceful, HasSubscriptions: true,
+				Subscriptions: []string{"all", "claimed" + id, "free" + id},
+			})
+			_, _, claimed := c.Claim(ctx, service.ClaimRequest{
+				Group: "g", Subscription: "claimed" + id,
+				InstanceID: id,
+			})
+			_, assigned := c.Assign(ctx, coordination.Assignment{
+				Group: "g", TargetInstanceID: id, Subscriptions: []string{"free" + id},
+			})
+			return errors.Join(joined, alone, left, claimed, assigned)
+		})
+	}
+	require.NoError(t, all.Wait())
+	return c
+}
+
+func reading[Q, T any](read func(*Coordinator, Q) (T, error), q Q) func(*Coordinator) {
+	return func(c *Coordinator) { _, _ = read(c, q) }
+}
+
+// The fastest of many alternating runs does not depend on what else the machine does.
+func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
+	small, large := crowded(t, 200), crowded(t, 3000)
+	one, orphans, peers := service.Page{Limit: 1}, (*Coordinator).Orphans, (*Coordinator).Peers
+	for name, read := range map[string]func(*Coordinator){
+		"orphans":           reading(orphans, service.OrphanQuery{Page: one}),
+		"claimable":         reading(orphans, service.OrphanQuery{Page: one, Group: "g", Claimable: true}),
+		"urgent orphans":    reading(orphans, service.OrphanQuery{Page: one, MostUrgent: true}),
+		"orphans of a peer": reading(orphans, service.OrphanQuery{InstanceID: "old7"}),
+		"one orphan":        reading(orphans, service.OrphanQuery{Subscription: "free7"}),
+		"urgent peers":      reading(peers, service.PeerQuery{Page: one, Order: service.OrderUrgency}),
+		"stuck":             reading(peers, service.PeerQuery{Stuck: true}),
+		"label":             reading(peers, service.PeerQuery{Page: one, Labels: map[string]string{"version": "1"}}),
+		"servers":           reading(peers, service.PeerQuery{Subscription: "free7"}),
+		"claims":            reading((*Coordinator).Claims, service.ClaimQuery{Page: one, Group: "g"}),
+		"assignments":       reading((*Coordinator).Assignments, service.AssignmentQuery{Page: one}),
+		"subscriptions":     reading((*Coordinator).Subscriptions, service.SubscriptionQuery{Page: one}),
+		"versions":          func(c *Coordinator) { c.LabelCounts("", "version", 20) },
+		"glance":            func(c *Coordinator) { c.Glance("g") },
+	} {
+		fastest := []time.Duration{time.Hour, time.Hour}
+		for range 50 {
+			for i, c := range []*Coordinator{small, large} {
+				began := time.Now()
+				read(c)
+				fastest[i] = min(fastest[i], time.Since(began))
+			}
+		}
+		assert.Less(t, fastest[1], 6*fastest[0], "%s, with 15 times the records", name)
+	}
+	list, err := large.Orphans(service.OrphanQuery{Page: one, Claimable: true})
+	require.NoError(t, err)
+	assert.Equal(t, 3000, list.Total)
+	assert.Equal(t, 9000, large.Glance("999").TotalPeers)
+	assert.Equal(t, "999", large.Glance("999").Groups[service.MaxGroups+1].Group)
+	counts, _ := large.LabelCounts("g", "version", 20)
+	require.Len(t, counts, 2)
+	assert.Equal(t, []int{3000, 0, 3000, 3000},
+		[]int{counts[0].Total, counts[0].Orphaned, counts[1].Total, counts[1].Orphaned})
 }

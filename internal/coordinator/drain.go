@@ -54,7 +54,7 @@ func (c *Coordinator) announce(ctx context.Context, n *coordination.Shutdown) (r
 		peer    *state.Peer
 	}
 	name := state.Name(n.Group, n.InstanceID)
-	done, err := do(ctx, c, func(d *state.Draft) (result, error) {
+	done, err := do(ctx, c, n.Group, func(d *state.Draft) (result, error) {
 		said := *n
 		if !said.HasInFlight {
 			said.InFlightCount = c.presence.Newest(name).InFlightCount
@@ -146,7 +146,7 @@ func (c *Coordinator) RequestDrain(
 	if err := checkReason(reason); err != nil {
 		return asked, false, err
 	}
-	done, err := do(ctx, c, func(d *state.Draft) (made[*state.Directive], error) {
+	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Directive], error) {
 		ask, is, refused := c.rules.Ask(d, coordination.DirectiveKey{PeerKey: k, Type: coordination.DirectiveDrain},
 			reason)
 		return made[*state.Directive]{ask, is}, refused

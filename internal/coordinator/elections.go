@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
-	"slices"
 	"strconv"
 	"time"
 
@@ -87,7 +85,7 @@ func (c *Coordinator) AcquireElection(
 		c.opts.Metrics.Acquire("renewed")
 		return c.election(held), true, nil
 	}
-	done, err := do(ctx, c, func(d *state.Draft) (made[*state.Election], error) {
+	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Election], error) {
 		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), r.Identity, r.TTL)
 		return made[*state.Election]{is, leads}, refused
 	})
@@ -121,7 +119,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t service.Term) (servic
 	k := c.ElectionOf(t)
 	held, err := rules.Holds(c.View(), k, t.Identity, t.Epoch)
 	if err != nil || !c.renew(held) { // it ended, or is about to: the writer knows
-		held, err = do(ctx, c, func(d *state.Draft) (*state.Election, error) {
+		held, err = do(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
 			return rules.Holds(&d.State, k, t.Identity, t.Epoch)
 		})
 	}
@@ -147,7 +145,7 @@ func (c *Coordinator) ReleaseElection(ctx context.Context, t service.Term) (serv
 	if err := c.checkTerm(&t); err != nil {
 		return service.Election{}, err
 	}
-	ended, err := do(ctx, c, func(d *state.Draft) (*state.Election, error) {
+	ended, err := do(ctx, c, c.ElectionOf(t).Group, func(d *state.Draft) (*state.Election, error) {
 		k := electionOf(&d.State, &t)
 		return c.rules.Resign(d, k, t.Identity, t.Epoch, c.leases.Heard(state.Name(k.Group, k.Name)))
 	})
@@ -173,16 +171,12 @@ func (c *Coordinator) AwaitElection(
 	ctx context.Context, k coordination.ElectionKey, known string,
 ) (service.Election, error) {
 	for {
-		_, newer := c.ledger.Watch()
+		changed := c.signals.elections.on(state.Name(inGroup(k).Group, k.Name))
 		e, err := c.Election(k)
-		if known = cmp.Or(known, e.Version); err != nil || e.Version != known {
+		if known = cmp.Or(known, e.Version); err != nil || e.Version != known || ctx.Err() != nil {
 			return e, err
 		}
-		select {
-		case <-ctx.Done():
-			return c.Election(k)
-		case <-newer:
-		}
+		changed.wait(ctx)
 	}
 }
 
@@ -190,23 +184,17 @@ func (c *Coordinator) AwaitElection(
 func (c *Coordinator) Elections(q service.ElectionQuery) (service.List[service.Election], error) {
 	v := c.View()
 	list := listing[*state.Election, service.Election]{
-		kind: "l",
-		from: func(place string) iter.Seq2[string, *state.Election] {
-			return v.Elections.From(place, within(q.Group)...)
-		},
-		matches: func(r *state.Election) bool {
-			return (q.Identity == "" || r.Held() && q.Identity == r.Identity) &&
-				(len(q.State) == 0 || slices.Contains(q.State, r.State))
-		},
-		show: c.election,
+		kind: "l", of: v.Elections.Select(q.Group, q.State...), show: c.election,
+	}
+	if q.ByState {
+		var lists []state.List[*state.Election]
+		for i, s := range q.State {
+			lists = append(lists, v.Elections.Select(q.Group, s).Ranked(strconv.Itoa(i)))
+		}
+		list.of = state.Union(lists...)
+	}
+	if q.Identity != "" {
+		list.matches = func(r *state.Election) bool { return r.Held() && q.Identity == r.Identity }
 	}
 	return list.page(q.Page)
-}
-
-// within is how the names of what a group has begin; "": of all.
-func within(group string) []string {
-	if group == "" {
-		return nil
-	}
-	return []string{group}
 }

@@ -105,15 +105,23 @@ func head(v *state.State) service.Position {
 }
 
 // After returns up to limit events after a position, waiting for the first one until ctx ends. ErrGap: what came after
-// it is not kept any more, or it is from another life of the store.
-func (c *Coordinator) After(ctx context.Context, pos service.Position, limit int) ([]service.JournalEntry, error) {
+// it is not kept any more, or it is from another life of the store. Of the events that the filter rejects it returns
+// only the newest of the journal, by which the caller moves its position on.
+func (c *Coordinator) After(
+	ctx context.Context, pos service.Position, filter service.EventQuery, limit int,
+) ([]service.JournalEntry, error) {
 	for {
-		v, newer := c.ledger.Watch()
+		changed := c.signals.events.on(filter.Group)
+		v := c.View()
 		if pos != (service.Position{}) && (head(v).Before(pos) || forgotten(v, pos)) {
 			return nil, service.ErrGap
 		}
 		var entries []service.JournalEntry
+		last := head(v)
 		for at, e := range eventsAfter(v, pos) {
+			if at != last && !filter.Matches(e.Type, e.Group, e.InstanceID) {
+				continue
+			}
 			if entries = append(entries, undecoded(at, e)); len(entries) == limit {
 				break
 			}
@@ -121,11 +129,10 @@ func (c *Coordinator) After(ctx context.Context, pos service.Position, limit int
 		if len(entries) > 0 {
 			return entries, nil
 		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-newer:
+		if err := ctx.Err(); err != nil {
+			return nil, err
 		}
+		changed.wait(ctx)
 	}
 }
 
@@ -230,7 +237,7 @@ func changed(v *state.State, known, now *news) (scopes []string) {
 
 // RecordAttempt takes an attempt to deliver an event down; nil: the delivery is gone.
 func (c *Coordinator) RecordAttempt(ctx context.Context, s *rules.Sent) (*state.Delivery, error) {
-	return do(ctx, c, func(d *state.Draft) (*state.Delivery, error) { return c.rules.Record(d, s), nil })
+	return do(ctx, c, deliveryLane, func(d *state.Draft) (*state.Delivery, error) { return c.rules.Record(d, s), nil })
 }
 
 // lastLeader is who told last that it leads; "" where that is not kept any more.

@@ -148,7 +148,7 @@ func (c *Coordinator) takeIn(
 		outcome coordination.Outcome
 	}
 	name := state.Name(hb.Group, hb.InstanceID)
-	done, err := do(ctx, c, func(d *state.Draft) (result, error) {
+	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
 		// Only now: a term that just begins expects everybody by the time that its writer works.
 		lives, _ := c.presence.Clock(name, reply.HeartbeatTimeout)
 		outcome, refused := c.rules.Heartbeat(d, &hb, lives, rules.Seen(seen))

@@ -177,24 +177,6 @@ func TestEveryListIsTheSameInPagesAndWhole(t *testing.T) {
 	assert.Equal(t, newest, oldest)
 }
 
-func TestTheMostUrgentComeFirst(t *testing.T) {
-	t.Parallel()
-	c := leads(t)
-	populate(t, c)
-	// From what is kept, and searched for.
-	for _, q := range []service.PeerQuery{{Order: service.OrderUrgency}, {Order: service.OrderUrgency, Q: "w"}} {
-		list, err := c.Peers(q)
-		require.NoError(t, err)
-		last := 0
-		for _, p := range list.Items {
-			rank := rankOf(c.View().Peers.Get(state.Name(p.Group, p.InstanceID)))
-			assert.GreaterOrEqual(t, rank, last)
-			last = rank
-		}
-		assert.Equal(t, rest, last)
-	}
-}
-
 // A search among more peers than one request looks at goes on behind its cursor, and misses nobody.
 func TestALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
 	t.Parallel()
@@ -220,4 +202,21 @@ func TestALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
 	}
 	assert.Len(t, found, want)
 	assert.Positive(t, requests)
+
+	last := beat(maxExamined + 999)
+	peers, err := c.Peers(service.PeerQuery{Q: last.InstanceID, Order: service.OrderUrgency})
+	require.NoError(t, err)
+	assert.Len(t, peers.Items, 1, "an exact id is on the first page")
+	assert.True(t, peers.Partial)
+	subs, err := c.Subscriptions(service.SubscriptionQuery{Q: last.Subscriptions[0]})
+	require.NoError(t, err)
+	assert.Len(t, subs.Items, 1)
+	lead(t, c)
+	require.NoError(t, c.Change(t.Context(), func(d *state.Draft) error {
+		c.rules.MarkStuck(d, state.Name(last.Group, last.InstanceID), 1, 1, d.Now)
+		return nil
+	}))
+	peers, err = c.Peers(service.PeerQuery{Stuck: true})
+	require.NoError(t, err)
+	assert.Equal(t, 1, peers.Total)
 }

@@ -2,7 +2,12 @@ package coordinator
 
 import (
 	"context"
+	"testing"
+	"time"
 
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
@@ -17,4 +22,16 @@ func (m *memory) Load(context.Context, string) (map[string][]byte, uint64, error
 func (m *memory) Append(_ context.Context, _ string, e ledger.Entry) error {
 	m.newest = e.Number
 	return nil
+}
+
+// inMemory has a coordinator on such a store write until the test ends.
+func inMemory(t *testing.T, o Options) *Coordinator {
+	t.Helper()
+	o.Store, o.Elector, o.Limits, o.Patience = &memory{}, alone{}, coordination.DefaultLimits(), time.Minute
+	o.Rules.Config = coordination.DefaultConfig()
+	c := New(o)
+	_, err := c.Begin(t.Context(), "term")
+	require.NoError(t, err)
+	lead(t, c)
+	return c
 }

@@ -57,6 +57,7 @@ func (o *Options) setDefaults() {
 	o.JournalSize, o.Patience = cmp.Or(o.JournalSize, 10_000), cmp.Or(o.Patience, 5*time.Second)
 	o.Rules.AssignmentTTL, o.Rules.DirectiveTTL = cmp.Or(o.Rules.AssignmentTTL, 10*time.Minute),
 		cmp.Or(o.Rules.DirectiveTTL, 10*time.Minute)
+	o.Rules.MaxSubscriptions = o.Limits.Subscriptions
 	if o.Now == nil {
 		o.Now = time.Now
 	}

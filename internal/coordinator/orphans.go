@@ -2,10 +2,7 @@ package coordinator
 
 import (
 	"context"
-	"iter"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/service"
@@ -15,6 +12,16 @@ import (
 // maxNamed bounds how many peers are named for one subscription.
 const maxNamed = 20
 
+// named are the ids of the first peers of a list, and the length of the list.
+func named(peers state.List[*state.Peer]) (ids []string, n int) {
+	for _, p := range peers.From("") {
+		if ids = append(ids, p.ID); len(ids) == maxNamed {
+			break
+		}
+	}
+	return ids, peers.Len
+}
+
 // orphan is one as readers see it.
 func (c *Coordinator) orphan(v *state.State, o state.Left) service.Orphan {
 	a := o.Episode
@@ -23,8 +30,8 @@ func (c *Coordinator) orphan(v *state.State, o state.Left) service.Orphan {
 		Cause: a.CauseOf(o.Orphan), Intent: a.Intent, State: o.State, Resolution: o.Resolution, OpenedAt: o.OpenedAt,
 		ResolvedAt: o.ResolvedAt, Deadline: a.Deadline, LastSeen: a.Heard, DismissReason: o.Reason,
 	}
-	view.CoveredBy, _ = named(v.Peers.ServedBy(o.Group, o.Subscription))
-	if p := v.Peers.Get(state.Name(o.Group, o.InstanceID)); p != nil && p.Episode == a { // it may be heard still
+	view.CoveredBy, _ = named(v.Peers.Serving(o.Group, o.Subscription))
+	if p := o.Peer; p != nil { // it may be heard still
 		view.LastSeen = latest(a.Heard, c.presence.Heard(p.Name()).UTC())
 	}
 	if o.State == coordination.OrphanHeld {
@@ -47,42 +54,59 @@ func (c *Coordinator) Orphan(id string) (service.Orphan, error) {
 	return c.orphan(v, o), nil
 }
 
-// Orphans pages orphans, newest first.
+// Orphans pages orphans, newest first unless the query asks for the most urgent.
 func (c *Coordinator) Orphans(q service.OrphanQuery) (service.List[service.Orphan], error) {
 	v := c.View()
-	states := q.State
-	switch {
-	case q.Claimable:
-		states = []coordination.OrphanState{coordination.OrphanOpen}
-	case q.Claimed && len(states) == 0:
-		states = []coordination.OrphanState{coordination.OrphanOpen, coordination.OrphanHeld}
-	case len(states) == 0:
-		states = []coordination.OrphanState{
-			coordination.OrphanOpen, coordination.OrphanHeld, coordination.OrphanResolved,
-		}
-	}
-	states = slices.Compact(slices.Sorted(slices.Values(states)))
+	inClass := func(o state.Left) bool { return matchesOrphanClass(&q, v, o) }
 	list := listing[state.Left, service.Orphan]{
-		kind:    "o",
-		from:    func(place string) iter.Seq2[string, state.Left] { return v.OrphansIn(q.Group, place, states...) },
-		matches: func(o state.Left) bool { return matchesOrphan(&q, v, &o) },
-		show:    func(o state.Left) service.Orphan { return c.orphan(v, o) },
+		kind: "o", show: func(o state.Left) service.Orphan { return c.orphan(v, o) },
+	}
+	switch {
+	case q.InstanceID != "":
+		list.of = v.OrphansOfInstance(q.Group, q.InstanceID)
+	case q.Subscription != "":
+		list.of = v.OrphansOfSubscription(q.Group, q.Subscription)
+	case q.MostUrgent:
+		list.kind, list.of = "o/urgency", mostUrgentOrphans(v, q.Group, inClass)
+	default:
+		list.of = v.Orphans(q.Group, inClass)
+	}
+	if q.InstanceID != "" || q.Subscription != "" || q.Q != "" || q.Unserved {
+		list.bounded = q.Q != "" || q.Unserved
+		list.matches = func(o state.Left) bool {
+			return (q.Subscription == "" || q.Subscription == o.Subscription) && containsFold(o.Subscription, q.Q) &&
+				inClass(o) && (!q.Unserved || unserved(v, o))
+		}
 	}
 	return list.page(q.Page)
 }
 
-func matchesOrphan(q *service.OrphanQuery, v *state.State, o *state.Left) bool {
+// mostUrgentOrphans lists the work that stands still, then the work of leaving peers, both oldest first. The resolved
+// follow, newest first.
+func mostUrgentOrphans(v *state.State, group string, keep func(state.Left) bool) state.List[state.Left] {
+	open := func(o state.Left) bool { return o.State != coordination.OrphanResolved }
+	return state.Union(
+		v.OldestOrphans(group, func(o state.Left) bool { return keep(o) && open(o) && !o.Running() }).Ranked("0"),
+		v.OldestOrphans(group, func(o state.Left) bool { return keep(o) && open(o) && o.Running() }).Ranked("1"),
+		v.Orphans(group, func(o state.Left) bool { return keep(o) && !open(o) }).Ranked("2"))
+}
+
+func matchesOrphanClass(q *service.OrphanQuery, v *state.State, o state.Left) bool {
 	switch {
-	case q.InstanceID != "" && q.InstanceID != o.InstanceID,
-		q.Subscription != "" && q.Subscription != o.Subscription,
+	case len(q.State) > 0 && !slices.Contains(q.State, o.State),
 		q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan),
-		q.Claimable && len(q.State) > 0 && !slices.Contains(q.State, o.State),
-		q.Q != "" && !strings.Contains(strings.ToLower(o.Subscription), strings.ToLower(q.Q)):
+		q.Claimable && (o.State != coordination.OrphanOpen || v.IsClaimed(o)),
+		q.Claimed && !v.IsClaimed(o),
+		q.Running && !o.Running(),
+		q.Unserved && (o.Peer == nil || o.Running() || o.Resolution != coordination.ResolvedDismissed):
 		return false
-	case q.Claimed || q.Claimable:
-		return q.Claimed == v.Claims.Get(state.Name(o.Group, o.Subscription)).Active()
 	}
 	return true
+}
+
+// unserved reports whether an orphan is the last word on a subscription that no healthy peer serves.
+func unserved(v *state.State, o state.Left) bool {
+	return v.Peers.LeftBy(o.Group, o.Subscription) == o.Peer && !v.Peers.Served(o.Group, o.Subscription, "")
 }
 
 // PeerOrphans reads what a peer that is gone left behind, the unresolved first.
@@ -97,38 +121,22 @@ func (c *Coordinator) PeerOrphans(k coordination.PeerKey, limit int) service.Lis
 		for i := range p.Episode.Orphans {
 			o := &p.Episode.Orphans[i]
 			if (o.State == coordination.OrphanResolved) == resolved && len(list.Items) < limit {
-				list.Items = append(list.Items,
-					c.orphan(v, state.Left{Group: p.Group, InstanceID: p.ID, Episode: p.Episode, Orphan: o}))
+				list.Items = append(list.Items, c.orphan(v, p.Left(o)))
 			}
 		}
 	}
 	return list
 }
 
-// lookAgain is how often who waits for something looks at the most: a mass event is many entries.
-const lookAgain = 100 * time.Millisecond
-
 // AwaitOrphans is Orphans that waits, where there are none, until there are or ctx ends.
 func (c *Coordinator) AwaitOrphans(ctx context.Context, q service.OrphanQuery) (service.List[service.Orphan], error) {
 	for {
-		_, newer := c.ledger.Watch()
+		changed := c.signals.handovers.on(q.Group)
 		list, err := c.Orphans(q)
 		if err != nil || list.Total > 0 && service.VersionOf(list) != q.Version || ctx.Err() != nil {
 			return list, err
 		}
-		awaitChange(ctx, newer)
-	}
-}
-
-// awaitChange waits for a newer view, and at least for lookAgain. After a quiet time it returns with the first change.
-func awaitChange(ctx context.Context, newer <-chan struct{}) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(lookAgain):
-	}
-	select {
-	case <-ctx.Done():
-	case <-newer:
+		awaitChange(ctx, changed)
 	}
 }
 
@@ -137,7 +145,7 @@ func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (ser
 	if err := checkReason(reason); err != nil {
 		return service.Orphan{}, err
 	}
-	return do(ctx, c, func(d *state.Draft) (service.Orphan, error) {
+	return do(ctx, c, operatorLane, func(d *state.Draft) (service.Orphan, error) {
 		o, known := d.Orphan(id)
 		if !known {
 			return service.Orphan{}, coordination.NotFound("orphan", id)

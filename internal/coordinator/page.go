@@ -2,66 +2,84 @@ package coordinator
 
 import (
 	"iter"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// maxExamined bounds how many records one request looks at, where nothing that is kept counts them. Beyond, a list
-// begins at its cursor, ends with the page or at the bound, and its total is what was found.
+// maxExamined bounds how many records one search looks at. Beyond, a list begins at its cursor, ends with the page or
+// at the bound, and its total is what was found.
 const maxExamined = 20_000
 
-// listing is a list to be paged. Places are texts in the order of the list.
+// listing is a list to be paged.
 type listing[R, T any] struct {
 	// kind says which list a cursor belongs to.
 	kind string
-	// from are the records from a place on.
-	from func(place string) iter.Seq2[string, R]
-	// matches chooses among them; nil: all.
+	of   state.List[R]
+	// matches applies the filters that no index covers; nil: there are none, and the page alone is read.
 	matches func(R) bool
 	show    func(R) T
-	// counted is how many match, where that is known without looking.
-	counted bool
-	total   int
-	// long: there may be more than maxExamined.
-	long bool
+	// bounded applies maxExamined.
+	bounded bool
 }
 
 func (l *listing[R, T]) page(p service.Page) (service.List[T], error) {
-	list := service.List[T]{Items: []T{}, Total: l.total}
+	list := service.List[T]{Items: []T{}, Partial: l.matches != nil && l.bounded && l.of.Len > maxExamined}
 	limit, after, err := p.Read(l.kind)
 	if err != nil {
 		return list, err
 	}
-	begin, whole := after, !l.counted && !l.long
+	begin, whole := after, l.matches != nil && !list.Partial
 	if whole {
 		begin = ""
 	}
 	examined, last := 0, ""
-	for place, r := range l.from(begin) {
-		past := after == "" || place > after
+	for place, r := range l.of.From(begin) {
+		past := place > after
 		if !whole && !past {
 			continue
 		}
 		examined++
 		if l.matches == nil || l.matches(r) {
-			if !l.counted {
-				list.Total++
-			}
+			list.Total++
 			if past && len(list.Items) < limit {
 				list.Items, last = append(list.Items, l.show(r)), place
 			} else if past && list.NextCursor == "" {
 				list.NextCursor = service.Cursor(l.kind, last)
 			}
 		}
-		if !whole && examined == maxExamined && list.NextCursor == "" {
+		if list.Partial && examined == maxExamined && list.NextCursor == "" {
 			list.NextCursor = service.Cursor(l.kind, place)
 		}
 		if !whole && list.NextCursor != "" {
 			break
 		}
 	}
+	if l.matches == nil {
+		list.Total = l.of.Len
+	}
 	return list, nil
+}
+
+// exactFirst moves the exact hits of a search to the front of a list that is too long to be searched at once. hits are
+// keyed by their places, which are names.
+func exactFirst[R any](of state.List[R], hits map[string]R) state.List[R] {
+	others := state.List[R]{Len: of.Len - len(hits), From: func(from string) iter.Seq2[string, R] {
+		return func(yield func(string, R) bool) {
+			for place, r := range of.From(from) {
+				if _, hit := hits[place]; !hit && !yield(place, r) {
+					return
+				}
+			}
+		}
+	}}
+	return state.Union(state.Sorted(hits).Ranked("\x00"), others)
+}
+
+func containsFold(text, part string) bool {
+	return part == "" || strings.Contains(strings.ToLower(text), strings.ToLower(part))
 }
 
 func invalid(pointer, detail string) error {

@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -29,15 +31,17 @@ func (c *Coordinator) MakePlan(ctx context.Context, r service.PlanRequest) (serv
 		return service.Plan{}, invalid("/strategy",
 			fmt.Sprintf("is %q; it must be one of least_loaded, rendezvous and sticky", r.Strategy))
 	}
-	return do(ctx, c, func(d *state.Draft) (service.Plan, error) {
-		return plan(c.rules.Plan(d, r.Group, r.Strategy)), nil
+	proposal := c.rules.Propose(c.View(), c.opts.Now(), r.Group, r.Strategy)
+	return do(ctx, c, r.Group, func(d *state.Draft) (service.Plan, error) {
+		return plan(c.rules.Plan(d, proposal)), nil
 	})
 }
 
 // ApplyPlan assigns what a plan proposes, if what it rests on is still so; doing so again answers the same.
 func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (service.Plan, error) {
-	return do(ctx, c, func(d *state.Draft) (service.Plan, error) {
-		r, refused := c.rules.Apply(d, id)
+	basis := rules.CurrentBasis(c.View(), id)
+	return do(ctx, c, operatorLane, func(d *state.Draft) (service.Plan, error) {
+		r, refused := c.rules.Apply(d, id, basis)
 		if refused != nil {
 			return service.Plan{}, refused
 		}
@@ -62,4 +66,24 @@ func (c *Coordinator) Plans(_ context.Context, group string) ([]service.Plan, er
 		}
 	}
 	return plans, nil
+}
+
+// autoAssign assigns what nobody takes over in the groups that opted in: each second, and when an assignment expires.
+func (c *Coordinator) autoAssign(ctx context.Context) {
+	for len(c.opts.AutoAssign) > 0 && ctx.Err() == nil {
+		expired := c.signals.expiries.on("")
+		for group, auto := range c.opts.AutoAssign {
+			choices := c.rules.ChooseVacant(c.View(), c.opts.Now(), group, auto.Strategy, auto.After)
+			if len(choices) == 0 {
+				continue
+			}
+			err := c.Change(ctx, func(d *state.Draft) error { c.rules.AssignVacant(d, group, choices); return nil })
+			if err != nil && ctx.Err() == nil {
+				c.opts.Logger.Warn("automatic assignment failed, retrying", "group", group, "error", err)
+			}
+		}
+		second, cancel := context.WithTimeout(ctx, time.Second)
+		awaitChange(second, expired)
+		cancel()
+	}
 }

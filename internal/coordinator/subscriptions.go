@@ -1,10 +1,6 @@
 package coordinator
 
 import (
-	"iter"
-	"slices"
-	"strings"
-
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -22,8 +18,8 @@ func (c *Coordinator) Subscription(k coordination.SubscriptionKey) (service.Subs
 
 func (c *Coordinator) subscription(v *state.State, k coordination.SubscriptionKey) service.Subscription {
 	sub, name := service.Subscription{Group: k.Group, Name: k.Subscription}, state.Name(k.Group, k.Subscription)
-	sub.ServedBy, sub.Serving = named(v.Peers.ServedBy(k.Group, k.Subscription))
-	sub.OtherBy, sub.Other = named(v.Peers.NotServedBy(k.Group, k.Subscription))
+	sub.ServedBy, sub.Serving = named(v.Peers.Serving(k.Group, k.Subscription))
+	sub.OtherBy, sub.Other = named(v.Peers.FormerlyServing(k.Group, k.Subscription))
 	if conflict := v.Conflicts.Get(name); conflict != nil && conflict.Announced {
 		sub.ConflictSince = conflict.Since
 	}
@@ -34,7 +30,7 @@ func (c *Coordinator) subscription(v *state.State, k coordination.SubscriptionKe
 	if p := v.Peers.LeftBy(k.Group, k.Subscription); p != nil {
 		o := p.Episode.Find(k.Subscription)
 		if o.State != coordination.OrphanResolved {
-			orphan := c.orphan(v, state.Left{Group: p.Group, InstanceID: p.ID, Episode: p.Episode, Orphan: o})
+			orphan := c.orphan(v, p.Left(o))
 			sub.Orphan = &orphan
 		}
 	}
@@ -44,45 +40,20 @@ func (c *Coordinator) subscription(v *state.State, k coordination.SubscriptionKe
 // Subscriptions pages those that peers serve, or did when they left, by group, then name.
 func (c *Coordinator) Subscriptions(q service.SubscriptionQuery) (service.List[service.Subscription], error) {
 	v := c.View()
-	needle := strings.ToLower(q.Q)
 	list := listing[coordination.SubscriptionKey, service.Subscription]{
-		kind: "s", from: func(place string) iter.Seq2[string, coordination.SubscriptionKey] {
-			return served(v, q.Group, place)
-		},
-		matches: func(k coordination.SubscriptionKey) bool {
-			return strings.Contains(strings.ToLower(k.Subscription), needle)
-		},
+		kind: "s", of: v.Peers.Subscriptions(q.Group), bounded: true,
 		show: func(k coordination.SubscriptionKey) service.Subscription { return c.subscription(v, k) },
 	}
-	seen := 0
-	for range served(v, q.Group, "") {
-		if seen++; seen > maxExamined {
-			list.long = true
-			break
+	if q.Q == "" {
+		return list.page(q.Page)
+	}
+	list.matches = func(k coordination.SubscriptionKey) bool { return containsFold(k.Subscription, q.Q) }
+	if list.of.Len > maxExamined {
+		hits := map[string]coordination.SubscriptionKey{}
+		for _, p := range peersOf(v, q.Group, q.Q).From("") {
+			hits[state.Name(p.Group, q.Q)] = coordination.SubscriptionKey{Group: p.Group, Subscription: q.Q}
 		}
+		list.of = exactFirst(list.of, hits)
 	}
 	return list.page(q.Page)
-}
-
-// served are the subscriptions of a group, "" for all, from a place on.
-func served(v *state.State, group, place string) iter.Seq2[string, coordination.SubscriptionKey] {
-	return func(yield func(string, coordination.SubscriptionKey) bool) {
-		groups := []string{group}
-		if group == "" {
-			groups = slices.Collect(v.Peers.Groups())
-		}
-		for _, g := range groups {
-			from := ""
-			if begun, first, _ := strings.Cut(place, "\x00"); begun == g {
-				from = first
-			} else if g < begun {
-				continue
-			}
-			for sub := range v.Peers.Subscriptions(g, from) {
-				if !yield(state.Name(g, sub), coordination.SubscriptionKey{Group: g, Subscription: sub}) {
-					return
-				}
-			}
-		}
-	}
 }

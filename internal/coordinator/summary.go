@@ -1,13 +1,14 @@
 package coordinator
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Leader says who leads.
@@ -53,77 +54,98 @@ func (c *Coordinator) ElectionCounts() map[coordination.ElectionState]int {
 
 // Summary is the whole at a glance, from counts that are kept.
 func (c *Coordinator) Summary() service.Summary {
-	v, now := c.View(), c.opts.Now()
+	v := c.View()
+	return c.summary(v, slices.Collect(v.Peers.Groups()))
+}
+
+// troubledGroups is how many groups with conflicts Glance adds, and how many with mass staleness.
+const troubledGroups = 20
+
+// Glance is Summary with a bounded number of groups.
+func (c *Coordinator) Glance(group string) service.Summary {
+	v := c.View()
+	groups := slices.Concat(take(v.Peers.Groups(), service.MaxGroups+1), []string{group},
+		take(v.Conflicts.Groups(), troubledGroups), take(v.StaleGroups.Held(), troubledGroups))
+	groups = slices.DeleteFunc(groups, func(g string) bool { return g == "" || v.Peers.In(g) == 0 })
+	slices.Sort(groups)
+	return c.summary(v, slices.Compact(groups))
+}
+
+func take(names iter.Seq[string], n int) (first []string) {
+	for name := range names {
+		if first = append(first, name); len(first) == n {
+			break
+		}
+	}
+	return first
+}
+
+func (c *Coordinator) summary(v *state.State, groups []string) service.Summary {
+	now, all := c.opts.Now(), c.groupSummary(v, "")
 	sum := service.Summary{
 		Now: now, GraceUntil: c.graceUntil(now), CrashDetectionSuspended: c.heard.busAway.Load(),
-		Peers: map[coordination.Status]int{}, Leader: c.Leader(), Parts: c.Health(), Replicas: c.opts.Replicas(),
-		OpenClaims: v.Claims.Active(),
+		Leader: c.Leader(), Parts: c.Health(), Replicas: c.opts.Replicas(), Peers: all.Peers, TotalPeers: v.Peers.Len(),
+		Overdue: all.Overdue, Stuck: all.Stuck, Flapping: all.Flapping, OpenOrphans: all.OpenOrphans,
+		OpenClaims: all.OpenClaims,
 	}
-	for group := range v.Peers.Groups() {
-		g := service.GroupSummary{
-			Group: group, Peers: map[coordination.Status]int{}, Overdue: v.Peers.Overdue(group),
-			Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
-			Conflicts: v.Conflicts.In(group), HeartbeatTimeout: c.rules.Timeout(group), Shared: c.rules.Shared(group),
-		}
-		if w := v.StaleGroups.Get(group); w != nil {
-			g.MassStaleUntil = w.HeldUntil
-		}
-		for _, s := range coordination.Statuses() {
-			if n := v.Peers.CountIn(group, s); n > 0 {
-				g.Peers[s] = n
-				sum.Peers[s] += n
-				sum.TotalPeers += n
-			}
-		}
-		sum.Overdue += g.Overdue
-		sum.Stuck += g.Stuck
-		sum.Flapping += g.Flapping
-		sum.OpenOrphans += g.OpenOrphans
-		sum.Groups = append(sum.Groups, g)
+	for _, group := range groups {
+		sum.Groups = append(sum.Groups, c.groupSummary(v, group))
 	}
 	return sum
 }
 
-// LabelCounts compares the peers of a group, "" for all, by one label. It looks at each peer once.
+func (c *Coordinator) groupSummary(v *state.State, group string) service.GroupSummary {
+	g := service.GroupSummary{
+		Group: group, Peers: map[coordination.Status]int{}, Overdue: v.Peers.Overdue(group),
+		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
+		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group),
+		HeartbeatTimeout: c.rules.Timeout(group), Shared: c.rules.Shared(group),
+	}
+	if w := v.StaleGroups.Get(group); w != nil {
+		g.MassStaleUntil = w.HeldUntil
+	}
+	for _, s := range coordination.Statuses() {
+		if n := v.Peers.CountIn(group, s); n > 0 {
+			g.Peers[s] = n
+		}
+	}
+	return g
+}
+
+// LabelCounts compares the peers of a group, "" for all, by one label. Those without it come last.
 func (c *Coordinator) LabelCounts(group, label string, limit int) (counts []service.LabelCount, others int) {
-	type key struct {
-		value   string
-		without bool
+	v := c.View()
+	rest := service.LabelCount{Without: true, Peers: map[coordination.Status]int{}}
+	for p, class := range v.Peers.Classes(group, "", "") {
+		countClass(&rest, p, class.Len)
 	}
-	byValue := map[key]int{} // their places in counts
-	for _, p := range c.View().Peers.All(within(group)...) {
-		value, is := p.Labels[label]
-		i, known := byValue[key{value, !is}]
-		if !known {
-			i = len(counts)
-			byValue[key{value, !is}] = i
-			counts = append(counts, service.LabelCount{
-				Value: value, Without: !is, Peers: map[coordination.Status]int{},
-			})
+	for value := range v.Peers.LabelValues(label) {
+		n := service.LabelCount{Value: value, Peers: map[coordination.Status]int{}}
+		for p, class := range v.Peers.Classes(group, label, value) {
+			countClass(&n, p, class.Len)
+			countClass(&rest, p, -class.Len)
 		}
-		n := &counts[i]
-		n.Total++
-		n.Peers[p.Status]++
-		if p.Overdue {
-			n.Overdue++
+		if n.Total > 0 {
+			counts = append(counts, n)
 		}
-		for range p.Episode.Open() {
-			n.Orphaned++
-			break
+		if len(counts) == limit || rest.Total == 0 {
+			return counts, rest.Total
 		}
 	}
-	slices.SortFunc(counts, func(a, b service.LabelCount) int {
-		switch { // those without the label come last
-		case a.Without:
-			return 1
-		case b.Without:
-			return -1
-		}
-		return cmp.Compare(a.Value, b.Value)
-	})
-	for len(counts) > limit {
-		others += counts[len(counts)-1].Total
-		counts = counts[:len(counts)-1]
+	if rest.Total > 0 {
+		counts = append(counts, rest)
 	}
-	return counts, others
+	return counts, 0
+}
+
+// countClass adds n peers like p.
+func countClass(to *service.LabelCount, p *state.Peer, n int) {
+	to.Total += n
+	to.Peers[p.Status] += n
+	if p.Overdue {
+		to.Overdue += n
+	}
+	if p.HasOrphans() {
+		to.Orphaned += n
+	}
 }

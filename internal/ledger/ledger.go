@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,7 +28,7 @@ type Options struct {
 	Leads func() bool
 	// Appended hears of every answer of the store, and how long that took.
 	Appended func(time.Duration, error)
-	// Waiting is how many commands may wait (10,000).
+	// Waiting is how many commands may wait in one lane (10,000), and half of what may wait in all.
 	Waiting int
 	Logger  *slog.Logger
 }
@@ -38,12 +37,11 @@ type Options struct {
 type Ledger struct {
 	opts  Options
 	view  atomic.Pointer[view]
-	queue chan command
-	// open is whether there is a term to wait for: after its end nobody would answer.
-	open  bool
-	door  sync.RWMutex
+	queue queue
 	draft state.Draft
 	term  string
+	// behind: commands left no room for conclusions in the last entry, so the next one takes no commands.
+	behind bool
 	// trouble is what the store answered last, where that was no success.
 	trouble atomic.Pointer[Trouble]
 }
@@ -95,7 +93,9 @@ func New(o Options) *Ledger {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	l := &Ledger{opts: o, queue: make(chan command, o.Waiting)}
+	l := &Ledger{opts: o, queue: queue{
+		limit: o.Waiting, filled: make(chan struct{}, 1), lanes: map[string][]command{},
+	}}
 	empty := state.New()
 	l.view.Store(&view{&empty, make(chan struct{})})
 	return l
@@ -116,8 +116,8 @@ func (l *Ledger) publish() {
 }
 
 // Do changes the state, and returns when what change saw and did is stored. Its error is change's, or says that the
-// entry was not stored.
-func (l *Ledger) Do(ctx context.Context, change func(*state.Draft) error) error {
+// entry was not stored. Commands of different lanes take turns.
+func (l *Ledger) Do(ctx context.Context, lane string, change func(*state.Draft) error) error {
 	wanted := func(d *state.Draft) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx) // nobody waits for it any more: it is not done behind the caller's back
@@ -125,7 +125,7 @@ func (l *Ledger) Do(ctx context.Context, change func(*state.Draft) error) error 
 		return change(d)
 	}
 	c := command{wanted, make(chan error, 1)}
-	if err := l.enter(c); err != nil {
+	if err := l.queue.push(lane, c); err != nil {
 		return err
 	}
 	select {
@@ -133,20 +133,6 @@ func (l *Ledger) Do(ctx context.Context, change func(*state.Draft) error) error 
 		return err
 	case <-ctx.Done():
 		return fmt.Errorf("%w: %w", ErrInDoubt, context.Cause(ctx))
-	}
-}
-
-func (l *Ledger) enter(c command) error {
-	l.door.RLock()
-	defer l.door.RUnlock()
-	if !l.open {
-		return ErrDeposed
-	}
-	select {
-	case l.queue <- c:
-		return nil
-	default:
-		return ErrBusy
 	}
 }
 
@@ -164,9 +150,7 @@ func (l *Ledger) Begin(ctx context.Context, term string) (epoch uint64, err erro
 	l.draft.Epoch = newest + 1
 	l.draft.Settle()
 	l.publish()
-	l.door.Lock()
-	l.open = true
-	l.door.Unlock()
+	l.queue.setOpen(true)
 	return l.draft.Epoch, nil
 }
 
@@ -177,47 +161,39 @@ func (l *Ledger) Lead(ctx context.Context, untilDue func() time.Duration, now fu
 	defer clock.Stop()
 	err = l.Turn(ctx, now()) // a new leader has something to say
 	for err == nil {
-		clock.Reset(untilDue())
-		select {
-		case <-ctx.Done():
-			err = context.Cause(ctx)
-		case <-clock.C:
-			err = l.Turn(ctx, now())
-		case c := <-l.queue:
-			err = l.Turn(ctx, now(), c)
+		if !l.draft.Full() && l.queue.idle() { // the rest of a full entry does not wait for the clock
+			clock.Reset(untilDue())
+			select {
+			case <-ctx.Done():
+			case <-clock.C:
+			case <-l.queue.filled:
+			}
 		}
-		for err == nil && l.draft.Full() { // the rest does not wait for the clock
+		if err = context.Cause(ctx); err == nil {
 			err = l.Turn(ctx, now())
 		}
 	}
-	l.door.Lock()
-	defer l.door.Unlock()
-	l.open = false
-	for {
-		select {
-		case c := <-l.queue:
-			c.answer <- ErrDeposed
-		default:
-			return err
-		}
+	l.queue.setOpen(false)
+	for c, some := l.queue.pop(); some; c, some = l.queue.pop() {
+		c.answer <- ErrDeposed
 	}
+	return err
 }
 
 // Turn makes one entry of the commands that wait and of what they, time and silence led to, and answers
 // once it is stored.
-func (l *Ledger) Turn(ctx context.Context, now time.Time, commands ...command) error {
+func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 	l.draft.Open(now)
-	refusals := make([]error, 0, len(commands))
-	for i := 0; ; i++ {
-		if i == len(commands) {
-			next, some := l.next()
-			if !some {
-				break
-			}
-			commands = append(commands, next)
+	var commands []command
+	var refusals []error
+	for !l.behind && !l.draft.HalfFull() {
+		c, some := l.queue.pop()
+		if !some {
+			break
 		}
-		refusals = append(refusals, l.try(commands[i].change))
+		commands, refusals = append(commands, c), append(refusals, l.try(c.change))
 	}
+	l.behind = l.draft.Full()
 	if err := l.try(func(d *state.Draft) error { l.opts.Conclude(d); return nil }); err != nil {
 		l.opts.Logger.Error("a conclusion could not be drawn", "error", err)
 	}
@@ -230,19 +206,6 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time, commands ...command) e
 		c.answer <- cmp.Or(err, refusals[i])
 	}
 	return err
-}
-
-// next takes one more command for the entry, if there is one and room.
-func (l *Ledger) next() (command, bool) {
-	if l.draft.HalfFull() {
-		return command{}, false
-	}
-	select {
-	case c := <-l.queue:
-		return c, true
-	default:
-		return command{}, false
-	}
 }
 
 // try makes one change. One that panics is refused, like one that its rule refuses.

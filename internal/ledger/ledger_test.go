@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -104,7 +105,7 @@ func TestAnAnswerWaitsForItsEntryAndNobodySeesItBefore(t *testing.T) {
 		b.store.answer = func(Entry) error { <-stored; return nil }
 		done := make(chan error, 1)
 		_, outdated := b.Watch()
-		go func() { done <- b.Do(t.Context(), emit("a")) }()
+		go func() { done <- b.Do(t.Context(), "", emit("a")) }()
 		synctest.Wait()
 		assert.Empty(t, done)
 		assert.Empty(t, b.events())
@@ -118,10 +119,11 @@ func TestAnAnswerWaitsForItsEntryAndNobodySeesItBefore(t *testing.T) {
 func TestWhatIsRefusedOrFailsLeavesNoTrace(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		refused := errors.New("refused")
-		require.ErrorIs(t, b.Do(t.Context(), func(d *state.Draft) error { _ = emit("a")(d); return refused }), refused)
-		require.ErrorIs(t, b.Do(t.Context(), func(d *state.Draft) error { _ = emit("b")(d); panic("a fault") }),
+		require.ErrorIs(t, b.Do(t.Context(), "", func(d *state.Draft) error { _ = emit("a")(d); return refused }),
+			refused)
+		require.ErrorIs(t, b.Do(t.Context(), "", func(d *state.Draft) error { _ = emit("b")(d); panic("a fault") }),
 			ErrBroken)
-		require.NoError(t, b.Do(t.Context(), emit("c")))
+		require.NoError(t, b.Do(t.Context(), "", emit("c")))
 		assert.Equal(t, []string{"c"}, b.events())
 		assert.Equal(t, 1, b.store.asked, "what changes nothing is no entry")
 	})
@@ -135,7 +137,7 @@ func TestALostAnswerIsAskedForAgain(t *testing.T) {
 			}
 			return nil
 		}
-		require.NoError(t, b.Do(t.Context(), emit("a")))
+		require.NoError(t, b.Do(t.Context(), "", emit("a")))
 		assert.Equal(t, 5, b.store.asked)
 	})
 }
@@ -152,10 +154,10 @@ func TestWhoeverWaitsForAStoreThatIsAwayIsInDoubt(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		require.ErrorIs(t, b.Do(ctx, emit("a")), ErrInDoubt)
+		require.ErrorIs(t, b.Do(ctx, "", emit("a")), ErrInDoubt)
 		assert.Empty(t, b.events(), "readers keep the last view")
 		away.Store(false)
-		require.NoError(t, b.Do(t.Context(), emit("b")))
+		require.NoError(t, b.Do(t.Context(), "", emit("b")))
 		assert.Equal(t, []string{"a", "b"}, b.events(), "what was in doubt was done after all")
 	})
 }
@@ -168,7 +170,7 @@ func TestATermThatEndsBeforeTheStoreAnswersLeavesItsCallersInDoubt(t *testing.T)
 			}
 			return ErrUnavailable
 		}
-		require.ErrorIs(t, b.Do(t.Context(), emit("a")), ErrInDoubt)
+		require.ErrorIs(t, b.Do(t.Context(), "", emit("a")), ErrInDoubt)
 		require.ErrorIs(t, <-b.ended, ErrInDoubt)
 	})
 }
@@ -176,7 +178,7 @@ func TestATermThatEndsBeforeTheStoreAnswersLeavesItsCallersInDoubt(t *testing.T)
 func TestNobodyIsAnsweredByWhoMayHaveBeenReplaced(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		b.replaced.Store(true)
-		require.ErrorIs(t, b.Do(t.Context(), func(*state.Draft) error { return nil }), ErrDeposed)
+		require.ErrorIs(t, b.Do(t.Context(), "", func(*state.Draft) error { return nil }), ErrDeposed)
 		require.ErrorIs(t, <-b.ended, ErrDeposed)
 	})
 }
@@ -187,7 +189,7 @@ func TestOnlySoManyMayWait(t *testing.T) {
 		b.store.answer = func(Entry) error { <-stored; return nil }
 		done := make(chan error, 6)
 		for range 6 { // one is being stored, four wait
-			go func() { done <- b.Do(t.Context(), emit("a")) }()
+			go func() { done <- b.Do(t.Context(), "", emit("a")) }()
 			synctest.Wait()
 		}
 		require.ErrorIs(t, <-done, ErrBusy)
@@ -204,14 +206,14 @@ func TestThoseWhoGaveUpBeforeTheirTurnChangeNothing(t *testing.T) {
 		stored := make(chan bool)
 		b.store.answer = func(Entry) error { <-stored; return nil }
 		first := make(chan error, 1)
-		go func() { first <- b.Do(t.Context(), emit("a")) }()
+		go func() { first <- b.Do(t.Context(), "", emit("a")) }()
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		require.ErrorIs(t, b.Do(ctx, emit("b")), context.DeadlineExceeded)
+		require.ErrorIs(t, b.Do(ctx, "", emit("b")), context.DeadlineExceeded)
 		close(stored)
 		require.NoError(t, <-first)
-		require.NoError(t, b.Do(t.Context(), emit("c")))
+		require.NoError(t, b.Do(t.Context(), "", emit("c")))
 		assert.Equal(t, []string{"a", "c"}, b.events())
 	})
 }
@@ -221,7 +223,36 @@ func TestNobodyWaitsForATermThatIsOver(t *testing.T) {
 		b.depose(ErrDeposed)
 		synctest.Wait()
 		began := time.Now()
-		require.ErrorIs(t, b.Do(t.Context(), emit("late")), ErrDeposed)
+		require.ErrorIs(t, b.Do(t.Context(), "", emit("late")), ErrDeposed)
 		assert.Zero(t, time.Since(began))
+	})
+}
+
+// backlog queues a command for each lane behind one that is being stored, and waits until all are done.
+func (b *bench) backlog(change func(lane string) func(*state.Draft) error, lanes ...string) {
+	stored := make(chan bool)
+	b.store.answer = func(Entry) error { <-stored; return nil }
+	for _, lane := range lanes {
+		go func() { assert.NoError(b.t, b.Do(b.t.Context(), lane, change(lane))) }()
+		synctest.Wait()
+	}
+	close(stored)
+	synctest.Wait()
+}
+
+func TestDoLetsACommandOvertakeAnotherLanesFullBacklog(t *testing.T) {
+	bubble(t, func(t *testing.T, b *bench) {
+		b.backlog(emit, "a", "a", "a", "a", "a", "b")
+		assert.Equal(t, []string{"a", "a", "b", "a", "a", "a"}, b.events())
+	})
+}
+
+func TestTurnLeavesRoomForConclusionsBetweenLargeCommands(t *testing.T) {
+	bubble(t, func(t *testing.T, b *bench) {
+		synctest.Wait()
+		var room []bool
+		b.opts.Conclude = func(d *state.Draft) { room = append(room, !d.Full()) }
+		b.backlog(func(string) func(*state.Draft) error { return emit(strings.Repeat("x", 120<<10)) }, "a", "a", "a")
+		assert.Equal(t, []bool{false, true, false, true, false, true}, room)
 	})
 }

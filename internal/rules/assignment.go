@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
@@ -8,8 +9,12 @@ import (
 )
 
 // Assign addresses subscriptions to a peer.
-func (r *Rules) Assign(d *state.Draft, a *coordination.Assignment) *state.Assignment {
-	return r.assign(d, d.ID("asg"), a)
+func (r *Rules) Assign(d *state.Draft, a *coordination.Assignment) (*state.Assignment, error) {
+	if d.Assignments.CountFor(a.Group, a.TargetInstanceID) >= r.maxOpen() {
+		return nil, fmt.Errorf("%w: %s has %d open assignments", coordination.ErrLimit, a.TargetInstanceID,
+			r.maxOpen())
+	}
+	return r.assign(d, d.ID("asg"), a), nil
 }
 
 func (r *Rules) assign(d *state.Draft, id string, a *coordination.Assignment) *state.Assignment {

@@ -9,6 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
+// maxOpen bounds the active claims of one peer, and its open assignments: each heartbeat's answer has them all.
+func (r *Rules) maxOpen() int { return max(r.MaxSubscriptions, 1000) }
+
 // Claim gives a subscription to one peer, with a token above all earlier ones. created is false when the peer
 // has it already.
 func (r *Rules) Claim(
@@ -33,6 +36,10 @@ func (r *Rules) Claim(
 		return nil, false, &coordination.HeldError{
 			Reason: coordination.ErrHeld, RetryAfter: max(orphan.Episode.HeldUntil.Sub(d.Now), time.Second),
 		}
+	}
+	if d.Claims.CountHeldBy(k.Group, id) >= r.maxOpen() {
+		return nil, false, fmt.Errorf("%w: %s has %d active claims; it must serve or release some first",
+			coordination.ErrLimit, id, r.maxOpen())
 	}
 	c := &state.Claim{
 		Group: k.Group, Subscription: k.Subscription, Holder: id, Token: d.Number, State: coordination.ClaimActive,
@@ -143,6 +150,9 @@ func (*Rules) settleClaim(d *state.Draft, c *state.Claim) {
 	case holder != nil && !c.Until.IsZero(), !c.Ready && ready(d, k):
 		next := *c
 		next.Ready = c.Ready || ready(d, k)
+		if next.Ready != c.Ready {
+			next.ReadyAt = d.Now.UTC()
+		}
 		if holder != nil {
 			next.Until = time.Time{}
 		}

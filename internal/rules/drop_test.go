@@ -15,7 +15,8 @@ import (
 // causes are those of the open orphans, by "peer subscription".
 func (w *world) causes() map[string]coordination.Status {
 	all := map[string]coordination.Status{}
-	for _, o := range w.draft.Orphans("", coordination.OrphanOpen) {
+	isOpen := func(o state.Left) bool { return o.State == coordination.OrphanOpen }
+	for _, o := range w.draft.Orphans("", isOpen).From("") {
 		all[o.InstanceID+" "+o.Subscription] = o.Episode.CauseOf(o.Orphan)
 	}
 	return all

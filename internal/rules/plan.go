@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -20,59 +19,74 @@ const (
 	planSource = "coordsvc-plan"
 )
 
-// awaited reports whether an assignment's target may still begin. After it acknowledged, it has one timeout to claim
-// or report the subscriptions.
-func (r *Rules) awaited(d *state.Draft, a *state.Assignment) bool {
-	if !a.Open() && (a.State != coordination.AssignmentAcknowledged || d.Now.Sub(a.EndedAt) >= r.Timeout(a.Group)) {
-		return false
-	}
-	target := d.Peers.Get(state.Name(a.Group, a.Target))
-	return target == nil && a.Open() || target != nil && !target.Gone()
-}
-
-// Vacant lists what a plan for a group may give away, in the order of the names: what was left behind, and nobody
-// claims or was assigned.
-func (r *Rules) Vacant(d *state.Draft, group string) (vacant []coordination.Vacancy) {
-	if d.Peers.Orphaned(group) == 0 {
-		return nil
-	}
-	s, taken := &d.State, map[string]bool{}
-	for _, o := range s.OrphansIn(group, "", coordination.OrphanHeld) {
-		taken[o.Subscription] = true
-	}
-	for _, a := range s.Assignments.All() {
-		if a.Group == group && r.awaited(d, a) {
-			for _, sub := range a.Subscriptions {
-				taken[sub] = true
-			}
-		}
-	}
-	for _, o := range s.OrphansIn(group, "", coordination.OrphanOpen) { // the newest first
-		if taken[o.Subscription] {
+// Awaited is an assignment of a subscription whose target may still begin; nil for none. After a target acknowledged,
+// it has one timeout to claim or report the subscription.
+func (r *Rules) Awaited(s *state.State, now time.Time, group, subscription string) *state.Assignment {
+	for id := range s.Assignments.Of(group, subscription) {
+		a := s.Assignments.Get(id)
+		if !a.Open() && now.Sub(a.EndedAt) >= r.Timeout(group) {
 			continue
 		}
-		taken[o.Subscription] = true
+		if target := s.Peers.Get(state.Name(group, a.Target)); target == nil && a.Open() ||
+			target != nil && !target.Gone() {
+			return a
+		}
+	}
+	return nil
+}
+
+// vacant reports whether a plan may give a subscription away: the orphan is its newest open one, and nobody claims it
+// or was assigned it.
+func (r *Rules) vacant(s *state.State, now time.Time, group string, v *coordination.Vacancy) bool {
+	return s.Peers.OpenOrphan(group, v.Subscription, v.OrphanID) &&
+		!s.Claims.Get(state.Name(group, v.Subscription)).Active() && r.Awaited(s, now, group, v.Subscription) == nil
+}
+
+// vacancies lists the oldest of a group that have lasted for after, as many as one plan takes. omitted counts the
+// others. Beyond maxPlanned of them it is an upper bound, so that the cost does not grow with the orphans.
+func (r *Rules) vacancies(
+	s *state.State, now time.Time, group string, after time.Duration,
+) (found []coordination.Vacancy, omitted int) {
+	open := s.OldestOrphans(group, func(o state.Left) bool {
+		return o.State == coordination.OrphanOpen && !s.IsClaimed(o)
+	})
+	unseen := open.Len
+	for _, o := range open.From("") {
+		if after > 0 && now.Sub(o.OpenedAt) < after {
+			break
+		}
+		if omitted == maxPlanned {
+			return found, omitted + unseen
+		}
+		unseen--
 		v := coordination.Vacancy{Subscription: o.Subscription, OrphanID: o.ID, OpenedAt: o.OpenedAt}
 		if o.Dropped {
 			v.DroppedBy = o.InstanceID
 		}
-		if c := s.Claims.Get(state.Name(group, o.Subscription)); c.Active() {
-			continue
-		} else if c != nil {
+		if c := s.Claims.Get(state.Name(group, o.Subscription)); c != nil {
 			v.LastHolder = c.Holder
 		}
-		vacant = append(vacant, v)
+		switch {
+		case !r.vacant(s, now, group, &v):
+		case len(found) < maxPlanned:
+			found = append(found, v)
+		default:
+			omitted++
+		}
 	}
-	slices.SortFunc(vacant, func(a, b coordination.Vacancy) int { return cmp.Compare(a.Subscription, b.Subscription) })
-	return vacant
+	return found, omitted
+}
+
+func canTakeOver(s *state.State, p *state.Peer) bool {
+	return p != nil && p.Status == coordination.StatusHealthy && p.Stuck == nil &&
+		s.Directives.Get(state.Name(p.Group, p.ID, string(coordination.DirectiveDrain))) == nil
 }
 
 // Candidates lists who may take work over in a group, in the order of their ids: healthy, neither stuck nor
 // asked to drain.
 func Candidates(s *state.State, group string) (able []coordination.Candidate) {
 	for _, p := range s.Peers.All(group) {
-		if p.Status != coordination.StatusHealthy || p.Stuck != nil ||
-			s.Directives.Get(state.Name(group, p.ID, string(coordination.DirectiveDrain))) != nil {
+		if !canTakeOver(s, p) {
 			continue
 		}
 		n := len(p.Serves)
@@ -88,24 +102,37 @@ func Candidates(s *state.State, group string) (able []coordination.Candidate) {
 	return able
 }
 
-// Plan proposes who takes over what nobody serves in a group, and keeps the proposal. It assigns nothing.
-func (r *Rules) Plan(d *state.Draft, group string, by coordination.Strategy) *state.Plan {
-	vacant, able := r.Vacant(d, group), Candidates(&d.State, group)
-	p := &state.Plan{
-		ID: d.ID("pln"), Group: group, Strategy: by, CreatedAt: d.Now.UTC(), ExpiresAt: d.Now.Add(planTTL).UTC(),
-		Basis: coordination.Basis(by, able),
+// Propose chooses who takes over what nobody serves in a group. It compares every candidate, so it reads a view and
+// does not run in the writer.
+func (r *Rules) Propose(s *state.State, now time.Time, group string, by coordination.Strategy) *state.Plan {
+	vacant, omitted := r.vacancies(s, now, group, 0)
+	able := Candidates(s, group)
+	return &state.Plan{
+		Group: group, Strategy: by, Basis: coordination.Basis(by, able), Omitted: omitted,
+		Choices: coordination.Distribute(by, vacant, able),
 	}
-	if p.Omitted = max(len(vacant)-maxPlanned, 0); p.Omitted > 0 {
-		vacant = vacant[:maxPlanned]
+}
+
+// Plan keeps a proposal. It assigns nothing.
+func (*Rules) Plan(d *state.Draft, proposal *state.Plan) *state.Plan {
+	p := *proposal
+	p.ID, p.CreatedAt, p.ExpiresAt = d.ID("pln"), d.Now.UTC(), d.Now.Add(planTTL).UTC()
+	d.PutPlan(&p)
+	return &p
+}
+
+// CurrentBasis is the basis that a plan would have now; "" for an unknown plan. Like Propose it reads a view.
+func CurrentBasis(s *state.State, id string) string {
+	p := s.Plans.Get(id)
+	if p == nil {
+		return ""
 	}
-	p.Choices = coordination.Distribute(by, vacant, able)
-	d.PutPlan(p)
-	return p
+	return coordination.Basis(p.Strategy, Candidates(s, p.Group))
 }
 
 // Apply turns a plan into assignments, if what it rests on is still so; doing so again changes nothing. They are made
 // as entries have room.
-func (r *Rules) Apply(d *state.Draft, id string) (*state.Plan, error) {
+func (r *Rules) Apply(d *state.Draft, id, currentBasis string) (*state.Plan, error) {
 	old := d.Plans.Get(id)
 	switch {
 	case old == nil:
@@ -113,7 +140,7 @@ func (r *Rules) Apply(d *state.Draft, id string) (*state.Plan, error) {
 	case !old.AppliedAt.IsZero():
 		return old, nil
 	}
-	if err := r.stillHolds(d, old); err != nil {
+	if err := r.stillHolds(d, old, currentBasis); err != nil {
 		return nil, err
 	}
 	p := *old
@@ -126,30 +153,16 @@ func (r *Rules) Apply(d *state.Draft, id string) (*state.Plan, error) {
 }
 
 // stillHolds looks at what a plan rests on.
-func (r *Rules) stillHolds(d *state.Draft, p *state.Plan) error {
+func (r *Rules) stillHolds(d *state.Draft, p *state.Plan, currentBasis string) error {
 	if !d.Now.Before(p.ExpiresAt) {
 		return &coordination.ChangedError{What: "it could be applied until " + p.ExpiresAt.Format(time.RFC3339)}
 	}
-	open := map[string]string{}
-	for _, v := range r.Vacant(d, p.Group) {
-		open[v.Subscription] = v.OrphanID
-	}
-	able := Candidates(&d.State, p.Group)
-	for _, c := range p.Choices {
-		switch {
-		case open[c.Subscription] != c.OrphanID:
-			return &coordination.ChangedError{
-				What: fmt.Sprintf("subscription %q is served, claimed, assigned or orphaned anew", c.Subscription),
-			}
-		case !slices.ContainsFunc(able, func(a coordination.Candidate) bool {
-			return a.InstanceID == c.TargetInstanceID
-		}):
-			return &coordination.ChangedError{
-				What: fmt.Sprintf("peer %q cannot take work over any more", c.TargetInstanceID),
-			}
+	for i := range p.Choices {
+		if what := r.obstacle(d, p.Group, &p.Choices[i]); what != "" {
+			return &coordination.ChangedError{What: what}
 		}
 	}
-	if coordination.Basis(p.Strategy, able) != p.Basis {
+	if currentBasis != p.Basis {
 		return &coordination.ChangedError{What: "other peers came, left, or serve more or less than before"}
 	}
 	return nil
@@ -190,19 +203,39 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 	}
 }
 
-// AssignVacant assigns by a strategy what nobody took over for so long, as far as the entry has room.
-func (r *Rules) AssignVacant(d *state.Draft, group string, by coordination.Strategy, after time.Duration) {
-	vacant := slices.DeleteFunc(r.Vacant(d, group),
-		func(v coordination.Vacancy) bool { return d.Now.Sub(v.OpenedAt) < after })
-	if len(vacant) == 0 {
-		return
+// obstacle says why a choice cannot be assigned any more; "" if it can.
+func (r *Rules) obstacle(d *state.Draft, group string, c *coordination.Choice) string {
+	switch {
+	case !r.vacant(&d.State, d.Now, group, &c.Vacancy):
+		return fmt.Sprintf("subscription %q is served, claimed, assigned or orphaned anew", c.Subscription)
+	case !canTakeOver(&d.State, d.Peers.Get(state.Name(group, c.TargetInstanceID))):
+		return fmt.Sprintf("peer %q cannot take work over any more", c.TargetInstanceID)
 	}
-	choices := coordination.Distribute(by, vacant[:min(len(vacant), maxPlanned)], Candidates(&d.State, group))
+	return ""
+}
+
+// ChooseVacant chooses targets for what nobody took over for so long. Like Propose it reads a view.
+func (r *Rules) ChooseVacant(
+	s *state.State, now time.Time, group string, by coordination.Strategy, after time.Duration,
+) []coordination.Choice {
+	if s.Peers.CountIn(group, coordination.StatusHealthy) == 0 {
+		return nil
+	}
+	vacant, _ := r.vacancies(s, now, group, after)
+	if len(vacant) == 0 {
+		return nil
+	}
+	return coordination.Distribute(by, vacant, Candidates(s, group))
+}
+
+// AssignVacant assigns the choices that still hold, as far as the entry has room.
+func (r *Rules) AssignVacant(d *state.Draft, group string, choices []coordination.Choice) {
+	choices = slices.DeleteFunc(choices, func(c coordination.Choice) bool { return r.obstacle(d, group, &c) != "" })
 	for _, to := range targets(choices) {
 		if d.Full() {
 			return
 		}
-		r.Assign(d, &coordination.Assignment{
+		r.assign(d, d.ID("asg"), &coordination.Assignment{
 			Group: group, TargetInstanceID: to.id, Subscriptions: to.subs, SourceInstanceID: planSource,
 			AssignedAt: d.Now.UTC(),
 		})

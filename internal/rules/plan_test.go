@@ -15,15 +15,24 @@ import (
 func (w *world) plan() (p *state.Plan) {
 	w.t.Helper()
 	require.NoError(w.t, w.entry(func(d *state.Draft) error {
-		p = w.rules.Plan(d, coordination.DefaultGroup, coordination.StrategyLeastLoaded)
+		p = w.rules.Plan(d, w.rules.Propose(&d.State, d.Now, coordination.DefaultGroup,
+			coordination.StrategyLeastLoaded))
 		return nil
 	}))
 	return p
 }
 
+func (w *world) choose(after time.Duration) []coordination.Choice {
+	return w.rules.ChooseVacant(&w.draft.State, w.now, coordination.DefaultGroup, coordination.StrategyLeastLoaded,
+		after)
+}
+
 func (w *world) apply(id string) (p *state.Plan, err error) {
 	w.t.Helper()
-	err = w.entry(func(d *state.Draft) (refused error) { p, refused = w.rules.Apply(d, id); return refused })
+	err = w.entry(func(d *state.Draft) (refused error) {
+		p, refused = w.rules.Apply(d, id, CurrentBasis(&d.State, id))
+		return refused
+	})
 	return p, err
 }
 
@@ -94,7 +103,7 @@ func TestWhatNobodyTakesOverIsAssignedAfterAWhile(t *testing.T) {
 	look := func(after time.Duration) int {
 		w.at(start.Add(after))
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			w.rules.AssignVacant(d, coordination.DefaultGroup, coordination.StrategyLeastLoaded, 10*time.Second)
+			w.rules.AssignVacant(d, coordination.DefaultGroup, w.choose(10*time.Second))
 			return nil
 		}))
 		return w.draft.Assignments.Len()
@@ -125,7 +134,7 @@ func TestAssignVacantChoosesAgainWhenTheTargetLeavesOrNeverBegins(t *testing.T) 
 	w := newWorld(t, start, timeout)
 	assign := func() []string {
 		_ = w.entry(func(d *state.Draft) error {
-			w.rules.AssignVacant(d, coordination.DefaultGroup, coordination.StrategyLeastLoaded, 0)
+			w.rules.AssignVacant(d, coordination.DefaultGroup, w.choose(0))
 			return nil
 		})
 		return w.says()
@@ -157,7 +166,8 @@ func TestPlanPrefersAnyPeerToTheOneThatDroppedTheSubscription(t *testing.T) {
 		for _, id := range []string{"a", "b"} {
 			w.beats(timeout, id, 1, "of "+id)
 			_ = w.entry(func(d *state.Draft) error {
-				assert.Equal(t, id, w.rules.Plan(d, coordination.DefaultGroup, strategy).Choices[0].TargetInstanceID)
+				p := w.rules.Propose(&d.State, d.Now, coordination.DefaultGroup, strategy)
+				assert.Equal(t, id, p.Choices[0].TargetInstanceID)
 				return nil
 			})
 		}

@@ -1,12 +1,21 @@
 package rules
 
 import (
+	"fmt"
+
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // keptEnded is how many ended claims, ended assignments and past episodes are kept, each.
 const keptEnded = 1000
+
+// keptNames bounds the subscriptions in all ended assignments, and those in all past episodes.
+const keptNames = 50_000
+
+// ByteBudget is the size allowed to a list of at most so many events. One event can name a thousand subscriptions, so a
+// count alone does not bound memory.
+func ByteBudget(events int) int { return max(events*4<<10, 4<<20) }
 
 // forget removes what nobody needs any more: peers that have been gone for the retention and left nothing open, and the
 // oldest of what ended.
@@ -23,10 +32,10 @@ func (r *Rules) forget(d *state.Draft) {
 		}
 		d.ForgetClaim(c.Name())
 	}
-	for d.Assignments.Ended() > keptEnded && !d.Full() {
+	for (d.Assignments.Ended() > keptEnded || d.Assignments.EndedSubscriptions() > keptNames) && !d.Full() {
 		d.ForgetAssignment(d.Assignments.OldestEnded().ID)
 	}
-	for d.Past.Len() > keptEnded && !d.Full() {
+	for (d.Past.Len() > keptEnded || d.Past.Orphans() > keptNames) && !d.Full() {
 		d.ForgetOldestPast()
 	}
 }
@@ -34,16 +43,17 @@ func (r *Rules) forget(d *state.Draft) {
 // admit makes room for one more peer of a group: who has been gone for longest and left nothing open goes. Who
 // lives never does. Where a limit was lowered below what there is, each new peer still takes the place of one.
 func (r *Rules) admit(d *state.Draft, group string) error {
-	of := ""
+	of, setting, most := "", "max-peers", r.MaxPeers
 	switch {
 	case d.Peers.In(group) >= r.MaxPeersPerGroup:
-		of = group
+		of, setting, most = group, "max-peers-per-group", r.MaxPeersPerGroup
 	case d.Peers.Len() < r.MaxPeers:
 		return nil
 	}
 	p := d.Peers.LongestGone(of)
 	if p == nil {
-		return coordination.ErrLimit
+		return fmt.Errorf("%w: --%s is %d, and every peer is alive or has open orphans", coordination.ErrLimit,
+			setting, most)
 	}
 	r.Remove(d, p.Name(), "limit")
 	return nil

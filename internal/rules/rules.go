@@ -14,6 +14,8 @@ type Rules struct {
 	// AssignmentTTL and DirectiveTTL are how long an assignment and a directive wait for their peer.
 	AssignmentTTL, DirectiveTTL time.Duration
 	Sending                     Sending
+	// MaxSubscriptions is how many one peer may serve.
+	MaxSubscriptions int
 }
 
 func (r *Rules) settings(group string) *coordination.GroupSettings {
@@ -54,6 +56,7 @@ func (r *Rules) follow(d *state.Draft) {
 			r.completeAssignments(d, p)
 		}
 		r.expirePlanned(d, m.Name, p)
+		forgetWithheld(d, m.Name)
 		r.answer(d, m.Name, p)
 		r.followConflicts(d, state.Parts(m.Name)[0], m.Served)
 		if d.Full() {

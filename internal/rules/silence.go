@@ -43,8 +43,37 @@ func withhold(
 	counted.Silenced += endpoints
 	d.Silenced += endpoints
 	d.PutSilence(&counted)
-	if e.Type == coordination.EventOrphanDetected {
-		d.PutWithheld(&state.Withheld{Silence: s.ID, At: place, Event: text})
+	if e.Type != coordination.EventOrphanDetected {
+		return
+	}
+	w := &state.Withheld{
+		Silence: s.ID, At: place, Event: text, Peer: state.Name(e.Data.Group, e.Data.InstanceID),
+		Orphans: e.Data.OrphanIDs,
+	}
+	for _, earlier := range d.Withheld.About(w.Peer) {
+		if slices.Equal(earlier.Orphans, w.Orphans) { // every claim that expires repeats the event
+			d.ForgetWithheld(earlier)
+			break
+		}
+	}
+	d.PutWithheld(w)
+}
+
+// forgetWithheld removes the withheld events about a peer whose orphans are all resolved.
+func forgetWithheld(d *state.Draft, name string) {
+	withheld := d.Withheld.About(name)
+	if len(withheld) == 0 {
+		return
+	}
+	open := isOpen(d, name)
+	for _, w := range withheld {
+		if d.Full() {
+			d.Move(name, nil) // the rest is for the next entry
+			return
+		}
+		if !slices.ContainsFunc(w.Orphans, open) {
+			d.ForgetWithheld(w)
+		}
 	}
 }
 
@@ -79,13 +108,14 @@ func (*Rules) release(d *state.Draft, w *state.Withheld) {
 	if err := json.Unmarshal(w.Event, &e); err != nil {
 		panic(err) // Emit wrote it
 	}
-	to := w.To
+	to, rest := w.To, *w
 	if len(to) == 0 {
-		if !stillOpen(d, e.Data.OrphanIDs) {
+		if !slices.ContainsFunc(w.Orphans, isOpen(d, w.Peer)) {
 			return
 		}
 		if s := silencing(d, &e); s != nil { // another one lasts
-			d.PutWithheld(&state.Withheld{Silence: s.ID, At: w.At, Event: w.Event})
+			rest.Silence = s.ID
+			d.PutWithheld(&rest)
 			return
 		}
 		for id, asks := range d.Webhooks.All() {
@@ -96,15 +126,20 @@ func (*Rules) release(d *state.Draft, w *state.Withheld) {
 	}
 	for i, id := range to {
 		if d.PutDelivery(NewDelivery(d.Now, id, &e, w.Event, w.At)); d.Full() && i+1 < len(to) {
-			d.PutWithheld(&state.Withheld{Silence: w.Silence, At: w.At, Event: w.Event, To: to[i+1:]})
+			rest.To = to[i+1:]
+			d.PutWithheld(&rest)
 			return
 		}
 	}
 }
 
-func stillOpen(d *state.Draft, orphans []string) bool {
-	return slices.ContainsFunc(orphans, func(id string) bool {
-		o, known := d.Orphan(id)
-		return known && o.State != coordination.OrphanResolved
-	})
+// isOpen returns a test for the ids of a peer's unresolved orphans.
+func isOpen(d *state.Draft, name string) func(id string) bool {
+	open := map[string]bool{}
+	if p := d.Peers.Get(name); p != nil {
+		for o := range p.Episode.Open() {
+			open[o.ID] = true
+		}
+	}
+	return func(id string) bool { return open[id] }
 }

@@ -170,7 +170,7 @@ func TestAnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
 	w.beats(0, "a", 0)
 	assign := func() (id string) {
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			id = w.rules.Assign(d, &coordination.Assignment{
+			id = w.rules.assign(d, d.ID("asg"), &coordination.Assignment{
 				Group: coordination.DefaultGroup, TargetInstanceID: "a", Subscriptions: []string{"s"},
 			}).ID
 			return nil

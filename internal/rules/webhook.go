@@ -45,7 +45,8 @@ func (r *Rules) Recipients(d *state.Draft, e *coordination.Event, text json.RawM
 		return nil
 	}
 	return slices.DeleteFunc(to, func(id string) bool {
-		full := Waiting(&d.State, id) >= r.Sending.Queue
+		full := Waiting(&d.State, id) >= r.Sending.Queue ||
+			d.Deliveries.Bytes(id, "pending") >= ByteBudget(r.Sending.Queue)
 		if full && !d.Full() {
 			dead := NewDelivery(d.Now, id, e, text, place)
 			finish(d, dead, DeadQueueFull)
@@ -136,8 +137,10 @@ func (r *Rules) Record(d *state.Draft, s *Sent) *state.Delivery {
 
 // trimLog removes the oldest finished deliveries of an endpoint beyond the limit, as far as the entry has room.
 func (r *Rules) trimLog(d *state.Draft, id string) {
-	for d.Deliveries.Count(id, "delivered")+d.Deliveries.Count(id, "dead") > r.Sending.Log && !d.Full() {
-		d.ForgetDelivery(d.Deliveries.OldestFinished(id).ID)
+	log := &d.Deliveries
+	for !d.Full() && (log.Count(id, "delivered")+log.Count(id, "dead") > r.Sending.Log ||
+		log.Bytes(id, "delivered")+log.Bytes(id, "dead") > ByteBudget(r.Sending.Log)) {
+		d.ForgetDelivery(log.Oldest(id, "delivered", "dead").ID)
 	}
 }
 
@@ -242,7 +245,8 @@ func (*Rules) forgetWebhooks(d *state.Draft) {
 				break
 			}
 		}
-		for one := d.Deliveries.Last(id); one != nil && !d.Full(); one = d.Deliveries.Last(id) {
+		oldest := func() *state.Delivery { return d.Deliveries.Oldest(id, "pending", "delivered", "dead") }
+		for one := oldest(); one != nil && !d.Full(); one = oldest() {
 			d.ForgetDelivery(one.ID)
 		}
 		if d.Full() {
@@ -255,7 +259,7 @@ func (*Rules) forgetWebhooks(d *state.Draft) {
 // ForgetEvents removes the oldest until at most so many are left. What is still to be sent becomes a delivery
 // with its own copy.
 func (r *Rules) ForgetEvents(d *state.Draft, most int) {
-	for d.Events.Count() > most && !d.Full() {
+	for (d.Events.Count() > most || d.Events.Bytes() > ByteBudget(most)) && !d.Full() {
 		number := d.Events.Oldest()
 		for place := range d.Dues.Of(number) {
 			for webhook := range d.Dues.To(place) {

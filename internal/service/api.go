@@ -18,6 +18,9 @@ type Leader struct {
 	Replica string
 }
 
+// MaxGroups is how many groups a page offers to choose from.
+const MaxGroups = 200
+
 // GroupSummary counts one group.
 type GroupSummary struct {
 	Group   string
@@ -27,6 +30,7 @@ type GroupSummary struct {
 	Stuck, Flapping int
 	// OpenOrphans counts open and held ones.
 	OpenOrphans      int
+	OpenClaims       int
 	Conflicts        int
 	HeartbeatTimeout time.Duration
 	// MassStaleUntil is the end of the hold, zero when the group is not in mass staleness.
@@ -82,7 +86,7 @@ type Coordinator interface {
 	// OrphanedSubscriptions is the original protocol's map for one group: every draining, terminated or stale peer,
 	// covered or not.
 	OrphanedSubscriptions(group string) map[string][]string
-	Conflicts(group string) []Conflict
+	Conflicts(group string, limit int) []Conflict
 	// LabelCounts compares the peers of a group ("" for all) by one label, in the order of its values, at most limit of
 	// them; others counts the peers beyond.
 	LabelCounts(group, label string, limit int) (counts []LabelCount, others int)
@@ -133,13 +137,17 @@ type Coordinator interface {
 	// Handoff releases leadership; false when this replica did not lead.
 	Handoff(ctx context.Context) (bool, error)
 	Summary() Summary
+	// Glance is Summary for a page. Of more than MaxGroups groups it lists the first MaxGroups+1, the named one, and
+	// some with conflicts or mass staleness.
+	Glance(group string) Summary
 	// Ready reports the parts; the service is ready when it can answer, degraded parts are named.
 	Health() []PartHealth
 
 	Events(q EventQuery) (List[JournalEntry], error)
 	// After returns up to limit events after pos, waiting for the first one until ctx ends. ErrGap when pos has
 	// left the journal. Of each Event only type, group and instance id are set; Raw has all of it.
-	After(ctx context.Context, pos Position, limit int) ([]JournalEntry, error)
+	// The last event may be one that the filter rejects: it moves the caller's position on.
+	After(ctx context.Context, pos Position, filter EventQuery, limit int) ([]JournalEntry, error)
 	// Head is the position of the newest event.
 	Head() Position
 	// Invalidations delivers coalesced change notices until ctx ends. The first comes at once, and its revision says

@@ -53,4 +53,6 @@ type ElectionQuery struct {
 	// Identity keeps those that it holds.
 	Identity string
 	State    []coordination.ElectionState
+	// ByState orders by the position in State first.
+	ByState bool
 }

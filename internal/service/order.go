@@ -5,8 +5,8 @@ type PeerOrder string
 
 // The orders; the zero value is by group, then instance id, which also decides between equals in the others.
 const (
-	// OrderUrgency is: with open orphans, overdue, draining, stale, the rest. Those with open orphans are
-	// ordered likewise.
+	// OrderUrgency is: gone with open orphans (oldest first), leaving (earliest deadline first), stuck, stale,
+	// healthy, terminated.
 	OrderUrgency PeerOrder = "urgency"
 	// OrderLastSeen begins with the longest silence.
 	OrderLastSeen PeerOrder = "last_seen"

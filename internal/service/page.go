@@ -21,6 +21,8 @@ type List[T any] struct {
 	Items      []T
 	NextCursor string
 	Total      int
+	// Partial: a search looked at a part of the records only, and Total counts what it found there.
+	Partial bool
 }
 
 const (

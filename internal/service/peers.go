@@ -99,6 +99,8 @@ type Peer struct {
 	FirstSeen   time.Time
 	// Intervals are the newest heartbeat intervals, oldest first (at most 32), for sparklines.
 	Intervals []time.Duration
+	// HeartbeatTimeout is that of its group.
+	HeartbeatTimeout time.Duration
 	// IDConflict: two incarnations of this id are alive.
 	IDConflict bool
 	// Stuck: work is in flight without progress for the group's StuckAfter. ProgressAt is when the peer's count last
@@ -125,6 +127,8 @@ type PeerQuery struct {
 	Labels map[string]string
 	// Overdue keeps those past their drain deadline with work still in flight.
 	Overdue bool
+	// Leaving keeps those that announced their shutdown and may still be working.
+	Leaving bool
 	// Stuck and Flapping keep those of which that is said.
 	Stuck, Flapping bool
 	// Order is by group, then instance id, unless it says otherwise. Where a search or an order would have to look at

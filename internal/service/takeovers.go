@@ -47,6 +47,12 @@ type OrphanQuery struct {
 	Claimable bool
 	// Claimed keeps unresolved ones that somebody claims.
 	Claimed bool
+	// Running keeps those on which a leaving peer may still work.
+	Running bool
+	// Unserved keeps the dismissed ones whose subscriptions no peer serves.
+	Unserved bool
+	// MostUrgent lists the work that stands still first, oldest first.
+	MostUrgent bool
 	// Version is that of a page which the caller has seen: it does not end a wait.
 	Version string
 }

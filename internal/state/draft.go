@@ -51,6 +51,10 @@ type results struct {
 	// moved are the peers and elected the elections whose records it touched, assigned the assignments that it made.
 	moved, elected []string
 	assigned       []*Assignment
+	// handovers are the groups whose orphans or claims it changed.
+	handovers []string
+	// reduced are the Due records that Close must encode.
+	reduced []string
 	// Silenced counts deliveries that a silence kept from being made, Refused those for which an endpoint's
 	// queue had no room.
 	Silenced, Refused int
@@ -119,6 +123,9 @@ func (d *Draft) Moved() []string { return d.moved }
 // Elected are the names of the elections that the entry wrote of.
 func (d *Draft) Elected() []string { return d.elected }
 
+// Handovers are the groups whose orphans or claims the entry changed, some repeatedly.
+func (d *Draft) Handovers() []string { return d.handovers }
+
 // Assigned are the assignments that the entry made.
 func (d *Draft) Assigned() []*Assignment { return d.assigned }
 
@@ -163,15 +170,7 @@ func (d *Draft) Close() map[string][]byte {
 	if len(d.emitted) > 0 {
 		d.record(d.emitted)
 	}
-	due := Due{Number: d.Number, To: map[int][]string{}}
-	for i, to := range d.recipients {
-		if len(to) > 0 {
-			due.To[i] = to
-		}
-	}
-	if len(due.To) > 0 {
-		put(d, &d.Dues.Table, EventName(d.Number), &due)
-	}
+	d.recordDues()
 	d.undo = nil
 	if len(d.writes) == 0 {
 		d.Number--
@@ -199,21 +198,27 @@ func (d *Draft) Try(change func(*Draft) error) (err error) {
 
 // put replaces a record, nil for none.
 func put[R any](d *Draft, t *Table[R], name string, r *R) {
-	old, stored := t.Get(name), key(t.family, name)
+	old := t.Get(name)
 	if old == nil && r == nil {
 		return
 	}
+	write(d, t, name, r)
+	t.set(&d.State, name, r)
+	d.undo = append(d.undo, func() { t.set(&d.State, name, old) })
+}
+
+// write adds a record to the entry, and leaves the table to the caller.
+func write[R any](d *Draft, t *Table[R], name string, r *R) {
+	stored := key(t.family, name)
 	written, was := d.writes[stored]
 	var value []byte
 	if r != nil {
 		value = d.codec.pack(r)
 	}
-	t.set(name, r)
 	t.changed = d.Number
 	d.writes[stored] = value
 	d.bytes += len(stored) + len(value) - len(written)
 	d.undo = append(d.undo, func() {
-		t.set(name, old)
 		if was {
 			d.writes[stored] = written
 		} else {

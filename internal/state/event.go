@@ -60,15 +60,25 @@ const countEvents = 0
 
 func newEvents() Events {
 	t := newTable[EntryEvents]("event")
-	t.counting(func(r *EntryEvents, count func(n int, of ...string)) { count(len(r.Events)) })
+	t.counting(func(r *EntryEvents, count func(n int, of ...string)) {
+		size := 0
+		for i := range r.Events {
+			size += len(r.Events[i].JSON)
+		}
+		count(len(r.Events))
+		count(size, "bytes")
+	})
 	return Events{t}
 }
 
 // Count is how many events there are.
 func (e *Events) Count() int { return e.counted(countEvents) }
 
+// Bytes is their size as JSON.
+func (e *Events) Bytes() int { return e.counted(countEvents, "bytes") }
+
 // EventName is the name of an entry's events: in order, as long as there are fewer than ten billion billions.
-func EventName(number uint64) string { return fmt.Sprintf("%020d", number) }
+func EventName(number uint64) string { return padded(number, 20) }
 
 // EventNumber undoes EventName.
 func EventNumber(name string) uint64 {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"iter"
 	"time"
 )
 
@@ -22,8 +23,16 @@ type StaleGroups struct{ Table[StaleGroup] }
 func newStaleGroups() StaleGroups {
 	t := newTable[StaleGroup]("stale-group")
 	t.by(func(w *StaleGroup, list func(key ...string)) { list(dueKey(w.Until)) })
+	t.by(func(w *StaleGroup, list func(key ...string)) {
+		if !w.HeldUntil.IsZero() {
+			list()
+		}
+	})
 	return StaleGroups{t}
 }
+
+// Held are the groups in mass staleness.
+func (t *StaleGroups) Held() iter.Seq[string] { return t.listed(1) }
 
 // Over is the first one that is over; nil for none.
 func (t *StaleGroups) Over(now time.Time) *StaleGroup { return due(&t.Table, 0, now) }
@@ -45,10 +54,34 @@ type Past struct {
 // PastEpisodes are the newest ones, the oldest first.
 type PastEpisodes struct{ Table[Past] }
 
+const (
+	pastByInstance = iota
+	pastBySubscription
+)
+
 func newPastEpisodes() PastEpisodes {
 	t := newTable[Past]("past")
-	t.by(func(p *Past, list func(key ...string)) { p.Episode.places(p.Group, list) })
+	t.by(func(p *Past, list func(key ...string)) { list(p.ID, p.Group) })
+	t.by(func(p *Past, list func(key ...string)) {
+		for i := range p.Episode.Orphans {
+			list(p.Episode.Orphans[i].Subscription, p.Group)
+		}
+	})
+	t.joined = func(s *State, name string, old, p *Past) { s.indexEpisode(name, old.origin(), p.origin()) }
 	return PastEpisodes{t}
+}
+
+// Orphans counts the orphans of all past episodes.
+func (t *PastEpisodes) Orphans() int { return t.indexes[pastBySubscription].set.Len() }
+
+func (t *PastEpisodes) listedIn(index int, part, group string) iter.Seq[*Past] {
+	return func(yield func(*Past) bool) {
+		for key := range t.span(index, part).inGroup(group).from("") {
+			if _, p := t.byPlace(key); !yield(p) {
+				return
+			}
+		}
+	}
 }
 
 // PutPast keeps an episode that is over.

@@ -2,7 +2,6 @@ package state
 
 import (
 	"fmt"
-	"iter"
 	"math"
 	"strconv"
 	"strings"
@@ -16,51 +15,18 @@ func (d *Draft) ID(kind string) string {
 
 // Place is where something with an id stands in a list that begins with the newest; "" for what is no id.
 func Place(id string) string {
-	parts := strings.Split(id, "_")
-	if len(parts) != 3 {
-		return ""
-	}
-	number, wrong := strconv.ParseUint(parts[1], 10, 64)
-	n, also := strconv.ParseUint(parts[2], 10, 32)
+	_, rest, _ := strings.Cut(id, "_")
+	entry, within, _ := strings.Cut(rest, "_")
+	number, wrong := strconv.ParseUint(entry, 10, 64)
+	n, also := strconv.ParseUint(within, 10, 32)
 	if wrong != nil || also != nil {
 		return ""
 	}
-	return fmt.Sprintf("%020d-%06d", math.MaxUint64-number, n)
+	return EventPlace(math.MaxUint64-number, int(n))
 }
 
-// placed is an index by places as one of records.
-func placed[R any](t *Table[R], index int, from string, under ...string) iter.Seq2[string, *R] {
-	return func(yield func(string, *R) bool) {
-		for entry := range t.listedFrom(index, from, under...) {
-			place, name, _ := strings.Cut(entry, sep)
-			if !yield(place, t.Get(name)) {
-				return
-			}
-		}
-	}
-}
-
-// merge makes two sequences in order one.
-func merge[V any](a, b iter.Seq2[string, V]) iter.Seq2[string, V] {
-	return func(yield func(string, V) bool) {
-		next, stop := iter.Pull2(b)
-		defer stop()
-		place, v, some := next()
-		for first, w := range a {
-			for some && place < first {
-				if !yield(place, v) {
-					return
-				}
-				place, v, some = next()
-			}
-			if !yield(first, w) {
-				return
-			}
-		}
-		for ; some; place, v, some = next() {
-			if !yield(place, v) {
-				return
-			}
-		}
-	}
+// padded writes a number with at least so many digits, at most 20. Indexes need many, and fmt is slow.
+func padded(n uint64, digits int) string {
+	text := strconv.FormatUint(n, 10)
+	return "00000000000000000000"[:max(digits-len(text), 0)] + text
 }

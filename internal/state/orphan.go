@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"math"
 	"strconv"
 	"strings"
 
@@ -12,66 +13,213 @@ import (
 type Left struct {
 	Group, InstanceID string
 	Episode           *Episode
+	// Peer is nil if the episode is over.
+	Peer *Peer
 	*Orphan
 }
 
-// places lists the orphans of an episode by state, newest first, each with where it stands in the episode. It lists
-// them under their group, and under "" for all groups.
-func (a *Episode) places(group string, list func(key ...string)) {
-	if a == nil {
+func (p *Peer) origin() Left {
+	if p == nil {
+		return Left{}
+	}
+	return Left{Group: p.Group, InstanceID: p.ID, Episode: p.Episode, Peer: p}
+}
+
+func (p *Past) origin() Left {
+	if p == nil {
+		return Left{}
+	}
+	return Left{Group: p.Group, InstanceID: p.ID, Episode: &p.Episode}
+}
+
+// Left returns one of the peer's orphans with its origin.
+func (p *Peer) Left(o *Orphan) Left {
+	left := p.origin()
+	left.Orphan = o
+	return left
+}
+
+// at selects an orphan of the episode; nil beyond the last.
+func (o Left) at(i int) Left {
+	if o.Orphan = nil; o.Episode != nil && i < len(o.Episode.Orphans) {
+		o.Orphan = &o.Episode.Orphans[i]
+	}
+	return o
+}
+
+// Running reports whether the peer that is leaving may still work on the subscription.
+func (o Left) Running() bool { return o.Peer != nil && o.Peer.Leaving() && !o.Dropped }
+
+// IsClaimed reports whether an unresolved orphan has an active claim.
+func (s *State) IsClaimed(o Left) bool {
+	return o.State != coordination.OrphanResolved && s.Claims.Get(Name(o.Group, o.Subscription)).Active()
+}
+
+// orphanClass is what the orphans of one branch of the index have in common, apart from being claimed.
+type orphanClass struct {
+	state                    coordination.OrphanState
+	cause                    coordination.Status
+	past, running, dismissed bool
+}
+
+func (o Left) class() orphanClass {
+	return orphanClass{
+		o.State, o.Episode.CauseOf(o.Orphan), o.Peer == nil, o.Running(),
+		o.Resolution == coordination.ResolvedDismissed,
+	}
+}
+
+// keys lists the orphan at index i of the record name: under its group, and under "" for all groups.
+func (o Left) keys(name string, i int, claimed bool, list func(string)) {
+	c := o.class()
+	class := flags(c.past, claimed, c.running, c.dismissed) + string(c.state) + string(c.cause)
+	key := Name(o.Group, class, Place(o.ID), strconv.Itoa(i), name)
+	list(key)
+	list(key[len(o.Group):])
+}
+
+// readOrphan reads the keys of a class.
+func (s *State) readOrphan(class string) func(string) (string, Left) {
+	return func(key string) (string, Left) {
+		place, rest, _ := strings.Cut(key, sep)
+		at, name, _ := strings.Cut(rest, sep)
+		i, _ := strconv.Atoi(at) // Left.keys wrote it
+		if strings.HasPrefix(class, flags(true)) {
+			return place, s.Past.Get(name).origin().at(i)
+		}
+		return place, s.Peers.Get(name).origin().at(i)
+	}
+}
+
+// indexEpisode updates the index after a record with an episode was replaced.
+func (s *State) indexEpisode(name string, old, now Left) {
+	for i := 0; ; i++ {
+		old, now = old.at(i), now.at(i)
+		switch {
+		case old.Orphan == nil && now.Orphan == nil:
+			return
+		case old.Orphan != nil && now.Orphan != nil && old.ID == now.ID && old.class() == now.class():
+			continue
+		case old.Orphan != nil:
+			old.keys(name, i, s.IsClaimed(old), s.orphans.Delete)
+		}
+		if now.Orphan != nil {
+			now.keys(name, i, s.IsClaimed(now), s.orphans.Insert)
+		}
+	}
+}
+
+// indexClaim updates the index after a claim was replaced.
+func (s *State) indexClaim(name string, old, c *Claim) {
+	if old.Active() == c.Active() {
 		return
 	}
-	for i := range a.Orphans {
-		in, place, at := string(a.Orphans[i].State), Place(a.Orphans[i].ID), strconv.Itoa(i)
-		list("", in, place, at)
-		list(group, in, place, at)
+	group, sub, _ := strings.Cut(name, sep)
+	for p := range s.Peers.leftBy(group, sub) {
+		i := p.Episode.index(sub)
+		o := p.origin().at(i)
+		if o.State == coordination.OrphanResolved { // as are all that follow
+			return
+		}
+		o.keys(p.Name(), i, old.Active(), s.orphans.Delete)
+		o.keys(p.Name(), i, c.Active(), s.orphans.Insert)
 	}
 }
 
-// orphans are those of an index that places filled.
-func orphans[R any](
-	t *Table[R], index int, in coordination.OrphanState, group, from string, of func(*R) Left,
-) iter.Seq2[string, Left] {
-	return func(yield func(string, Left) bool) {
-		for entry := range t.listedFrom(index, from, group, string(in)) {
-			place, rest, _ := strings.Cut(entry, sep)
-			at, name, _ := strings.Cut(rest, sep)
-			i, _ := strconv.Atoi(at) // places wrote it
-			left := of(t.Get(name))
-			if left.Orphan = &left.Episode.Orphans[i]; !yield(place, left) {
-				return
+// Orphans lists those of a group, "" for all, newest first. keep sees one orphan of each class, so it may ask only for
+// state, cause, dismissal, Running, IsClaimed, and whether Peer is nil.
+func (s *State) Orphans(group string, keep func(Left) bool) List[Left] {
+	return s.selectOrphans(group, keep, listOf)
+}
+
+// OldestOrphans is Orphans with the oldest first.
+func (s *State) OldestOrphans(group string, keep func(Left) bool) List[Left] {
+	return s.selectOrphans(group, keep, s.oldestFirst)
+}
+
+func (s *State) selectOrphans(
+	group string, keep func(Left) bool, list func(span, func(string) (string, Left)) List[Left],
+) List[Left] {
+	var lists []List[Left]
+	for class, in := range (span{keys: s.orphans}).under(group).branches() {
+		read := s.readOrphan(class)
+		key, _ := in.first("")
+		if _, o := read(key); keep(o) {
+			lists = append(lists, list(in, read))
+		}
+	}
+	return Union(lists...)
+}
+
+// oldestFirst goes through the entries of a class backward, and through the orphans of each entry forward.
+func (s *State) oldestFirst(in span, read func(string) (string, Left)) List[Left] {
+	const digits = 20
+	flip := func(place string) string {
+		number, n, _ := strings.Cut(place, "-")
+		return EventName(math.MaxUint64-EventNumber(number)) + "-" + n
+	}
+	return List[Left]{in.count(), func(from string) iter.Seq2[string, Left] {
+		return func(yield func(string, Left) bool) {
+			for next := flip(from); next != ""; {
+				entry := span{in.keys, in.prefix, next[:digits]}
+				for key := range entry.from(next) {
+					if place, o := read(key); !yield(flip(place), o) {
+						return
+					}
+				}
+				next = ""
+				s.orphans.Descend(in.prefix+entry.kept, func(key string) bool {
+					if rest, within := strings.CutPrefix(key, in.prefix); within {
+						next = rest[:digits]
+					}
+					return false
+				})
 			}
 		}
-	}
-}
-
-// Orphans are those in some states, the newest first, with their places and from one on: also those of
-// episodes that are over.
-func (s *State) Orphans(from string, states ...coordination.OrphanState) iter.Seq2[string, Left] {
-	return s.OrphansIn("", from, states...)
-}
-
-// OrphansIn is Orphans for one group, "" for all. Its cost does not depend on other groups.
-func (s *State) OrphansIn(group, from string, states ...coordination.OrphanState) iter.Seq2[string, Left] {
-	var all iter.Seq2[string, Left] = func(func(string, Left) bool) {}
-	for _, in := range states {
-		all = merge(all, orphans(&s.Peers.Table, byOrphan, in, group, from, func(p *Peer) Left {
-			return Left{Group: p.Group, InstanceID: p.ID, Episode: p.Episode}
-		}))
-		if in == coordination.OrphanResolved {
-			all = merge(all, orphans(&s.Past.Table, 0, in, group, from, func(p *Past) Left {
-				return Left{Group: p.Group, InstanceID: p.ID, Episode: &p.Episode}
-			}))
-		}
-	}
-	return all
+	}}
 }
 
 // Orphan is the one with an id; false: nobody knows it any more.
 func (s *State) Orphan(id string) (Left, bool) {
-	for _, o := range s.Orphans(Place(id), coordination.OrphanOpen, coordination.OrphanHeld,
-		coordination.OrphanResolved) {
-		return o, o.ID == id
+	for class, in := range (span{keys: s.orphans}).under("").branches() {
+		if key, found := in.first(Place(id)); found {
+			if _, o := s.readOrphan(class)(key); o.ID == id {
+				return o, true
+			}
+		}
 	}
 	return Left{}, false
+}
+
+// OrphansOfInstance lists what the peers with an id left behind, in a group or, for "", in all. The newest are first.
+func (s *State) OrphansOfInstance(group, id string) List[Left] {
+	found := map[string]Left{}
+	add := func(of Left) {
+		for i := range of.Episode.Orphans {
+			found[Place(of.at(i).ID)] = of.at(i)
+		}
+	}
+	for name := range s.Peers.span(byEpisode, id).inGroup(group).from("") {
+		add(s.Peers.Get(name).origin())
+	}
+	for p := range s.Past.listedIn(pastByInstance, id, group) {
+		add(p.origin())
+	}
+	return Sorted(found)
+}
+
+// OrphansOfSubscription is OrphansOfInstance for a subscription.
+func (s *State) OrphansOfSubscription(group, sub string) List[Left] {
+	found := map[string]Left{}
+	add := func(o Left) {
+		o.Orphan = o.Episode.Find(sub)
+		found[Place(o.ID)] = o
+	}
+	for p := range s.Peers.leftBy(group, sub) {
+		add(p.origin())
+	}
+	for p := range s.Past.listedIn(pastBySubscription, sub, group) {
+		add(p.origin())
+	}
+	return Sorted(found)
 }

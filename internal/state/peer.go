@@ -159,6 +159,14 @@ func (p *Peer) Gone() bool {
 		p.Status == coordination.StatusStale
 }
 
+// Leaving reports whether the peer announced its shutdown and may still be working, before or after its deadline.
+func (p *Peer) Leaving() bool {
+	return p.Status == coordination.StatusDraining || p.Status == coordination.StatusTerminated && !p.Quiet
+}
+
+// HasOrphans reports whether any of the peer's orphans is unresolved.
+func (p *Peer) HasOrphans() bool { return p.Episode != nil && !p.Episode.over() }
+
 // Open are the orphans that are not resolved.
 func (a *Episode) Open() iter.Seq[*Orphan] {
 	return func(yield func(*Orphan) bool) {
@@ -194,11 +202,20 @@ func (a *Episode) Find(subscription string) *Orphan {
 	if a == nil {
 		return nil
 	}
-	i := slices.IndexFunc(a.Orphans, func(o Orphan) bool { return o.Subscription == subscription })
+	i := a.index(subscription)
 	if i < 0 {
 		return nil
 	}
 	return &a.Orphans[i]
+}
+
+func (a *Episode) index(subscription string) int {
+	for i := range a.Orphans {
+		if a.Orphans[i].Subscription == subscription {
+			return i
+		}
+	}
+	return -1
 }
 
 // PutPeer writes a peer's record. Like every record it must not be changed afterwards.
@@ -215,6 +232,9 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	changed := difference(old.served(), p.served())
 	d.Move(name, changed)
 	group := cmp.Or(p, old).Group
+	if old.origin().Episode != nil || p.origin().Episode != nil {
+		d.handovers = append(d.handovers, group)
+	}
 	for _, sub := range slices.Concat(changed, old.left(), p.left()) {
 		if by := d.Peers.LeftBy(group, sub); by != nil {
 			d.unsettled.Insert(by.Name())

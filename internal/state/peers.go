@@ -2,9 +2,7 @@ package state
 
 import (
 	"iter"
-	"maps"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,14 +20,15 @@ const (
 	byGone
 	byHeld
 	byFlapping
-	byStatus
-	byLabel
-	byOrphan
+	byClass
+	byUrgency
+	byEpisode
 	byDrop
 	byDropDue
 
-	countStatuses = 0
-	countStanding = 1
+	countStatuses      = 0
+	countStanding      = 1
+	countSubscriptions = 2
 )
 
 // What byServed has of peers: those that serve a subscription, and those that did.
@@ -37,25 +36,12 @@ const serving, served = "", "-"
 
 func newPeers() Peers {
 	t := newTable[Peer]("peer")
-	t.by(func(p *Peer, list func(key ...string)) { // byServed
-		as := serving
-		if p.Status != coordination.StatusHealthy {
-			as = served
-		}
-		for _, sub := range p.Serves {
-			list(p.Group, sub, as)
-		}
-		for o := range p.Episode.Open() {
-			if o.Dropped {
-				list(p.Group, o.Subscription, served)
-			}
-		}
-	})
+	t.by((*Peer).servedKeys)                       // byServed
 	t.by(func(p *Peer, list func(key ...string)) { // byLeft: see LeftBy
 		if p.Episode != nil {
 			for i := range p.Episode.Orphans {
 				o := &p.Episode.Orphans[i]
-				list(p.Group, o.Subscription, o.rank())
+				list(o.Subscription, p.Group, o.rank())
 			}
 		}
 	})
@@ -98,18 +84,14 @@ func newPeers() Peers {
 			list(dueKey(p.Swings[len(p.Swings)-1].Add(coordination.FlappingWindow)))
 		}
 	})
-	t.by(func(p *Peer, list func(key ...string)) { // byStatus: the others are nearly all
-		if p.Status != coordination.StatusHealthy {
-			list(string(p.Status))
+	t.by((*Peer).classKeys)                        // byClass
+	t.by((*Peer).urgencyKeys)                      // byUrgency
+	t.by(func(p *Peer, list func(key ...string)) { // byEpisode
+		if p.Episode != nil {
+			list(p.ID)
 		}
 	})
-	t.by(func(p *Peer, list func(key ...string)) { // byLabel
-		for _, label := range slices.Sorted(maps.Keys(p.Labels)) {
-			list(label, p.Labels[label])
-		}
-	})
-	t.by(func(p *Peer, list func(key ...string)) { p.Episode.places(p.Group, list) }) // byOrphan
-	t.by(func(p *Peer, list func(key ...string)) {                                    // byDrop
+	t.by(func(p *Peer, list func(key ...string)) { // byDrop
 		for _, drop := range p.Drops {
 			list(p.Group, drop.Subscription)
 		}
@@ -121,24 +103,52 @@ func newPeers() Peers {
 	})
 	t.counting(func(p *Peer, count func(n int, of ...string)) { // countStatuses
 		count(1, p.Group, string(p.Status))
-		count(1, string(p.Status))
+		count(1, "", string(p.Status))
+		count(1, "", "")
 		count(1, p.Group, "")
 	})
-	t.counting(func(p *Peer, count func(n int, of ...string)) { // countStanding
+	t.counting((*Peer).countStanding)
+	t.counting(func(p *Peer, count func(n int, of ...string)) { // countSubscriptions
+		p.servedKeys(func(key ...string) { count(1, p.Group, key[0]) })
+	})
+	t.joined = func(s *State, name string, old, p *Peer) { s.indexEpisode(name, old.origin(), p.origin()) }
+	return Peers{t}
+}
+
+func (p *Peer) servedKeys(list func(key ...string)) {
+	as := serving
+	if p.Status != coordination.StatusHealthy {
+		as = served
+	}
+	for _, sub := range p.Serves {
+		list(sub, as)
+	}
+	for o := range p.Episode.Open() {
+		if o.Dropped {
+			list(o.Subscription, served)
+		}
+	}
+}
+
+func (p *Peer) countStanding(count func(n int, of ...string)) {
+	open := 0
+	for range p.Episode.Open() {
+		open++
+	}
+	for _, group := range []string{p.Group, ""} {
 		if p.Overdue {
-			count(1, p.Group, overdue)
+			count(1, group, overdue)
 		}
 		if p.Flapping {
-			count(1, p.Group, flapping)
+			count(1, group, flapping)
 		}
 		if p.Stuck != nil {
-			count(1, p.Group, stuck)
+			count(1, group, stuck)
 		}
-		for range p.Episode.Open() {
-			count(1, p.Group, orphaned)
+		if open > 0 {
+			count(open, group, orphaned)
 		}
-	})
-	return Peers{t}
+	}
 }
 
 const overdue, flapping, stuck, orphaned = "overdue", "flapping", "stuck", "orphaned"
@@ -174,59 +184,9 @@ func (t *Peers) Groups() iter.Seq[string] {
 	}
 }
 
-// InStatus are the names of the peers that are not healthy but in another status, of a group or, for "", of all.
-func (t *Peers) InStatus(status coordination.Status, group string) iter.Seq[string] {
-	return t.named(byStatus, group, string(status))
-}
-
-// Labelled are the names of the peers with a label of a value, of a group or, for "", of all.
-func (t *Peers) Labelled(label, value, group string) iter.Seq[string] {
-	return t.named(byLabel, group, label, value)
-}
-
-// named are the names under the given parts of an index, of a group or, for "", of all.
-func (t *Peers) named(index int, group string, parts ...string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for name := range t.listedFrom(index, before(groupPart(group)), parts...) {
-			if group != "" && !strings.HasPrefix(name, group+sep) || !yield(name) {
-				return
-			}
-		}
-	}
-}
-
-func groupPart(group string) []string {
-	if group == "" {
-		return nil
-	}
-	return []string{group}
-}
-
-// Subscriptions are the names of what the peers of a group serve, or did when they left, in order and from one on.
-func (t *Peers) Subscriptions(group, from string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for next := from; ; {
-			found := ""
-			for entry := range t.listedFrom(byServed, next, group) {
-				found, _, _ = strings.Cut(entry, sep)
-				break
-			}
-			if found == "" || !yield(found) {
-				return
-			}
-			next = found + "\x01" // past all who serve it
-		}
-	}
-}
-
 // ServedBy are the names of the healthy peers that serve a subscription.
 func (t *Peers) ServedBy(group, subscription string) iter.Seq[string] {
-	return t.listed(byServed, group, subscription, serving)
-}
-
-// NotServedBy are the names of the peers that are to serve a subscription, and are not healthy or dropped it.
-func (t *Peers) NotServedBy(group, subscription string) iter.Seq[string] {
-	return t.listed(byServed, group, subscription, served)
+	return t.span(byServed, subscription, serving).inGroup(group).from("")
 }
 
 // Served reports whether a healthy peer but one serves a subscription.
@@ -242,7 +202,29 @@ func (t *Peers) Served(group, subscription, but string) bool {
 // LeftBy is who left a subscription behind, or dropped it; nil for nobody. Of several it is the newest whose record
 // is open, else the newest whose record is held, else the newest.
 func (t *Peers) LeftBy(group, subscription string) *Peer {
-	return first(&t.Table, byLeft, group, subscription)
+	return first(&t.Table, byLeft, subscription, group)
+}
+
+// OpenOrphan reports whether id is the newest open orphan of a subscription, and none is held.
+func (t *Peers) OpenOrphan(group, subscription, id string) bool {
+	left := t.span(byLeft, subscription, group)
+	open := (&Orphan{ID: id, State: coordination.OrphanOpen}).rank()
+	held := (&Orphan{State: coordination.OrphanHeld}).rank()
+	newest, _ := left.first("")
+	next, _ := left.first(held)
+	return strings.HasPrefix(newest, open+sep) && !strings.HasPrefix(next, held)
+}
+
+// leftBy are all peers that left a subscription behind, within a group in the order of LeftBy. "" is all groups.
+func (t *Peers) leftBy(group, subscription string) iter.Seq[*Peer] {
+	return func(yield func(*Peer) bool) {
+		for key := range t.span(byLeft, subscription).inGroup(group).from("") {
+			_, ranked, _ := strings.Cut(key, sep)
+			if _, p := t.byPlace(ranked); !yield(p) {
+				return
+			}
+		}
+	}
 }
 
 // LastToLeave is, of those in a status that left a subscription behind and may still work on it, who has the latest
@@ -271,7 +253,7 @@ func (t *Peers) WithDueDrop(now time.Time) *Peer { return due(&t.Table, byDropDu
 // NoLongerFlapping is the first flapping peer that has not swung for long enough; nil for none.
 func (t *Peers) NoLongerFlapping(now time.Time) *Peer { return due(&t.Table, byFlapping, now) }
 
-// In counts the peers of a group.
+// In counts the peers of a group. Like the other counts it takes "" for all groups.
 func (t *Peers) In(group string) int { return t.counted(countStatuses, group, "") }
 
 // CountIn counts the peers with a status in a group, Count those of all.
@@ -280,4 +262,4 @@ func (t *Peers) CountIn(group string, s coordination.Status) int {
 }
 
 // Count counts the peers with a status.
-func (t *Peers) Count(s coordination.Status) int { return t.counted(countStatuses, string(s)) }
+func (t *Peers) Count(s coordination.Status) int { return t.CountIn("", s) }

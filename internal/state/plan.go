@@ -47,7 +47,9 @@ func newPlans() Plans {
 }
 
 // Newest are the plans, the newest first.
-func (t *Plans) Newest() iter.Seq2[string, *Plan] { return placed(&t.Table, plansByPlace, "") }
+func (t *Plans) Newest() iter.Seq2[string, *Plan] {
+	return listOf(t.span(plansByPlace), t.byPlace).From("")
+}
 
 // Oldest is the plan that was made first; nil for none.
 func (t *Plans) Oldest() *Plan {

@@ -3,6 +3,8 @@ package state
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
 )
 
 // Silence is a time in which events of some peers are not sent.
@@ -71,10 +73,44 @@ type Withheld struct {
 	Event   json.RawMessage `json:"event"`
 	// To are the endpoints that are left, once the silence is over.
 	To []string `json:"to,omitempty"`
+
+	// Peer and Orphans follow from Event: the name of the peer, and the ids of its orphans.
+	Peer    string   `json:"-"`
+	Orphans []string `json:"-"`
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (w *Withheld) UnmarshalJSON(text []byte) error {
+	type stored Withheld
+	if err := json.Unmarshal(text, (*stored)(w)); err != nil {
+		return err
+	}
+	var e coordination.Event
+	err := json.Unmarshal(w.Event, &e)
+	w.Peer, w.Orphans = Name(e.Data.Group, e.Data.InstanceID), e.Data.OrphanIDs
+	return err
 }
 
 // WithheldEvents are those of the silences that last, by silence and place.
 type WithheldEvents struct{ Table[Withheld] }
+
+func newWithheld() WithheldEvents {
+	t := newTable[Withheld]("withheld")
+	t.by(func(w *Withheld, list func(key ...string)) {
+		if len(w.To) == 0 {
+			list(w.Peer)
+		}
+	})
+	return WithheldEvents{t}
+}
+
+// About are the events about a peer that no endpoint has been sent yet.
+func (t *WithheldEvents) About(peer string) (all []*Withheld) {
+	for name := range t.listed(0, Parts(peer)...) {
+		all = append(all, t.Get(name))
+	}
+	return all
+}
 
 // First is the oldest event that a silence withholds; nil for none.
 func (t *WithheldEvents) First(silence string) *Withheld {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/tidwall/btree"
 )
 
 // State is all that lasts, as of one entry of the ledger. One that was published never changes.
@@ -19,7 +21,9 @@ type State struct {
 	Notifications
 	Secrets Secrets
 
-	codec *codec
+	// orphans indexes those of Peers and Past, by whether Claims has an active claim on them. See orphanClass.
+	orphans *btree.Set[string]
+	codec   *codec
 }
 
 // Handover is who is to serve or lead what, and who is asked to leave.
@@ -46,14 +50,14 @@ type Notifications struct {
 func New() State {
 	return State{
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
-		Secrets: Secrets{newTable[Secret]("secret")}, codec: newCodec(),
+		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
 		Handover: Handover{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
 			Elections: newElections(), Directives: newDirectives(),
 		},
 		Notifications: Notifications{
 			Webhooks: newWebhooks(), Dues: newDues(), Deliveries: newDeliveries(), Silences: newSilences(),
-			Withheld: WithheldEvents{newTable[Withheld]("withheld")},
+			Withheld: newWithheld(),
 		},
 	}
 }
@@ -61,7 +65,7 @@ func New() State {
 // table is what all tables have in common.
 type table interface {
 	familyName() string
-	load(name string, value []byte) error
+	load(s *State, name string, value []byte) error
 	fork()
 }
 
@@ -91,7 +95,7 @@ func (s *State) Load(records map[string][]byte) error {
 				stored)
 		}
 		if value, err = s.codec.unpack(value); err == nil {
-			err = t.load(name, value)
+			err = t.load(s, name, value)
 		}
 		if err != nil {
 			return fmt.Errorf("read the record %q: %w", stored, err)
@@ -103,6 +107,7 @@ func (s *State) Load(records map[string][]byte) error {
 // View is the state as readers may keep it.
 func (s *State) View() *State {
 	v := *s
+	v.orphans = s.orphans.Copy()
 	for _, t := range v.tables() {
 		t.fork()
 	}

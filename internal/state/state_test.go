@@ -75,7 +75,7 @@ func TestIndexesAndCountsFollowFromTheRecords(t *testing.T) {
 			"": func(t *rapid.T) {
 				fresh := samples()
 				for name, r := range table.All() {
-					fresh.set(name, r)
+					fresh.set(nil, name, r)
 				}
 				assert.Equal(t, fresh.indexes[0].set.Keys(), table.indexes[0].set.Keys())
 				assert.Equal(t, fresh.tallies[0].counts.Keys(), table.tallies[0].counts.Keys())
@@ -200,7 +200,7 @@ func TestOrphansAreListedNewestFirstWhereverTheyAreKept(t *testing.T) {
 		d.Close()
 	}
 	ids := func(from string, states ...coordination.OrphanState) (ids []string) {
-		for _, o := range d.Orphans(from, states...) {
+		for _, o := range d.Orphans("", func(o Left) bool { return slices.Contains(states, o.State) }).From(from) {
 			ids = append(ids, o.ID)
 			found, is := d.Orphan(o.ID)
 			assert.True(t, is)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/tidwall/btree"
@@ -26,6 +27,8 @@ type Table[R any] struct {
 	rows    *btree.Map[string, *R]
 	indexes []index[R]
 	tallies []tally[R]
+	// joined updates what follows from this table and another one together; nil: nothing does.
+	joined func(s *State, name string, old, r *R)
 	// changed is the number of the newest entry that wrote a record.
 	changed uint64
 }
@@ -103,18 +106,7 @@ func before(parts []string) string {
 
 // listed are the names under the given parts of an index, each after whatever more its key has.
 func (t *Table[R]) listed(index int, parts ...string) iter.Seq[string] {
-	return t.listedFrom(index, "", parts...)
-}
-
-// listedFrom are those of listed from one on.
-func (t *Table[R]) listedFrom(index int, from string, parts ...string) iter.Seq[string] {
-	prefix := before(parts)
-	return func(yield func(string) bool) {
-		t.indexes[index].set.Ascend(prefix+from, func(key string) bool {
-			rest, in := strings.CutPrefix(key, prefix)
-			return in && yield(rest)
-		})
-	}
+	return t.span(index, parts...).from("")
 }
 
 // counted is what a tally has for a key.
@@ -124,36 +116,39 @@ func (t *Table[R]) counted(tally int, of ...string) int {
 }
 
 // set replaces the record of a name, nil for none, and what follows from it.
-func (t *Table[R]) set(name string, r *R) {
-	old := t.Get(name)
+func (t *Table[R]) set(s *State, name string, r *R) {
+	var old *R
 	if r == nil {
-		t.rows.Delete(name)
+		old, _ = t.rows.Delete(name)
 	} else {
-		t.rows.Set(name, r)
+		old, _ = t.rows.Set(name, r)
 	}
+	t.follow(name, old, r)
+	if t.joined != nil {
+		t.joined(s, name, old, r)
+	}
+}
+
+// follow updates the indexes and tallies.
+func (t *Table[R]) follow(name string, old, r *R) {
 	for i := range t.indexes {
 		t.indexes[i].follow(name, old, r)
 	}
 	for i := range t.tallies {
-		t.tallies[i].add(old, -1)
-		t.tallies[i].add(r, 1)
+		t.tallies[i].follow(old, r)
 	}
 }
 
+// follow writes only the keys that differ: each write copies nodes that readers share.
 func (ix *index[R]) follow(name string, old, r *R) {
-	var gone, come []string
-	if old != nil {
-		ix.keys(old, func(key ...string) { gone = append(gone, Name(append(key, name)...)) })
-	}
-	if r != nil {
-		ix.keys(r, func(key ...string) { come = append(come, Name(append(key, name)...)) })
-	}
-	same := len(gone) == len(come)
-	for i := 0; same && i < len(gone); i++ {
-		same = gone[i] == come[i]
-	}
-	if same {
+	gone, come := ix.keysOf(name, old), ix.keysOf(name, r)
+	if slices.Equal(gone, come) {
 		return
+	}
+	if len(gone) > 0 && len(come) > 0 {
+		had, has := Set(gone), Set(come)
+		gone = slices.DeleteFunc(gone, func(key string) bool { return has[key] })
+		come = slices.DeleteFunc(come, func(key string) bool { return had[key] })
 	}
 	for _, key := range gone {
 		ix.set.Delete(key)
@@ -163,18 +158,40 @@ func (ix *index[R]) follow(name string, old, r *R) {
 	}
 }
 
-func (ta *tally[R]) add(r *R, sign int) {
-	if r == nil {
+func (ix *index[R]) keysOf(name string, r *R) (keys []string) {
+	if r != nil {
+		ix.keys(r, func(key ...string) {
+			var parts [6]string
+			keys = append(keys, Name(append(append(parts[:0], key...), name)...))
+		})
+	}
+	return keys
+}
+
+func (ta *tally[R]) follow(old, r *R) {
+	if old == nil {
+		ta.amounts(r, func(n int, of ...string) { ta.add(Name(of...), n) })
 		return
 	}
-	ta.amounts(r, func(n int, of ...string) {
-		key := Name(of...)
-		if now, _ := ta.counts.Get(key); now+sign*n != 0 {
-			ta.counts.Set(key, now+sign*n)
-		} else {
-			ta.counts.Delete(key)
-		}
-	})
+	change := map[string]int{}
+	ta.amounts(old, func(n int, of ...string) { change[Name(of...)] -= n })
+	if r != nil {
+		ta.amounts(r, func(n int, of ...string) { change[Name(of...)] += n })
+	}
+	for key, n := range change {
+		ta.add(key, n)
+	}
+}
+
+func (ta *tally[R]) add(key string, n int) {
+	if n == 0 {
+		return
+	}
+	if now, _ := ta.counts.Get(key); now+n != 0 {
+		ta.counts.Set(key, now+n)
+	} else {
+		ta.counts.Delete(key)
+	}
 }
 
 // fork makes the table its own copy, of what a State that was copied shares with it.
@@ -192,12 +209,12 @@ func (t *Table[R]) fork() {
 
 func (t *Table[R]) familyName() string { return t.family }
 
-func (t *Table[R]) load(name string, value []byte) error {
+func (t *Table[R]) load(s *State, name string, value []byte) error {
 	r := new(R)
 	if err := json.Unmarshal(value, r); err != nil {
 		return err
 	}
-	t.set(name, r)
+	t.set(s, name, r)
 	return nil
 }
 

@@ -4,10 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
-	"maps"
 	"math"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -105,7 +102,6 @@ type Deliveries struct{ Table[Delivery] }
 const (
 	byTurn = iota
 	byAge
-	finishedByAge
 
 	countDeliveries = 0
 )
@@ -124,24 +120,24 @@ func newDeliveries() Deliveries {
 			list(r.WebhookID, turn, dueKey(r.NextAttemptAt))
 		}
 	})
-	t.by(func(r *Delivery, list func(key ...string)) { list(r.WebhookID, r.age()) }) // byAge
-	t.by(func(r *Delivery, list func(key ...string)) {                               // finishedByAge
-		if !r.Pending() {
-			list(r.WebhookID, r.age())
-		}
-	})
+	t.by(func(r *Delivery, list func(key ...string)) { list(r.WebhookID, r.Status(), r.age()) }) // byAge
 	t.counting(func(r *Delivery, count func(n int, of ...string)) {
-		how := "pending"
-		switch {
-		case r.Dead != "":
-			how = "dead"
-		case !r.Pending():
-			how = "delivered"
-		}
-		count(1, r.WebhookID, how)
-		count(1, how)
+		count(1, r.WebhookID, r.Status())
+		count(1, r.Status())
+		count(len(r.Event), r.WebhookID, r.Status(), "bytes")
 	})
 	return Deliveries{t}
+}
+
+// Status is "pending", "delivered" or "dead".
+func (r *Delivery) Status() string {
+	switch {
+	case r.Dead != "":
+		return "dead"
+	case r.Pending():
+		return "pending"
+	}
+	return "delivered"
 }
 
 // age orders deliveries, the newest first.
@@ -158,32 +154,31 @@ func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] {
 	}
 }
 
-// Newest are the deliveries of an endpoint with their places, the newest first, from a place on.
-func (t *Deliveries) Newest(webhook, from string) iter.Seq2[string, *Delivery] {
-	return func(yield func(string, *Delivery) bool) {
-		for place := range t.listedFrom(byAge, from, webhook) {
-			if !yield(place, t.Get(lastPart(place))) {
-				return
-			}
-		}
-	}
+// Newest lists the deliveries of an endpoint in some statuses (none for all), newest first.
+func (t *Deliveries) Newest(webhook string, statuses ...string) List[*Delivery] {
+	return inStates(t.span(byAge, webhook), statuses, func(key string) (string, *Delivery) {
+		return key, t.Get(lastPart(key))
+	})
 }
 
-// OldestFinished is the delivery of an endpoint that is over and was made first; nil for none.
-func (t *Deliveries) OldestFinished(webhook string) *Delivery { return t.last(finishedByAge, webhook) }
+// Oldest is the first delivery of an endpoint in one of some statuses; nil for none.
+func (t *Deliveries) Oldest(webhook string, statuses ...string) *Delivery {
+	oldest := ""
+	for _, status := range statuses {
+		prefix := before([]string{webhook, status})
+		t.indexes[byAge].set.Descend(prefix+"\xff", func(key string) bool {
+			if rest, in := strings.CutPrefix(key, prefix); in {
+				oldest = max(oldest, rest)
+			}
+			return false
+		})
+	}
+	return t.Get(lastPart(oldest))
+}
 
-// Last is the oldest delivery of an endpoint; nil for none.
-func (t *Deliveries) Last(webhook string) *Delivery { return t.last(byAge, webhook) }
-
-func (t *Deliveries) last(index int, webhook string) (oldest *Delivery) {
-	prefix := before([]string{webhook})
-	t.indexes[index].set.Descend(prefix+"\xff", func(entry string) bool {
-		if strings.HasPrefix(entry, prefix) {
-			oldest = t.Get(lastPart(entry))
-		}
-		return false
-	})
-	return oldest
+// Bytes is the size of the events in an endpoint's deliveries with a status.
+func (t *Deliveries) Bytes(webhook, status string) int {
+	return t.counted(countDeliveries, webhook, status, "bytes")
 }
 
 func lastPart(name string) string { return name[strings.LastIndex(name, sep)+1:] }
@@ -201,106 +196,3 @@ func (d *Draft) PutDelivery(r *Delivery) { put(d, &d.Deliveries.Table, r.ID, r) 
 
 // ForgetDelivery removes a delivery's record.
 func (d *Draft) ForgetDelivery(id string) { put(d, &d.Deliveries.Table, id, nil) }
-
-// Due says to which endpoints the events of an entry are yet to be sent for the first time.
-type Due struct {
-	Number uint64 `json:"number"`
-	// To are the endpoints' ids by the events' places in the entry.
-	To map[int][]string `json:"to"`
-}
-
-// Dues are those that are not over, by the numbers of their entries.
-type Dues struct{ Table[Due] }
-
-func newDues() Dues {
-	t := newTable[Due]("due")
-	t.by(func(r *Due, list func(key ...string)) {
-		for i, to := range r.To {
-			for _, webhook := range to {
-				list(webhook, EventPlace(r.Number, i))
-			}
-		}
-	})
-	t.counting(func(r *Due, count func(n int, of ...string)) {
-		for _, to := range r.To {
-			count(len(to))
-			for _, webhook := range to {
-				count(1, webhook)
-			}
-		}
-	})
-	return Dues{t}
-}
-
-// For are the places of the events that are yet to be sent to an endpoint for the first time, the oldest first.
-func (t *Dues) For(webhook string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for entry := range t.listed(0, webhook) {
-			if place, _, _ := strings.Cut(entry, sep); !yield(place) {
-				return
-			}
-		}
-	}
-}
-
-// Of are the places of the events of an entry that are yet to be sent.
-func (t *Dues) Of(number string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		r := t.Get(number)
-		if r == nil {
-			return
-		}
-		for _, i := range slices.Sorted(maps.Keys(r.To)) {
-			if !yield(EventPlace(r.Number, i)) {
-				return
-			}
-		}
-	}
-}
-
-// To are the endpoints to which the event in a place is yet to be sent.
-func (t *Dues) To(place string) iter.Seq[string] {
-	number, i, _ := strings.Cut(place, "-")
-	at, _ := strconv.Atoi(i)
-	r := t.Get(number)
-	if r == nil {
-		return func(func(string) bool) {}
-	}
-	return slices.Values(r.To[at])
-}
-
-// Count counts the events that are yet to be sent to an endpoint for the first time, "" for all.
-func (t *Dues) Count(webhook string) int { return t.counted(0, webhook) }
-
-// EventPlace is where an event stands among all: by its entry's number and its place there.
-func EventPlace(number uint64, i int) string { return fmt.Sprintf("%020d-%06d", number, i) }
-
-// Event is the one in a place; nil where there is none any more.
-func (s *State) Event(place string) *Event {
-	number, i, _ := strings.Cut(place, "-")
-	at, _ := strconv.Atoi(i) // EventPlace wrote it
-	if r := s.Events.Get(number); r != nil && at < len(r.Events) {
-		return &r.Events[at]
-	}
-	return nil
-}
-
-// Sent takes an event off what is yet to be sent to an endpoint for the first time.
-func (d *Draft) Sent(place, webhook string) {
-	number, i, _ := strings.Cut(place, "-")
-	at, _ := strconv.Atoi(i)
-	old := d.Dues.Get(number)
-	if old == nil {
-		return
-	}
-	r := Due{Number: old.Number, To: maps.Clone(old.To)}
-	r.To[at] = slices.DeleteFunc(slices.Clone(r.To[at]), func(id string) bool { return id == webhook })
-	if len(r.To[at]) == 0 {
-		delete(r.To, at)
-	}
-	if len(r.To) == 0 {
-		put(d, &d.Dues.Table, number, nil)
-		return
-	}
-	put(d, &d.Dues.Table, number, &r)
-}

@@ -104,7 +104,7 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 		return
 	}
 	if partName(r) == "header" {
-		s.render(w, r, http.StatusOK, views.HeaderPart(s.page(r, f.view, s.Service.Summary(), productTitle)))
+		s.render(w, r, http.StatusOK, views.HeaderPart(s.page(r, f.view, s.Service.Glance(f.view.group), productTitle)))
 		return
 	}
 	q, err := ask(r, f)
@@ -211,7 +211,7 @@ func (s *site) failAction(w http.ResponseWriter, r *http.Request, f *form, q *qu
 
 // still is the page around what must not reload while somebody reads or types.
 func (s *site) still(r *http.Request, f *form) views.Page {
-	page := s.page(r, f.view, s.Service.Summary(), f.title+" · "+productTitle)
+	page := s.page(r, f.view, s.Service.Glance(f.view.group), f.title+" · "+productTitle)
 	page.Still = true
 	return page
 }

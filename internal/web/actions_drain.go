@@ -28,7 +28,7 @@ func (s *site) askDrain(_ *http.Request, f *form) (*question, error) {
 	}
 	s.fill(&q.page, f, &c)
 	if p := c.single(); p != nil {
-		q.already, q.page.Blocked = drainObstacle(s.Service.Summary().Now, p)
+		q.already, q.page.Blocked = drainObstacle(s.Now(), p)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		return s.eachPeer(ctx, &c, deed{
@@ -107,7 +107,7 @@ func (s *site) askWithdraw(_ *http.Request, f *form) (*question, error) {
 			say(words("Its next heartbeats are answered without the request.")),
 			say(words("If it has heard of it already, it may drain all the same.")),
 		},
-		Facts: peerFacts(s.Service.Summary().Now, p),
+		Facts: peerFacts(s.Now(), p),
 	}
 	switch {
 	case p.Shutdown != nil:
@@ -136,7 +136,7 @@ func (s *site) askCancelDrain(_ *http.Request, f *form) (*question, error) {
 			say(words("Claims on its subscriptions are revoked.")),
 			say(words("The worker itself is not stopped from leaving: it only reads its status in the answers to its heartbeats. If it goes all the same, it turns stale.")),
 		},
-		Facts: peerFacts(s.Service.Summary().Now, p),
+		Facts: peerFacts(s.Now(), p),
 	}
 	switch {
 	case p.Shutdown == nil:
@@ -147,7 +147,7 @@ func (s *site) askCancelDrain(_ *http.Request, f *form) (*question, error) {
 	default:
 		q.seen = digest(p.Group, p.InstanceID, p.Shutdown.ReceivedAt.String(), p.Shutdown.Deadline.String())
 		q.page.Facts = append(q.page.Facts, views.Fact{
-			Name: "Deadline", At: until(s.Service.Summary().Now, p.Shutdown.Deadline),
+			Name: "Deadline", At: until(s.Now(), p.Shutdown.Deadline),
 		})
 	}
 	q.do = func(ctx context.Context) (outcome, error) {

@@ -9,7 +9,7 @@ import (
 
 // askHandOver gives leadership away.
 func (s *site) askHandOver(*http.Request, *form) (*question, error) {
-	sum := s.Service.Summary()
+	sum := s.Service.Glance("")
 	l := sum.Leader
 	q := &question{seen: digest(l.Identity, decimal(l.Epoch))}
 	q.page = views.Confirm{

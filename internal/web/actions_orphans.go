@@ -115,7 +115,7 @@ func (s *site) fillOrphans(m *views.Confirm, f *form, c *chosenOrphans) {
 }
 
 func (s *site) orphanFacts(o *service.Orphan) []views.Fact {
-	now := s.Service.Summary().Now
+	now := s.Now()
 	list := []views.Fact{
 		{Name: "Left by", Text: o.InstanceID},
 		{Name: "Cause", Text: status(o.Cause).Label},

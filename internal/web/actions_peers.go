@@ -94,7 +94,7 @@ func (c *chosenPeers) seen(state func(p *service.Peer) []string) string {
 func (s *site) fill(m *views.Confirm, f *form, c *chosenPeers) {
 	if p := c.single(); p != nil {
 		m.Name, m.Group = p.InstanceID, p.Group
-		m.Facts = peerFacts(s.Service.Summary().Now, p)
+		m.Facts = peerFacts(s.Now(), p)
 		return
 	}
 	m.Noun = counted(len(c.list), "peer", "peers")

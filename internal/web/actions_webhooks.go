@@ -65,7 +65,7 @@ func (s *site) askRotate(r *http.Request, f *form) (*question, error) {
 		},
 		Fields: []views.Field{{Name: paramOverlap, Kind: views.FieldSelect, Label: "Overlap", Choices: overlaps()}},
 	}
-	if w.OldSecretExpiresAt.After(s.Service.Summary().Now) {
+	if w.OldSecretExpiresAt.After(s.Now()) {
 		q.page.Warning = say(words("An earlier secret still signs beside the present one. It stops at once: two at most are in use."))
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
@@ -92,7 +92,7 @@ func (s *site) untilOld(w *service.Webhook) *views.Instant {
 	if w.OldSecretExpiresAt.IsZero() {
 		return nil
 	}
-	return until(s.Service.Summary().Now, w.OldSecretExpiresAt)
+	return until(s.Now(), w.OldSecretExpiresAt)
 }
 
 func overlaps() []views.Choice {

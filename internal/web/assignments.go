@@ -17,7 +17,7 @@ const takeoversPerPage = 25
 // assignments is the page at /assignments: who was asked to take work over, and who took it.
 func (s *site) assignments(r *http.Request, v view) (templ.Component, error) {
 	const title = "Assignments and claims · " + productTitle
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		return s.assignmentsPage(r, v, sum, title)

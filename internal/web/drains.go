@@ -24,7 +24,7 @@ const (
 // drains is the page at /drains: every peer that is leaving, and what becomes of its work.
 func (s *site) drains(r *http.Request, v view) (templ.Component, error) {
 	const title = "Drains · " + productTitle
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		board, err := s.drainBoard(v, sum)

@@ -17,7 +17,7 @@ const electionsPerPage = 50
 // its holder's to give back.
 func (s *site) elections(r *http.Request, v view) (templ.Component, error) {
 	const title = "Elections · " + productTitle
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		t, err := s.electionTable(v, sum)

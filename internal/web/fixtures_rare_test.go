@@ -212,7 +212,7 @@ func replicated() *stage {
 // manyGroups has more groups than a page lists.
 func manyGroups() *stage {
 	s := newStage()
-	for i := range groupsListed + 1 {
+	for i := range service.MaxGroups + 1 {
 		s.peers = append(s.peers, peer(fmt.Sprintf("group-%d", i), "worker", coordination.StatusHealthy, time.Second))
 	}
 	return s.settle()

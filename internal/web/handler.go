@@ -171,7 +171,7 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 		return
 	}
 	v := view{route: "/"}
-	page := s.page(r, v, s.Service.Summary(), title+" · coordsvc")
+	page := s.page(r, v, s.Service.Glance(v.group), title+" · coordsvc")
 	page.RefreshOn = false
 	for i := range page.Nav {
 		page.Nav[i].Current = false

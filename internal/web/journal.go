@@ -14,7 +14,7 @@ const journalPerPage = 50
 // journal is the page at /events: what happened, newest first.
 func (s *site) journal(r *http.Request, v view) (templ.Component, error) {
 	const title = "Events · " + productTitle
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		events, err := s.journalEvents(v, sum)

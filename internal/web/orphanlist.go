@@ -14,7 +14,7 @@ const orphansListed = 50
 // orphanList is the page at /orphans: what nobody serves, for how long, and who takes it over.
 func (s *site) orphanList(r *http.Request, v view) (templ.Component, error) {
 	const title = "Orphans · " + productTitle
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		t, err := s.orphanTable(v, sum)

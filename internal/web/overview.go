@@ -26,7 +26,7 @@ const productTitle = "coordsvc"
 
 // overview is the page at /.
 func (s *site) overview(r *http.Request, v view) (templ.Component, error) {
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		o, err := s.overviewModel(r, v, sum)

@@ -38,9 +38,6 @@ func (s *site) page(r *http.Request, v view, sum service.Summary, title string) 
 	}
 }
 
-// groupsListed bounds the groups that every page lists. Where there are more, their name is typed.
-const groupsListed = 200
-
 // groupSwitch leads to the same view of another group, on its first page; from a peer to its group's peers.
 func (s *site) groupSwitch(v view, sum service.Summary) *views.GroupSwitch {
 	to := v
@@ -54,7 +51,7 @@ func (s *site) groupSwitch(v view, sum service.Summary) *views.GroupSwitch {
 	sw := &views.GroupSwitch{
 		Part: s.partURL(v, "groups"), Action: s.BasePath + to.route, Keep: hidden(to.values()), Group: v.group,
 	}
-	if len(sum.Groups) > groupsListed {
+	if len(sum.Groups) > service.MaxGroups { // the name is typed then
 		return sw
 	}
 	groups := []option{{"", "All groups"}}
@@ -162,7 +159,7 @@ const conflictsNamed = 3
 
 func (s *site) conflictBanner(g service.GroupSummary) views.Banner {
 	var lines []string
-	for i, c := range s.Service.Conflicts(g.Group) {
+	for i, c := range s.Service.Conflicts(g.Group, conflictsNamed+1) {
 		if i == conflictsNamed {
 			lines = append(lines, "…")
 			break

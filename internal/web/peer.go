@@ -31,7 +31,7 @@ func (s *site) peer(r *http.Request, v view, id string) (templ.Component, error)
 }
 
 func (s *site) peerComponent(r *http.Request, v view, p *service.Peer) (templ.Component, error) {
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(p.Group)
 	title := p.InstanceID + " · " + productTitle
 	// The lists below are narrowed to the peer's group, named or not.
 	in := v
@@ -83,10 +83,10 @@ func (s *site) alerts(v view, sum service.Summary, title string) views.Glance {
 func (s *site) peerDetail(v view, sum service.Summary, p *service.Peer) views.PeerDetail {
 	d := views.PeerDetail{
 		Part: s.partURL(v, "peer"), Row: s.peerRow(v, sum, p), Subs: p.Subscriptions,
-		Spark: sparkline(p.Intervals, timeoutOf(sum, p.Group)), Facts: facts(sum.Now, p),
+		Spark: sparkline(p.Intervals, p.HeartbeatTimeout), Facts: facts(sum.Now, p),
 	}
 	if d.Spark != nil {
-		d.Intervals = d.Spark.Label + ", timeout " + length(timeoutOf(sum, p.Group)) + "; newest at the right."
+		d.Intervals = d.Spark.Label + ", timeout " + length(p.HeartbeatTimeout) + "; newest at the right."
 	}
 	for name, value := range p.Labels {
 		d.Labels = append(d.Labels, views.Fact{Name: name, Text: value})

@@ -19,7 +19,7 @@ const (
 // peerList is the page at /peers.
 func (s *site) peerList(r *http.Request, v view) (templ.Component, error) {
 	const title = "Peers · " + productTitle
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		p, err := s.peerListModel(r, v, sum, title)

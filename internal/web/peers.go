@@ -61,7 +61,7 @@ func (s *site) peerRow(v view, sum service.Summary, p *service.Peer) views.PeerR
 		ID: elementID("p", p.Group, p.InstanceID), Name: p.InstanceID, Group: p.Group,
 		Href: s.peerURL(v, p.Group, p.InstanceID), Status: peerStatus(p), Flags: flags(p),
 		LastSeen: optional(ageOf(sum.Now, p.LastSeen), p.LastSeen), Drain: drain(sum.Now, p),
-		Version: p.Labels["version"], Spark: sparkline(p.Intervals, timeoutOf(sum, p.Group)),
+		Version: p.Labels["version"], Spark: sparkline(p.Intervals, p.HeartbeatTimeout),
 	}
 	if s.picks(v) {
 		row.Pick = peerValue(p.Group, p.InstanceID)
@@ -154,16 +154,6 @@ func load(factor float64) *views.Load {
 func loadDecimals(factor float64) int {
 	if factor < 100 {
 		return 2
-	}
-	return 0
-}
-
-// timeoutOf is a group's heartbeat timeout, 0 when the group is not known.
-func timeoutOf(sum service.Summary, group string) time.Duration {
-	for _, g := range sum.Groups {
-		if g.Group == group {
-			return g.HeartbeatTimeout
-		}
 	}
 	return 0
 }

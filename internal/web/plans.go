@@ -26,7 +26,7 @@ func (s *site) plan(r *http.Request, v view, id string) (templ.Component, error)
 	if err != nil {
 		return nil, missing(err, "No such plan", "Plans are kept for half an hour. Make another one.")
 	}
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	title := "Plan for " + p.Group + " · " + productTitle
 	switch part := partName(r); part {
 	case "":
@@ -216,7 +216,7 @@ func (s *site) askApply(r *http.Request, f *form) (*question, error) {
 	if err != nil {
 		return nil, missing(err, "No such plan", "Plans are kept for half an hour. Make another one.")
 	}
-	now := s.Service.Summary().Now
+	now := s.Now()
 	q := &question{seen: digest(p.ID)}
 	q.page = views.Confirm{
 		Before: "Assign ", Noun: planContent(&p), After: "?", Group: p.Group, Button: "Apply the plan",

@@ -121,7 +121,7 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, path string, compose
 
 // groups is the part with the group switch, which is the same on every page that has one.
 func (s *site) groups(_ *http.Request, v view) (templ.Component, error) {
-	g := s.groupSwitch(v, s.Service.Summary())
+	g := s.groupSwitch(v, s.Service.Glance(v.group))
 	if g == nil {
 		return nil, unknownPart("groups")
 	}

@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"sync"
@@ -17,6 +18,8 @@ const (
 	// turnsKept bounds what is remembered of fragments that nobody asks for any more.
 	turnsKept = 512
 )
+
+var errRenderPanic = errors.New("the request that rendered this part panicked")
 
 // picture is a rendered fragment with its tag, or why there is none.
 type picture struct {
@@ -61,6 +64,7 @@ func (s *sharing) get(ctx context.Context, key string, render func(context.Conte
 	}
 	s.begin(key)
 	defer close(r.done)
+	r.picture.err = errRenderPanic // what the others get if render does not return
 	r.picture = render(context.WithoutCancel(ctx))
 	return r.picture
 }

@@ -107,3 +107,14 @@ func TestAFragmentIsSharedBetweenEqualAddressesOnly(t *testing.T) {
 	assert.Contains(t, get("one.example"), "http://one.example/")
 	assert.Contains(t, get("two.example"), "http://two.example/", "the command names the host that was asked")
 }
+
+func TestSharingReportsAPanicToAllWhoWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := sharing{turns: map[string]*turn{"a": {began: time.Now()}}}
+		go func() {
+			assert.Panics(t, func() { s.get(t.Context(), "a", func(context.Context) picture { panic("fault") }) })
+		}()
+		synctest.Wait()
+		assert.ErrorIs(t, s.get(t.Context(), "a", nil).err, errRenderPanic)
+	})
+}

@@ -128,7 +128,7 @@ func (s *site) askEndSilence(r *http.Request, f *form) (*question, error) {
 	if err != nil {
 		return nil, missing(err, "No such silence", "Silences are kept for a day after their end.")
 	}
-	now := s.Service.Summary().Now
+	now := s.Now()
 	q := &question{seen: digest(one.ID)}
 	q.page = views.Confirm{
 		Before: "End the silence for ", Name: silenceScope(&one), After: "?", Button: "End the silence",

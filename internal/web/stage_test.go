@@ -42,12 +42,14 @@ func (s *stage) Summary() service.Summary {
 	return s.summary
 }
 
+func (s *stage) Glance(string) service.Summary { return s.Summary() }
+
 func (s *stage) Peer(key coordination.PeerKey) (service.Peer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.peers {
 		if p.Group == key.Group && p.InstanceID == key.InstanceID {
-			return p, nil
+			return s.withTimeout(p), nil
 		}
 	}
 	return service.Peer{}, fmt.Errorf("peer: %w", coordination.ErrNotFound)
@@ -61,7 +63,7 @@ func (s *stage) Peers(q service.PeerQuery) (service.List[service.Peer], error) {
 		if (q.Group == "" || q.Group == p.Group) && (len(q.Status) == 0 || slices.Contains(q.Status, p.Status)) &&
 			(!q.Overdue || p.Overdue) && (!q.Stuck || p.Stuck) && (!q.Flapping || p.Flapping) &&
 			labelled(&p, q.Labels) && strings.Contains(strings.ToLower(p.InstanceID), strings.ToLower(q.Q)) {
-			l.Items = append(l.Items, p)
+			l.Items = append(l.Items, s.withTimeout(p))
 		}
 	}
 	slices.SortFunc(l.Items, func(a, b service.Peer) int {
@@ -69,6 +71,15 @@ func (s *stage) Peers(q service.PeerQuery) (service.List[service.Peer], error) {
 	})
 	l.Total = len(l.Items)
 	return paged(s, q.Cursor, l)
+}
+
+func (s *stage) withTimeout(p service.Peer) service.Peer {
+	for _, g := range s.summary.Groups {
+		if g.Group == p.Group {
+			p.HeartbeatTimeout = g.HeartbeatTimeout
+		}
+	}
+	return p
 }
 
 func labelled(p *service.Peer, labels map[string]string) bool {
@@ -213,10 +224,10 @@ func (s *stage) Events(q service.EventQuery) (service.List[service.JournalEntry]
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Conflicts(group string) []service.Conflict {
+func (s *stage) Conflicts(group string, limit int) []service.Conflict {
 	var list []service.Conflict
 	for _, c := range s.clashes {
-		if c.Group == group {
+		if (group == "" || c.Group == group) && len(list) < limit {
 			list = append(list, c)
 		}
 	}

@@ -23,7 +23,7 @@ const (
 // subscriptions is the page at /subscriptions: who runs what.
 func (s *site) subscriptions(r *http.Request, v view) (templ.Component, error) {
 	const title = "Subscriptions · " + productTitle
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		t, err := s.subscriptionTable(v, sum)
@@ -58,7 +58,7 @@ func (s *site) subscriptionTable(v view, sum service.Summary) (views.Subscriptio
 	}
 	var urgent []service.Subscription
 	if v.cursor == "" && v.q == "" {
-		if urgent, err = s.urgentSubscriptions(v, sum); err != nil {
+		if urgent, err = s.urgentSubscriptions(v); err != nil {
 			return t, err
 		}
 	}
@@ -96,7 +96,7 @@ func subscriptionKey(sub *service.Subscription) coordination.SubscriptionKey {
 }
 
 // urgentSubscriptions are those with an unresolved orphan, newest first, then those that are served twice.
-func (s *site) urgentSubscriptions(v view, sum service.Summary) ([]service.Subscription, error) {
+func (s *site) urgentSubscriptions(v view) ([]service.Subscription, error) {
 	orphans, err := s.Service.Orphans(service.OrphanQuery{
 		Page: service.Page{Limit: urgentShown}, Group: v.group,
 		State: []coordination.OrphanState{coordination.OrphanOpen, coordination.OrphanHeld},
@@ -110,16 +110,8 @@ func (s *site) urgentSubscriptions(v view, sum service.Summary) ([]service.Subsc
 			Group: orphans.Items[i].Group, Subscription: orphans.Items[i].Subscription,
 		})
 	}
-	for _, g := range sum.Groups {
-		if g.Conflicts == 0 || (v.group != "" && v.group != g.Group) {
-			continue
-		}
-		for i, c := range s.Service.Conflicts(g.Group) {
-			if i == urgentShown {
-				break
-			}
-			keys = append(keys, coordination.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
-		}
+	for _, c := range s.Service.Conflicts(v.group, urgentShown) {
+		keys = append(keys, coordination.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
 	}
 	var list []service.Subscription
 	seen := map[coordination.SubscriptionKey]bool{}

@@ -13,7 +13,7 @@ import (
 // system is the page at /system: who leads, how the parts are, which build and settings run here.
 func (s *site) system(r *http.Request, v view) (templ.Component, error) {
 	const title = "System · " + productTitle
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		events, err := s.leaderEvents(v, sum)

@@ -23,7 +23,7 @@ const (
 // webhooks is the page at /webhooks: the endpoints, and how their deliveries do.
 func (s *site) webhooks(r *http.Request, v view) (templ.Component, error) {
 	const title = "Webhooks · " + productTitle
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	switch part := partName(r); part {
 	case "":
 		t, err := s.endpointTable(r, v, sum)
@@ -125,7 +125,7 @@ func (s *site) endpoint(r *http.Request, v view, id string) (templ.Component, er
 	if err != nil {
 		return nil, missing(err, "No such webhook", "It was never registered, or it was deleted.")
 	}
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	title := "Webhook · " + productTitle
 	switch part := partName(r); part {
 	case "":
@@ -256,7 +256,7 @@ func (s *site) delivery(r *http.Request, v view, id string) (templ.Component, er
 		return nil, missing(err, "No such delivery",
 			"It was never made, or it has left the log: finished deliveries go by age.")
 	}
-	sum := s.Service.Summary()
+	sum := s.Service.Glance(v.group)
 	title := d.EventType + " · " + productTitle
 	switch part := partName(r); part {
 	case "":

@@ -76,7 +76,7 @@ func newClient(o *Options, g guard) *client {
 		ForceAttemptHTTP2:      true,
 		DisableCompression:     true,
 		MaxIdleConns:           256,
-		MaxIdleConnsPerHost:    o.AttemptsPerEndpoint,
+		MaxIdleConnsPerHost:    256, // endpoints often share a host
 		IdleConnTimeout:        90 * time.Second,
 		TLSHandshakeTimeout:    o.Timeout,
 		MaxResponseHeaderBytes: maxAnswerHeaders,

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -317,12 +318,13 @@ func (e *Webhooks) Test(ctx context.Context, id string) (service.Delivery, error
 
 // Retry makes a delivery due at once, with a fresh schedule.
 func (e *Webhooks) Retry(ctx context.Context, id string) (service.Delivery, error) {
+	seen, err := findDelivery(e.ledger.View(), id)
+	if err != nil {
+		return service.Delivery{}, err
+	}
 	var again *state.Delivery
-	err := e.ledger.Change(ctx, func(d *state.Draft) error {
-		old, err := findDelivery(&d.State, id)
-		if err != nil {
-			return err
-		}
+	err = e.ledger.Change(ctx, func(d *state.Draft) error {
+		old := cmp.Or(d.Deliveries.Get(id), seen)
 		w, err := find(&d.State, old.WebhookID)
 		switch {
 		case err != nil:

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -15,8 +16,9 @@ import (
 // shown is a delivery as readers see it.
 func shown(d *state.Delivery) service.Delivery {
 	v := service.Delivery{
-		ID: d.ID, WebhookID: d.WebhookID, EventID: d.EventID, EventType: string(d.EventType), Status: statusOf(d),
-		Cause: service.DeliveryCause(d.Dead), Test: d.Test, CreatedAt: d.CreatedAt, NextAttemptAt: d.NextAttemptAt,
+		ID: d.ID, WebhookID: d.WebhookID, EventID: d.EventID, EventType: string(d.EventType),
+		Status: service.DeliveryStatus(d.Status()),
+		Cause:  service.DeliveryCause(d.Dead), Test: d.Test, CreatedAt: d.CreatedAt, NextAttemptAt: d.NextAttemptAt,
 		FinishedAt: d.FinishedAt, AttemptCount: d.AttemptCount, Attempts: make([]service.Attempt, len(d.Attempts)),
 		Event: d.Event,
 	}
@@ -26,36 +28,15 @@ func shown(d *state.Delivery) service.Delivery {
 	return v
 }
 
-func statusOf(d *state.Delivery) service.DeliveryStatus {
-	switch {
-	case d.Dead != "":
-		return service.DeliveryDead
-	case d.Pending():
-		return service.DeliveryPending
-	}
-	return service.DeliveryDelivered
-}
-
-// untried are the deliveries to an endpoint that wait for their first attempt, the newest first, with their places.
-func untried(s *state.State, webhook string) iter.Seq2[string, *state.Delivery] {
-	return func(yield func(string, *state.Delivery) bool) {
-		places := slices.Collect(s.Dues.For(webhook))
-		for _, place := range slices.Backward(places) {
-			if !yield(place, rules.FirstDelivery(s, webhook, place)) {
-				return
-			}
-		}
-	}
-}
-
+// findDelivery may hash the id of every event that waits for its first attempt. It must not run in the writer.
 func findDelivery(s *state.State, id string) (*state.Delivery, error) {
 	if d := s.Deliveries.Get(id); d != nil {
 		return d, nil
 	}
 	for webhook := range s.Webhooks.All() {
-		for _, d := range untried(s, webhook) {
-			if d.ID == id {
-				return d, nil
+		for place := range s.Dues.For(webhook) {
+			if rules.DeliveryID(s.Event(place).ID, webhook) == id {
+				return rules.FirstDelivery(s, webhook, place), nil
 			}
 		}
 	}
@@ -104,10 +85,7 @@ func (e *Webhooks) Deliveries(
 		list.Total += s.Dues.Count(id)
 	}
 	last := ""
-	for place, d := range logged(s, id, after) {
-		if req.Status != "" && req.Status != statusOf(d) {
-			continue
-		}
+	for place, d := range logged(s, id, req.Status, after) {
 		if len(list.Items) == limit {
 			list.NextCursor = service.Cursor("deliveries", last)
 			break
@@ -117,20 +95,20 @@ func (e *Webhooks) Deliveries(
 	return list, nil
 }
 
-// logged are the deliveries to an endpoint after a place in its log; "": all.
-func logged(s *state.State, webhook, after string) iter.Seq2[string, *state.Delivery] {
+// logged are the deliveries to an endpoint with a status, after a place in its log. "" is any, and the start.
+func logged(
+	s *state.State, webhook string, status service.DeliveryStatus, after string,
+) iter.Seq2[string, *state.Delivery] {
 	return func(yield func(string, *state.Delivery) bool) {
-		from := after
-		if !strings.HasPrefix(from, rest) {
-			for place, d := range untried(s, webhook) {
-				if (from == "" || first+place < from) && !yield(first+place, d) {
+		if after < rest && (status == "" || status == service.DeliveryPending) {
+			for place := range s.Dues.Before(webhook, cmp.Or(strings.TrimPrefix(after, first), "\xff")) {
+				if !yield(first+place, rules.FirstDelivery(s, webhook, place)) {
 					return
 				}
 			}
-			from = rest
 		}
-		for place, d := range s.Deliveries.Newest(webhook, from[len(rest):]) {
-			if rest+place != from && !yield(rest+place, d) {
+		for place, d := range s.Deliveries.Newest(webhook, strings.Fields(string(status))...).Ranked(rest).From(after) {
+			if place != after && !yield(place, d) {
 				return
 			}
 		}

@@ -3,7 +3,10 @@ package webhook
 import (
 	"context"
 	"errors"
+	"maps"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -11,6 +14,9 @@ import (
 
 // longestNap bounds a sleep, so that a step of the wall clock is noticed.
 const longestNap, shortestNap = time.Minute, 100 * time.Microsecond
+
+// Attempts start at this rate, so that one event for a hundred endpoints leaves the processor to workers' requests.
+const attemptsPerSecond, attemptsAtOnce = 1000, 4
 
 // sender starts attempts. All its state belongs to one goroutine.
 type sender struct {
@@ -21,6 +27,7 @@ type sender struct {
 	shared int
 	// paused is until when an endpoint asked not to be called.
 	paused map[string]time.Time
+	pace   *rate.Limiter
 }
 
 // ended tells that an attempt is over and recorded.
@@ -36,6 +43,7 @@ func (e *Webhooks) Run(ctx context.Context) error {
 	attempts, cut := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer cut(errCut)
 	s := &sender{e: e, done: make(chan ended), busy: map[string]map[string]bool{}, paused: map[string]time.Time{}}
+	s.pace = rate.NewLimiter(attemptsPerSecond, attemptsAtOnce)
 	for ctx.Err() == nil {
 		v, newer := e.ledger.Watch()
 		timer := time.NewTimer(s.start(attempts, v))
@@ -59,6 +67,7 @@ func (e *Webhooks) Run(ctx context.Context) error {
 // start begins the attempts that are due and for which there is room, and says when to look again at the latest.
 func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 	wait := longestNap
+	maps.DeleteFunc(s.paused, func(id string, _ time.Time) bool { return v.Webhooks.Get(id) == nil })
 	if _, leads := s.e.opts.Elector.Fence(); !leads {
 		return wait
 	}
@@ -133,7 +142,7 @@ func (s *sender) attempt(ctx context.Context, w *state.Webhook, d *state.Deliver
 		s.shared++
 	}
 	s.busy[w.ID][d.ID] = true
-	go func() { s.done <- s.e.attempt(ctx, w, d) }()
+	time.AfterFunc(s.pace.Reserve().Delay(), func() { s.done <- s.e.attempt(ctx, w, d) })
 }
 
 func (s *sender) end(e ended) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -56,4 +57,17 @@ func TestNextLooksOnlyAtManualDeliveriesOfADisabledEndpoint(t *testing.T) {
 		d.PutDelivery(&state.Delivery{ID: fmt.Sprint("msg_", i), WebhookID: "wh", NextAttemptAt: d.Now})
 	}
 	assert.Less(t, fastest(), 50*empty)
+}
+
+func TestStartForgetsThePauseOfADeletedEndpoint(t *testing.T) {
+	s := &sender{e: New(nil, Options{Elector: &overloaded{}}), paused: map[string]time.Time{"deleted": time.Now()}}
+	s.start(t.Context(), new(state.New()))
+	assert.Empty(t, s.paused)
+}
+
+func (*overloaded) View() *state.State { return new(state.New()) }
+
+func TestRetryRefusesAnUnknownDeliveryWithoutTheWriter(t *testing.T) {
+	_, err := New(&overloaded{}, Options{}).Retry(t.Context(), "msg_unknown") // its Change would panic
+	assert.ErrorIs(t, err, coordination.ErrNotFound)
 }

@@ -220,7 +220,7 @@ func await(b *testing.B, address, list string, total int) {
 			var found struct{ Total int }
 			err = json.NewDecoder(answer.Body).Decode(&found)
 			_ = answer.Body.Close()
-			if err == nil && found.Total == total {
+			if err == nil && answer.StatusCode == http.StatusOK && found.Total == total {
 				return
 			}
 		}

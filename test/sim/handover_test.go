@@ -101,7 +101,7 @@ func accounted(s *state.State) map[string]bool {
 			subs[drop.Subscription] = true
 		}
 	}
-	for c := range s.Claims.ActiveIn("", "") {
+	for _, c := range s.Claims.Newest("", coordination.ClaimActive).From("") {
 		subs[c.Subscription] = subs[c.Subscription] || s.Peers.Get(state.Name("g", c.Holder)) != nil
 	}
 	return subs
@@ -120,7 +120,7 @@ func (w *world) checkEntry(before, after *state.State) {
 			w.failf("%s has finished, and others must wait for it", p.ID)
 		}
 	}
-	for c := range after.Claims.ActiveIn("", "") {
+	for _, c := range after.Claims.Newest("", coordination.ClaimActive).From("") {
 		old, waits := before.Claims.Get(c.Name()), false
 		for name, p := range after.Peers.All() {
 			if c.Ready && (old == nil || !old.Ready) && stopping(p, c) && stopping(before.Peers.Get(name), c) {

@@ -1,0 +1,52 @@
+package coordinator
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/service"
+)
+
+func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		join := func(id string) {
+			_, err := c.Heartbeat(t.Context(), coordination.Heartbeat{InstanceID: id, Subscriptions: []string{id}})
+			require.NoError(t, err)
+		}
+		for _, id := range []string{"z-crashed", "y-crashed"} {
+			join(id)
+			time.Sleep(time.Minute)
+		}
+		for i, id := range []string{"b-late", "c-soon", "d-due"} {
+			join(id)
+			_, err := c.Shutdown(t.Context(), coordination.Shutdown{
+				InstanceID: id, Intent: coordination.IntentGraceful, HasDrainTimeout: true,
+				DrainTimeout: time.Duration(2-i) * time.Minute,
+			})
+			require.NoError(t, err)
+		}
+		join("a-healthy")
+		for _, search := range []string{"", "-"} { // from the index, and sorted for the request
+			list, err := c.Peers(service.PeerQuery{Order: service.OrderUrgency, Q: search})
+			require.NoError(t, err)
+			var ids []string
+			for _, p := range list.Items {
+				ids = append(ids, p.InstanceID)
+			}
+			assert.Equal(t, []string{"z-crashed", "y-crashed", "d-due", "c-soon", "b-late", "a-healthy"}, ids)
+		}
+		var subs []string
+		for _, o := range pages(t, "orphans", func(p service.Page) (service.List[service.Orphan], error) {
+			return c.Orphans(service.OrphanQuery{Page: p, MostUrgent: true})
+		}) {
+			subs = append(subs, o.Subscription)
+		}
+		assert.Equal(t, []string{"z-crashed", "y-crashed", "b-late", "c-soon", "d-due"}, subs)
+	})
+}

@@ -1,0 +1,35 @@
+package state
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
+)
+
+func TestSentUpdatesOnePairAndStoresTheRest(t *testing.T) {
+	var endpoints []string
+	for i := range 100 {
+		endpoints = append(endpoints, fmt.Sprint("wh_", i))
+	}
+	d := &Draft{State: New()}
+	d.Recipients = func(*Draft, *coordination.Event, json.RawMessage, string) []string { return endpoints }
+	d.Open(time.Time{})
+	for range 30 {
+		d.Emit(coordination.EventPeerJoined, coordination.EventData{})
+	}
+	d.Close()
+	d.Open(time.Time{})
+	sent := 0
+	assert.Less(t, testing.AllocsPerRun(49, func() { d.Sent(EventPlace(1, 0), endpoints[sent]); sent++ }), 100.0)
+	_ = d.Try(func(*Draft) error { d.Sent(EventPlace(1, 1), "wh_0"); return assert.AnError })
+	loaded := New()
+	require.NoError(t, loaded.Load(d.Close()))
+	assert.Equal(t, 2950, d.Dues.Count(""))
+	assert.Equal(t, loaded.Dues.indexes[0].set.Keys(), d.Dues.indexes[0].set.Keys())
+}
