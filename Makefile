@@ -128,14 +128,15 @@ crash: test-deps ## kill -9 at 200 random instants under load, and of 100 leader
 .PHONY: chaos
 chaos: test-deps ## End to end in full, one test after the other: twenty stops, ten kills, a minute of outage; times are held against their promises
 	COORDSVC_FULL=1 $(GO) test -timeout 60m -count=1 -v -parallel 1 -tags e2e ./test/e2e
+	COORDSVC_FULL=1 $(GO) test -count=1 -run LossOfAQueuesNode -tags integration ./internal/amqpbus
 
 .PHONY: agent-cycles
 agent-cycles: ## The agent in full: 1,000 starts and stops without a lost signal, a minute of its memory
 	COORDSVC_FULL=1 $(GO) test -timeout 20m -count=1 -v -run 'NoSignalIsLost|AgentNeedsLittleMemory' -tags e2e ./test/e2e
 
 .PHONY: bench
-bench: test-deps ## Heartbeats/s against a bare net/http server and through another replica, bytes a peer, times from timeout to webhook, of a mass event and of a start
-	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 15m ./test/load
+bench: test-deps ## Heartbeats/s against a bare net/http server and through another replica, bytes a peer, times from timeout to webhook, of a mass event, of a start, and beside a group in trouble
+	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 30m ./test/load
 
 .PHONY: bench-dashboard
 bench-dashboard: ## The dashboard with 10,000 peers at 2,000 heartbeats/s: fragments, and what 200 open dashboards cost; fails where a promise is missed

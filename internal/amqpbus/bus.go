@@ -11,6 +11,7 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/service"
@@ -28,6 +29,8 @@ type Bus struct {
 	beats   chan *amqp.Publishing
 	running atomic.Bool
 	counts  counts
+	// eachMinute limits a warning that every message could cause.
+	eachMinute rate.Sometimes
 
 	mu sync.Mutex
 	// publishing is nil while there is no connection to publish on.
@@ -52,9 +55,10 @@ func New(options Options) (*Bus, error) {
 	}
 	b := &Bus{
 		options: options, run: options.Identity + " " + rand.Text(), address: redacted(options.URL),
-		groups:   map[string]string{options.Exchange: coordination.DefaultGroup},
-		beats:    make(chan *amqp.Publishing, options.MaxHeartbeats),
-		consumes: errNotYet, publishes: errNotYet,
+		groups:     map[string]string{options.Exchange: coordination.DefaultGroup},
+		beats:      make(chan *amqp.Publishing, options.MaxHeartbeats),
+		eachMinute: rate.Sometimes{Interval: time.Minute},
+		consumes:   errNotYet, publishes: errNotYet,
 		health: service.PartHealth{Name: "bus", Kind: "rabbitmq", Reason: errNotYet.Error(), Since: options.Now()},
 	}
 	for _, binding := range options.Bindings {

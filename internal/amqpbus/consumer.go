@@ -1,6 +1,7 @@
 package amqpbus
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -39,15 +40,15 @@ func (c *consumer) once(ctx context.Context) (worked bool, err error) {
 }
 
 func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
-	var queue string
+	var t topology
 	var own, shared <-chan amqp.Delivery
 	ended := make(chan error, 8)
 	conn, err := c.bus.open(ctx, "consume", func(conn *amqp.Connection) error {
-		queue, err = c.bus.declare(conn)
+		t, err = c.bus.declare(conn)
 		if err == nil {
-			own, err = subscribe(conn, queue, prefetch, ended)
+			own, err = subscribe(conn, t.own, prefetch, ended)
 		}
-		if err == nil {
+		if err == nil && t.away[c.bus.shutdownQueue()] == nil {
 			shared, err = subscribe(conn, c.bus.shutdownQueue(), sharedPrefetch, ended)
 		}
 		return err
@@ -56,11 +57,11 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 		return false, err
 	}
 	defer func() { _ = conn.CloseDeadline(time.Now().Add(closeLimit)) }()
-	c.bus.setConsumes(nil)
+	c.bus.setConsumes(cmp.Or(t.away[c.bus.shutdownQueue()], t.away[c.bus.deadLetterQueue()]))
 	c.seen.consuming()
 
 	ctx, cancel := context.WithCancelCause(ctx)
-	go c.bus.keepBound(ctx, conn, queue, ended) // ends with the connection
+	go c.bus.keepBound(ctx, conn, t, ended) // ends with the connection
 	var readers sync.WaitGroup
 	deadLetters := make(chan deadLetter, maxDeadLetters)
 	readers.Go(func() { c.readOwn(ctx, own, deadLetters) })

@@ -22,6 +22,7 @@ const (
 	headerReason     = "coordsvc-reason"
 	headerExchange   = "coordsvc-exchange"
 	headerRoutingKey = "coordsvc-routing-key"
+	headerDropped    = "coordsvc-headers-dropped"
 	headerRefusedAt  = "coordsvc-refused-at"
 )
 
@@ -79,7 +80,7 @@ func (o object) isMessage() bool { return o.has("instance_id") || o.has("target_
 // unwrap returns the message of an envelope, and a bare message as it is. The envelope is what the original's event bus
 // puts around a message: an event with keys of its own, and the message under one of them.
 func unwrap(body []byte) []byte {
-	keys := [...]string{"payload", "data", "event_data"}
+	keys := [...]string{"payload", "data", "event_data", "message", "notification"}
 	if !slices.ContainsFunc(keys[:], func(key string) bool { return bytes.Contains(body, []byte(`"`+key+`"`)) }) {
 		return body // most messages: nothing to parse
 	}

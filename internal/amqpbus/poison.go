@@ -3,7 +3,9 @@ package amqpbus
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,8 +57,7 @@ func (b *Bus) publishDeadLetters(ctx context.Context, deadLetters <-chan deadLet
 // publishDeadLetter puts a message that cannot be taken into the dead-letter queue.
 func (b *Bus) publishDeadLetter(ctx context.Context, letter deadLetter) error {
 	d, reason := &letter.delivery, letter.reason.Error()
-	headers := amqp.Table{}
-	maps.Copy(headers, d.Headers)
+	headers := keptHeaders(d.Headers)
 	headers[headerReason] = strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
 	headers[headerExchange], headers[headerRoutingKey] = d.Exchange, d.RoutingKey
 	headers[headerRefusedAt] = b.options.Now().UTC().Format(time.RFC3339Nano)
@@ -72,6 +73,24 @@ func (b *Bus) publishDeadLetter(ctx context.Context, letter deadLetter) error {
 	b.options.Logger.Warn("a message went to the dead-letter queue", "queue", b.deadLetterQueue(),
 		"exchange", d.Exchange, "routing_key", d.RoutingKey, "reason", reason)
 	return nil
+}
+
+// maxHeaderText bounds the headers of a dead letter, as text. On the wire they take at most five times that, and
+// RabbitMQ closes a connection whose headers do not fit one frame of 128 KiB.
+const maxHeaderText = 16 << 10
+
+// keptHeaders are those that can be published again. CC and BCC would route the message back to where it came from.
+func keptHeaders(all amqp.Table) amqp.Table {
+	kept, room := amqp.Table{}, maxHeaderText
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if size := len(fmt.Sprintln(name, all[name])); name != "CC" && name != "BCC" && size <= room {
+			kept[name], room = all[name], room-size
+		}
+	}
+	if len(kept) < len(all) {
+		kept[headerDropped] = len(all) - len(kept)
+	}
+	return kept
 }
 
 // losePoison counts a message that could neither be taken nor put into the dead-letter queue.

@@ -20,6 +20,8 @@ const closeLimit = 400 * time.Millisecond
 type publishing struct {
 	conn            *amqp.Connection
 	beats, messages *amqp.Channel
+	// probes is a queue of this connection, which discards what it gets.
+	probes string
 	// blocked is why the broker takes nothing, "" while it does; blocking is closed when it begins to. Under Bus.mu.
 	blocked  string
 	blocking chan struct{}
@@ -52,11 +54,32 @@ func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
 			p.beats, err = conn.Channel()
 		}
 		if err == nil {
+			p.probes, err = discarding(p.beats)
+		}
+		if err == nil {
 			p.messages, err = confirming(conn)
 		}
 		return err
 	})
 	return p, err
+}
+
+// discarding declares a queue, and consumes it until the channel ends. RabbitMQ counts a message without a queue as
+// unroutable, which common alert rules report.
+func discarding(ch *amqp.Channel) (string, error) {
+	queue, err := ch.QueueDeclare("", false, true, true, false, nil)
+	if err != nil {
+		return "", fmt.Errorf("declare the queue for probes: %w", err)
+	}
+	probes, err := ch.Consume(queue.Name, "", true, true, false, false, nil)
+	if err != nil {
+		return "", fmt.Errorf("consume the queue for probes: %w", err)
+	}
+	go func() {
+		for range probes { // until the channel ends
+		}
+	}()
+	return queue.Name, nil
 }
 
 func confirming(conn *amqp.Connection) (*amqp.Channel, error) {
@@ -157,13 +180,13 @@ func why(err error, ended <-chan error) error {
 	}
 }
 
-// probe publishes a message to nobody: a broker tells only those who publish that it blocks publishers, and a replica
+// probe publishes a message to itself: a broker tells only those who publish that it blocks publishers, and a replica
 // that has nothing to publish must know that workers cannot be heard.
 func (b *Bus) probe(p *publishing) error {
 	if b.blocks(p) {
 		return nil
 	}
-	return p.beats.PublishWithContext(context.Background(), "", "coordsvc.probe", false, false, amqp.Publishing{})
+	return p.beats.PublishWithContext(context.Background(), "", p.probes, false, false, amqp.Publishing{})
 }
 
 // lost is why a connection or channel ended.

@@ -1,24 +1,17 @@
 package amqpbus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"slices"
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
 )
-
-// ownTopics are what a replica's own queue is bound for, sharedTopics what the shared one is.
-func ownTopics() []string {
-	return []string{coordination.TopicHeartbeat, coordination.TopicWorkAssignment}
-}
-
-func sharedTopics() []string { return []string{coordination.TopicShutdown} }
 
 // readOwn takes what every replica hears. A message is acknowledged with those before it.
 func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery, deadLetters chan<- deadLetter) {
@@ -55,7 +48,7 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 // take delivers a perishable message, once. Poison goes to the dead-letter queue beside the reading, which must not
 // wait for the broker.
 func (c *consumer) take(ctx context.Context, d *amqp.Delivery, deadLetters chan<- deadLetter) {
-	if c.stray(d, ownTopics()) {
+	if c.stray(d, false) {
 		return
 	}
 	err := c.deliver(ctx, d)
@@ -67,20 +60,6 @@ func (c *consumer) take(ctx context.Context, d *amqp.Delivery, deadLetters chan<
 	default:
 		c.bus.losePoison(d, err, errTooMany)
 	}
-}
-
-// stray: an exchange that is no topic exchange routes everything to every queue. What a topic exchange would not have
-// routed to this one is passed over: it is addressed to others, and a heartbeat in the shared queue may be of any age.
-func (c *consumer) stray(d *amqp.Delivery, topics []string) bool {
-	if slices.Contains(topics, d.RoutingKey) {
-		return false
-	}
-	_, bound := c.bus.groups[d.Exchange]
-	if !bound && !slices.Contains(ownTopics(), d.RoutingKey) && !slices.Contains(sharedTopics(), d.RoutingKey) {
-		return false // somebody sent it here: it is poison
-	}
-	c.bus.counts.strays.Add(1)
-	return true
 }
 
 // deliver decodes a message and hands it to the receiver.
@@ -101,7 +80,7 @@ func (c *consumer) deliver(ctx context.Context, d *amqp.Delivery) error {
 			group = bound
 		}
 	}
-	m, err := decode(d.RoutingKey, body, group)
+	m, err := decode(cmp.Or(topicOf(d), d.RoutingKey), body, group)
 	if err != nil {
 		return err
 	}

@@ -73,13 +73,13 @@ func TestWhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := amqp.Delivery{Exchange: test.exchange, RoutingKey: test.topic}
-			if own, shared := c.stray(&d, ownTopics()), c.stray(&d, sharedTopics()); own != test.own ||
+			if own, shared := c.stray(&d, false), c.stray(&d, true); own != test.own ||
 				shared != test.shared {
 				t.Errorf("a stray in the own queue: %v, in the shared one: %v", own, shared)
 			}
 		})
 	}
-	if s := b.Stats(); s.Strays != 9 || s.Consumed != 0 || s.Poison != 0 {
+	if s := b.Stats(); s.Unrecognized != 2 || s.Consumed != 0 || s.Poison != 0 {
 		t.Errorf("counted %+v", s)
 	}
 }
@@ -307,4 +307,18 @@ func TestPoisonousShutdownsNeverHoldTheOthers(t *testing.T) {
 			t.Errorf("counted %+v", s)
 		}
 	})
+}
+
+func TestTopicOfTakesTheNameOfAnExchangeForEachTopic(t *testing.T) {
+	if got := topicOf(&amqp.Delivery{Exchange: coordination.TopicShutdown}); got != coordination.TopicShutdown {
+		t.Errorf("the topic is %q", got)
+	}
+}
+
+func TestAboutNamesTheDestinationByExchangeAndRoutingKey(t *testing.T) {
+	for key, want := range map[string]string{"beat": "events:beat", "": "events"} {
+		if got := about("events", key)[1].Value.AsString(); got != want {
+			t.Errorf("the destination is %q, not %q", got, want)
+		}
+	}
 }

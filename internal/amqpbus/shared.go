@@ -38,7 +38,7 @@ func (c *consumer) readShared(ctx context.Context, deliveries <-chan amqp.Delive
 
 // offer offers a message until it is committed or refused, or ctx ends.
 func (c *consumer) offer(ctx context.Context, d *amqp.Delivery) error {
-	if c.stray(d, sharedTopics()) {
+	if c.stray(d, true) {
 		return nil
 	}
 	retry := c.bus.options.RetryMin

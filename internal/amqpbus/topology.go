@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"strings"
 
 	amqp "github.com/rabbitmq/amqp091-go"
@@ -18,42 +20,63 @@ func (b *Bus) deadLetterQueue() string { return deadLetterQueue(b.options.Cluste
 
 func deadLetterQueue(cluster string) string { return "coordsvc." + cluster + ".dead-letter" }
 
-// declare makes what must be there, and answers the name of this replica's own queue. An exclusive queue lives as long
-// as its connection.
-func (b *Bus) declare(conn *amqp.Connection) (own string, err error) {
+// topology is what one connection could declare.
+type topology struct {
+	// own is this replica's queue, which lives as long as the connection.
+	own string
+	// away says why shared queues cannot be used, by their names. A classic queue is away while its node is down.
+	away map[string]error
+}
+
+// sharedQueues are the durable ones, with their arguments.
+func (b *Bus) sharedQueues() map[string]amqp.Table {
+	return map[string]amqp.Table{
+		b.shutdownQueue():   {"x-max-length": b.options.MaxShutdowns, "x-overflow": "reject-publish"},
+		b.deadLetterQueue(): {"x-max-length": b.options.MaxPoison, "x-max-length-bytes": maxPoisonBytes},
+	}
+}
+
+// declare makes what must be there. Heartbeats do not need the shared queues.
+func (b *Bus) declare(conn *amqp.Connection) (topology, error) {
+	t := topology{away: map[string]error{}}
 	for exchange := range b.groups {
 		if err := b.declareExchange(conn, exchange); err != nil {
-			return "", err
+			return t, err
 		}
 	}
-	shared := amqp.Table{"x-max-length": b.options.MaxShutdowns, "x-overflow": "reject-publish"}
-	if err := b.declareQueue(conn, b.shutdownQueue(), shared); err != nil {
-		return "", err
+	for name, arguments := range b.sharedQueues() {
+		var refused *amqp.Error
+		switch err := b.declareQueue(conn, name, arguments); {
+		case errors.As(err, &refused) && (refused.Code == amqp.NotFound || refused.Code == amqp.ResourceLocked):
+			t.away[name] = err
+			b.options.Logger.Warn("queue unavailable: heartbeats are still received", "queue", name, "error", err)
+		case err != nil:
+			return t, err
+		}
 	}
-	if err := b.declareQueue(conn, b.deadLetterQueue(), amqp.Table{
-		"x-max-length": b.options.MaxPoison, "x-max-length-bytes": maxPoisonBytes,
-	}); err != nil {
-		return "", err
-	}
-	err = onChannel(conn, func(ch *amqp.Channel) error {
+	err := onChannel(conn, func(ch *amqp.Channel) error {
 		queue, err := ch.QueueDeclare("", false, true, true, false, amqp.Table{
 			"x-message-ttl": b.options.HeartbeatTimeout.Milliseconds(), "x-max-length": b.options.MaxWaiting,
 		})
 		if err != nil {
 			return fmt.Errorf("declare this replica's queue: %w", err)
 		}
-		own = queue.Name
-		return b.bind(ch, own)
+		t.own = queue.Name
+		return b.bind(ch, t)
 	})
-	return own, err
+	return t, err
 }
 
 // bind has the exchanges route to the queues.
-func (b *Bus) bind(ch *amqp.Channel, own string) error {
+func (b *Bus) bind(ch *amqp.Channel, t topology) error {
+	queues := map[string][]string{t.own: ownKeys()}
+	if t.away[b.shutdownQueue()] == nil {
+		queues[b.shutdownQueue()] = sharedKeys()
+	}
 	for exchange := range b.groups {
-		for queue, topics := range map[string][]string{own: ownTopics(), b.shutdownQueue(): sharedTopics()} {
-			for _, topic := range topics {
-				if err := ch.QueueBind(queue, topic, exchange, false, nil); err != nil {
+		for queue, keys := range queues {
+			for _, key := range keys {
+				if err := ch.QueueBind(queue, key, exchange, false, nil); err != nil {
 					return fmt.Errorf("bind queue %q to exchange %q: %w", queue, exchange, err)
 				}
 			}
@@ -65,25 +88,32 @@ func (b *Bus) bind(ch *amqp.Channel, own string) error {
 // keepBound binds again and again. An exchange that is deleted takes its bindings with it, and nobody is told: when
 // others have made it anew, its queues would stay silent for ever; while it is missing, the error has everything
 // declared anew. So it is with the dead-letter queue, which nobody consumes.
-func (b *Bus) keepBound(ctx context.Context, conn *amqp.Connection, own string, ended chan<- error) {
+func (b *Bus) keepBound(ctx context.Context, conn *amqp.Connection, t topology, ended chan<- error) {
 	for {
 		pause(ctx, jittered(b.options.Silence))
 		if ctx.Err() != nil {
 			return
 		}
-		if err := b.bindAgain(conn, own); err != nil {
+		if err := b.bindAgain(conn, t); err != nil {
 			ended <- err
 			return
 		}
 	}
 }
 
-func (b *Bus) bindAgain(conn *amqp.Connection, own string) error {
-	return onChannel(conn, func(ch *amqp.Channel) error {
-		if _, err := ch.QueueDeclarePassive(b.deadLetterQueue(), true, false, false, false, nil); err != nil {
-			return fmt.Errorf("look for queue %q: %w", b.deadLetterQueue(), err)
+func (b *Bus) bindAgain(conn *amqp.Connection, t topology) error {
+	for name := range t.away {
+		if b.declareQueue(conn, name, b.sharedQueues()[name]) == nil {
+			return fmt.Errorf("reconnecting, because queue %q is available again", name)
 		}
-		return b.bind(ch, own)
+	}
+	return onChannel(conn, func(ch *amqp.Channel) error {
+		if name := b.deadLetterQueue(); t.away[name] == nil {
+			if _, err := ch.QueueDeclarePassive(name, true, false, false, false, nil); err != nil {
+				return fmt.Errorf("look for queue %q: %w", name, err)
+			}
+		}
+		return b.bind(ch, t)
 	})
 }
 
@@ -108,8 +138,18 @@ func (b *Bus) declareExchange(conn *amqp.Connection, name string) error {
 	return nil
 }
 
-// declareQueue makes a durable queue, or takes the one that is there.
+// declareQueue makes a quorum queue, which survives the loss of a node. It takes a queue that is there as it is, and
+// makes a classic one on a broker that refuses quorum queues.
 func (b *Bus) declareQueue(conn *amqp.Connection, name string, arguments amqp.Table) error {
+	// RabbitMQ 4 drops a message after 20 deliveries by default, and RabbitMQ 3 refuses -1 for no limit.
+	quorum := amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": math.MaxInt32}
+	maps.Copy(quorum, arguments)
+	if onChannel(conn, func(ch *amqp.Channel) error {
+		_, err := ch.QueueDeclare(name, true, false, false, false, quorum)
+		return err
+	}) == nil {
+		return nil
+	}
 	conflict, err := makeOrFind(conn, func(ch *amqp.Channel) error {
 		_, err := ch.QueueDeclare(name, true, false, false, false, arguments)
 		return err

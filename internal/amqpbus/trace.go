@@ -2,6 +2,7 @@ package amqpbus
 
 import (
 	"context"
+	"strings"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 	"go.opentelemetry.io/otel/attribute"
@@ -42,7 +43,7 @@ func (b *Bus) processing(ctx context.Context, d *amqp.Delivery) (context.Context
 
 func about(exchange, topic string) []attribute.KeyValue {
 	return []attribute.KeyValue{
-		semconv.MessagingSystemRabbitMQ, semconv.MessagingDestinationName(exchange),
+		semconv.MessagingSystemRabbitMQ, semconv.MessagingDestinationName(strings.Trim(exchange+":"+topic, ":")),
 		semconv.MessagingRabbitMQDestinationRoutingKey(topic),
 	}
 }

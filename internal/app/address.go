@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"net/netip"
+	"strings"
 	"sync/atomic"
 
 	"github.com/hashicorp/consul/api"
@@ -46,4 +48,17 @@ func replicaURL(
 		ip = &self.Member.Addr
 	}
 	return scheme + "://" + (&net.TCPAddr{IP: *ip, Port: at.Port}).String()
+}
+
+// bracketed puts brackets around a bare IPv6 host in HOST:PORT or SCHEME://HOST:PORT. Kubernetes substitutes a pod's
+// address without them.
+func bracketed(address string) string {
+	from, to := strings.LastIndex(address, "/")+1, strings.LastIndex(address, ":")
+	if to < from {
+		return address
+	}
+	if host, err := netip.ParseAddr(address[from:to]); err != nil || !host.Is6() {
+		return address
+	}
+	return address[:from] + "[" + address[from:to] + "]" + address[to:]
 }

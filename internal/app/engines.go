@@ -4,17 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
-	"github.com/hashicorp/consul/api"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/coordsvc/coordsvc/internal/amqpbus"
@@ -95,7 +91,7 @@ func (e *engines) openRabbitMQ(o *Options, log *slog.Logger) error {
 		s := bus.Stats()
 		return busStats{dropped: s.Dropped, messages: map[string]uint64{
 			"published": s.Published, "confirmed": s.Confirmed, "refused": s.Refused, "consumed": s.Consumed,
-			"own": s.Own, "poison": s.Poison, "poison_lost": s.PoisonLost,
+			"own": s.Own, "poison": s.Poison, "poison_lost": s.PoisonLost, "unrecognized": s.Unrecognized,
 		}}
 	}
 	return nil
@@ -137,23 +133,30 @@ func (e *engines) openEmbedded(ctx context.Context, o *Options, listen net.Addr,
 func (e *engines) openConsul(_ context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
 	local := &localAddress{}
 	transport := newConsulTransport(local)
-	client, err := newConsulClient(o, transport)
+	client, config, err := newConsulClient(o, transport)
 	if err != nil {
 		return fmt.Errorf("build the Consul client: %w", err)
 	}
+	if strings.ContainsFunc(o.Cluster, needsEscape) || strings.Contains(o.Cluster, "..") {
+		log.Warn("Consul 1.21.5 and later may refuse this cluster name: use only letters, digits, - and _",
+			"cluster", o.Cluster)
+	}
 	root := "coordsvc/" + url.PathEscape(o.Cluster) + "/"
-	store, err := consul.New(consul.Options{Client: client, Prefix: root + "store/", LeaderKey: root + "leader"})
+	store, err := consul.New(consul.Options{
+		Client: client, Prefix: root + "store/", LeaderKey: root + "leader", Namespace: config.Namespace,
+		Partition: config.Partition,
+	})
 	if err != nil {
 		return fmt.Errorf("build the store: %w", err)
 	}
 	elector, err := consulelector.New(consulelector.Options{
 		Client: client, Key: root + "leader", Identity: o.Identity, Epoch: e.epoch,
 		URL: func(ctx context.Context) string {
-			return cmp.Or(o.ReplicaURL, replicaURL(ctx, o.scheme(), listen, local, client, log))
+			return cmp.Or(bracketed(o.ReplicaURL), replicaURL(ctx, o.scheme(), listen, local, client, log))
 		},
 		SessionTTL: o.Consul.SessionTTL, RenewEvery: o.Consul.RenewInterval, TrustWindow: o.Consul.TrustWindow,
-		LockDelay: o.Consul.LockDelay, CheckListen: o.Consul.CheckListen, CheckAddress: o.Consul.CheckAddress,
-		Logger: log,
+		LockDelay: o.Consul.LockDelay, CheckListen: o.Consul.CheckListen,
+		CheckAddress: bracketed(o.Consul.CheckAddress), Logger: log,
 	})
 	if err != nil {
 		return fmt.Errorf("build the elector: %w", err)
@@ -165,33 +168,4 @@ func (e *engines) openConsul(_ context.Context, o *Options, listen net.Addr, log
 		return nil
 	}
 	return nil
-}
-
-// newConsulTransport has a connection for every request that store and elector make at a time, so that a renewal waits
-// for no other.
-func newConsulTransport(local *localAddress) *http.Transport {
-	return &http.Transport{
-		DialContext: local.noting((&net.Dialer{
-			Timeout: 2 * time.Second, KeepAlive: 5 * time.Second,
-		}).DialContext),
-		TLSHandshakeTimeout:   2 * time.Second,
-		MaxIdleConnsPerHost:   16,
-		IdleConnTimeout:       time.Minute,
-		ExpectContinueTimeout: time.Second,
-	}
-}
-
-func newConsulClient(o *Options, transport *http.Transport) (*api.Client, error) {
-	config := &api.Config{Address: o.Consul.Addr, Transport: transport}
-	if o.Consul.TokenFile != "" {
-		token, err := os.ReadFile(o.Consul.TokenFile)
-		if err != nil {
-			return nil, fmt.Errorf("consul-token-file: %w", err)
-		}
-		if config.Token = strings.TrimSpace(string(token)); config.Token == "" {
-			return nil, errors.New("consul-token-file: " + o.Consul.TokenFile + " is empty, it must hold a token")
-		}
-	}
-	config.TLSConfig = api.TLSConfig{CAFile: o.Consul.CAFile, CertFile: o.Consul.CertFile, KeyFile: o.Consul.KeyFile}
-	return api.NewClient(config)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/standby"
 )
 
 // health is that of the parts besides the store.
@@ -47,13 +48,25 @@ func (p *parts) isStopping() bool {
 	}
 }
 
+// hasServed reports whether this replica has known a leader. If Consul fails later, it stays ready: without any ready
+// replica callers would get no Retry-After, and operators no dashboard.
+func (p *parts) hasServed() bool {
+	if !p.serving.Load() && p.leader() != (standby.Leader{}) {
+		p.serving.Store(true)
+	}
+	return p.serving.Load()
+}
+
 // ready says whether this replica should get traffic.
 func (p *parts) ready() (bool, []string) {
 	if p.isStopping() {
 		return false, []string{"stopping"}
 	}
-	if !p.serving.Load() {
+	if p.coordinator.Loading() {
 		return false, []string{"starting: what the store remembers is not loaded yet"}
+	}
+	if !p.hasServed() {
+		return false, []string{"starting: no leader has answered yet"}
 	}
 	if since, tooLong := p.standby.Unreached(); tooLong {
 		return false, []string{fmt.Sprintf("the leader has not been reached for %v", since.Round(time.Second))}

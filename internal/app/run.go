@@ -167,7 +167,6 @@ func (r *running) start(ctx context.Context) error {
 	r.delivering = r.launch(ctx, "webhooks", r.webhooks.Run)
 	r.tenures = r.launch(ctx, "terms", r.serveTerms)
 	r.electing = r.launch(ctx, "elector", r.elector.Run)
-	r.serving.Store(true)
 	ctx, cancel := context.WithTimeout(ctx, firstTermLimit)
 	defer cancel()
 	look := time.NewTicker(termLook)

@@ -75,6 +75,7 @@ func (r *running) serveTerm(ctx context.Context, t *term) {
 			r.leading.Store(t)
 			r.log.Info("this replica answers", "epoch", fence.Epoch)
 		}
+		r.hasServed() // also if no probe asks before the leader is lost
 		if consuming != nil {
 			r.doubt(!r.elector.IsLeader())
 		}

@@ -69,7 +69,7 @@ func (v *validator) serving(o *Options) {
 		(err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
 		v.fault("advertise-url", "%q is not a URL such as https://replica-1.internal/", o.AdvertiseURL)
 	}
-	if u, err := url.Parse(o.ReplicaURL); o.ReplicaURL != "" &&
+	if u, err := url.Parse(bracketed(o.ReplicaURL)); o.ReplicaURL != "" &&
 		(err != nil || u.Host == "" || u.Scheme != o.scheme() || u.Path != "") {
 		v.fault("replica-url", "%q is not a URL such as %s://10.0.0.7:8080, without a path", o.ReplicaURL, o.scheme())
 	}
@@ -129,6 +129,9 @@ func (v *validator) naming(o *Options) {
 		if !validName(name.text) {
 			v.fault(name.setting, "must be 1 to 255 bytes of UTF-8 without control characters")
 		}
+	}
+	if o.Consul.Addr != "" && (o.Cluster == "." || o.Cluster == "..") {
+		v.fault("cluster", "%q cannot be a part of a key in Consul; use letters, digits, - and _", o.Cluster)
 	}
 	if o.DataDir == "" {
 		v.fault("data-dir", "must name a directory; it is made when absent")
@@ -302,7 +305,7 @@ func (v *validator) consul(o *ConsulOptions) {
 			o.TrustWindow)
 	}
 	for _, a := range []struct{ setting, address string }{
-		{"consul-check-listen", o.CheckListen}, {"consul-check-address", o.CheckAddress},
+		{"consul-check-listen", o.CheckListen}, {"consul-check-address", bracketed(o.CheckAddress)},
 	} {
 		if _, _, err := net.SplitHostPort(a.address); a.address != "" && err != nil {
 			v.fault(a.setting, "%q is not HOST:PORT, for example 127.0.0.1:8089", a.address)

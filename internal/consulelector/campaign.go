@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/service"
@@ -59,7 +60,7 @@ func (e *Elector) startCheck(ctx context.Context) (stop func(), err error) {
 func (e *Elector) campaign(ctx context.Context) {
 	retry := retryMin
 	for ctx.Err() == nil {
-		err := e.round(ctx)
+		err := e.round(ctx, &retry)
 		if err == nil || errors.Is(err, errReleased) {
 			retry = retryMin
 			continue
@@ -74,8 +75,8 @@ func (e *Elector) campaign(ctx context.Context) {
 	}
 }
 
-// round goes through the states once.
-func (e *Elector) round(ctx context.Context) error {
+// round goes through the states once. It resets retry when it sees another leader.
+func (e *Elector) round(ctx context.Context, retry *time.Duration) error {
 	e.mu.Lock()
 	t := e.term
 	e.mu.Unlock()
@@ -83,7 +84,7 @@ func (e *Elector) round(ctx context.Context) error {
 		lead(ctx, t)
 		return nil
 	}
-	if err := e.follow(ctx); err != nil || ctx.Err() != nil {
+	if err := e.follow(ctx, retry); err != nil || ctx.Err() != nil {
 		return err
 	}
 	_, err := e.TryAcquire(ctx, 0)
@@ -99,7 +100,7 @@ func lead(ctx context.Context, t *term) {
 }
 
 // follow returns when the key is free and this replica does not stand back.
-func (e *Elector) follow(ctx context.Context) error {
+func (e *Elector) follow(ctx context.Context, retry *time.Duration) error {
 	var index uint64
 	for ctx.Err() == nil {
 		wait := longPoll
@@ -110,6 +111,17 @@ func (e *Elector) follow(ctx context.Context) error {
 		if err != nil {
 			e.observe(sight{}) // who leads is not known
 			return err
+		}
+		if own := e.abandoned.Load(); own != nil && own.Session == seen.session { // or nobody leads until its TTL ends
+			cleanup, cancel := outliving(ctx)
+			err = e.free(cleanup, *own)
+			if cancel(); err != nil {
+				return err
+			}
+			continue
+		}
+		if seen.value.Epoch != 0 && seen.session != "" {
+			*retry = retryMin
 		}
 		e.setHealth(nil)
 		e.observe(seen)
@@ -141,6 +153,9 @@ func (e *Elector) observe(seen sight) {
 	e.leader, e.reach = "", Reach{}
 	if seen.session != "" {
 		e.leader, e.reach = seen.value.Identity, seen.value.Reach
+		if seen.value.Epoch == 0 { // it is still loading the store
+			e.reach = Reach{}
+		}
 		if seen.value.Identity != e.options.Identity {
 			e.abstainUntil = time.Time{} // the handoff is done
 		}
@@ -155,14 +170,19 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 		e.observe(seen)
 		return false, err
 	}
-	session, err := e.sessionWithCheck(ctx)
+	locking, locked := within(ctx, defaultAcquireTimeout)
+	defer locked()
+	session, err := e.sessionWithCheck(locking)
 	if err != nil {
 		return false, err
 	}
 	fence := service.Fence{Session: session}
-	leads, err := e.lock(ctx, &fence, Reach{URL: e.options.URL(ctx), Secret: rand.Text()})
-	if err == nil && leads {
-		return true, nil
+	reach := Reach{URL: e.options.URL(locking), Secret: rand.Text()}
+	held, err := e.lock(locking, fence, reach)
+	if held {
+		if err = e.enter(ctx, &fence, reach); err == nil {
+			return true, nil
+		}
 	}
 	cleanup, cancel := outliving(ctx)
 	defer cancel()
@@ -172,14 +192,11 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-func (e *Elector) lock(ctx context.Context, fence *service.Fence, reach Reach) (bool, error) {
+func (e *Elector) lock(ctx context.Context, fence service.Fence, reach Reach) (bool, error) {
 	for {
-		held, err := e.acquire(ctx, *fence, reach)
-		if err != nil {
-			return false, err
-		}
-		if held {
-			return true, e.enter(ctx, fence, reach)
+		held, err := e.acquire(ctx, fence, reach)
+		if err != nil || held {
+			return held, err
 		}
 		seen, err := e.read(ctx, 0, 0)
 		if err != nil {
@@ -195,11 +212,13 @@ func (e *Elector) lock(ctx context.Context, fence *service.Fence, reach Reach) (
 
 // enter takes the epoch, tells it to followers in the key, and begins the term.
 func (e *Elector) enter(ctx context.Context, fence *service.Fence, reach Reach) error {
-	epoch, err := e.options.Epoch(ctx, e.options.Identity, *fence)
+	epoch, err := e.takeEpoch(ctx, *fence)
 	if err != nil {
 		return err
 	}
 	fence.Epoch = epoch
+	ctx, cancel := within(ctx, defaultAcquireTimeout)
+	defer cancel()
 	seen := elapsed()
 	held, err := e.acquire(ctx, *fence, reach)
 	if err != nil {
@@ -210,6 +229,23 @@ func (e *Elector) enter(ctx context.Context, fence *service.Fence, reach Reach) 
 	}
 	e.begin(*fence, reach, seen)
 	return nil
+}
+
+// takeEpoch renews the session while the store is loaded, and gives up when the key is lost.
+func (e *Elector) takeEpoch(ctx context.Context, fence service.Fence) (uint64, error) {
+	ctx, end := context.WithCancelCause(ctx)
+	var renewing sync.WaitGroup
+	defer func() { end(nil); renewing.Wait() }()
+	renewing.Go(func() {
+		for pause(ctx, e.options.RenewEvery); ctx.Err() == nil; pause(ctx, e.options.RenewEvery) {
+			once, cancel := within(ctx, e.options.SessionTTL/2)
+			if err := e.confirm(once, fence.Session); errors.Is(err, errLost) {
+				end(err)
+			}
+			cancel()
+		}
+	})
+	return e.options.Epoch(ctx, e.options.Identity, fence)
 }
 
 // pause waits for d or the end of ctx.

@@ -1,6 +1,7 @@
 package consulelector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,9 @@ type Elector struct {
 	health  atomic.Pointer[service.PartHealth]
 	// check is nil unless Run answers one.
 	check atomic.Pointer[check]
+
+	// abandoned is the last session that this replica tried to free.
+	abandoned atomic.Pointer[service.Fence]
 
 	mu sync.Mutex
 	// term is nil while this replica does not hold the key, as far as it knows.
@@ -106,23 +110,23 @@ func (e *Elector) Epoch() uint64 {
 	return e.epoch
 }
 
-// TryAcquire implements service.Elector. It waits out a lock-delay, but not another leader.
+// TryAcquire implements service.Elector. It waits out a lock-delay, but not another leader. Without a timeout only the
+// requests to Consul are bounded: taking the epoch loads the store, which takes as long as the store is large.
 func (e *Elector) TryAcquire(ctx context.Context, timeout time.Duration) (bool, error) {
-	if timeout == 0 {
-		timeout = defaultAcquireTimeout
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout,
-		fmt.Errorf("no answer within %v: %w", timeout, service.ErrUnavailable))
+	ctx, release := context.WithCancelCause(ctx)
+	defer release(nil)
+	bounded, cancel := within(ctx, cmp.Or(timeout, defaultAcquireTimeout))
 	defer cancel()
-	if err := e.takeTurn(ctx); err != nil {
+	if timeout != 0 {
+		ctx = bounded
+	}
+	if err := e.takeTurn(bounded); err != nil {
 		return false, fmt.Errorf("acquire leadership: %w", err)
 	}
 	defer e.endTurn()
 	if e.IsLeader() {
 		return true, nil
 	}
-	ctx, release := context.WithCancelCause(ctx)
-	defer release(nil)
 	e.setAttempt(release)
 	defer e.setAttempt(nil)
 	leads, err := e.compete(ctx)
@@ -131,6 +135,10 @@ func (e *Elector) TryAcquire(ctx context.Context, timeout time.Duration) (bool, 
 		return false, fmt.Errorf("acquire leadership: %w", err)
 	}
 	return leads, nil
+}
+
+func within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no answer within %v: %w", d, service.ErrUnavailable))
 }
 
 func (e *Elector) takeTurn(ctx context.Context) error {
@@ -156,8 +164,7 @@ func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
 // Release implements service.Elector. This replica stops leading at once; freeing the key takes at most 2 s. Run then
 // stands back for a while. To stop for good, end Run's context instead.
 func (e *Elector) Release(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), releaseTimeout,
-		fmt.Errorf("no answer within %v: %w", releaseTimeout, service.ErrUnavailable))
+	ctx, cancel := within(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
 	t := e.endTerm(nil)
 	e.mu.Lock()

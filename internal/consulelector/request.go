@@ -121,9 +121,6 @@ func (e *Elector) confirm(ctx context.Context, session string) error {
 	if err != nil {
 		return e.explain(ctx, err)
 	}
-	if entry == nil {
-		return errLost
-	}
 	seen, err := e.read(ctx, 0, 0)
 	if err != nil {
 		return err
@@ -131,11 +128,15 @@ func (e *Elector) confirm(ctx context.Context, session string) error {
 	if seen.session != session {
 		return errLost
 	}
+	if entry == nil { // a server that replays its log answers 404 for a session that it has not reached yet
+		return fmt.Errorf("%w: Consul does not know the session yet, but it holds the key", service.ErrUnavailable)
+	}
 	return nil
 }
 
 // free releases the key, which an explicit release does without lock-delay, and ends the session.
 func (e *Elector) free(ctx context.Context, fence service.Fence) error {
+	e.abandoned.Store(&fence)
 	options := (&api.WriteOptions{}).WithContext(ctx)
 	value, err := json.Marshal(holding{Identity: e.options.Identity, Epoch: fence.Epoch})
 	if err != nil {
@@ -161,6 +162,9 @@ func (e *Elector) explain(ctx context.Context, err error) error {
 	case errors.As(err, &status) && status.Code == http.StatusForbidden,
 		strings.Contains(err.Error(), "Permission denied"):
 		return fmt.Errorf("%w: Consul's access control denies the elector's token; it needs session_prefix \"\" { policy = \"write\" } and key %q { policy = \"write\" } or more: %w",
+			service.ErrUnavailable, e.options.Key, err)
+	case strings.Contains(err.Error(), "invalid key name"):
+		return fmt.Errorf("%w: this Consul refuses the key %q; use only letters, digits, - and _ in --cluster: %w",
 			service.ErrUnavailable, e.options.Key, err)
 	case strings.Contains(err.Error(), "No cluster leader"):
 		return fmt.Errorf("%w: Consul has no leader at the moment: %w", service.ErrUnavailable, err)

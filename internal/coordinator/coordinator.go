@@ -48,6 +48,8 @@ type term struct {
 	writing sync.Mutex
 	begun   string
 	epoch   atomic.Uint64
+	// loading is when the load of the store began; nil while none runs.
+	loading atomic.Pointer[time.Time]
 	// serving: it is led.
 	serving atomic.Bool
 	// announced is the epoch of the last leader.changed.
@@ -118,6 +120,8 @@ func (c *Coordinator) Begin(ctx context.Context, term string) (epoch uint64, err
 	c.term.writing.Lock()
 	defer c.term.writing.Unlock()
 	c.term.begun = ""
+	c.term.loading.Store(new(c.opts.Now()))
+	defer c.term.loading.Store(nil)
 	c.presence.Forget()
 	c.leases.Forget()
 	c.progress.Forget()
@@ -193,6 +197,12 @@ func (c *Coordinator) serve(ctx context.Context, term string) error {
 	}
 	c.opts.Logger.Info("leading", "identity", c.opts.Elector.Identity(), "epoch", c.term.epoch.Load())
 	return c.Lead(ctx)
+}
+
+// Loading reports whether this replica has been loading the store for a second or more. Requests wait out less.
+func (c *Coordinator) Loading() bool {
+	began := c.term.loading.Load()
+	return began != nil && c.opts.Now().Sub(*began) >= time.Second
 }
 
 // Serves reports whether this replica leads, and has taken up what is stored.

@@ -126,3 +126,22 @@ func TestARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
 		}
 	})
 }
+
+// slow is a store that takes a minute to load.
+type slow struct{ memory }
+
+func (s *slow) Load(ctx context.Context, term string) (map[string][]byte, uint64, error) {
+	<-time.After(time.Minute)
+	return s.memory.Load(ctx, term)
+}
+
+func TestHealthReportsAStoreThatIsLoading(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := New(Options{Store: &slow{}, Elector: alone{}})
+		go func() { _, _ = c.Begin(t.Context(), "term") }()
+		time.Sleep(time.Second)
+		assert.Equal(t, "it is being loaded", c.Health()[0].Reason)
+		time.Sleep(time.Minute)
+		assert.True(t, c.Health()[0].Ready)
+	})
+}

@@ -1,7 +1,9 @@
 package coordinator
 
 import (
+	"context"
 	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
 // Whatever comes of one thing is written in as many entries as it needs: no store takes one of any size.
@@ -84,4 +87,35 @@ func TestWhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
 		beats(t, c, coordination.Heartbeat{Group: "g", InstanceID: "a", Subscriptions: subs})
 		turns(t, c, func() bool { return in(coordination.AssignmentCovered) == many })
 	})
+}
+
+// oldConsul takes 64 operations, of which two are checks.
+type oldConsul struct{ ledger.Store }
+
+func (s oldConsul) Append(ctx context.Context, term string, e ledger.Entry) error {
+	if len(e.Writes) > 62 {
+		return ledger.ErrTooLarge
+	}
+	return s.Store.Append(ctx, term, e)
+}
+
+func TestTurnMakesSmallerEntriesAfterTheStoreRefusedOne(t *testing.T) {
+	t.Parallel()
+	c, now := fleet(t, 300, func(i int) coordination.Heartbeat {
+		return coordination.Heartbeat{InstanceID: strconv.Itoa(i)}
+	})
+	o := c.opts
+	o.Store = oldConsul{o.Store}
+	c = New(o)
+	massEvent := func() error {
+		_, err := c.Begin(t.Context(), "next")
+		for err == nil && c.View().Peers.Count(coordination.StatusStale) < 300 {
+			*now = now.Add(100 * time.Millisecond)
+			c.Look()
+			err = c.Turn(t.Context())
+		}
+		return err
+	}
+	require.ErrorIs(t, massEvent(), ledger.ErrTooLarge)
+	require.NoError(t, massEvent())
 }

@@ -35,8 +35,12 @@ func (c *Coordinator) Handoff(ctx context.Context) (bool, error) {
 // Health reports the store, and the parts that this replica depends on besides.
 func (c *Coordinator) Health() []service.PartHealth {
 	store := service.PartHealth{Name: "store", Kind: c.opts.StoreKind, Ready: true, Since: c.around.since}
-	if t := c.ledger.Trouble(); t != nil {
+	// A replica that follows does not use the store, so it would never learn that its trouble is over.
+	l := c.Leader()
+	if t := c.ledger.Trouble(); t != nil && (l.Identity == "" || l.Identity == l.Replica) {
 		store.Ready, store.Reason, store.Since = false, t.Reason.Error(), t.Since
+	} else if c.Loading() {
+		store.Ready, store.Reason = false, "it is being loaded"
 	}
 	return append([]service.PartHealth{store}, c.opts.Parts()...)
 }

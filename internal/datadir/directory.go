@@ -104,26 +104,26 @@ func (d Directory) Prepare(now time.Time, create func(path string) error) error 
 		return fmt.Errorf("%w: the database %s is gone although this directory was initialised at %s; restore it, or remove %s to start empty",
 			ErrMissing, d.Database(), since, d.marker())
 	}
-	if err := d.createDatabase(create); err != nil {
+	if err := errors.Join(d.Replace(create), d.Sync()); err != nil {
 		return fmt.Errorf("create the database %s: %w", d.Database(), err)
 	}
 	return d.ensureMarker(now)
 }
 
-// createDatabase builds the database beside its place and moves it there when it is complete and durable.
-func (d Directory) createDatabase(create func(path string) error) error {
+// Replace builds a database beside its place and moves it there when it is complete. Sync makes the move durable.
+func (d Directory) Replace(create func(path string) error) error {
 	creating := filepath.Join(d.path, Creating)
-	if err := os.Remove(creating); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.RemoveAll(creating); err != nil {
 		return err
 	}
 	if err := create(creating); err != nil {
-		return err
+		return errors.Join(err, os.RemoveAll(creating))
 	}
-	if err := os.Rename(creating, d.Database()); err != nil {
-		return err
-	}
-	return syncDirectory(d.path)
+	return os.Rename(creating, d.Database())
 }
+
+// Sync makes the names in the directory durable.
+func (d Directory) Sync() error { return syncDirectory(d.path) }
 
 // ensureMarker writes the marker unless it is there. A database without one is a start that crashed just before.
 func (d Directory) ensureMarker(now time.Time) error {

@@ -60,6 +60,14 @@ func (l *Ledger) store(ctx context.Context, e Entry) error {
 	began := time.Now()
 	err := l.opts.Store.Append(ctx, l.term, e)
 	l.opts.Appended(time.Since(began), err)
+	if errors.Is(err, ErrTooLarge) {
+		l.draft.Small = true
+	}
+	return l.note(err)
+}
+
+// note keeps Trouble up to date with an answer of the store, and returns the answer.
+func (l *Ledger) note(err error) error {
 	switch known := l.trouble.Load(); {
 	case err == nil || errors.Is(err, ErrDeposed):
 		l.trouble.Store(nil)
@@ -139,14 +147,15 @@ func (l *Ledger) Do(ctx context.Context, lane string, change func(*state.Draft) 
 // Begin reads the state anew, for a term and its epoch, which is above all earlier ones.
 func (l *Ledger) Begin(ctx context.Context, term string) (epoch uint64, err error) {
 	records, newest, err := l.opts.Store.Load(ctx, term)
-	if err != nil {
+	if l.note(err) != nil {
 		return 0, fmt.Errorf("load the ledger: %w", err)
 	}
+	small := l.draft.Small
 	l.term, l.draft = term, state.Draft{State: state.New(), Recipients: l.opts.Recipients}
 	if err := l.draft.Load(records); err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
-	l.draft.Number = newest
+	l.draft.Number, l.draft.Small = newest, small
 	l.draft.Epoch = newest + 1
 	l.draft.Settle()
 	l.publish()

@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -15,7 +16,7 @@ var (
 	ErrInDoubt = errors.New("the change may have been made, or not")
 	// ErrUnavailable: whether the entry was written is not known. Append it again.
 	ErrUnavailable = errors.New("the store did not answer")
-	// ErrTooLarge: the store takes no entry of that size. Drafts are bounded so that it cannot come to that.
+	// ErrTooLarge: the store takes no entry of that size. Later terms of this replica make smaller ones.
 	ErrTooLarge = errors.New("the entry is too large")
 	// ErrCorrupt: what is stored is damaged, or of an earlier format.
 	ErrCorrupt = errors.New("the store cannot be used")
@@ -41,6 +42,14 @@ const (
 	MostRecords = state.MostRecords
 	MostBytes   = state.MostBytes
 )
+
+// NextNumber is the number that Load stores and returns: above the stored one, and at least the time in tenths of a
+// millisecond since 2026. A restored backup knows nothing of what was given out since, but the clock has moved on
+// faster than a store takes entries. The numbers stay below 2^53, so that JavaScript reads them exactly.
+func NextNumber(stored uint64, now time.Time) uint64 {
+	since := now.Sub(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+	return max(stored+1, uint64(max(since, 0)/(100*time.Microsecond)))
+}
 
 // Entry is one atomic change.
 type Entry struct {

@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/json"
 	"iter"
+	"strings"
 	"time"
 
 	"github.com/tidwall/btree"
@@ -27,6 +28,8 @@ type Draft struct {
 	Now time.Time
 	// Epoch is that of the term that writes.
 	Epoch uint64
+	// Small makes entries a quarter as full, for a store with lower limits, such as Consul before 1.14.
+	Small bool
 	// Cause is the trace that the change at hand belongs to, as a traceparent; "": none.
 	Cause string
 	// Recipients says to which endpoints an event is to be sent; nil: to none.
@@ -133,10 +136,23 @@ func (d *Draft) Assigned() []*Assignment { return d.assigned }
 // changed: also those of which one changes while they are handed out. What is not taken is for the next entry.
 func (d *Draft) Unsettled() iter.Seq[string] { return taken(&d.unsettled) }
 
-// Settle has everything looked at: a new term does not know what moved in the last one.
+// Settle has everything looked at that a move can affect: a new term does not know what moved in the last one.
 func (d *Draft) Settle() {
-	for name, p := range d.Peers.All() {
-		d.Move(name, p.served())
+	for _, a := range d.Assignments.All() {
+		if a.Open() {
+			d.Move(Name(a.Group, a.Target), nil)
+		}
+	}
+	for _, r := range d.Directives.All() {
+		d.Move(Name(r.Group, r.ID), nil)
+	}
+	for _, w := range d.Withheld.All() {
+		d.Move(w.Peer, nil)
+	}
+	for name, peers := range d.Peers.tallies[countSubscriptions].counts.Scan {
+		if group, sub, _ := strings.Cut(name, sep); peers > 1 {
+			d.Move(Name(group, ""), []string{sub})
+		}
 	}
 	for _, c := range d.Conflicts.All() {
 		d.Move(Name(c.Group, ""), []string{c.Subscription})
@@ -160,10 +176,17 @@ func (d *Draft) Open(now time.Time) {
 }
 
 // Full reports whether what is still to be concluded is for the next entry.
-func (d *Draft) Full() bool { return len(d.writes) >= fullRecords || d.bytes >= fullBytes }
+func (d *Draft) Full() bool { return d.holds(fullRecords, fullBytes) }
 
 // HalfFull reports whether the next command is for the next entry.
-func (d *Draft) HalfFull() bool { return len(d.writes) >= commandRecords || d.bytes >= commandBytes }
+func (d *Draft) HalfFull() bool { return d.holds(commandRecords, commandBytes) }
+
+func (d *Draft) holds(records, bytes int) bool {
+	if d.Small {
+		records, bytes = records/4, bytes/4
+	}
+	return len(d.writes) >= records || d.bytes >= bytes
+}
 
 // Close ends the entry, and returns what it writes: nothing, where nothing changed.
 func (d *Draft) Close() map[string][]byte {

@@ -65,7 +65,7 @@ func New() State {
 // table is what all tables have in common.
 type table interface {
 	familyName() string
-	load(s *State, name string, value []byte) error
+	decode(name string, value []byte) (add func(*State), err error)
 	fork()
 }
 
@@ -78,13 +78,27 @@ func (s *State) tables() []table {
 }
 
 // Load takes stored records in, in their order: in any other, a tree of a hundred thousand is built in twice the time.
-func (s *State) Load(records map[string][]byte) error {
+// It empties the map as it goes, so that a record is not in memory twice.
+func (s *State) Load(records map[string][]byte) (err error) {
+	decoded := make(chan func(*State), 256) // decoding takes as long as indexing, so they run side by side
+	go func() {
+		defer close(decoded)
+		err = s.decode(records, decoded)
+	}()
+	for add := range decoded {
+		add(s)
+	}
+	return err
+}
+
+func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) error {
 	byFamily := map[string]table{}
 	for _, t := range s.tables() {
 		byFamily[t.familyName()] = t
 	}
 	for _, stored := range slices.Sorted(maps.Keys(records)) {
 		value := records[stored]
+		delete(records, stored)
 		family, name, err := parseKey(stored)
 		if err != nil {
 			return err
@@ -94,12 +108,14 @@ func (s *State) Load(records map[string][]byte) error {
 			return fmt.Errorf("there is no table for the record %q: the program that wrote it is newer than this one",
 				stored)
 		}
+		var add func(*State)
 		if value, err = s.codec.unpack(value); err == nil {
-			err = t.load(s, name, value)
+			add, err = t.decode(name, value)
 		}
 		if err != nil {
 			return fmt.Errorf("read the record %q: %w", stored, err)
 		}
+		decoded <- add
 	}
 	return nil
 }

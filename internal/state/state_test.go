@@ -138,7 +138,7 @@ func TestWhatIsStoredIsLoaded(t *testing.T) {
 		maps.Copy(stored, d.Close())
 	}
 	loaded := New()
-	require.NoError(t, loaded.Load(stored))
+	require.NoError(t, loaded.Load(maps.Clone(stored)))
 	assert.Equal(t, 4, loaded.Events.Count())
 	for name, emitted := range d.Events.All() {
 		assert.Equal(t, emitted, loaded.Events.Get(name))

@@ -209,13 +209,14 @@ func (t *Table[R]) fork() {
 
 func (t *Table[R]) familyName() string { return t.family }
 
-func (t *Table[R]) load(s *State, name string, value []byte) error {
+// decode reads a stored record, and returns the function that adds it to the table. Only that changes anything.
+func (t *Table[R]) decode(name string, value []byte) (add func(*State), err error) {
 	r := new(R)
-	if err := json.Unmarshal(value, r); err != nil {
-		return err
+	err = json.Unmarshal(value, r)
+	if p, is := any(r).(*Peer); is && slices.Equal(p.Reported, p.Serves) {
+		p.Serves = slices.Clip(p.Reported) // one list, as before it was stored
 	}
-	t.set(s, name, r)
-	return nil
+	return func(s *State) { t.set(s, name, r) }, err
 }
 
 // key is where a record is stored: names may hold anything that a URL has to escape.

@@ -109,9 +109,15 @@ dead() { ! alive "$1"; }
 
 kill_node() {
 	touch "$dir/$1/out"
+	local pid
+	pid=$(cat "$dir/$1/pid" 2>/dev/null) || true
 	signal_node "$1" KILL
 	until_true 10 dead "$1"
+	until_true 10 released "${pid:-none}"
 }
+
+# released: a killed process loses its command line before its last thread has closed its ports.
+released() { ! grep -qs '^State:[[:space:]]*[RSDT]' "/proc/$1"/task/*/status; }
 
 pause_node() {
 	touch "$dir/$1/out"

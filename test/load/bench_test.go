@@ -109,15 +109,15 @@ func BenchmarkMemory(b *testing.B) {
 }
 
 // beat sends a heartbeat of each of so many peers in a hundred groups, which have three subscriptions of their own.
-func beat(b *testing.B, address string, peers int) {
+func beat(b *testing.B, address string, peers int, labels ...string) {
 	b.Helper()
 	const batch = 1000
 	for first := 0; first < peers; first += batch {
 		var body strings.Builder
 		for i := first; i < first+batch; i++ {
 			fmt.Fprintf(&body,
-				`,{"instance_id":"worker-%06d","group":"group-%d","subscriptions":["a-%d","b-%d","c-%d"]}`, i, i%100, i,
-				i, i)
+				`,{"instance_id":"worker-%06d","group":"group-%d","subscriptions":["a-%d","b-%d","c-%d"],"labels":{%s}}`,
+				i, i%100, i, i, i, strings.Join(labels, ","))
 		}
 		post(b, address, "/v1/heartbeats/batch", `{"heartbeats":[`+body.String()[1:]+`]}`)
 	}
@@ -187,24 +187,30 @@ func BenchmarkMassEvent(b *testing.B) {
 	})
 }
 
-// BenchmarkStart reports how long the service needs from its start until it answers, with 100,000 peers that it knows.
+// BenchmarkStart reports the time from the start of the binary to its first stored change, and its peak memory, with
+// 250,000 known peers that have three subscriptions and four labels each.
 func BenchmarkStart(b *testing.B) {
 	onBothStores(b, func(b *testing.B, o app.Options) {
-		const peers = 100_000
-		o.HeartbeatTimeout, o.DataDir = time.Hour, b.TempDir()
-		address, stop := run(b, o)
-		beat(b, address, peers)
-		stop()
-		var took []float64
+		const peers = 250_000
+		args := []string{"--data-dir", b.TempDir(), "--consul-addr", o.Consul.Addr}
+		first := spawn(b, args...)
+		beat(b, first.address, peers, `"version":"2026.12.4"`, `"zone":"eu-west-1a"`, `"node":"node-17"`, `"app":"shop"`)
+		first.stop()
+		var took, peak []float64
 		for b.Loop() {
 			began := time.Now()
-			address, stop := run(b, o)
-			await(b, address, "/v1/peers?status=healthy&limit=1", peers)
-			took = append(took, time.Since(began).Seconds())
-			stop()
+			p := spawn(b, args...)
+			post(b, p.address, "/v1/plans", `{"strategy":"sticky"}`)
+			await(b, p.address, "/v1/peers?status=healthy&limit=1", peers)
+			took, peak = append(took, time.Since(began).Seconds()), append(peak, p.mebibytes(b, "VmHWM"))
+			p.stop()
 		}
 		b.ReportMetric(0, "ns/op")
 		b.ReportMetric(median(took), "s-to-answer")
+		b.ReportMetric(slices.Max(peak), "peak-MiB")
+		if o.Consul.Addr != "" && (median(took) > 20 || slices.Max(peak) > 1024) {
+			b.Errorf("the promise is 20 s and 1,024 MiB; it took %.1f s and %.0f MiB", took, peak)
+		}
 	})
 }
 

@@ -3,6 +3,7 @@ package sim
 import (
 	"encoding/json"
 	"iter"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +16,7 @@ import (
 // stored is what a new leader would read.
 func (w *world) stored() *state.State {
 	s := state.New()
-	if err := s.Load(w.store.records); err != nil {
+	if err := s.Load(maps.Clone(w.store.records)); err != nil {
 		w.failf("load: %v", err)
 	}
 	return &s

@@ -17,13 +17,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-// Options configures New. All but Patience are required.
+// Options configures New. Client, Prefix and LeaderKey are required.
 type Options struct {
 	Client *api.Client
 	// Prefix is of all keys of the store, and ends in a slash. Nobody else writes there.
 	Prefix string
 	// LeaderKey is locked by the session of who leads; a term is that session. It lies outside of Prefix.
 	LeaderKey string
+	// Namespace and Partition are the client's. A transaction that writes reads them from each operation only.
+	Namespace, Partition string
 	// Patience is how long one answer is waited for (2 s).
 	Patience time.Duration
 }
@@ -70,43 +72,6 @@ type head struct {
 	Hash   string `json:"hash"`
 }
 
-// Load implements ledger.Store. The numbers go on above Consul's own count of changes, which goes on rising when an
-// older snapshot is restored: no number comes twice.
-func (s *Store) Load(ctx context.Context, term string) (map[string][]byte, uint64, error) {
-	lock, _, err := s.opts.Client.KV().Get(s.opts.LeaderKey, consistent(ctx))
-	if err != nil {
-		return nil, 0, unavailable(err)
-	}
-	if lock == nil || lock.Session != term {
-		return nil, 0, ledger.ErrDeposed
-	}
-	pairs, _, err := s.opts.Client.KV().List(s.opts.Prefix, consistent(ctx))
-	if err != nil {
-		return nil, 0, unavailable(err)
-	}
-	var newest head
-	loaded := make(map[string][]byte, len(pairs))
-	s.seen = 0
-	for _, p := range pairs {
-		switch name, is := strings.CutPrefix(p.Key, s.opts.Prefix+records); {
-		case is:
-			loaded[name] = p.Value
-		case p.Key != s.opts.Prefix+headKey:
-			return nil, 0, fmt.Errorf(
-				"%w: Consul's key %s is none of this format, but of an earlier one or somebody else's; delete %s to start empty",
-				ledger.ErrCorrupt, p.Key, s.opts.Prefix)
-		default:
-			if err := json.Unmarshal(p.Value, &newest); err != nil {
-				return nil, 0, fmt.Errorf("%w: %s: %w", ledger.ErrCorrupt, p.Key, err)
-			}
-			s.seen = p.ModifyIndex
-		}
-	}
-	newest.Number = max(newest.Number, lock.ModifyIndex)
-	s.last = newest
-	return loaded, newest.Number, nil
-}
-
 // Append implements ledger.Store.
 func (s *Store) Append(ctx context.Context, term string, e ledger.Entry) error {
 	if term == "" { // a key that nobody holds has this session
@@ -119,6 +84,11 @@ func (s *Store) Append(ctx context.Context, term string, e ledger.Entry) error {
 	case e.Number != s.last.Number+1:
 		return ledger.ErrDeposed
 	}
+	return s.write(ctx, term, next, e.Writes)
+}
+
+// write stores the next head with some records, if the term leads and the head is as it was seen.
+func (s *Store) write(ctx context.Context, term string, next head, writes map[string][]byte) error {
 	value, err := json.Marshal(next)
 	if err != nil {
 		return err
@@ -128,16 +98,17 @@ func (s *Store) Append(ctx context.Context, term string, e ledger.Entry) error {
 		{KV: &api.KVTxnOp{Verb: api.KVCAS, Key: s.opts.Prefix + headKey, Value: value, Index: s.seen}},
 	}
 	size := 0
-	for _, name := range slices.Sorted(maps.Keys(e.Writes)) {
-		write := &api.KVTxnOp{Verb: api.KVSet, Key: s.opts.Prefix + records + name, Value: e.Writes[name]}
+	for _, name := range slices.Sorted(maps.Keys(writes)) {
+		write := &api.KVTxnOp{Verb: api.KVSet, Key: s.opts.Prefix + records + name, Value: writes[name]}
 		if write.Value == nil {
 			write.Verb = api.KVDelete
 		}
 		ops = append(ops, &api.TxnOp{KV: write})
 		size += 150 + 2*len(write.Key) + (len(write.Value)+2)/3*4
 	}
-	if len(e.Writes) > maxWrites || size > maxBody {
-		return fmt.Errorf("entry %d has %d records and %d bytes: %w", e.Number, len(e.Writes), size, ledger.ErrTooLarge)
+	if len(writes) > maxWrites || size > maxBody {
+		return fmt.Errorf("entry %d has %d records and %d bytes: %w", next.Number, len(writes), size,
+			ledger.ErrTooLarge)
 	}
 	index, err := s.commit(ctx, ops)
 	if errors.Is(err, ledger.ErrDeposed) { // or it is there already, and the answer was lost
@@ -164,16 +135,35 @@ func hash(term string, e ledger.Entry) string {
 func (s *Store) commit(ctx context.Context, ops api.TxnOps) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.opts.Patience)
 	defer cancel()
-	done, answer, _, err := s.opts.Client.Txn().Txn(ops, new(api.QueryOptions).WithContext(ctx))
+	results, err := s.transact(ctx, ops)
 	switch {
 	case err != nil:
-		return 0, unavailable(err)
-	case !done:
-		return 0, fmt.Errorf("%w: %s", ledger.ErrDeposed, answer.Errors[0].What)
-	case len(answer.Results) < 2:
+		return 0, err
+	case len(results) < 2:
 		return 0, fmt.Errorf("%w: its token may write under %s, but not read", ledger.ErrUnavailable, s.opts.Prefix)
 	}
-	return answer.Results[1].KV.ModifyIndex, nil
+	return results[1].KV.ModifyIndex, nil
+}
+
+// transact runs a transaction. The client does not pass the status of a refusal on, so its text decides.
+func (s *Store) transact(ctx context.Context, ops api.TxnOps) (api.TxnResults, error) {
+	for _, op := range ops {
+		op.KV.Namespace, op.KV.Partition = s.opts.Namespace, s.opts.Partition
+	}
+	done, answer, _, err := s.opts.Client.Txn().Txn(ops, consistent(ctx))
+	switch {
+	case err != nil && (strings.Contains(err.Error(), "too many operations") ||
+		strings.Contains(strings.ToLower(err.Error()), "too large")):
+		return nil, fmt.Errorf("%w: Consul: %w", ledger.ErrTooLarge, err)
+	case err != nil:
+		return nil, unavailable(err)
+	case done:
+		return answer.Results, nil
+	case strings.Contains(answer.Errors[0].What, "Permission denied"):
+		return nil, fmt.Errorf("%w: Consul's token needs write access to %s: %s", ledger.ErrUnavailable,
+			s.opts.Prefix, answer.Errors[0].What)
+	}
+	return nil, fmt.Errorf("%w: %s", ledger.ErrDeposed, answer.Errors[0].What)
 }
 
 // there returns the index of next if it is the newest entry, and else why it is not.

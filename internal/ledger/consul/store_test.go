@@ -3,11 +3,13 @@
 package consul
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -138,9 +140,11 @@ func TestNumbersGoOnAfterAnOlderSnapshotIsRestored(t *testing.T) {
 	require.NoError(t, s.Append(t.Context(), term, ledger.Entry{
 		Number: newest + 1, Writes: map[string][]byte{"a": []byte("kept")},
 	}))
-	snapshot, _, err := p.client.Snapshot().Save(nil)
+	saved, _, err := p.client.Snapshot().Save(nil)
 	require.NoError(t, err)
-	defer snapshot.Close()
+	defer saved.Close()
+	snapshot, err := io.ReadAll(saved)
+	require.NoError(t, err)
 	last := newest + 1
 	for range 200 {
 		last++
@@ -148,13 +152,59 @@ func TestNumbersGoOnAfterAnOlderSnapshotIsRestored(t *testing.T) {
 			Number: last, Writes: map[string][]byte{"a": []byte("lost")},
 		}))
 	}
-	require.NoError(t, p.client.Snapshot().Restore(nil, snapshot))
+	require.NoError(t, p.client.Snapshot().Restore(nil, bytes.NewReader(snapshot)))
 	require.ErrorIs(t, s.Append(t.Context(), term, ledger.Entry{Number: last + 1, Writes: map[string][]byte{"a": nil}}),
 		ledger.ErrDeposed)
-	found, newest, err := p.open().Load(t.Context(), p.term())
+	fresh := *p
+	fresh.client = newPlace(t, engine.StartConsul(t, 1)).client
+	require.NoError(t, fresh.client.Snapshot().Restore(nil, bytes.NewReader(snapshot)))
+	for where, at := range map[string]*place{"in place": p, "in a new cluster": &fresh} {
+		found, newest, err := at.open().Load(t.Context(), term) // the session is in the snapshot
+		require.NoError(t, err, where)
+		assert.Equal(t, map[string][]byte{"a": []byte("kept")}, found, where)
+		assert.Greater(t, newest, last, where)
+	}
+}
+
+func TestLoadReportsATokenThatMayNotWrite(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t, shared)
+	term := p.term()
+	policy, _, err := p.client.ACL().PolicyCreate(&api.ACLPolicy{
+		Name: term, Rules: fmt.Sprintf(`key_prefix %q { policy = "read" }`, p.prefix),
+	}, nil)
 	require.NoError(t, err)
-	assert.Equal(t, map[string][]byte{"a": []byte("kept")}, found)
-	assert.GreaterOrEqual(t, newest, last, "what was given out before comes again")
+	token, _, err := p.client.ACL().TokenCreate(&api.ACLToken{Policies: []*api.ACLLink{{ID: policy.ID}}}, nil)
+	require.NoError(t, err)
+	p.client, err = api.NewClient(&api.Config{
+		Address: shared.Addr(1), Token: token.SecretID,
+		Transport: p.way.Transport,
+	})
+	require.NoError(t, err)
+	l := ledger.New(ledger.Options{Store: p.open()})
+	_, err = l.Begin(t.Context(), term)
+	require.ErrorIs(t, err, ledger.ErrUnavailable)
+	assert.ErrorContains(t, l.Trouble().Reason, "needs write access")
+}
+
+func TestTransactTakesConsulsLimitsForFinal(t *testing.T) {
+	t.Parallel()
+	s := newPlace(t, shared).open()
+	for n, size := range map[int]int{129: 1, 1: 600 << 10} {
+		op := &api.TxnOp{KV: &api.KVTxnOp{Verb: api.KVSet, Key: "large", Value: make([]byte, size)}}
+		require.Eventually(t, func() bool { // Consul may close the connection before the body is sent
+			_, err := s.transact(t.Context(), slices.Repeat(api.TxnOps{op}, n))
+			return errors.Is(err, ledger.ErrTooLarge)
+		}, time.Minute, time.Millisecond)
+	}
+}
+
+func TestTransactNamesNamespaceAndPartitionInEachOperation(t *testing.T) {
+	t.Parallel()
+	s, op := newPlace(t, shared).open(), &api.KVTxnOp{Verb: api.KVSet, Key: "a"}
+	s.opts.Namespace, s.opts.Partition = "team", "eu"
+	_, _ = s.transact(t.Context(), api.TxnOps{{KV: op}}) // only Consul Enterprise has them
+	assert.Equal(t, "team/eu", op.Namespace+"/"+op.Partition)
 }
 
 func TestAnEntryIsWrittenOnceThoughItsAnswerIsLostOrConsulDies(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"runtime/debug"
 	"time"
 
@@ -28,11 +29,13 @@ type Store struct {
 	dir  datadir.Directory
 	db   *bolt.DB
 	term string
+	// moved: the file was replaced, and the directory has not been synced since. cramped: compacting failed.
+	moved, cramped bool
 }
 
 var _ ledger.Store = (*Store)(nil)
 
-// growthStep spares the file an fsync for every few pages.
+// growthStep is a quarter of bbolt's own, so that a small store has a small file.
 const growthStep = 4 << 20
 
 // Open opens the database of a directory. What is in it is looked at by Load.
@@ -66,7 +69,7 @@ func damaged(path string, err error) error {
 func openDatabase(path string, timeout time.Duration) (db *bolt.DB, err error) {
 	defer contain(&err)() // a damaged page points anywhere
 	db, err = bolt.Open(path, 0o600, &bolt.Options{
-		Timeout: timeout, FreelistType: bolt.FreelistMapType, NoStatistics: true,
+		Timeout: timeout, FreelistType: bolt.FreelistMapType,
 	})
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
@@ -110,17 +113,18 @@ func createEmpty(path string) error {
 func (s *Store) Load(_ context.Context, term string) (records map[string][]byte, newest uint64, err error) {
 	defer contain(&err)()
 	var found head
-	err = s.db.Update(func(tx *bolt.Tx) error {
+	err = s.update(func(tx *bolt.Tx) error {
 		if records, found, err = read(tx); err != nil {
 			return damaged(s.dir.Database(), err)
 		}
-		found.number++
+		found.number = ledger.NextNumber(found.number, time.Now())
 		return found.put(tx)
 	})
 	if err != nil {
 		return nil, 0, classify(err)
 	}
-	s.term = term
+	s.term, s.cramped = term, false
+	s.compact(math.MaxInt64)
 	return records, found.number, nil
 }
 
@@ -158,7 +162,7 @@ func (s *Store) Append(_ context.Context, term string, e ledger.Entry) (err erro
 		return ledger.ErrDeposed
 	}
 	defer contain(&err)()
-	err = s.db.Update(func(tx *bolt.Tx) error {
+	err = s.update(func(tx *bolt.Tx) error {
 		now, err := headOf(tx)
 		switch {
 		case err != nil:
@@ -191,6 +195,9 @@ func (s *Store) Append(_ context.Context, term string, e ledger.Entry) (err erro
 		now.number = e.Number
 		return now.put(tx)
 	})
+	if err == nil {
+		s.compact(quickToCopy)
+	}
 	return classify(err)
 }
 

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -150,4 +151,47 @@ func TestEveryEntryIsSynced(t *testing.T) {
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()
 	assert.False(t, s.db.NoSync || s.db.NoGrowSync)
+}
+
+func TestLoadGoesOnAboveWhatARestoredBackupLacks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(30 * 365 * 24 * time.Hour) // the bubble begins in 2000
+		dir, database := filled(t)
+		backup, err := os.ReadFile(database)
+		require.NoError(t, err)
+		var last uint64
+		for range 2 {
+			s := open(t, dir)
+			_, first, err := s.Load(t.Context(), "2")
+			require.NoError(t, err)
+			require.Greater(t, first, last)
+			require.Less(t, first, uint64(1<<53))
+			for last = first + 1; last < first+20; last++ {
+				require.NoError(t, s.Append(t.Context(), "2", ledger.Entry{Number: last}))
+				time.Sleep(time.Millisecond)
+			}
+			require.NoError(t, s.Close())
+			require.NoError(t, os.WriteFile(database, backup, 0o600))
+		}
+	})
+}
+
+func TestCompactShrinksAFileThatIsMostlyFree(t *testing.T) {
+	t.Parallel()
+	dir, database := filled(t)
+	s := open(t, dir)
+	_, number, err := s.Load(t.Context(), "2")
+	require.NoError(t, err)
+	for _, value := range [][]byte{make([]byte, 20<<20), nil, []byte("afterwards")} {
+		number++
+		require.NoError(t, s.Append(t.Context(), "2",
+			ledger.Entry{Number: number, Writes: map[string][]byte{"b": value}}))
+	}
+	require.NoError(t, s.Close())
+	info, err := os.Stat(database)
+	require.NoError(t, err)
+	assert.Less(t, info.Size(), int64(1<<20))
+	found, _, err := open(t, dir).Load(t.Context(), "3")
+	require.NoError(t, err)
+	assert.Equal(t, map[string][]byte{"a": []byte("third"), "b": []byte("afterwards")}, found)
 }

@@ -1,0 +1,123 @@
+//go:build integration
+
+package amqpbus
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	amqp "github.com/rabbitmq/amqp091-go"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/test/engine"
+)
+
+func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testing.T) {
+	manual, err := os.ReadFile("../../docs/operations.md")
+	require.NoError(t, err)
+	found := regexp.MustCompile(`set_permissions[^']+'([^']+)'[^']+'([^']+)'[^']+'([^']+)'`).
+		FindStringSubmatch(string(manual))
+	require.Len(t, found, 4)
+	broker, name := shared(t), unique(t)
+	ctl(t, broker, "add_user", name, "as-written")
+	ctl(t, broker, "set_permissions", name, found[1], found[2], found[3])
+	r := up(t, as(t, broker.URL(1), name, "as-written"), name, "replica-a", func(o *Options, _ *recorder) {
+		o.Exchange = coordination.TopicPrefix
+	})
+	w := newWorker(t, broker.URL(1))
+	w.publish(coordination.TopicPrefix, coordination.TopicShutdown, []byte("{"))
+	assert.Equal(t, "{", string(w.dead(r).Body))
+	require.NoError(t, r.PublishAssignment(t.Context(), fullAssignment()))
+	assert.Zero(t, r.Stats().ConnectionsLost)
+
+	p, _, err := r.usable()
+	require.NoError(t, err)
+	queues := ctl(t, broker, "list_queues", "name", "type", "consumers", "arguments")
+	assert.Contains(t, queues, p.probes+"\tclassic\t1")
+	assert.Regexp(t, r.shutdownQueue()+`\tquorum\t.*"x-delivery-limit",2147483647`, queues)
+}
+
+func TestPublishDeadLetterDropsHeadersThatRouteOrDoNotFit(t *testing.T) {
+	broker, name := shared(t).URL(1), unique(t)
+	r, w := up(t, broker, name, "replica-a", nil), newWorker(t, broker)
+	for header, value := range (amqp.Table{"CC": []any{r.shutdownQueue()}, "large": strings.Repeat("x", 130_900)}) {
+		require.NoError(t, w.ch.PublishWithContext(t.Context(), name, coordination.TopicShutdown, false, false,
+			amqp.Publishing{Body: []byte("{"), Headers: amqp.Table{header: value}}))
+		headers := w.dead(r).Headers
+		assert.NotContains(t, headers, header)
+		assert.EqualValues(t, 1, headers[headerDropped])
+	}
+	assert.Zero(t, r.Stats().ConnectionsLost)
+}
+
+// withoutSharedQueue checks a replica whose shutdown queue is away until back is called.
+func withoutSharedQueue(t *testing.T, broker, name string, back func()) {
+	t.Helper()
+	r, w := runs(t, broker, name, "replica-a", nil), newWorker(t, broker)
+	await(t, "BusUp", r.up)
+	w.publish(name, coordination.TopicHeartbeat, beat("worker"))
+	await(t, "a heartbeat", r.heartbeats)
+	assert.Contains(t, r.Health().Reason, r.shutdownQueue())
+	back()
+	ready(t, r)
+	w.publish(name, coordination.TopicShutdown, leaving("worker"))
+	await(t, "a shutdown", r.shutdowns)
+}
+
+func TestDeclareGoesOnWithoutALockedQueue(t *testing.T) {
+	broker, name := shared(t).URL(1), unique(t)
+	w := newWorker(t, broker)
+	queue, err := w.ch.QueueDeclare("coordsvc."+name+".shutdown", false, false, true, false, nil)
+	require.NoError(t, err)
+	withoutSharedQueue(t, broker, name, func() {
+		_, err := w.ch.QueueDelete(queue.Name, false, false, false)
+		require.NoError(t, err)
+	})
+}
+
+func TestDeclareSurvivesTheLossOfAQueuesNode(t *testing.T) {
+	if os.Getenv("COORDSVC_FULL") == "" {
+		t.Skip("three nodes take a minute: make chaos")
+	}
+	cluster := engine.StartRabbitMQ(t, 3)
+	up(t, cluster.URL(3), "new", "replica-a", nil).stop()
+	_, err := newWorker(t, cluster.URL(3)).ch.QueueDeclare("coordsvc.old.shutdown", true, false, false, false, nil)
+	require.NoError(t, err)
+	cluster.Kill(3)
+	r := up(t, cluster.URL(1), "new", "replica-a", nil)
+	newWorker(t, cluster.URL(2)).publish("new", coordination.TopicShutdown, leaving("worker"))
+	await(t, "a shutdown through the quorum queue", r.shutdowns)
+	withoutSharedQueue(t, cluster.URL(1), "old", func() { cluster.Start(3) })
+}
+
+// The ways in which workers of eventsource-py publish, by its guide and by its event bus.
+func TestTopicOfRecognizesMessagesWithoutTheirRoutingKeys(t *testing.T) {
+	broker := shared(t).URL(1)
+	for what, way := range map[string]struct{ kind, key, envelope string }{
+		"fanout":     {amqp.ExchangeFanout, "", "%s"},
+		"topic":      {amqp.ExchangeTopic, "", `{"notification":%s}`},
+		"class name": {amqp.ExchangeTopic, coordination.TopicPrefix + ".MessageSent", `{"message":%s}`},
+	} {
+		t.Run(what, func(t *testing.T) {
+			name, w := strings.ReplaceAll(unique(t), "/", "."), newWorker(t, broker)
+			require.NoError(t, w.ch.ExchangeDeclare(name, way.kind, true, false, false, false, nil))
+			r := up(t, broker, name, "replica-a", nil)
+			for _, body := range [][]byte{
+				[]byte(`{"order":1}`), []byte("{"), beat("w"), leaving("w"),
+				coordination.EncodeAssignment(fullAssignment()),
+			} {
+				w.publish(name, way.key, fmt.Appendf(nil, way.envelope, body))
+			}
+			await(t, "a heartbeat", r.heartbeats)
+			await(t, "a shutdown", r.shutdowns)
+			await(t, "an assignment", r.assignments)
+			assert.Equal(t, Stats{Consumed: 3, Unrecognized: 2}, r.Stats())
+			assert.Equal(t, 1, strings.Count(r.log.String(), "ignoring a message"))
+		})
+	}
+}

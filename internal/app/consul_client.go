@@ -1,0 +1,75 @@
+package app
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+)
+
+// newConsulTransport has a connection for every request that store and elector make at a time, so that a renewal waits
+// for no other.
+func newConsulTransport(local *localAddress) *http.Transport {
+	return &http.Transport{
+		DialContext: local.noting((&net.Dialer{
+			Timeout: 2 * time.Second, KeepAlive: 5 * time.Second,
+		}).DialContext),
+		TLSHandshakeTimeout:   2 * time.Second,
+		MaxIdleConnsPerHost:   16,
+		IdleConnTimeout:       time.Minute,
+		ExpectContinueTimeout: time.Second,
+	}
+}
+
+// newConsulClient also returns the configuration, which the library completes from the environment.
+func newConsulClient(o *Options, transport *http.Transport) (*api.Client, *api.Config, error) {
+	config := &api.Config{
+		Address: bracketed(o.Consul.Addr), Transport: transport,
+		TLSConfig: api.TLSConfig{CAFile: o.Consul.CAFile, CertFile: o.Consul.CertFile, KeyFile: o.Consul.KeyFile},
+	}
+	client, err := api.NewClient(config)
+	if err != nil || o.Consul.TokenFile == "" {
+		return client, config, err
+	}
+	token := &consulToken{file: o.Consul.TokenFile, next: config.HttpClient.Transport}
+	config.HttpClient.Transport = token
+	return client, config, token.read()
+}
+
+// consulToken sends the token of a file. It reads the file again each second, because tokens expire and are rotated.
+type consulToken struct {
+	file   string
+	next   http.RoundTripper
+	token  atomic.Pointer[string]
+	readAt atomic.Pointer[time.Time]
+}
+
+func (c *consulToken) read() error {
+	c.readAt.Store(new(time.Now()))
+	text, err := os.ReadFile(c.file)
+	if err != nil {
+		return fmt.Errorf("consul-token-file: %w", err)
+	}
+	token := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
+	if token == "" {
+		return errors.New("consul-token-file: " + c.file + " is empty, it must hold a token")
+	}
+	c.token.Store(&token)
+	return nil
+}
+
+// RoundTrip implements http.RoundTripper.
+func (c *consulToken) RoundTrip(r *http.Request) (*http.Response, error) {
+	if time.Since(*c.readAt.Load()) >= time.Second {
+		_ = c.read() // while the file is being replaced, the last token stays in use
+	}
+	r = r.Clone(r.Context())
+	r.Header.Set("X-Consul-Token", *c.token.Load())
+	return c.next.RoundTrip(r)
+}

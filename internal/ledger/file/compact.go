@@ -1,0 +1,53 @@
+package file
+
+import (
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+const (
+	// worthCompacting is the least free space for which the file is copied.
+	worthCompacting = 16 << 20
+	// quickToCopy is the most data that is copied while requests wait. More is copied only when a term begins.
+	quickToCopy = 32 << 20
+)
+
+// compact replaces a file that is three quarters free by a copy, if at most most bytes are in use. bbolt never shrinks
+// a file, and writes the list of its free pages with every commit. After a failure, such as a full disk, the old file
+// stays in use until the next term.
+func (s *Store) compact(most int64) {
+	free, size := int64(s.db.Stats().FreeAlloc), int64(0)
+	if s.cramped || free < worthCompacting ||
+		s.db.View(func(tx *bolt.Tx) error { size = tx.Size(); return nil }) != nil {
+		return
+	}
+	if used := size - free; used > most || 3*used > free {
+		return
+	}
+	var smaller *bolt.DB
+	err := s.dir.Replace(func(path string) (err error) {
+		if smaller, err = openDatabase(path, time.Second); err != nil {
+			return err
+		}
+		return bolt.Compact(smaller, s.db, quickToCopy)
+	})
+	unused := smaller
+	if s.cramped = err != nil; err == nil {
+		s.db, unused, s.moved = smaller, s.db, true
+	}
+	if unused != nil {
+		_ = unused.Close() // its file is removed already
+	}
+}
+
+// update is a transaction that is durable when it returns: a crash must not bring the replaced file back.
+func (s *Store) update(change func(*bolt.Tx) error) error {
+	if s.moved {
+		if err := s.dir.Sync(); err != nil {
+			return err
+		}
+		s.moved = false
+	}
+	return s.db.Update(change)
+}
