@@ -20,6 +20,7 @@ COPY --from=build /out/coordsvc /coordsvc
 COPY --from=build --chown=65532:65532 /out/data /data
 USER 65532:65532
 ENV COORDSVC_DATA_DIR=/data
+# Reachable only with COORDSVC_LISTEN=0.0.0.0:8080, which needs COORDSVC_AUTH_FILE or COORDSVC_INSECURE_NO_AUTH.
 EXPOSE 8080
 HEALTHCHECK --interval=10s --timeout=3s --start-period=10s CMD ["/coordsvc", "healthcheck"]
 ENTRYPOINT ["/coordsvc"]

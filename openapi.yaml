@@ -279,7 +279,7 @@ paths:
         A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
         one that is over is taken for when the notice was given, and counts from there, with a second left at least.
 
-        One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+        One call announces at most 250 peers; `more` tells whether there may be others.
         Calling again does the rest of more than 250; `group` narrows the search.
       requestBody:
         required: true
@@ -1668,12 +1668,47 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/groups:
+    get:
+      tags: [peers]
+      operationId: listGroups
+      summary: List groups with their counts
+      description: The groups of the summary, by name and in pages.
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of groups.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/GroupList'}
+              examples:
+                page:
+                  value:
+                    items:
+                      - group: orders
+                        peers: {healthy: 11, stale: 0, draining: 1, terminated: 0, unknown: 0, total: 12, overdue: 0, stuck: 0, flapping: 0}
+                        open_orphans: 2
+                        conflicts: 0
+                        heartbeat_timeout_seconds: 15
+                        mass_staleness_until: null
+                        shared_subscriptions: false
+                    next_cursor: null
+                    total: 1
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/summary:
     get:
       tags: [peers]
       operationId: getSummary
       summary: Counts at a glance
-      description: Costs the same however many peers there are.
+      description: Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
       responses:
         '200':
           description: Counts by group and status, open orphans, and the health of the parts.
@@ -1724,7 +1759,8 @@ paths:
         event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
         event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
         position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-        15 s keeps proxies awake. A client that reads too slowly is cut off and resumes by itself.
+        15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
+        gives up after any status but 200, such as 503 during a change of leader: create a new one then.
       parameters:
         - name: type
           in: query
@@ -1869,7 +1905,7 @@ paths:
               summary: What your endpoint receives
               description: |
                 The body is the event. Answer 2xx within 15 s. A redirect is a failure. 410 disables the webhook; 429 and
-                503 may carry Retry-After; anything else is tried again at 1 s, 5 s, 15 s, 30 s, 1 min, 5 min, 30 min,
+                502 to 504 may carry Retry-After; anything else is tried again at 1 s, 5 s, 15 s, 30 s, 1 min, 5 min, 30 min,
                 2 h, 5 h, 10 h, 14 h, 20 h and 24 h, with jitter, unless configured otherwise.
               parameters:
                 - name: webhook-id
@@ -2648,8 +2684,7 @@ components:
           format: int64
           nullable: true
           minimum: 0
-          default: 0
-          description: Units of work that the peer is busy with.
+          description: Units of work that the peer is busy with. Leave it out if unknown, because 0 can end a drain.
         is_leader:
           type: boolean
           nullable: true
@@ -2800,8 +2835,9 @@ components:
           nullable: true
           minimum: 0
           maximum: 86400
-          default: 30
-          description: How long the drain takes, from arrival. At most `max_drain` (24 h unless configured).
+          description: |
+            How long the drain takes, from arrival. At most `max_drain` (24 h unless configured). If neither this nor
+            `expected_completion_at` is given, the drain takes 30 s.
         initiated_at:
           type: string
           format: date-time
@@ -3376,6 +3412,16 @@ components:
             At most so long until somebody else can acquire it, by this replica's clock. Not for the holder: that
             counts from when it sent its request.
         version: {type: string, description: 'For the parameter of the same name.'}
+    GroupList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The groups of this page.
+          items: {$ref: '#/components/schemas/GroupSummary'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many groups have peers.'}
     ElectionList:
       type: object
       required: [items, next_cursor, total]

@@ -847,6 +847,18 @@ type FieldError struct {
 	Pointer string `json:"pointer"`
 }
 
+// GroupList defines model for GroupList.
+type GroupList struct {
+	// Items The groups of this page.
+	Items []GroupSummary `json:"items"`
+
+	// NextCursor Pass it as `cursor` for the next page; null on the last.
+	NextCursor *string `json:"next_cursor"`
+
+	// Total How many groups have peers.
+	Total int `json:"total"`
+}
+
 // GroupSummary defines model for GroupSummary.
 type GroupSummary struct {
 	// Conflicts Subscriptions that more than one healthy peer reports.
@@ -956,7 +968,7 @@ type HeartbeatRequest struct {
 	// Group The workload; its peers share subscriptions.
 	Group *string `json:"group,omitempty"`
 
-	// InFlightCount Units of work that the peer is busy with.
+	// InFlightCount Units of work that the peer is busy with. Leave it out if unknown, because 0 can end a drain.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
 	// Incarnation New for every process start (a UUID, a start time); tells a restart under the same id.
@@ -1449,7 +1461,8 @@ type ShutdownReplyOutcome string
 
 // ShutdownRequest defines model for ShutdownRequest.
 type ShutdownRequest struct {
-	// DrainTimeoutSeconds How long the drain takes, from arrival. At most `max_drain` (24 h unless configured).
+	// DrainTimeoutSeconds How long the drain takes, from arrival. At most `max_drain` (24 h unless configured). If neither this nor
+	// `expected_completion_at` is given, the drain takes 30 s.
 	DrainTimeoutSeconds *float64 `json:"drain_timeout_seconds,omitempty"`
 
 	// ExpectedCompletionAt When the peer will be gone, in its own clock, with an offset. Not together with `drain_timeout_seconds`.
@@ -1960,6 +1973,15 @@ type ListEventsParams struct {
 // ListEventsParamsOrder defines parameters for ListEvents.
 type ListEventsParamsOrder string
 
+// ListGroupsParams defines parameters for ListGroups.
+type ListGroupsParams struct {
+	// Limit Records a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Cursor `next_cursor` of the page before.
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+}
+
 // GetOrphanedSubscriptionsParams defines parameters for GetOrphanedSubscriptions.
 type GetOrphanedSubscriptionsParams struct {
 	// Group The group that the name in the path belongs to.
@@ -2469,10 +2491,18 @@ type ClientInterface interface {
 	// event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
 	// event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
 	// position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-	// 15 s keeps proxies awake. A client that reads too slowly is cut off and resumes by itself.
+	// 15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
+	// gives up after any status but 200, such as 503 during a change of leader: create a new one then.
 	//
 	// Corresponds with GET /v1/events (the `ListEvents` operationId).
 	ListEvents(ctx context.Context, params *ListEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListGroups List groups with their counts
+	//
+	// The groups of the summary, by name and in pages.
+	//
+	// Corresponds with GET /v1/groups (the `ListGroups` operationId).
+	ListGroups(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PostHeartbeatWithBody Report that a peer is alive
 	//
@@ -2541,7 +2571,7 @@ type ClientInterface interface {
 	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
 	// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
 	//
-	// One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+	// One call announces at most 250 peers; `more` tells whether there may be others.
 	// Calling again does the rest of more than 250; `group` narrows the search.
 	//
 	// Takes any type of body and a specified content type.
@@ -2566,7 +2596,7 @@ type ClientInterface interface {
 	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
 	// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
 	//
-	// One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+	// One call announces at most 250 peers; `more` tells whether there may be others.
 	// Calling again does the rest of more than 250; `group` narrows the search.
 	//
 	// Takes a body of the `application/json` content type.
@@ -2820,7 +2850,7 @@ type ClientInterface interface {
 
 	// GetSummary Counts at a glance
 	//
-	// Costs the same however many peers there are.
+	// Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
 	//
 	// Corresponds with GET /v1/summary (the `GetSummary` operationId).
 	GetSummary(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3378,11 +3408,29 @@ func (c *Client) RenewElection(ctx context.Context, name ElectionPath, params *R
 // event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
 // event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
 // position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-// 15 s keeps proxies awake. A client that reads too slowly is cut off and resumes by itself.
+// 15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
+// gives up after any status but 200, such as 503 during a change of leader: create a new one then.
 //
 // Corresponds with GET /v1/events (the `ListEvents` operationId).
 func (c *Client) ListEvents(ctx context.Context, params *ListEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListEventsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListGroups List groups with their counts
+//
+// The groups of the summary, by name and in pages.
+//
+// Corresponds with GET /v1/groups (the `ListGroups` operationId).
+func (c *Client) ListGroups(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListGroupsRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -3500,7 +3548,7 @@ func (c *Client) PostHeartbeatBatch(ctx context.Context, body PostHeartbeatBatch
 // A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
 // one that is over is taken for when the notice was given, and counts from there, with a second left at least.
 //
-// One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+// One call announces at most 250 peers; `more` tells whether there may be others.
 // Calling again does the rest of more than 250; `group` narrows the search.
 //
 // Takes any type of body and a specified content type.
@@ -3535,7 +3583,7 @@ func (c *Client) PostNodeTerminationWithBody(ctx context.Context, contentType st
 // A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
 // one that is over is taken for when the notice was given, and counts from there, with a second left at least.
 //
-// One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+// One call announces at most 250 peers; `more` tells whether there may be others.
 // Calling again does the rest of more than 250; `group` narrows the search.
 //
 // Takes a body of the `application/json` content type.
@@ -4069,7 +4117,7 @@ func (c *Client) GetSilence(ctx context.Context, id IDPath, reqEditors ...Reques
 
 // GetSummary Counts at a glance
 //
-// Costs the same however many peers there are.
+// Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
 //
 // Corresponds with GET /v1/summary (the `GetSummary` operationId).
 func (c *Client) GetSummary(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5449,6 +5497,72 @@ func NewListEventsRequest(server string, params *ListEventsParams) (*http.Reques
 			req.Header.Set("Last-Event-ID", headerParam0)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewListGroupsRequest constructs an http.Request for the ListGroups method
+func NewListGroupsRequest(server string, params *ListGroupsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/groups")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Cursor != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "cursor", *params.Cursor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -7533,12 +7647,22 @@ type ClientWithResponsesInterface interface {
 	// event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
 	// event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
 	// position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-	// 15 s keeps proxies awake. A client that reads too slowly is cut off and resumes by itself.
+	// 15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
+	// gives up after any status but 200, such as 503 during a change of leader: create a new one then.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/events (the `ListEvents` operationId).
 	ListEventsWithResponse(ctx context.Context, params *ListEventsParams, reqEditors ...RequestEditorFn) (*ListEventsResponse, error)
+
+	// ListGroupsWithResponse List groups with their counts
+	//
+	// The groups of the summary, by name and in pages.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/groups (the `ListGroups` operationId).
+	ListGroupsWithResponse(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*ListGroupsResponse, error)
 
 	// PostHeartbeatWithBodyWithResponse Report that a peer is alive
 	//
@@ -7607,7 +7731,7 @@ type ClientWithResponsesInterface interface {
 	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
 	// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
 	//
-	// One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+	// One call announces at most 250 peers; `more` tells whether there may be others.
 	// Calling again does the rest of more than 250; `group` narrows the search.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -7632,7 +7756,7 @@ type ClientWithResponsesInterface interface {
 	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
 	// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
 	//
-	// One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+	// One call announces at most 250 peers; `more` tells whether there may be others.
 	// Calling again does the rest of more than 250; `group` narrows the search.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -7920,7 +8044,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetSummaryWithResponse Counts at a glance
 	//
-	// Costs the same however many peers there are.
+	// Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -10180,6 +10304,117 @@ func (r ListEventsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListEventsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ListGroupsResponse401Headers the declared response headers of an HTTP 401 response for ListGroups
+type ListGroupsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ListGroupsResponse429Headers the declared response headers of an HTTP 429 response for ListGroups
+type ListGroupsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ListGroupsResponse503Headers the declared response headers of an HTTP 503 response for ListGroups
+type ListGroupsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ListGroupsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GroupList
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ListGroupsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ListGroupsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ListGroupsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListGroupsResponse) GetJSON200() *GroupList {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ListGroupsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListGroupsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ListGroupsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ListGroupsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ListGroupsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ListGroupsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ListGroupsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ListGroupsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListGroupsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListGroupsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListGroupsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -14664,7 +14899,8 @@ func (c *ClientWithResponses) RenewElectionWithResponse(ctx context.Context, nam
 // event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
 // event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
 // position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-// 15 s keeps proxies awake. A client that reads too slowly is cut off and resumes by itself.
+// 15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
+// gives up after any status but 200, such as 503 during a change of leader: create a new one then.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14675,6 +14911,21 @@ func (c *ClientWithResponses) ListEventsWithResponse(ctx context.Context, params
 		return nil, err
 	}
 	return ParseListEventsResponse(rsp)
+}
+
+// ListGroupsWithResponse List groups with their counts
+//
+// The groups of the summary, by name and in pages.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/groups (the `ListGroups` operationId).
+func (c *ClientWithResponses) ListGroupsWithResponse(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*ListGroupsResponse, error) {
+	rsp, err := c.ListGroups(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListGroupsResponse(rsp)
 }
 
 // PostHeartbeatWithBodyWithResponse Report that a peer is alive
@@ -14768,7 +15019,7 @@ func (c *ClientWithResponses) PostHeartbeatBatchWithResponse(ctx context.Context
 // A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
 // one that is over is taken for when the notice was given, and counts from there, with a second left at least.
 //
-// One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+// One call announces at most 250 peers; `more` tells whether there may be others.
 // Calling again does the rest of more than 250; `group` narrows the search.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -14799,7 +15050,7 @@ func (c *ClientWithResponses) PostNodeTerminationWithBodyWithResponse(ctx contex
 // A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
 // one that is over is taken for when the notice was given, and counts from there, with a second left at least.
 //
-// One call announces at most 250 peers, and looks for them among at most 20,000; `more` tells whether there may be others.
+// One call announces at most 250 peers; `more` tells whether there may be others.
 // Calling again does the rest of more than 250; `group` narrows the search.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -15255,7 +15506,7 @@ func (c *ClientWithResponses) GetSilenceWithResponse(ctx context.Context, id IDP
 
 // GetSummaryWithResponse Counts at a glance
 //
-// Costs the same however many peers there are.
+// Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17528,6 +17779,114 @@ func ParseListEventsResponse(rsp *http.Response) (*ListEventsResponse, error) {
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers ListEventsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListGroupsResponse parses an HTTP response from a ListGroupsWithResponse call
+func ParseListGroupsResponse(rsp *http.Response) (*ListGroupsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListGroupsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GroupList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ListGroupsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ListGroupsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ListGroupsResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

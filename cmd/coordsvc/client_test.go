@@ -208,3 +208,14 @@ func TestHealthcheckAsksTheServiceBesideIt(t *testing.T) {
 	assert.Equal(t, "https://127.0.0.1:8443", fromListen(":8443", true))
 	assert.Empty(t, fromListen("", false))
 }
+
+func TestFieldsNameAnUnexpandedVariableAndAListInOneName(t *testing.T) {
+	s := newFakeService(t, answer{status: 200, body: `{}`})
+	code, _, errOut := execute(t, nil, "shutdown", "--server", s.URL, "--instance-id", "$(POD_NAME)")
+	assert.Equal(t, 2, code)
+	assert.Contains(t, errOut, "was not expanded")
+	code, _, errOut = execute(t, nil, "heartbeat", "--server", s.URL, "--instance-id", "w", "--subscription", " a,b\r")
+	assert.Equal(t, exitOK, code)
+	assert.Contains(t, errOut, "repeat --subscription")
+	assert.Equal(t, []map[string]any{{"instance_id": "w", "subscriptions": []any{"a,b"}}}, s.bodies)
+}

@@ -2,6 +2,8 @@ package main
 
 import (
 	"net/http"
+	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -28,11 +30,23 @@ func (p *peerFlags) register(cmd *cobra.Command) {
 	cmd.MarkFlagsMutuallyExclusive("subscription", "no-subscriptions")
 }
 
+var unexpanded = regexp.MustCompile(`\$\([A-Z_][A-Z0-9_]*\)`)
+
 // fields are those of the message; what was not given stays out, because an absent key means something
 // else than a zero.
 func (p *peerFlags) fields(cmd *cobra.Command) (map[string]any, error) {
 	if p.instanceID == "" {
 		return nil, usageError("--instance-id is missing")
+	}
+	for _, name := range append([]string{p.instanceID, p.group, p.incarnation}, p.subscriptions...) {
+		if unexpanded.MatchString(name) {
+			return nil, usageError(`%q was not expanded. Kubernetes does not do that in hooks: use sh -c and "$NAME"`, name)
+		}
+	}
+	for i, name := range p.subscriptions {
+		if p.subscriptions[i] = strings.TrimSpace(name); strings.Contains(name, ",") {
+			cmd.PrintErrf("coordsvc: %q is one subscription; repeat --subscription for several\n", name)
+		}
 	}
 	fields := map[string]any{"instance_id": p.instanceID}
 	if p.group != "" {

@@ -96,7 +96,7 @@ func TestDeclareSurvivesTheLossOfAQueuesNode(t *testing.T) {
 }
 
 // The ways in which workers of eventsource-py publish, by its guide and by its event bus.
-func TestTopicOfRecognizesMessagesWithoutTheirRoutingKeys(t *testing.T) {
+func TestTopicOfRecognisesMessagesWithoutTheirRoutingKeys(t *testing.T) {
 	broker := shared(t).URL(1)
 	for what, way := range map[string]struct{ kind, key, envelope string }{
 		"fanout":     {amqp.ExchangeFanout, "", "%s"},
@@ -116,7 +116,7 @@ func TestTopicOfRecognizesMessagesWithoutTheirRoutingKeys(t *testing.T) {
 			await(t, "a heartbeat", r.heartbeats)
 			await(t, "a shutdown", r.shutdowns)
 			await(t, "an assignment", r.assignments)
-			assert.Equal(t, Stats{Consumed: 3, Unrecognized: 2}, r.Stats())
+			assert.Equal(t, Stats{Consumed: 3, Unrecognised: 2}, r.Stats())
 			assert.Equal(t, 1, strings.Count(r.log.String(), "ignoring a message"))
 		})
 	}

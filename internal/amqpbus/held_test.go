@@ -105,7 +105,7 @@ func TestMessagesOfABoundExchangeBelongToItsGroup(t *testing.T) {
 			t.Errorf("heard %+v", got)
 		}
 	}
-	if s := r.Stats(); s.Poison+s.PoisonLost+s.Unrecognized != 0 {
+	if s := r.Stats(); s.Poison+s.PoisonLost+s.Unrecognised != 0 {
 		t.Errorf("counted %+v", s)
 	}
 }

@@ -71,7 +71,7 @@ func TestTheOriginalsMessagesAreUnderstood(t *testing.T) {
 	if messages < 30 {
 		t.Errorf("%d messages are recorded", messages)
 	}
-	if s := r.Stats(); s.Poison+s.PoisonLost+s.Unrecognized != 0 ||
+	if s := r.Stats(); s.Poison+s.PoisonLost+s.Unrecognised != 0 ||
 		len(r.heartbeats)+len(r.shutdowns)+len(r.assignments) != 0 {
 		t.Errorf("counted %+v", s)
 	}

@@ -79,7 +79,7 @@ func TestWhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) {
 			}
 		})
 	}
-	if s := b.Stats(); s.Unrecognized != 2 || s.Consumed != 0 || s.Poison != 0 {
+	if s := b.Stats(); s.Unrecognised != 2 || s.Consumed != 0 || s.Poison != 0 {
 		t.Errorf("counted %+v", s)
 	}
 }

@@ -58,7 +58,7 @@ func (c *consumer) stray(d *amqp.Delivery, shared bool) bool {
 		return false // somebody sent it here: it is poison
 	}
 	if !shared { // an exchange may carry a whole application's events, so these are no poison
-		n := c.bus.counts.unrecognized.Add(1)
+		n := c.bus.counts.unrecognised.Add(1)
 		c.bus.eachMinute.Do(func() {
 			c.bus.options.Logger.Warn("ignoring a message that is no heartbeat, shutdown notification or assignment",
 				"exchange", d.Exchange, "routing_key", d.RoutingKey, "ignored_total", n)

@@ -133,7 +133,7 @@ func TestOnlyProbesNeedNoToken(t *testing.T) {
 		} {
 			r := g.want(want, at[0], at[1], fields{}, header...)
 			if want == http.StatusUnauthorized {
-				assert.Equal(t, `Bearer realm="coordsvc"`, r.header.Get("WWW-Authenticate"))
+				assert.Regexp(t, `^Bearer realm="coordsvc"(, error="invalid_token")?$`, r.header.Get("WWW-Authenticate"))
 				assert.NotContains(t, string(r.body), "00000000")
 			}
 		}
@@ -163,6 +163,7 @@ func TestWhatScopesAreWorth(t *testing.T) {
 		"PostHeartbeat": "worker operator admin", "PostShutdown": "worker operator admin",
 		"CreateClaim": "worker operator admin", "AcquireElection": "worker operator admin",
 		"ListPeers": "worker viewer operator admin", "GetSummary": "viewer operator admin",
+		"ListGroups": "viewer operator admin",
 		"ListEvents": "viewer operator admin", "GetMetrics": "viewer operator admin",
 		"ListWebhooks": "viewer operator admin", "DeletePeer": "operator admin", "DismissOrphan": "operator admin",
 		"CreateAssignment": "operator admin", "HandOffLeadership": "operator admin", "CreateWebhook": "admin",

@@ -341,6 +341,7 @@ func tourReads(h *harness, orphanID, claimID string) {
 	assert.Equal(t, 1, peers.Total)
 
 	var s apigen.Summary
+	h.want(200, "GET", "/v1/groups", nil)
 	h.want(200, "GET", "/v1/summary", nil).decode(t, &s)
 	assert.Equal(t, 4, s.Peers.Healthy)
 	assert.Equal(t, 1, s.Peers.Terminated)

@@ -13,6 +13,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -149,6 +150,12 @@ func (a *API) serve(w *recorder, r *http.Request) {
 			"The query is not percent-encoded as it should be."), err)
 		return
 	}
+	if strings.HasPrefix(r.URL.Path, "//") && isAPI(r.URL.Path[1:]) {
+		out := a.answerTo(echo.ErrNotFound)
+		out.problem.Detail = new("The path begins with two slashes. Remove the slash at the end of the base URL.")
+		a.send(w, r, out, echo.ErrNotFound)
+		return
+	}
 	if a.opts.Web != nil && !isAPI(r.URL.Path) {
 		a.opts.Web.ServeHTTP(w, r)
 		return
@@ -174,6 +181,11 @@ func (a *API) route(w *recorder, r *http.Request) {
 	}
 	a.router.Router().Find(r.Method, path, c)
 	w.route = c.Path()
+	if methods, refused := c.Get(echo.ContextKeyHeaderAllow).(string); refused && r.Method == http.MethodOptions {
+		w.Header().Set("Allow", allowed(methods))
+		w.WriteHeader(http.StatusNoContent)
+		return
+	}
 	if err := c.Handler()(c); err != nil {
 		a.handleError(err, c)
 	}
@@ -241,7 +253,12 @@ func allowed(methods string) string {
 }
 
 func (a *API) refuseCrossSite(w http.ResponseWriter, r *http.Request, cause error) {
-	const title, detail = "Cross-site requests are refused", "The request comes from another origin."
+	const title = "Cross-site requests are refused"
+	detail := "The request comes from another origin."
+	if r.Header.Get("Sec-Fetch-Site") == "" { // over plain HTTP the Host header decides
+		detail += " Behind a proxy, pass the Host header on (nginx: proxy_set_header Host $http_host)," +
+			" or set X-Forwarded-Host and --trusted-proxies."
+	}
 	a.send(w, r, newAnswer(http.StatusForbidden, "cross-site", title, detail), cause)
 }
 
@@ -253,6 +270,12 @@ func (a *API) refuse(w http.ResponseWriter, r *http.Request, err error) {
 func (a *API) send(w http.ResponseWriter, r *http.Request, out answer, cause error) {
 	if errors.Is(cause, service.ErrNotLeading) {
 		a.opts.MarkUnbegun(w)
+	}
+	if _, sent := auth.FromHeader(r.Header.Get("Authorization")); sent && out.challenge != "" {
+		out.challenge += `, error="invalid_token"` // RFC 6750, section 3.1
+	}
+	if out.problem.Status == http.StatusUnsupportedMediaType && r.Header.Get("Content-Encoding") != "" {
+		w.Header().Set("Accept-Encoding", "identity") // RFC 9110, section 15.5.16
 	}
 	a.logFailure(r, cause, out.problem.Status)
 	if err := out.write(w); err != nil {

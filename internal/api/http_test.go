@@ -91,7 +91,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 		"a method nobody knows":        {"BREW", "/v1/heartbeats", 405, "OPTIONS, POST"},
 		"reading what is written":      {"GET", "/v1/heartbeats", 405, "OPTIONS, POST"},
 		"writing what is read":         {"POST", "/v1/summary", 405, "OPTIONS, GET, HEAD"},
-		"options":                      {"OPTIONS", "/v1/peers", 204, "OPTIONS, GET"},
+		"options":                      {"OPTIONS", "/v1/peers", 204, "OPTIONS, GET, HEAD"},
 		"head":                         {"HEAD", "/v1/peers", 200, ""},
 		"head of what cannot be read":  {"HEAD", "/v1/heartbeats", 405, "OPTIONS, POST"},
 		"head of nothing":              {"HEAD", "/v1/nothing", 404, ""},

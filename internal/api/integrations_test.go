@@ -177,3 +177,11 @@ func TestWhatIsNotDurableIsNotAnswered(t *testing.T) {
 	h.want(202, "POST", nth, spot).decode(t, &reply)
 	assert.Len(t, reply.Drained, 1)
 }
+
+func TestPostNodeTerminationFallsBackToTheInstanceID(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a","labels":{"node":"i-0b66","ec2_instance_id":"i-0b66"}}`)
+	h.want(202, "POST", nth, `{"kind":"SQS_TERMINATE","node_name":"ip-10-0-3-17.internal","ec2_instance_id":"i-0b66"}`)
+	assert.Equal(t, apigen.PeerStatusDraining, h.peer("default", "a").Status)
+}

@@ -92,6 +92,7 @@ func accessRules() map[string]access {
 
 		opEvents:         {viewer, aGroup},
 		opMetrics:        {viewer, everything},
+		"ListGroups":     {viewer, everything},
 		"GetSummary":     {viewer, everything},
 		"ListPlans":      {viewer, aGroup},
 		"GetPlan":        {viewer, aGroup},

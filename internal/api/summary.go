@@ -28,6 +28,23 @@ func (h *handlers) GetSummary(
 	}, nil
 }
 
+// ListGroups implements apigen.StrictServerInterface.
+func (h *handlers) ListGroups(
+	_ context.Context, r apigen.ListGroupsRequestObject,
+) (apigen.ListGroupsResponseObject, error) {
+	at, err := page(r.Params.Limit, r.Params.Cursor)
+	if err != nil {
+		return nil, err
+	}
+	list, err := h.service.Groups(at)
+	if err != nil {
+		return nil, err
+	}
+	return apigen.ListGroups200JSONResponse{
+		Items: each(list.Items, groupSummary), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
+	}, nil
+}
+
 func replica(r service.ReplicaView) apigen.Replica {
 	return apigen.Replica{
 		Identity: r.Identity, URL: textOrNull(r.URL), Version: textOrNull(r.Version),

@@ -2,8 +2,11 @@ package api
 
 import (
 	"net/http"
+	"net/url"
+	"strconv"
 	"strings"
 
+	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/propagation"
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
@@ -34,16 +37,37 @@ func (a *API) begin(r *http.Request) (*http.Request, trace.Span) {
 	if login.OverTLS(r) {
 		scheme = "https"
 	}
-	ctx, span := a.opts.Tracer.Start(ctx, r.Method, trace.WithSpanKind(trace.SpanKindServer), trace.WithAttributes(
+	name, host := spanMethod(r.Method), url.URL{Host: r.Host}
+	about := []attribute.KeyValue{
 		semconv.HTTPRequestMethodKey.String(r.Method), semconv.URLPath(r.URL.Path), semconv.URLScheme(scheme),
-		semconv.ServerAddress(r.Host), semconv.UserAgentOriginal(r.UserAgent())))
+		semconv.ServerAddress(host.Hostname()), semconv.UserAgentOriginal(r.UserAgent()),
+	}
+	if port, err := strconv.Atoi(host.Port()); err == nil {
+		about = append(about, semconv.ServerPort(port))
+	}
+	if name == otherMethod {
+		about = append(about[1:], semconv.HTTPRequestMethodOther, semconv.HTTPRequestMethodOriginal(r.Method))
+	}
+	ctx, span := a.opts.Tracer.Start(ctx, name, trace.WithSpanKind(trace.SpanKindServer),
+		trace.WithAttributes(about...))
 	return r.WithContext(ctx), span
+}
+
+const otherMethod = "HTTP"
+
+// spanMethod keeps callers from naming spans.
+func spanMethod(method string) string {
+	switch method {
+	case "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "CONNECT", "TRACE":
+		return method
+	}
+	return otherMethod
 }
 
 // endSpan names the span after the route, never after the path: ids stand in that.
 func endSpan(span trace.Span, method string, w *recorder) {
 	if w.route != "" {
-		span.SetName(method + " " + w.route)
+		span.SetName(spanMethod(method) + " " + w.route)
 		span.SetAttributes(semconv.HTTPRoute(w.route))
 	}
 	span.SetAttributes(semconv.HTTPResponseStatusCode(w.status))

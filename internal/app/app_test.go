@@ -160,8 +160,8 @@ func TestMetricsShowWhatTheServiceDoes(t *testing.T) {
 		`coordsvc_leader 1`,
 		`coordsvc_part_ready{part="store"} 1`,
 		`coordsvc_webhook_queue_depth 0`,
-		`http_server_request_duration_seconds_count{http_route="/v1/heartbeats",method="POST",status="200"} 1`,
-		`http_server_request_duration_seconds_count{http_route="/v1/shutdowns",method="POST",status="202"} 1`,
+		`http_server_request_duration_seconds_count{http_request_method="POST",http_response_status_code="200",http_route="/v1/heartbeats",method="POST",status="200",url_scheme="http"} 1`,
+		`http_server_request_duration_seconds_count{http_request_method="POST",http_response_status_code="202",http_route="/v1/shutdowns",method="POST",status="202",url_scheme="http"} 1`,
 	} {
 		assert.Contains(t, text, "\n"+want+"\n")
 	}

@@ -91,7 +91,7 @@ func (e *engines) openRabbitMQ(o *Options, log *slog.Logger) error {
 		s := bus.Stats()
 		return busStats{dropped: s.Dropped, messages: map[string]uint64{
 			"published": s.Published, "confirmed": s.Confirmed, "refused": s.Refused, "consumed": s.Consumed,
-			"own": s.Own, "poison": s.Poison, "poison_lost": s.PoisonLost, "unrecognized": s.Unrecognized,
+			"own": s.Own, "poison": s.Poison, "poison_lost": s.PoisonLost, "unrecognised": s.Unrecognised,
 		}}
 	}
 	return nil

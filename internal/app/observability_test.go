@@ -31,12 +31,13 @@ func TestEveryMetricOfTheAlertsAndTheDashboardIsExported(t *testing.T) {
 					continue
 				}
 				for _, l := range labels {
-					assert.Contains(t, append(known[metric], "job", "instance"), l, "%s: %s has no such label: %s",
+					assert.Contains(t, append(known[metric], "job", "namespace", "instance"), l,
+						"%s: %s has no such label: %s",
 						where, metric, expr)
 				}
 			}
 			for _, l := range q.grouped {
-				assert.True(t, l == "job" || l == "instance" || q.anyHas(known, l),
+				assert.True(t, l == "job" || l == "namespace" || l == "instance" || q.anyHas(known, l),
 					"%s: grouped by %s, which none of its metrics has: %s", where, l, expr)
 			}
 		}

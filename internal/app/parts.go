@@ -84,6 +84,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	p.stopping = make(chan struct{})
 	p.url = cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/")
 	p.metrics, err = telemetry.NewMetrics(telemetry.Options{
+		Scheme:  o.scheme(),
 		Version: o.Build.Version, Revision: o.Build.Revision, GoVersion: o.Build.GoVersion,
 		EventTypes: eventTypes(), DropReasons: dropReasons(), RefusalReasons: auth.RefusalReasons(),
 		AttemptOutcomes: attemptOutcomes(), Logger: log,

@@ -88,11 +88,11 @@ func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 
 // modeWarnings tells of a file that others than its owner can read or write. Windows has no such modes.
 func modeWarnings(path string, mode fs.FileMode) []string {
-	if runtime.GOOS == "windows" || mode.Perm()&0o077 == 0 {
+	if runtime.GOOS == "windows" || mode.Perm()&0o037 == 0 {
 		return nil
 	}
 	return []string{
-		fmt.Sprintf("%s has mode %04o: others than its owner can read or change it; make it 0600", path, mode.Perm()),
+		fmt.Sprintf("%s has mode %04o: other users can read or change it; make it 0600, or 0640 for a group", path, mode.Perm()),
 	}
 }
 

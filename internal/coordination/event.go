@@ -168,6 +168,13 @@ type orphanData struct {
 // MarshalJSON writes the one public form of an event.
 func (e Event) MarshalJSON() ([]byte, error) {
 	type plain Event
+	// The contract promises microseconds, which is all that parsers such as Python's take.
+	e.Timestamp = e.Timestamp.Truncate(time.Microsecond)
+	for _, at := range []**time.Time{&e.Data.Deadline, &e.Data.LastSeen, &e.Data.HeldUntil, &e.Data.ProgressAt} {
+		if *at != nil {
+			*at = new((*at).Truncate(time.Microsecond))
+		}
+	}
 	if !strings.HasPrefix(string(e.Type), "orphan.") {
 		return json.Marshal(plain(e))
 	}

@@ -29,10 +29,15 @@ func (c *Coordinator) DrainNode(ctx context.Context, n service.NodeNotice) (serv
 	if err != nil || n.Intent == "" {
 		return service.NodeDrain{}, err
 	}
-	found, err := c.Peers(service.PeerQuery{
+	q := service.PeerQuery{
 		Page: service.Page{Limit: maxNodePeers}, Group: n.Group, Labels: map[string]string{nodeLabel: n.Node},
 		Status: []coordination.Status{coordination.StatusHealthy, coordination.StatusUnknown},
-	})
+	}
+	found, err := c.Peers(q)
+	if err == nil && found.Total == 0 && n.InstanceID != "" { // the handler's queue mode may not know the node's name
+		q.Labels = map[string]string{"ec2_instance_id": n.InstanceID}
+		found, err = c.Peers(q)
+	}
 	if err != nil {
 		return service.NodeDrain{}, err
 	}

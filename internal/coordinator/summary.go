@@ -62,6 +62,16 @@ func (c *Coordinator) Summary() service.Summary {
 	return c.summary(v, slices.Collect(v.Peers.Groups()))
 }
 
+// Groups pages the groups of Summary.
+func (c *Coordinator) Groups(p service.Page) (service.List[service.GroupSummary], error) {
+	v := c.View()
+	list := listing[string, service.GroupSummary]{
+		kind: "g", of: v.Peers.GroupList(),
+		show: func(group string) service.GroupSummary { return c.groupSummary(v, group) },
+	}
+	return list.page(p)
+}
+
 // troubledGroups is how many groups with conflicts Glance adds, and how many with mass staleness.
 const troubledGroups = 20
 

@@ -2,9 +2,11 @@ package login
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
@@ -97,7 +99,10 @@ func (g *Gate) Renew(w http.ResponseWriter, r *http.Request) {
 
 // Logout takes the session from the browser.
 func (g *Gate) Logout(w http.ResponseWriter, r *http.Request) {
-	http.SetCookie(w, cookie(r, "", -1))
+	http.SetCookie(w, cookie(r, nil, "", -1))
+	if key, err := g.opts.Key(r.Context()); err == nil { // a service without its key has no sessions
+		http.SetCookie(w, cookie(r, key, "", -1))
+	}
 }
 
 func (g *Gate) give(w http.ResponseWriter, r *http.Request, s session) error {
@@ -106,20 +111,23 @@ func (g *Gate) give(w http.ResponseWriter, r *http.Request, s session) error {
 		return fmt.Errorf("sign the session: %w", err)
 	}
 	// The browser forgets it with the session; the server does not rely on it.
-	http.SetCookie(w, cookie(r, s.sign(key), int(s.began.Add(Absolute).Sub(g.opts.Now()).Seconds())))
+	http.SetCookie(w, cookie(r, key, s.sign(key), int(s.began.Add(Absolute).Sub(g.opts.Now()).Seconds())))
 	return nil
 }
 
 func (g *Gate) session(r *http.Request) (session, bool) {
-	c, err := r.Cookie(cookieName(r))
-	if err != nil {
+	if !strings.Contains(strings.Join(r.Header.Values("Cookie"), ";"), plainName) {
 		return session{}, false
 	}
 	key, err := g.opts.Key(r.Context())
 	if err != nil {
 		return session{}, false
 	}
-	s, ok := readSession(c.Value, key)
+	sent := append(r.CookiesNamed(cookieName(r, key)), r.CookiesNamed(cookieName(r, nil))...)
+	if len(sent) == 0 {
+		return session{}, false
+	}
+	s, ok := readSession(sent[0].Value, key)
 	now := g.opts.Now()
 	return s, ok && !now.Before(s.began.Add(-time.Minute)) && now.Before(s.began.Add(Absolute)) &&
 		now.Before(s.used.Add(Idle))
@@ -131,17 +139,23 @@ const (
 	plainName  = "coordsvc_session"
 )
 
-func cookieName(r *http.Request) string {
+// cookieName differs between installations, because browsers share cookies among the ports of a host. Without a key it
+// is the name that older versions set.
+func cookieName(r *http.Request, key []byte) string {
+	name := plainName
 	if OverTLS(r) {
-		return secureName
+		name = secureName
 	}
-	return plainName
+	if key == nil {
+		return name
+	}
+	return fmt.Sprintf("%s_%.4x", name, sha256.Sum256(key))
 }
 
-func cookie(r *http.Request, value string, maxAge int) *http.Cookie {
+func cookie(r *http.Request, key []byte, value string, maxAge int) *http.Cookie {
 	//nolint:gosec // G124: over TLS it is secure; without, no browser would take it.
 	return &http.Cookie{
-		Name: cookieName(r), Value: value, MaxAge: maxAge, Path: "/", HttpOnly: true, Secure: OverTLS(r),
+		Name: cookieName(r, key), Value: value, MaxAge: maxAge, Path: "/", HttpOnly: true, Secure: OverTLS(r),
 		SameSite: http.SameSiteLaxMode,
 	}
 }

@@ -184,6 +184,16 @@ func TestLoggingOutTakesTheCookie(t *testing.T) {
 	c := w.Result().Cookies()[0]
 	assert.Negative(t, c.MaxAge)
 	assert.Equal(t, secureName, c.Name)
+	assert.Equal(t, s.login(t, overTLS).Name, w.Result().Cookies()[1].Name)
+}
+
+func TestCookieNameDiffersBetweenInstallationsAndTheOlderOneCounts(t *testing.T) {
+	staging, production := newStand(t), newStand(t)
+	production.key = []byte("another key")
+	c := staging.login(t, overTLS)
+	assert.NotEqual(t, c.Name, production.login(t, overTLS).Name)
+	c.Name = secureName
+	assert.True(t, staging.knows(t, overTLS, c))
 }
 
 func FuzzReadSession(f *testing.F) {

@@ -137,6 +137,7 @@ type Coordinator interface {
 	// Handoff releases leadership; false when this replica did not lead.
 	Handoff(ctx context.Context) (bool, error)
 	Summary() Summary
+	Groups(p Page) (List[GroupSummary], error)
 	// Glance is Summary for a page. Of more than MaxGroups groups it lists the first MaxGroups+1, the named one, and
 	// some with conflicts or mass staleness.
 	Glance(group string) Summary

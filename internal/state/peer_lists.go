@@ -104,7 +104,7 @@ func (t *Peers) FormerlyServing(group, subscription string) List[*Peer] {
 
 // Subscriptions lists what the peers of a group ("" for all) serve, or did when they left.
 func (t *Peers) Subscriptions(group string) List[coordination.SubscriptionKey] {
-	all := span{keys: tallyKeys{t.tallies[countSubscriptions].counts}}
+	all := t.countedKeys(countSubscriptions)
 	return listOf(all.inGroup(group), func(name string) (string, coordination.SubscriptionKey) {
 		in, sub, _ := strings.Cut(name, sep)
 		return name, coordination.SubscriptionKey{Group: in, Subscription: sub}

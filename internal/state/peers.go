@@ -29,6 +29,7 @@ const (
 	countStatuses      = 0
 	countStanding      = 1
 	countSubscriptions = 2
+	countGroups        = 3
 )
 
 // What byServed has of peers: those that serve a subscription, and those that did.
@@ -111,6 +112,7 @@ func newPeers() Peers {
 	t.counting(func(p *Peer, count func(n int, of ...string)) { // countSubscriptions
 		p.servedKeys(func(key ...string) { count(1, p.Group, key[0]) })
 	})
+	t.counting(func(p *Peer, count func(n int, of ...string)) { count(1, p.Group) }) // countGroups
 	t.joined = func(s *State, name string, old, p *Peer) { s.indexEpisode(name, old.origin(), p.origin()) }
 	return Peers{t}
 }
@@ -166,22 +168,11 @@ func (t *Peers) Stuck(group string) int { return t.counted(countStanding, group,
 func (t *Peers) Orphaned(group string) int { return t.counted(countStanding, group, orphaned) }
 
 // Groups are the names of those that have peers.
-func (t *Peers) Groups() iter.Seq[string] {
-	return func(yield func(string) bool) {
-		next := ""
-		for {
-			name, _, some := "", 0, false
-			t.rows.Ascend(next, func(first string, _ *Peer) bool { name, some = first, true; return false })
-			if !some {
-				return
-			}
-			group := Parts(name)[0]
-			if !yield(group) {
-				return
-			}
-			next = group + "\x01"
-		}
-	}
+func (t *Peers) Groups() iter.Seq[string] { return t.countedKeys(countGroups).from("") }
+
+// GroupList is Groups as a list.
+func (t *Peers) GroupList() List[string] {
+	return listOf(t.countedKeys(countGroups), func(group string) (string, string) { return group, group })
 }
 
 // ServedBy are the names of the healthy peers that serve a subscription.

@@ -40,6 +40,8 @@ func (t *Table[R]) span(index int, parts ...string) span {
 	return span{keys: t.indexes[index].set}.under(parts...)
 }
 
+func (t *Table[R]) countedKeys(tally int) span { return span{keys: tallyKeys{t.tallies[tally].counts}} }
+
 // under narrows a span to the keys that go on with parts.
 func (s span) under(parts ...string) span {
 	// Filters are not validated like names. One with a separator would select the middle of a key.

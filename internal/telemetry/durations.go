@@ -3,6 +3,7 @@ package telemetry
 import (
 	"context"
 	"maps"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -55,6 +56,7 @@ func (h *histogram) point(
 // durations holds the histograms. It is a metric.Producer, because OpenTelemetry's own histograms cost more than
 // a heartbeat may.
 type durations struct {
+	scheme        string
 	start         time.Time
 	now           func() time.Time
 	commits       histogram
@@ -120,7 +122,10 @@ func (d *durations) Produce(context.Context) ([]metricdata.ScopeMetrics, error) 
 		for k, h := range *known {
 			requests = append(requests, h.point(d.start, now,
 				attribute.String("http_route", k.route), attribute.String("method", k.method),
-				attribute.Int("status", k.status)))
+				attribute.Int("status", k.status),
+				// The same by OpenTelemetry's conventions, whose name the metric has.
+				attribute.String("http_request_method", strings.Replace(k.method, "other", "_OTHER", 1)),
+				attribute.Int("http_response_status_code", k.status), attribute.String("url_scheme", d.scheme)))
 		}
 	}
 	metrics := []metricdata.Metrics{

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,8 @@ type Options struct {
 	Version   string
 	Revision  string
 	GoVersion string
+	// Scheme is what the service listens with (http).
+	Scheme string
 	// EventTypes, DropReasons, RefusalReasons and AttemptOutcomes are shown as 0 before their first count.
 	EventTypes      []string
 	DropReasons     []string
@@ -56,7 +59,7 @@ func NewMetrics(o Options) (*Metrics, error) {
 	}
 	m := &Metrics{
 		registry: prometheus.NewRegistry(), logger: o.Logger.With("component", "telemetry"),
-		durations: durations{start: o.Now(), now: o.Now},
+		durations: durations{scheme: cmp.Or(o.Scheme, "http"), start: o.Now(), now: o.Now},
 	}
 	m.counters.begin(&o)
 	if err := m.start(o); err != nil {

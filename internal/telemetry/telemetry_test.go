@@ -101,9 +101,9 @@ func TestEveryMetricIsShownUnderItsName(t *testing.T) {
 		`coordsvc_store_commit_duration_seconds_bucket{le="0.0025"} 0`,
 		`coordsvc_store_commit_duration_seconds_bucket{le="0.005"} 1`,
 		`coordsvc_store_commit_duration_seconds_sum 0.003`,
-		`http_server_request_duration_seconds_count{http_route="/v1/heartbeats",method="POST",status="200"} 1`,
-		`http_server_request_duration_seconds_bucket{http_route="/v1/heartbeats",method="other",status="405",le="10"} 0`,
-		`http_server_request_duration_seconds_bucket{http_route="/v1/heartbeats",method="other",status="405",le="+Inf"} 1`,
+		`http_server_request_duration_seconds_count{http_request_method="POST",http_response_status_code="200",http_route="/v1/heartbeats",method="POST",status="200",url_scheme="http"} 1`,
+		`http_server_request_duration_seconds_bucket{http_request_method="_OTHER",http_response_status_code="405",http_route="/v1/heartbeats",method="other",status="405",url_scheme="http",le="10"} 0`,
+		`http_server_request_duration_seconds_bucket{http_request_method="_OTHER",http_response_status_code="405",http_route="/v1/heartbeats",method="other",status="405",url_scheme="http",le="+Inf"} 1`,
 		`go_goroutines`,
 		`process_open_fds`,
 	} {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"go.opentelemetry.io/otel"
@@ -36,16 +37,17 @@ type Tracing struct {
 // NewTracing reads the OTEL_* environment variables as OpenTelemetry's specification of the SDK and of the OTLP
 // exporter has them: endpoint, protocol (http/protobuf or grpc), headers, TLS, sampler, resource attributes, service
 // name, limits. It returns nil, tracing being off, where no endpoint is set, OTEL_TRACES_EXPORTER is none or
-// OTEL_SDK_DISABLED is true; an error for an exporter or a protocol that it does not know.
+// OTEL_SDK_DISABLED is true. It ignores a value that it does not support, with a warning.
 func NewTracing(ctx context.Context, o TracingOptions) (*Tracing, error) {
 	env := environment{o.Getenv}
 	if env.off() {
 		return nil, nil //nolint:nilnil // off is no error
 	}
-	if exporter := env.get("OTEL_TRACES_EXPORTER"); exporter != "" && exporter != "otlp" {
-		return nil, fmt.Errorf("OTEL_TRACES_EXPORTER is %q, it must be otlp or none", exporter)
-	}
-	exporter, err := newExporter(ctx, env)
+	log := o.Logger.With("component", "tracing")
+	env.choice(log, []string{"otlp"}, "OTEL_TRACES_EXPORTER")
+	protocol := env.choice(log, []string{"http/protobuf", "grpc"},
+		"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL")
+	exporter, err := newExporter(ctx, env, protocol)
 	if err != nil {
 		return nil, err
 	}
@@ -54,11 +56,10 @@ func NewTracing(ctx context.Context, o TracingOptions) (*Tracing, error) {
 			semconv.ServiceInstanceID(o.Identity)),
 		resource.WithTelemetrySDK(), resource.WithFromEnv())
 	if err != nil {
-		return nil, fmt.Errorf("OTEL_RESOURCE_ATTRIBUTES: %w", err)
+		log.Warn("ignoring an unsupported setting", "variable", "OTEL_RESOURCE_ATTRIBUTES", "error", err)
 	}
-	log := o.Logger.With("component", "tracing")
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { log.Warn("traces not sent", "error", err) }))
-	log.Info("tracing", "endpoint", env.endpoint(), "protocol", env.protocol(),
+	log.Info("tracing", "endpoint", env.endpoint(), "protocol", protocol,
 		"sampler", cmp.Or(env.get("OTEL_TRACES_SAMPLER"), "parentbased_always_on"))
 	return &Tracing{
 		provider: sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(about)),
@@ -68,7 +69,7 @@ func NewTracing(ctx context.Context, o TracingOptions) (*Tracing, error) {
 type environment struct{ get func(string) string }
 
 func (e environment) off() bool {
-	return e.get == nil || e.endpoint() == "" || e.get("OTEL_TRACES_EXPORTER") == "none" ||
+	return e.get == nil || e.endpoint() == "" || strings.EqualFold(e.get("OTEL_TRACES_EXPORTER"), "none") ||
 		strings.EqualFold(e.get("OTEL_SDK_DISABLED"), "true")
 }
 
@@ -76,20 +77,26 @@ func (e environment) endpoint() string {
 	return cmp.Or(e.get("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"), e.get("OTEL_EXPORTER_OTLP_ENDPOINT"))
 }
 
-func (e environment) protocol() string {
-	return cmp.Or(e.get("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"), e.get("OTEL_EXPORTER_OTLP_PROTOCOL"), "http/protobuf")
+// choice is the first supported value among some variables, or else the first of supported.
+func (e environment) choice(log *slog.Logger, supported []string, variables ...string) string {
+	for _, name := range variables {
+		switch value := strings.ToLower(strings.TrimSpace(e.get(name))); {
+		case slices.Contains(supported, value):
+			return value
+		case value != "":
+			log.Warn("ignoring an unsupported setting", "variable", name, "value", value, "supported", supported)
+		}
+	}
+	return supported[0]
 }
 
-func newExporter(ctx context.Context, env environment) (sdktrace.SpanExporter, error) {
+func newExporter(ctx context.Context, env environment, protocol string) (sdktrace.SpanExporter, error) {
 	var exporter sdktrace.SpanExporter
 	var err error
-	switch env.protocol() {
-	case "http/protobuf":
-		exporter, err = otlptracehttp.New(ctx)
-	case "grpc":
+	if protocol == "grpc" {
 		exporter, err = otlptracegrpc.New(ctx)
-	default:
-		return nil, fmt.Errorf("OTEL_EXPORTER_OTLP_PROTOCOL is %q, it must be http/protobuf or grpc", env.protocol())
+	} else {
+		exporter, err = otlptracehttp.New(ctx)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("send traces to OTEL_EXPORTER_OTLP_ENDPOINT %q: %w", env.endpoint(), err)

@@ -47,14 +47,20 @@ func TestTracingIsOffUnlessThereIsSomebodyToSendTo(t *testing.T) {
 	}
 }
 
-func TestWhatTracingDoesNotKnowIsRefusedByName(t *testing.T) {
+func TestNewTracingWarnsOfWhatItDoesNotSupport(t *testing.T) {
 	for name, value := range map[string]string{
-		"OTEL_TRACES_EXPORTER": "zipkin", "OTEL_EXPORTER_OTLP_PROTOCOL": "http/json",
+		"OTEL_TRACES_EXPORTER": "console", "OTEL_EXPORTER_OTLP_PROTOCOL": "http/json", "OTEL_RESOURCE_ATTRIBUTES": "a",
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := tracingOf(t, map[string]string{"OTEL_EXPORTER_OTLP_ENDPOINT": "http://127.0.0.1:1", name: value})
-			require.ErrorContains(t, err, name)
-			require.ErrorContains(t, err, value)
+			t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "http://127.0.0.1:1")
+			t.Setenv(name, value)
+			var log bytes.Buffer
+			tracing, err := NewTracing(t.Context(), TracingOptions{
+				Getenv: os.Getenv, Logger: slog.New(slog.NewTextHandler(&log, nil)),
+			})
+			require.NoError(t, err)
+			require.NoError(t, tracing.Shutdown(t.Context()))
+			assert.Regexp(t, "WARN.*variable="+name, log.String())
 		})
 	}
 }

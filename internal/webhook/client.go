@@ -102,7 +102,7 @@ func (c *client) close() { c.http.CloseIdleConnections() }
 // send makes one attempt. It answers errCut when ctx was cut, and no other error: a failure is in the attempt.
 func (c *client) send(ctx context.Context, w *state.Webhook, d *state.Delivery) (state.Attempt, verdict, error) {
 	started, at := time.Now(), c.now()
-	ctx, span := c.beginAttempt(ctx, d)
+	ctx, span := c.beginAttempt(ctx, w.URL, d)
 	defer span.End()
 	answer, v, err := c.exchange(ctx, w, d, at)
 	if errors.Is(context.Cause(ctx), errCut) && answer.Status == 0 {
@@ -173,7 +173,7 @@ func (c *client) classify(resp *http.Response, at time.Time) verdict {
 		return verdict{outcome: OutcomeSuccess, success: true}
 	case code == http.StatusGone:
 		return verdict{outcome: OutcomeStatus, gone: true}
-	case code == http.StatusTooManyRequests || code == http.StatusServiceUnavailable:
+	case code == http.StatusTooManyRequests || code >= http.StatusBadGateway && code <= http.StatusGatewayTimeout:
 		return verdict{outcome: OutcomeStatus, retryAfter: parseRetryAfter(resp.Header.Get("Retry-After"), at, c.limit)}
 	}
 	return verdict{outcome: OutcomeStatus}

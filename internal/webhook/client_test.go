@@ -60,6 +60,9 @@ func TestAnswersAreJudged(t *testing.T) {
 		"503, beyond the cap": {
 			answer(503, "Retry-After", "86400"), 503, verdict{outcome: OutcomeStatus, retryAfter: time.Hour}, "503",
 		},
+		"504 with Retry-After": {
+			answer(504, "Retry-After", "7"), 504, verdict{outcome: OutcomeStatus, retryAfter: 7 * time.Second}, "504",
+		},
 		"500 has no Retry-After":  {answer(500, "Retry-After", "7"), 500, verdict{outcome: OutcomeStatus}, "500"},
 		"503 without Retry-After": {answer(503), 503, verdict{outcome: OutcomeStatus}, "503"},
 	} {

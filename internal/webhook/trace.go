@@ -2,8 +2,11 @@ package webhook
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"net/url"
+	"strconv"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
@@ -15,15 +18,28 @@ import (
 )
 
 // beginAttempt continues the trace that led to the event, where there is one, with the span of an attempt.
-func (c *client) beginAttempt(ctx context.Context, d *state.Delivery) (context.Context, trace.Span) {
+func (c *client) beginAttempt(ctx context.Context, receiver string, d *state.Delivery) (context.Context, trace.Span) {
 	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{"traceparent": traceparentOf(d.Event)})
 	if !trace.SpanContextFromContext(ctx).IsValid() {
 		return ctx, trace.SpanFromContext(ctx)
 	}
-	// The receiver's address may hold a secret, like a path that only it knows.
 	return c.tracer.Start(ctx, "POST", trace.WithSpanKind(trace.SpanKindClient), trace.WithAttributes(
 		semconv.HTTPRequestMethodPost, attribute.String("coordsvc.webhook_id", d.WebhookID),
-		attribute.String("coordsvc.delivery_id", d.ID), semconv.HTTPRequestResendCount(d.AttemptCount)))
+		attribute.String("coordsvc.delivery_id", d.ID), semconv.HTTPRequestResendCount(d.AttemptCount)),
+		trace.WithAttributes(server(receiver)...))
+}
+
+// server describes a receiver without credentials, path and query: any of them may be a secret.
+func server(receiver string) []attribute.KeyValue {
+	u, err := url.Parse(receiver)
+	if err != nil {
+		return nil
+	}
+	port, _ := strconv.Atoi(u.Port())
+	return []attribute.KeyValue{
+		semconv.ServerAddress(u.Hostname()), semconv.URLFull(u.Scheme + "://" + u.Host + "/REDACTED"),
+		semconv.ServerPort(cmp.Or(port, map[string]int{"http": 80, "https": 443}[u.Scheme])),
+	}
 }
 
 // traceparentOf looks into an event, which is kept as the text that was signed.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"go.opentelemetry.io/otel/attribute"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
@@ -22,7 +23,7 @@ func TestAttemptsContinueTheTraceOfTheEvent(t *testing.T) {
 		o.RetrySchedule = []time.Duration{time.Millisecond}
 		o.Tracer = sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans)).Tracer("test")
 	})
-	hook := r.create(service.WebhookCreate{URL: rc.URL, EventTypes: []string{"orphan.*"}})
+	hook := r.create(service.WebhookCreate{URL: rc.URL + "/secret", EventTypes: []string{"orphan.*"}})
 	traced := orphanEvent(1)
 	traced.Traceparent = traceparent
 	r.awaitDelivery(deliveryID(r.emit(traced), hook.ID), service.DeliveryDelivered)
@@ -31,6 +32,9 @@ func TestAttemptsContinueTheTraceOfTheEvent(t *testing.T) {
 	ended := spans.Ended()
 	require.Len(t, ended, 2, "one an attempt, none where nobody traces")
 	for i, s := range ended {
+		assert.Subset(t, s.Attributes(), []attribute.KeyValue{
+			attribute.String("server.address", "127.0.0.1"), attribute.String("url.full", rc.URL+"/REDACTED"),
+		})
 		assert.Equal(t, "00f067aa0ba902b7", s.Parent().SpanID().String())
 		assert.Equal(t, "00-"+s.SpanContext().TraceID().String()+"-"+s.SpanContext().SpanID().String()+"-01",
 			rc.next(t).header.Get("Traceparent"), "attempt %d", i)

@@ -288,7 +288,8 @@ func (p *prometheus) draws() {
 			exprs = append(exprs, target.Expr)
 		}
 	}
-	filled, variables := 0, strings.NewReplacer("$__rate_interval", "15s", "$job", ".+", "$instance", ".+", "$group",
+	filled, variables := 0, strings.NewReplacer("$__rate_interval", "15s", "$namespace", ".*",
+		"$job", ".+", "$instance", ".+", "$group",
 		".+")
 	for _, expr := range exprs {
 		samples, err := p.query(variables.Replace(expr))

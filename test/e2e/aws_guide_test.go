@@ -6,8 +6,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"net/http"
-	"os"
-	"regexp"
+	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"text/template"
@@ -27,17 +27,14 @@ type nodeEvent struct {
 // rendered is what the handler posts with the template of the guide.
 func rendered(t *testing.T, e nodeEvent) (body object) {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/guides/aws.md")
-	require.NoError(t, err)
-	found := regexp.MustCompile(`\nwebhookTemplate: '(.*)'\n`).FindSubmatch(text)
-	require.NotNil(t, found)
+	found := quoted(t, "docs/guides/aws.md", `\nwebhookTemplate: '(.*)'\n`)
 	// The handler parses it with the functions of sprig, of which it needs one.
 	toJSON := func(v any) string {
 		text, err := json.Marshal(v)
 		require.NoError(t, err)
 		return string(text)
 	}
-	parsed, err := template.New("message").Funcs(template.FuncMap{"toJson": toJSON}).Parse(string(found[1]))
+	parsed, err := template.New("message").Funcs(template.FuncMap{"toJson": toJSON}).Parse(found[0])
 	require.NoError(t, err)
 	var out bytes.Buffer
 	require.NoError(t, parsed.Execute(&out, e))
@@ -106,4 +103,24 @@ func TestTheTemplateOfTheGuideIsTakenWhateverTheEvent(t *testing.T) {
 	}))
 	assert.WithinDuration(t, given.Add(2*time.Minute), moment(t, shutdownOf(t, s.get("/v1/peers/w1"))["deadline"]),
 		time.Second, "the notice is two minutes long")
+}
+
+func TestWebhookHeadersOfTheGuideGetPastATokenFile(t *testing.T) {
+	t.Parallel()
+	guide := quoted(t, "docs/guides/aws.md", `svc:8080(.*)\nwebhookHeaders: '(.*)'(?s:.*)--scope (\w+)`)
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	var headers map[string]string
+	require.NoError(t,
+		json.Unmarshal([]byte(strings.Replace(guide[1], "TOKEN", newToken(t, file, guide[2]), 1)), &headers))
+	s := serve(t, t.TempDir(), "--auth-file", file)
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.url+guide[0],
+		strings.NewReader(`{"kind":"SPOT_ITN","node_name":"n"}`))
+	require.NoError(t, err)
+	for name, value := range headers {
+		req.Header.Set(name, value)
+	}
+	resp, err := s.client.Do(req)
+	require.NoError(t, err)
+	defer resp.Body.Close()
+	assert.Equal(t, http.StatusAccepted, resp.StatusCode)
 }

@@ -26,7 +26,7 @@ func TestTheDemonstrationShowsEverything(t *testing.T) {
 	require.NoError(t, cmd.Run(), "%s%s", out.String(), errOut.String())
 	for _, want := range []string{
 		"dashboard  http://127.0.0.1:", "billing-3 crashes", "is rolled", "is back as a new incarnation",
-		"claims payments.card", "waits until its old owner is done", "fencing token 1",
+		"claims payments.card", "waits until its old owner is done", "takes over payments.card (fencing token ",
 		"peer.stale · billing-3", "orphan.detected · billing-3 · cause stale", "orphan.escalated",
 		"ended as taken_over", "ended as recovered", "subscription.conflict · group search",
 		"subscription.conflict_resolved", "group.mass_staleness · group billing", "its status is unknown",

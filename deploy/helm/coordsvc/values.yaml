@@ -94,8 +94,10 @@ networkPolicy:
     - namespaceSelector:
         matchLabels:
           kubernetes.io/metadata.name: rabbitmq
-  # Where webhooks may go, on 443 and 80. The service itself refuses link-local addresses and clouds' metadata services as well.
+  # Where webhooks may go, on 443, 80, 8443 and 8080. The service itself refuses link-local addresses and clouds' metadata services as well.
+  # An ipBlock does not match pods with every network plugin.
   webhooksTo:
+    - namespaceSelector: {}
     - ipBlock:
         cidr: 0.0.0.0/0
         except: [169.254.0.0/16]
@@ -108,6 +110,8 @@ networkPolicy:
 # For a cluster with the Prometheus operator.
 serviceMonitor:
   enabled: false
+  # kube-prometheus-stack selects only monitors with {release: <its release>}.
+  labels: {}
   interval: 15s
   # The Secret whose key token is a viewer's token, with which Prometheus scrapes.
   tokenSecret: coordsvc-metrics

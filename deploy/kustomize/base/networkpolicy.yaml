@@ -76,7 +76,9 @@ spec:
         - port: 5672
         - port: 5671
     # Webhooks. The service itself refuses link-local addresses and clouds' metadata services as well.
+    # An ipBlock does not match pods with every network plugin.
     - to:
+        - namespaceSelector: {}
         - ipBlock:
             cidr: 0.0.0.0/0
             except: [169.254.0.0/16]
@@ -86,3 +88,5 @@ spec:
       ports:
         - port: 443
         - port: 80
+        - port: 8443
+        - port: 8080

@@ -1,7 +1,8 @@
 # Alerts on what coordsvc exports at /metrics. docs/runbooks.md has a section for each.
 #
 # They expect scrapes every 15 s or oftener, of every replica, by its own address and not through a balancer, in one job for each
-# cluster, whose name begins with "coordsvc". Group counts are the same at every replica, so that the highest is taken; counters
+# cluster, whose name begins with "coordsvc" or is that of the chart's Service. Clusters in different namespaces may share a job.
+# Group counts are the same at every replica, so that the highest is taken; counters
 # are each replica's own, so that they are added up.
 #
 # runbook_url is the path in this repository: put the address of your copy before it, here or in Alertmanager's template.
@@ -10,7 +11,7 @@ groups:
     rules:
       # Nobody answers: workers beat in vain, and nobody learns of a crash.
       - alert: CoordsvcDown
-        expr: sum by (job) (up{job=~"coordsvc.*"}) == 0 or absent(up{job=~"coordsvc.*"})
+        expr: sum by (job, namespace) (up{job=~"coordsvc.*|.*coordsvc.*-replicas"}) == 0 or absent(up{job=~"coordsvc.*|.*coordsvc.*-replicas"})
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -20,7 +21,7 @@ groups:
 
       # One of several is gone. The others go on, with nothing left to lose.
       - alert: CoordsvcReplicaDown
-        expr: up{job=~"coordsvc.*"} == 0
+        expr: up{job=~"coordsvc.*|.*coordsvc.*-replicas"} == 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -30,7 +31,7 @@ groups:
 
       # A process runs, but not as one of the cluster. The embedded store shows 0 and is left out.
       - alert: CoordsvcReplicaMissing
-        expr: min by (job) (coordsvc_replicas > 0) < count by (job) (up{job=~"coordsvc.*"} == 1)
+        expr: min by (job, namespace) (coordsvc_replicas > 0) < count by (job, namespace) (up{job=~"coordsvc.*|.*coordsvc.*-replicas"} == 1)
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -40,7 +41,7 @@ groups:
 
       # Nobody concludes: no events, no webhooks, no claims.
       - alert: CoordsvcNoLeader
-        expr: max by (job) (coordsvc_leader) == 0
+        expr: max by (job, namespace) (coordsvc_leader) == 0
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -50,7 +51,7 @@ groups:
 
       # Within one cluster that cannot be; so they are not one cluster.
       - alert: CoordsvcTwoLeaders
-        expr: sum by (job) (coordsvc_leader) > 1
+        expr: sum by (job, namespace) (coordsvc_leader) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -60,7 +61,7 @@ groups:
 
       # A rollout of three replicas changes the leader three times at most.
       - alert: CoordsvcLeaderFlapping
-        expr: max by (job) (coordsvc_epoch) - max by (job) (coordsvc_epoch offset 15m) > 4
+        expr: changes((max by (job, namespace) (coordsvc_epoch) > 0)[15m:15s]) > 4
         labels: { severity: warning }
         annotations:
           summary: The leader of coordsvc changes again and again.
@@ -77,7 +78,7 @@ groups:
           runbook_url: docs/runbooks.md#coordsvcpauses
 
       - alert: CoordsvcFileDescriptors
-        expr: process_open_fds{job=~"coordsvc.*"} / process_max_fds{job=~"coordsvc.*"} > 0.8
+        expr: process_open_fds{job=~"coordsvc.*|.*coordsvc.*-replicas"} / process_max_fds{job=~"coordsvc.*|.*coordsvc.*-replicas"} > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -127,7 +128,7 @@ groups:
 
       # The service is careful rather than wrong: nobody is called dead, whoever dies.
       - alert: CoordsvcCrashDetectionSuspended
-        expr: max by (job) (coordsvc_crash_detection_suspended) == 1
+        expr: max by (job, namespace) (coordsvc_crash_detection_suspended) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -137,7 +138,7 @@ groups:
 
       # What cannot be read on RabbitMQ, by a worker's mistake or by somebody else's messages.
       - alert: CoordsvcPoison
-        expr: sum by (job, result) (increase(coordsvc_bus_messages_total{result=~"poison|poison_lost"}[10m])) > 0
+        expr: sum by (job, namespace, result) (increase(coordsvc_bus_messages_total{result=~"poison|poison_lost"}[10m])) > 0
         labels: { severity: warning }
         annotations:
           summary: coordsvc could not read messages on RabbitMQ.
@@ -146,7 +147,7 @@ groups:
 
       # Durable answers wait for the disk, or for Consul.
       - alert: CoordsvcSlowCommits
-        expr: histogram_quantile(0.9, sum by (job, instance, le) (rate(coordsvc_store_commit_duration_seconds_bucket[5m]))) > 0.5
+        expr: histogram_quantile(0.9, sum by (job, namespace, instance, le) (rate(coordsvc_store_commit_duration_seconds_bucket[5m]))) > 0.5
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -158,7 +159,7 @@ groups:
     rules:
       # Work that nobody does, for longer than survivors should need.
       - alert: CoordsvcOrphansOpen
-        expr: max by (job, group) (coordsvc_orphans_open) > 0
+        expr: max by (job, namespace, group) (coordsvc_orphans_open) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -168,7 +169,7 @@ groups:
 
       # Half a group at once: the network rather than the peers.
       - alert: CoordsvcMassStaleness
-        expr: max by (job) (increase(coordsvc_events_total{type="group.mass_staleness"}[10m])) > 0
+        expr: max by (job, namespace) (increase(coordsvc_events_total{type="group.mass_staleness"}[10m])) > 0
         labels: { severity: critical }
         annotations:
           summary: At least half of a group fell silent at once.
@@ -176,7 +177,7 @@ groups:
           runbook_url: docs/runbooks.md#coordsvcmassstaleness
 
       - alert: CoordsvcPeersStuck
-        expr: max by (job, group) (coordsvc_peers_stuck) > 0
+        expr: max by (job, namespace, group) (coordsvc_peers_stuck) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -185,7 +186,7 @@ groups:
           runbook_url: docs/runbooks.md#coordsvcpeersstuck
 
       - alert: CoordsvcPeersFlapping
-        expr: max by (job, group) (coordsvc_peers_flapping) > 0
+        expr: max by (job, namespace, group) (coordsvc_peers_flapping) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -194,7 +195,7 @@ groups:
           runbook_url: docs/runbooks.md#coordsvcpeersflapping
 
       - alert: CoordsvcPeersOverdue
-        expr: max by (job, group) (coordsvc_peers_overdue) > 0
+        expr: max by (job, namespace, group) (coordsvc_peers_overdue) > 0
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -204,7 +205,7 @@ groups:
 
       # Two processes do the same work, or call themselves the same.
       - alert: CoordsvcConflict
-        expr: max by (job, type) (increase(coordsvc_events_total{type=~"peer[.]id_conflict|subscription[.]conflict"}[10m])) > 0
+        expr: max by (job, namespace, type) (increase(coordsvc_events_total{type=~"peer[.]id_conflict|subscription[.]conflict"}[10m])) > 0
         labels: { severity: warning }
         annotations:
           summary: Two peers do the same work, or go by the same id.
@@ -212,7 +213,7 @@ groups:
           runbook_url: docs/runbooks.md#coordsvcconflict
 
       - alert: CoordsvcElectionExpired
-        expr: max by (job) (coordsvc_elections{state="expired"}) > 0
+        expr: max by (job, namespace) (coordsvc_elections{state="expired"}) > 0
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -221,7 +222,7 @@ groups:
           runbook_url: docs/runbooks.md#coordsvcelectionexpired
 
       - alert: CoordsvcHeartbeatsRejected
-        expr: sum by (job, entrance) (rate(coordsvc_heartbeats_total{outcome="rejected"}[5m])) > 0
+        expr: sum by (job, namespace, entrance) (rate(coordsvc_heartbeats_total{outcome="rejected"}[5m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -234,8 +235,8 @@ groups:
       # Probes are left out: 503 is what they are for.
       - alert: CoordsvcServerErrors
         expr: |
-          sum by (job) (rate(http_server_request_duration_seconds_count{job=~"coordsvc.*",status=~"5..",http_route!~"/readyz|/livez|/healthz|/metrics"}[5m]))
-            / sum by (job) (rate(http_server_request_duration_seconds_count{job=~"coordsvc.*",http_route!~"/readyz|/livez|/healthz|/metrics"}[5m])) > 0.05
+          sum by (job, namespace) (rate(http_server_request_duration_seconds_count{job=~"coordsvc.*|.*coordsvc.*-replicas",status=~"5..",http_route!~"/readyz|/livez|/healthz|/metrics"}[5m]))
+            / sum by (job, namespace) (rate(http_server_request_duration_seconds_count{job=~"coordsvc.*|.*coordsvc.*-replicas",http_route!~"/readyz|/livez|/healthz|/metrics"}[5m])) > 0.05
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -245,8 +246,8 @@ groups:
 
       - alert: CoordsvcSlowHeartbeats
         expr: |
-          histogram_quantile(0.99, sum by (job, instance, le) (
-            rate(http_server_request_duration_seconds_bucket{job=~"coordsvc.*",http_route=~"/v1/heartbeats.*",method="POST"}[5m]))) > 0.25
+          histogram_quantile(0.99, sum by (job, namespace, instance, le) (
+            rate(http_server_request_duration_seconds_bucket{job=~"coordsvc.*|.*coordsvc.*-replicas",http_route=~"/v1/heartbeats.*",method="POST"}[5m]))) > 0.25
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -256,7 +257,7 @@ groups:
 
       # One slow reader is its own trouble; many are the network's or the machine's.
       - alert: CoordsvcStreamsCut
-        expr: sum by (job) (increase(coordsvc_dropped_total{reason="stream_too_slow"}[10m])) > 5
+        expr: sum by (job, namespace) (increase(coordsvc_dropped_total{reason="stream_too_slow"}[10m])) > 5
         labels: { severity: warning }
         annotations:
           summary: coordsvc cuts event streams that read too slowly.
@@ -265,7 +266,7 @@ groups:
 
       # Whatever is dropped at a limit: nothing is dropped where the limits fit.
       - alert: CoordsvcDropped
-        expr: sum by (job, reason) (increase(coordsvc_dropped_total{reason!~"stream_too_slow|webhook_.*"}[10m])) > 0
+        expr: sum by (job, namespace, reason) (increase(coordsvc_dropped_total{reason!~"stream_too_slow|webhook_.*"}[10m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "coordsvc reached a limit: {{ $labels.reason }}."
@@ -276,7 +277,7 @@ groups:
     rules:
       # Longer and longer: a receiver is away, or slower than events come.
       - alert: CoordsvcWebhookQueueGrowing
-        expr: max by (job) (coordsvc_webhook_queue_depth) > 20 and max by (job) (deriv(coordsvc_webhook_queue_depth[10m])) > 0
+        expr: max by (job, namespace) (coordsvc_webhook_queue_depth) > 20 and max by (job, namespace) (deriv(coordsvc_webhook_queue_depth[10m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -286,8 +287,8 @@ groups:
 
       - alert: CoordsvcWebhooksFailing
         expr: |
-          sum by (job) (rate(coordsvc_webhook_attempts_total{outcome!~"success|cut"}[10m]))
-            / sum by (job) (rate(coordsvc_webhook_attempts_total{outcome!="cut"}[10m])) > 0.5
+          sum by (job, namespace) (rate(coordsvc_webhook_attempts_total{outcome!~"success|cut"}[10m]))
+            / sum by (job, namespace) (rate(coordsvc_webhook_attempts_total{outcome!="cut"}[10m])) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -297,7 +298,7 @@ groups:
 
       # Somebody's automation was not told, and will not be unless by hand.
       - alert: CoordsvcWebhookDeliveriesDead
-        expr: sum by (job, reason) (increase(coordsvc_dropped_total{reason=~"webhook_.*"}[10m])) > 0
+        expr: sum by (job, namespace, reason) (increase(coordsvc_dropped_total{reason=~"webhook_.*"}[10m])) > 0
         labels: { severity: critical }
         annotations:
           summary: Webhook deliveries of coordsvc were given up.
@@ -305,7 +306,7 @@ groups:
           runbook_url: docs/runbooks.md#coordsvcwebhookdeliveriesdead
 
       - alert: CoordsvcWebhookDisabled
-        expr: max by (job) (increase(coordsvc_events_total{type="webhook.disabled"}[10m])) > 0
+        expr: max by (job, namespace) (increase(coordsvc_events_total{type="webhook.disabled"}[10m])) > 0
         labels: { severity: critical }
         annotations:
           summary: coordsvc disabled a webhook.

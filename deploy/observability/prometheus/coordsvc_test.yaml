@@ -707,3 +707,23 @@ tests:
               summary: No replica of coordsvc can be scraped.
               description: Prometheus reaches no replica of any job called coordsvc…. While that is so, nobody learns of a crash and nothing is handed over.
               runbook_url: docs/runbooks.md#coordsvcdown
+
+  - name: the operator names the job after the Service, in every namespace
+    interval: 15s
+    input_series:
+      - { series: 'up{job="prod-coordsvc-replicas", namespace="staging", instance="staging:8080"}', values: '1x80' }
+      - { series: 'coordsvc_leader{job="prod-coordsvc-replicas", namespace="staging", instance="staging:8080"}', values: '1x80' }
+      - { series: 'coordsvc_replicas{job="prod-coordsvc-replicas", namespace="staging", instance="staging:8080"}', values: '1x80' }
+      - { series: 'up{job="prod-coordsvc-replicas", namespace="production", instance="production:8080"}', values: '1x80' }
+      - { series: 'coordsvc_leader{job="prod-coordsvc-replicas", namespace="production", instance="production:8080"}', values: '1x80' }
+      - { series: 'coordsvc_replicas{job="prod-coordsvc-replicas", namespace="production", instance="production:8080"}', values: '1x80' }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 20m, exp_samples: [] }
+
+  - name: one change of leader raises the epoch by any amount
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="a:8080"}', values: '1x80' }
+      - { series: 'coordsvc_epoch{job="coordsvc", instance="a:8080"}', values: '7x60 309000000000x20' }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 20m, exp_samples: [] }

@@ -17,7 +17,10 @@ const (
 
 // azure asks for the scheduled events of the virtual machine. It never starts (acknowledges) one: that would cut the
 // notice short, and for every machine that is in the event.
-type azure struct{ ask *asker }
+type azure struct {
+	ask   *asker
+	asked bool
+}
 
 // pause is short because a notice of a spot eviction comes only 30 s ahead, and no shorter because several agents may
 // share a machine, and so what its metadata service takes, which is five requests a second.
@@ -83,7 +86,11 @@ func soonest(events []azureEvent, name string, now time.Time) (*Notice, error) {
 }
 
 func (a *azure) get(ctx context.Context, path string) (*reply, error) {
-	r, err := a.ask.ask(ctx, answerTimeout, http.MethodGet, path, header{"Metadata", "true"})
+	within := answerTimeout
+	if !a.asked { // the first request switches scheduled events on, which may take two minutes
+		within, a.asked = 150*time.Second, true
+	}
+	r, err := a.ask.ask(ctx, within, http.MethodGet, path, header{"Metadata", "true"})
 	if err == nil && (r.status != http.StatusOK || r.body == "") {
 		err = r.unexpected(path)
 	}

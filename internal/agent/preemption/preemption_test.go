@@ -331,3 +331,14 @@ func TestWrongOptionsAreNamed(t *testing.T) {
 		Clouds: []string{AWS, GCP, Azure}, Rebalance: true, Endpoint: "http://127.0.0.1:1338/",
 	}).Validate())
 }
+
+func TestAzureGetsTwoMinutesForItsFirstAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		service := &metadata.Azure{Name: "vm"}
+		service.Trouble(metadata.Slow)
+		w := watch(t, service, Options{Clouds: []string{Azure}})
+		defer w.end()
+		pass(2 * time.Minute)
+		assert.Len(t, service.Asked(), 1)
+	})
+}

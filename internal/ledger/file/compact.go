@@ -13,16 +13,16 @@ const (
 	quickToCopy = 32 << 20
 )
 
-// compact replaces a file that is three quarters free by a copy, if at most most bytes are in use. bbolt never shrinks
+// compact replaces a file that is three quarters free by a copy, if at most limit bytes are in use. bbolt never shrinks
 // a file, and writes the list of its free pages with every commit. After a failure, such as a full disk, the old file
 // stays in use until the next term.
-func (s *Store) compact(most int64) {
+func (s *Store) compact(limit int64) {
 	free, size := int64(s.db.Stats().FreeAlloc), int64(0)
 	if s.cramped || free < worthCompacting ||
 		s.db.View(func(tx *bolt.Tx) error { size = tx.Size(); return nil }) != nil {
 		return
 	}
-	if used := size - free; used > most || 3*used > free {
+	if used := size - free; used > limit || 3*used > free {
 		return
 	}
 	var smaller *bolt.DB

@@ -40,7 +40,7 @@ func service(t *testing.T) map[string][]string {
 func TestTheServiceMayWriteToItsDirectoryAndNothingElse(t *testing.T) {
 	got := service(t)
 	for name, want := range map[string]string{
-		"ExecStart": installed + " serve", "Environment": "COORDSVC_DATA_DIR=%S/coordsvc",
+		"ExecStart": installed + " serve", "LimitCORE": "0",
 		"EnvironmentFile": "-/etc/coordsvc/coordsvc.env", "StateDirectory": "coordsvc", "StateDirectoryMode": "0700",
 		"UMask": "0077", "WantedBy": "multi-user.target", "DynamicUser": "yes", "NoNewPrivileges": "yes",
 		"ProtectSystem": "strict", "ProtectHome": "yes", "ProtectProc": "invisible", "ProtectClock": "yes",

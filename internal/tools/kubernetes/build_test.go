@@ -259,7 +259,11 @@ tolerations: [{key: spot, operator: Exists}]
 priorityClassName: high
 settings: {COORDSVC_MAX_PEERS: 5000000, COORDSVC_READ_ONLY: true, OTEL_TRACES_SAMPLER_ARG: 0.01}
 networkPolicy: {extraEgress: [{ports: [{port: 4318}]}]}
+serviceMonitor: {enabled: true, labels: {release: monitoring}}
 `)
+	if labels := all.monitors[0].Labels; labels["release"] != "monitoring" {
+		t.Errorf("the monitor has the labels %v", labels)
+	}
 	set := all.sets[0]
 	pod := set.Spec.Template.Spec
 	c := pod.Containers[0]

@@ -209,6 +209,9 @@ func TestThePolicyLetsThroughWhatIsNeededAndNoMore(t *testing.T) {
 			}
 			for _, p := range rule.Ports {
 				to := p.Port.IntValue()
+				if all := rule.To[0].NamespaceSelector; to == 8080 && (all == nil || len(all.MatchLabels) > 0) {
+					t.Errorf("webhooks do not reach the pods of all namespaces, only %+v", rule.To)
+				}
 				if p.Port.StrVal == "http" {
 					if to = 8080; len(rule.To) != 1 || !replicas(rule.To[0]) {
 						t.Errorf("it lets out to the API of %+v, want the other replicas alone", rule.To)
@@ -217,7 +220,7 @@ func TestThePolicyLetsThroughWhatIsNeededAndNoMore(t *testing.T) {
 				out = append(out, to)
 			}
 		}
-		if slices.Sort(out); !slices.Equal(out, []int{53, 53, 80, 443, 5671, 5672, 8080, 8500, 8501}) {
+		if slices.Sort(out); !slices.Equal(out, []int{53, 53, 80, 443, 5671, 5672, 8080, 8080, 8443, 8500, 8501}) {
 			t.Errorf("it lets out to %v", out)
 		}
 	})

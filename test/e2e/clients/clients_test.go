@@ -106,12 +106,10 @@ func TestAGeneratedTypeScriptClientLivesAWholeLife(t *testing.T) {
 func TestAGeneratedPythonClientLivesAWholeLife(t *testing.T) {
 	dir := t.TempDir()
 	copyTo(t, dir, "python")
-	in(t, dir, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
-	jar := filepath.Join("node_modules", "@openapitools", "openapi-generator-cli", "bin", "openapi-generator.jar")
-	in(t, dir, "java", "-jar", jar, "generate", "-g", "python-experimental", "--package-name", "coordsvc_client", "-i",
-		contract(t), "-o", ".")
+	in(t, dir, "/usr/bin/python3", "-m", "pip", "install", "--target", ".", "-r", "requirements.txt")
+	in(t, dir, "java", "-jar", "openapi_generator_cli/openapi-generator.jar", "generate", "-g", "python",
+		"--package-name", "coordsvc_client", "-i", contract(t), "-o", ".")
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.py"), blocks(t, "python.md", "python")[0], 0o600))
-	// Debian's, which has the libraries that the generated code needs.
 	require.Contains(t, in(t, dir, "/usr/bin/python3", "life.py", serve(t)), "a whole life")
 	checkHandover(t, plain("/usr/bin/python3", filepath.Join(dir, "handover.py")))
 }

@@ -54,6 +54,8 @@ spec:
       ports:
         - port: 443
         - port: 80
+        - port: 8443
+        - port: 8080
     {{- with .extraEgress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

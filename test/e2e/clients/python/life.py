@@ -1,20 +1,22 @@
 """A whole life of two workers of the guide: beat, drain, claim, assignment, election. The first argument is the service."""
 
-import json
+import datetime
 import sys
 import threading
 import time
-import urllib.error
-import urllib.request
 
 from coordsvc_client.api.assignments_api import AssignmentsApi
 from coordsvc_client.api.claims_api import ClaimsApi
 from coordsvc_client.api.elections_api import ElectionsApi
+from coordsvc_client.api.peers_api import PeersApi
+from coordsvc_client.api.workers_api import WorkersApi
 from coordsvc_client.exceptions import ApiException
-from coordsvc_client.model.acquire_request import AcquireRequest
-from coordsvc_client.model.assignment_request import AssignmentRequest
-from coordsvc_client.model.claim_request import ClaimRequest
-from coordsvc_client.model.term_request import TermRequest
+from coordsvc_client.models.acquire_request import AcquireRequest
+from coordsvc_client.models.assignment_request import AssignmentRequest
+from coordsvc_client.models.claim_request import ClaimRequest
+from coordsvc_client.models.heartbeat_request import HeartbeatRequest
+from coordsvc_client.models.shutdown_request import ShutdownRequest
+from coordsvc_client.models.term_request import TermRequest
 from worker import Replicas, Worker
 
 servers = ["http://127.0.0.1:1", sys.argv[1]]  # the first one is away, the second is asked
@@ -31,11 +33,9 @@ def eventually(what, holds):
 
 
 def status(name):
-    # This generator's version cannot read a record with a nullable reference, which a peer has. A worker never reads one.
     try:
-        with urllib.request.urlopen(sys.argv[1] + "/v1/peers/" + name + "?group=py", timeout=5) as answer:
-            return json.load(answer)["status"]
-    except urllib.error.HTTPError:
+        return api.call(PeersApi, "get_peer", name, group="py").status
+    except ApiException:
         return None
 
 
@@ -93,4 +93,11 @@ eventually("it is taken and acknowledged", taken)
 assert list(given[0].subscriptions) == ["returns"]
 new.drain(5.0, lambda: None)
 assert status("old") == status("new") == "terminated"
+
+# The generated models send every default of the contract. None may refuse or end a drain.
+busy = {"group": "py", "instance_id": "busy"}
+api.call(WorkersApi, "post_heartbeat", HeartbeatRequest(subscriptions=["stock"], **busy))
+end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(minutes=5)
+api.call(WorkersApi, "post_shutdown", ShutdownRequest(intent="graceful", expected_completion_at=end, **busy))
+assert api.call(WorkersApi, "post_heartbeat", HeartbeatRequest(subscriptions=[], **busy)).status == "draining"
 print("a whole life")
