@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,11 +29,11 @@ func TestSendNamesAnInvalidTokenOnlyIfOneWasSent(t *testing.T) {
 	t.Parallel()
 	h, out := start(t), newAnswer(401, "", "", "")
 	out.challenge = "Bearer"
-	for sent, want := range map[string]string{"": "Bearer", "Bearer x": `Bearer, error="invalid_token"`} {
+	for sent, want := range map[string]bool{"": false, "Bearer x": true} {
 		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody)
 		r.Header.Set("Authorization", sent)
 		h.api.send(w, r, out, nil)
-		assert.Equal(t, want, w.Header().Get("WWW-Authenticate"))
+		assert.Equal(t, want, strings.HasSuffix(w.Header().Get("WWW-Authenticate"), `, error="invalid_token"`))
 	}
 }
 

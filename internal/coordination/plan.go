@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -25,6 +26,9 @@ const (
 	// StrategySticky gives a subscription to the peer that last claimed it, else as least_loaded does.
 	StrategySticky Strategy = "sticky"
 )
+
+// PlanSource is the source of the assignments that a plan makes. It is no peer.
+const PlanSource = "coordsvc-plan"
 
 // Strategies lists them.
 func Strategies() []Strategy {
@@ -122,6 +126,9 @@ func (d *distribution) choose(strategy Strategy, v Vacancy) (target, reason stri
 	if len(d.loads) > 1 {
 		reason = fmt.Sprintf("it serves %d subscriptions, the next, %s, serves %d", least.Subscriptions,
 			d.loads[1].InstanceID, d.loads[1].Subscriptions)
+		if least.Subscriptions == 1 {
+			reason = strings.Replace(reason, "subscriptions", "subscription", 1)
+		}
 	}
 	d.give(0)
 	return least.InstanceID, reason

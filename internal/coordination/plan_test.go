@@ -118,3 +118,8 @@ func TestTheBasisOfAPlanIsWhatItsStrategyLooksAt(t *testing.T) {
 	assert.Equal(t, Basis(StrategyRendezvous, a), Basis(StrategyRendezvous, b))
 	assert.NotEqual(t, Basis(StrategyRendezvous, a), Basis(StrategyRendezvous, a[:1]))
 }
+
+func TestDistributeCountsOneSubscriptionInTheSingular(t *testing.T) {
+	choices := Distribute(StrategyLeastLoaded, []Vacancy{{Subscription: "s"}}, []Candidate{{"a", 1}, {"b", 2}})
+	assert.Equal(t, "it serves 1 subscription, the next, b, serves 2", choices[0].Reason)
+}

@@ -20,6 +20,17 @@ func (c *Coordinator) claim(v *state.State, r *state.Claim) service.Claim {
 	}
 }
 
+// watchedClaim is claim with what an operator needs besides. A holder has two timeouts to begin.
+func (c *Coordinator) watchedClaim(v *state.State, r *state.Claim) service.Claim {
+	claim := c.claim(v, r)
+	holder := v.Peers.Get(state.Name(r.Group, r.Holder))
+	if r.Ready && (holder == nil || !slices.Contains(holder.Pending, r.Subscription)) {
+		claim.ReadyAt = latest(r.ClaimedAt, r.ReadyAt)
+		claim.IdleAt = claim.ReadyAt.Add(2 * c.rules.Timeout(r.Group))
+	}
+	return claim
+}
+
 // Claim gives a subscription to one of all who ask. created is false when the caller has it already.
 func (c *Coordinator) Claim(
 	ctx context.Context, r service.ClaimRequest,
@@ -98,7 +109,7 @@ func (c *Coordinator) Claims(q service.ClaimQuery) (service.List[service.Claim],
 	v := c.View()
 	list := listing[*state.Claim, service.Claim]{
 		kind: "c", of: v.Claims.Newest(state.Narrowest(q.Group, q.InstanceID, q.Subscription), q.State...),
-		show: func(r *state.Claim) service.Claim { return c.claim(v, r) },
+		show: func(r *state.Claim) service.Claim { return c.watchedClaim(v, r) },
 	}
 	if q.InstanceID != "" || q.Subscription != "" {
 		list.matches = func(r *state.Claim) bool { return matchesClaim(&q, r) }

@@ -101,6 +101,7 @@ func shutdown(p *state.Peer) *service.ShutdownView {
 		Group: p.Group, InstanceID: p.ID, Intent: n.Intent, InitiatedAt: n.InitiatedAt,
 		ExpectedCompletionAt: n.ExpectedCompletionAt, Deadline: n.Deadline, ReceivedAt: n.ReceivedAt,
 		Subscriptions: p.Serves, InFlightCount: n.InFlightCount, Metadata: n.Metadata, Incarnation: n.Incarnation,
+		FinishedAt: n.FinishedAt,
 	}
 }
 

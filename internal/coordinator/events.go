@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"iter"
@@ -74,8 +75,12 @@ func (c *Coordinator) Events(q service.EventQuery) (service.List[service.Journal
 	if q.OldestFirst {
 		all = eventsAfter(c.View(), service.Position{})
 	}
+	search := q.Q
+	q.Q = ""
+	name, _ := json.Marshal(search) //nolint:errchkjson // a string
 	for at, e := range all {
-		if !q.Matches(e.Type, e.Group, e.InstanceID) {
+		if !q.Matches(e.Type, e.Group, e.InstanceID) ||
+			!containsFold(e.InstanceID, search) && !bytes.Contains(e.JSON, name) {
 			continue
 		}
 		list.Total++

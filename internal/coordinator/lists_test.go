@@ -163,7 +163,7 @@ func TestEveryListIsTheSameInPagesAndWhole(t *testing.T) {
 	assert.Len(t, pages(t, "subscriptions", func(p service.Page) (service.List[service.Subscription], error) {
 		list, err := c.Subscriptions(service.SubscriptionQuery{Page: p})
 		for i := range list.Items {
-			list.Items[i].Claim, list.Items[i].Orphan = nil, nil
+			list.Items[i].Claim, list.Items[i].Orphan, list.Items[i].Leaving = nil, nil, nil
 		}
 		return list, err
 	}), 33)

@@ -38,8 +38,14 @@ func (c *Coordinator) orphan(v *state.State, o state.Left) service.Orphan {
 		view.HeldUntil = a.HeldUntil
 	}
 	if r := v.Claims.Get(state.Name(o.Group, o.Subscription)); r.Active() {
-		claim := c.claim(v, r)
+		claim := c.watchedClaim(v, r)
 		view.Claim = &claim
+	}
+	if o.Running() {
+		view.Due, view.Overdue = o.Peer.Due(), o.Peer.Overdue
+	}
+	if asked := c.rules.Awaited(v, c.opts.Now(), o.Group, o.Subscription); asked != nil {
+		view.Assignment = new(assignment(asked))
 	}
 	return view
 }
@@ -72,7 +78,7 @@ func (c *Coordinator) Orphans(q service.OrphanQuery) (service.List[service.Orpha
 		list.of = v.Orphans(q.Group, inClass)
 	}
 	if q.InstanceID != "" || q.Subscription != "" || q.Q != "" || q.Unserved {
-		list.bounded = q.Q != "" || q.Unserved
+		list.bounded = q.Q != ""
 		list.matches = func(o state.Left) bool {
 			return (q.Subscription == "" || q.Subscription == o.Subscription) && containsFold(o.Subscription, q.Q) &&
 				inClass(o) && (!q.Unserved || unserved(v, o))

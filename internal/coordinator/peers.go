@@ -18,6 +18,7 @@ func (c *Coordinator) peer(v *state.State, r *state.Peer) service.Peer {
 		Group: r.Group, InstanceID: r.ID, Status: r.Status, Overdue: r.Overdue, LastSeen: latest(r.Heard, seen.Heard),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
+		Due: r.Due(), Assigned: v.Assignments.CountFor(r.Group, r.ID),
 		HeartbeatTimeout: c.rules.Timeout(r.Group), Directives: c.directives(v, r.Group, r.ID),
 		IDConflict: rules.HasIDConflict(r, now, c.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,
 	}
@@ -141,7 +142,22 @@ func matchesPeerClass(q *service.PeerQuery, r *state.Peer) bool {
 		q.Flapping && !r.Flapping:
 		return false
 	}
-	return len(q.Status) == 0 || slices.Contains(q.Status, r.Status)
+	status := r.Status
+	if q.Dashboard {
+		status = shownStatus(r)
+	}
+	return len(q.Status) == 0 || slices.Contains(q.Status, status)
+}
+
+// shownStatus does not call a peer terminated that may still work.
+func shownStatus(r *state.Peer) coordination.Status {
+	switch {
+	case r.Due():
+		return coordination.StatusDraining
+	case r.Overdue:
+		return ""
+	}
+	return r.Status
 }
 
 func matchesPeer(q *service.PeerQuery, r *state.Peer) bool {
@@ -149,7 +165,7 @@ func matchesPeer(q *service.PeerQuery, r *state.Peer) bool {
 	case q.Group != "" && q.Group != r.Group,
 		!matchesPeerClass(q, r),
 		q.Subscription != "" && !slices.Contains(r.Serves, q.Subscription),
-		!containsFold(r.ID, q.Q):
+		!containsFold(r.ID, q.Q) && (!q.Dashboard || !slices.Contains(r.Serves, q.Q)):
 		return false
 	}
 	for label, value := range q.Labels {

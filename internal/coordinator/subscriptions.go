@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"cmp"
+
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -20,6 +22,10 @@ func (c *Coordinator) subscription(v *state.State, k coordination.SubscriptionKe
 	sub, name := service.Subscription{Group: k.Group, Name: k.Subscription}, state.Name(k.Group, k.Subscription)
 	sub.ServedBy, sub.Serving = named(v.Peers.Serving(k.Group, k.Subscription))
 	sub.OtherBy, sub.Other = named(v.Peers.FormerlyServing(k.Group, k.Subscription))
+	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, coordination.StatusTerminated),
+		v.Peers.LastToLeave(k.Group, k.Subscription, coordination.StatusDraining)); p != nil {
+		sub.Leaving = new(c.peer(v, p))
+	}
 	if conflict := v.Conflicts.Get(name); conflict != nil && conflict.Announced {
 		sub.ConflictSince = conflict.Since
 	}

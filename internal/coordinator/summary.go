@@ -100,7 +100,7 @@ func (c *Coordinator) summary(v *state.State, groups []string) service.Summary {
 		Now: now, GraceUntil: c.graceUntil(now), CrashDetectionSuspended: c.heard.busAway.Load(),
 		Leader: c.Leader(), Parts: c.Health(), Replicas: c.opts.Replicas(), Peers: all.Peers, TotalPeers: v.Peers.Len(),
 		Overdue: all.Overdue, Stuck: all.Stuck, Flapping: all.Flapping, OpenOrphans: all.OpenOrphans,
-		OpenClaims: all.OpenClaims,
+		OpenClaims: all.OpenClaims, Due: all.Due,
 	}
 	for _, group := range groups {
 		sum.Groups = append(sum.Groups, c.groupSummary(v, group))
@@ -112,7 +112,7 @@ func (c *Coordinator) groupSummary(v *state.State, group string) service.GroupSu
 	g := service.GroupSummary{
 		Group: group, Peers: map[coordination.Status]int{}, Overdue: v.Peers.Overdue(group),
 		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
-		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group),
+		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group), Due: v.Peers.Due(group),
 		HeartbeatTimeout: c.rules.Timeout(group), Shared: c.rules.Shared(group),
 	}
 	if w := v.StaleGroups.Get(group); w != nil {
@@ -155,7 +155,7 @@ func (c *Coordinator) LabelCounts(group, label string, limit int) (counts []serv
 // countClass adds n peers like p.
 func countClass(to *service.LabelCount, p *state.Peer, n int) {
 	to.Total += n
-	to.Peers[p.Status] += n
+	to.Peers[shownStatus(p)] += n
 	if p.Overdue {
 		to.Overdue += n
 	}

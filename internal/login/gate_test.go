@@ -190,7 +190,7 @@ func TestLoggingOutTakesTheCookie(t *testing.T) {
 func TestCookieNameDiffersBetweenInstallationsAndTheOlderOneCounts(t *testing.T) {
 	staging, production := newStand(t), newStand(t)
 	production.key = []byte("another key")
-	c := staging.login(t, overTLS)
+	c := staging.login(t, overTLS) //nolint:gosec // G124: Login made it
 	assert.NotEqual(t, c.Name, production.login(t, overTLS).Name)
 	c.Name = secureName
 	assert.True(t, staging.knows(t, overTLS, c))

@@ -105,7 +105,7 @@ func (*Rules) expirePlanned(d *state.Draft, name string, p *state.Peer) {
 			d.Move(name, nil) // the rest is for the next entry
 			return
 		}
-		if a := d.Assignments.Get(id); a.Source == planSource {
+		if a := d.Assignments.Get(id); a.Source == coordination.PlanSource {
 			endAssignment(d, a, coordination.AssignmentExpired, coordination.EventAssignmentExpired)
 		}
 	}

@@ -15,8 +15,6 @@ const (
 	maxPlans = 100
 	// maxPlanned bounds the subscriptions of one plan: it is one record.
 	maxPlanned = 500
-	// planSource is who assigns by a plan.
-	planSource = "coordsvc-plan"
 )
 
 // Awaited is an assignment of a subscription whose target may still begin; nil for none. After a target acknowledged,
@@ -192,8 +190,9 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 		p := *old
 		for _, to := range targets(p.Choices)[p.Assigned:] {
 			r.assign(d, p.AssignmentIDs[p.Assigned], &coordination.Assignment{
-				Group: p.Group, TargetInstanceID: to.id, Subscriptions: to.subs, SourceInstanceID: planSource,
-				AssignedAt: p.AppliedAt,
+				Group: p.Group, TargetInstanceID: to.id, Subscriptions: to.subs,
+				SourceInstanceID: coordination.PlanSource,
+				AssignedAt:       p.AppliedAt,
 			})
 			if p.Assigned++; d.Full() {
 				break
@@ -236,7 +235,7 @@ func (r *Rules) AssignVacant(d *state.Draft, group string, choices []coordinatio
 			return
 		}
 		r.assign(d, d.ID("asg"), &coordination.Assignment{
-			Group: group, TargetInstanceID: to.id, Subscriptions: to.subs, SourceInstanceID: planSource,
+			Group: group, TargetInstanceID: to.id, Subscriptions: to.subs, SourceInstanceID: coordination.PlanSource,
 			AssignedAt: d.Now.UTC(),
 		})
 	}

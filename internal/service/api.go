@@ -23,9 +23,10 @@ const MaxGroups = 200
 
 // GroupSummary counts one group.
 type GroupSummary struct {
-	Group   string
-	Peers   map[coordination.Status]int
-	Overdue int
+	Group string
+	Peers map[coordination.Status]int
+	// Due and Overdue count terminated peers that may still work.
+	Due, Overdue int
 	// Stuck and Flapping count peers by what is said of them beside their status.
 	Stuck, Flapping int
 	// OpenOrphans counts open and held ones.
@@ -40,17 +41,17 @@ type GroupSummary struct {
 
 // Summary is the state of the whole at a glance; reading it costs nothing per peer.
 type Summary struct {
-	Now         time.Time
-	Groups      []GroupSummary
-	Peers       map[coordination.Status]int
-	TotalPeers  int
-	Overdue     int
-	Stuck       int
-	Flapping    int
-	OpenOrphans int
-	OpenClaims  int
-	Leader      Leader
-	Parts       []PartHealth
+	Now          time.Time
+	Groups       []GroupSummary
+	Peers        map[coordination.Status]int
+	TotalPeers   int
+	Due, Overdue int
+	Stuck        int
+	Flapping     int
+	OpenOrphans  int
+	OpenClaims   int
+	Leader       Leader
+	Parts        []PartHealth
 	// Replicas are those that are registered, this one too; none where there is only one by design.
 	Replicas []ReplicaView
 	// CrashDetectionSuspended: the bus is away, and peers that are heard over it do not turn stale.

@@ -51,7 +51,7 @@ type EventQuery struct {
 	Types      []string
 	Group      string
 	InstanceID string
-	// Q matches a substring of the instance id, case-insensitively.
+	// Q matches a substring of the instance id, case-insensitively. Events also matches a subscription's whole name.
 	Q string
 	// OldestFirst turns the default order, newest first, around.
 	OldestFirst bool

@@ -68,7 +68,9 @@ type ShutdownView struct {
 	InitiatedAt          time.Time
 	ExpectedCompletionAt time.Time
 	// Deadline is ExpectedCompletionAt in the service's clock: shifted by a known skew.
-	Deadline      time.Time
+	Deadline time.Time
+	// FinishedAt is when the peer reported that it had stopped; zero if it did not.
+	FinishedAt    time.Time
 	ReceivedAt    time.Time
 	Subscriptions []string
 	InFlightCount int64
@@ -83,6 +85,8 @@ type Peer struct {
 	InstanceID string
 	Status     coordination.Status
 	Overdue    bool
+	// Due: its deadline has passed, and neither a heartbeat nor a timeout has shown yet whether it still works.
+	Due bool
 	// OverdueSince is the drain deadline that passed, while Overdue.
 	OverdueSince time.Time
 	// LastSeen is the service's clock at the newest heartbeat; zero when none was ever heard.
@@ -114,6 +118,8 @@ type Peer struct {
 	// OpenOrphans counts this peer's open orphans.
 	OpenOrphans int
 	Directives  []Directive
+	// Assigned counts its open assignments.
+	Assigned int
 }
 
 // PeerQuery filters and pages peers.
@@ -127,6 +133,8 @@ type PeerQuery struct {
 	Labels map[string]string
 	// Overdue keeps those past their drain deadline with work still in flight.
 	Overdue bool
+	// Dashboard applies its terms: a due peer is draining, an overdue one has no status, Q also matches subscriptions.
+	Dashboard bool
 	// Leaving keeps those that announced their shutdown and may still be working.
 	Leaving bool
 	// Stuck and Flapping keep those of which that is said.
@@ -158,6 +166,8 @@ type Subscription struct {
 	// each. Serving and Other count all of them.
 	ServedBy, OtherBy []string
 	Serving, Other    int
+	// Leaving is a peer that announced its shutdown and may still work on it; nil for none.
+	Leaving *Peer
 	// ConflictSince is set while more than one healthy peer serves it in a group that does not share.
 	ConflictSince time.Time
 	// Claim is the active claim, Orphan the newest unresolved orphan.

@@ -29,6 +29,10 @@ type Orphan struct {
 	HeldUntil time.Time
 	// Claim is the active claim on the subscription.
 	Claim *Claim
+	// Assignment is one whose target may still begin.
+	Assignment *Assignment
+	// Due and Overdue are those of the peer that leaves.
+	Due, Overdue bool
 	// DismissReason is what the person who dismissed it wrote.
 	DismissReason string
 }
@@ -79,9 +83,11 @@ type Claim struct {
 	Ready bool
 	// NotBefore is an estimate of when it turns ready; zero when it may start now or nothing is known.
 	NotBefore time.Time
-	ClaimedAt time.Time
-	EndedAt   time.Time
-	OrphanID  string
+	// ReadyAt is when an active claim became ready. From IdleAt on, its holder is late to begin; zero while it starts.
+	ReadyAt, IdleAt time.Time
+	ClaimedAt       time.Time
+	EndedAt         time.Time
+	OrphanID        string
 }
 
 // ClaimRequest asks for the right to take over one subscription.

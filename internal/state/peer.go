@@ -164,6 +164,9 @@ func (p *Peer) Leaving() bool {
 	return p.Status == coordination.StatusDraining || p.Status == coordination.StatusTerminated && !p.Quiet
 }
 
+// Due reports whether the peer's deadline has passed, and it is not known yet whether it still works.
+func (p *Peer) Due() bool { return p.Status == coordination.StatusTerminated && !p.Quiet && !p.Overdue }
+
 // HasOrphans reports whether any of the peer's orphans is unresolved.
 func (p *Peer) HasOrphans() bool { return p.Episode != nil && !p.Episode.over() }
 

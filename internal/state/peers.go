@@ -141,6 +141,9 @@ func (p *Peer) countStanding(count func(n int, of ...string)) {
 		if p.Overdue {
 			count(1, group, overdue)
 		}
+		if p.Due() {
+			count(1, group, "due")
+		}
 		if p.Flapping {
 			count(1, group, flapping)
 		}
@@ -157,6 +160,9 @@ const overdue, flapping, stuck, orphaned = "overdue", "flapping", "stuck", "orph
 
 // Overdue counts the peers of a group that are past their deadline with work in flight.
 func (t *Peers) Overdue(group string) int { return t.counted(countStanding, group, overdue) }
+
+// Due counts those that are due.
+func (t *Peers) Due(group string) int { return t.counted(countStanding, group, "due") }
 
 // Flapping counts those that flap.
 func (t *Peers) Flapping(group string) int { return t.counted(countStanding, group, flapping) }

@@ -64,7 +64,7 @@ func (s *site) actions() map[string]ask {
 	all := map[string]ask{
 		"drain": s.askDrain, "withdraw": s.askWithdraw, "cancel-drain": s.askCancelDrain, "forget": s.askForget,
 		"dismiss": s.askDismiss, "assign": s.askAssign, "hand-over": s.askHandOver,
-		"plan": s.askPlan, "apply-plan": s.askApply,
+		"plan": s.askPlan, "apply-plan": s.askApply, "release": s.askRelease,
 	}
 	if s.Webhooks != nil {
 		all["test"], all["rotate-secret"], all["retry"] = s.askTest, s.askRotate, s.askRetry

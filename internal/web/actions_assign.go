@@ -37,6 +37,9 @@ func (s *site) askAssign(_ *http.Request, f *form) (*question, error) {
 		Before: "Assign ", Name: o.Subscription, Group: o.Group, After: " to a peer?", Button: "Assign",
 		Facts: s.orphanFacts(&o), Consequences: assignConsequences(&o), Fields: []views.Field{targetField(peers)},
 	}
+	if a := o.Assignment; a != nil {
+		q.page.Warning = say(named(a.TargetInstanceID), words(" was already asked to take it. Both peers may start."))
+	}
 	if len(others) > 0 {
 		q.page.Fields = append(q.page.Fields, views.Field{
 			Name: paramWith, Kind: views.FieldCheck,
@@ -72,7 +75,7 @@ func assignConsequences(o *service.Orphan) []views.Sentence {
 	if o.Claim != nil {
 		list = append(list, say(named(o.Claim.InstanceID),
 			words(" holds the claim on it. Two peers may work at once if both take it.")))
-	} else if o.Cause == coordination.StatusDraining {
+	} else if o.Cause == coordination.StatusDraining || o.Due || o.Overdue {
 		list = append(list, say(named(o.InstanceID),
 			words(" is still draining and may be at work on it. A worker that wants to be sure claims it first.")))
 	}
@@ -97,7 +100,8 @@ func (s *site) candidates(group string) ([]service.Peer, error) {
 	}
 	slices.SortStableFunc(all, func(a, b service.Peer) int {
 		return cmp.Or(
-			cmp.Compare(reservations(&a), reservations(&b)), cmp.Compare(loadFactor(&a), loadFactor(&b)),
+			cmp.Compare(reservations(&a), reservations(&b)), cmp.Compare(a.Assigned, b.Assigned),
+			cmp.Compare(loadFactor(&a), loadFactor(&b)),
 			cmp.Compare(len(a.Subscriptions), len(b.Subscriptions)), cmp.Compare(a.InstanceID, b.InstanceID))
 	})
 	return all[:min(len(all), candidatesOffered)], nil
@@ -141,6 +145,9 @@ func targetField(peers []service.Peer) views.Field {
 		if len(peers[i].Directives) > 0 {
 			label += " · asked to drain"
 		}
+		if n := peers[i].Assigned; n > 0 {
+			label += " · " + counted(n, "open assignment", "open assignments")
+		}
 		if peers[i].Stuck {
 			label += " · stuck"
 		}
@@ -149,12 +156,13 @@ func targetField(peers []service.Peer) views.Field {
 	return field
 }
 
-// leftBesides are the other subscriptions that the orphan's peer left and nobody claims.
+// leftBesides are the other subscriptions that the orphan's peer left and nobody claims or was assigned.
 func (s *site) leftBesides(o *service.Orphan) []string {
 	var names []string
 	left := s.Service.PeerOrphans(coordination.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)
 	for i := range left.Items {
-		if x := &left.Items[i]; x.ID != o.ID && x.State == coordination.OrphanOpen && x.Claim == nil {
+		if x := &left.Items[i]; x.ID != o.ID && x.State == coordination.OrphanOpen && x.Claim == nil &&
+			x.Assignment == nil {
 			names = append(names, x.Subscription)
 		}
 	}
@@ -188,7 +196,9 @@ func (s *site) assign(ctx context.Context, o *service.Orphan, target string, sub
 		return outcome{}, err
 	}
 	for i := range list.Items {
-		if slices.Equal(list.Items[i].Subscriptions, subs) {
+		if !slices.ContainsFunc(subs, func(sub string) bool {
+			return !slices.Contains(list.Items[i].Subscriptions, sub)
+		}) {
 			return outcome{result: done(short(target) + " is asked already to take " + work(subs))}, nil
 		}
 	}

@@ -2,7 +2,9 @@ package web
 
 import (
 	"context"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -27,6 +29,9 @@ func (s *site) askDrain(_ *http.Request, f *form) (*question, error) {
 		Fields: []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; the worker is told.", Max: "1024"}},
 	}
 	s.fill(&q.page, f, &c)
+	if emptied := s.emptiedGroups(&c); len(emptied) > 0 {
+		q.page.Warning, q.page.Danger = append(emptied, q.page.Warning...), true
+	}
 	if p := c.single(); p != nil {
 		q.already, q.page.Blocked = drainObstacle(s.Now(), p)
 	}
@@ -42,6 +47,26 @@ func (s *site) askDrain(_ *http.Request, f *form) (*question, error) {
 		})
 	}
 	return q, nil
+}
+
+// emptiedGroups warns of each group whose healthy peers are all chosen.
+func (s *site) emptiedGroups(c *chosenPeers) (warning views.Sentence) {
+	peers, subs := map[string]int{}, map[string][]string{}
+	for i := range c.list {
+		if p := &c.list[i]; p.Status == coordination.StatusHealthy {
+			peers[p.Group]++
+			subs[p.Group] = append(subs[p.Group], p.Subscriptions...)
+		}
+	}
+	for _, group := range slices.Sorted(maps.Keys(peers)) {
+		if peers[group] < scopeOf(s.Service.Glance(group), group).peers[coordination.StatusHealthy] {
+			continue
+		}
+		n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
+		warning = append(warning, words("No healthy peer would be left in "), named(group),
+			words(": "+counted(n, "subscription stops", "subscriptions stop")+". "))
+	}
+	return warning
 }
 
 func drainState(p *service.Peer) []string {

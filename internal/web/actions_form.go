@@ -100,7 +100,7 @@ func carriedNames() []string {
 	return []string{
 		paramPeer, paramOrphan, paramWebhook, paramMessage, paramPlan, paramSilence, paramAll,
 		paramGroup, paramStatus, paramQ, paramLabel, paramState, paramClaim, paramCause, paramFlag, paramInstance,
-		paramTime, paramRefresh,
+		paramTime,
 	}
 }
 

@@ -20,7 +20,7 @@ func (s *site) askHandOver(*http.Request, *form) (*question, error) {
 	}
 	if len(sum.Replicas) > 1 {
 		q.page.Consequences = []views.Sentence{
-			say(words("Another replica takes over, usually within a second; this one stands back for five.")),
+			say(words("Another replica takes over, usually within a second; the leader stands back for five.")),
 			say(words("Requests wait until then, and none is lost.")),
 		}
 	} else {

@@ -27,13 +27,16 @@ func (s *site) peerActions(v view, p *service.Peer) []views.ActionLink {
 	}
 	// Its own page will be gone.
 	return append(list, s.link("Forget", "forget",
-		view{route: "/peers", localTime: v.localTime, paused: v.paused, reader: v.reader}, who(), true)...)
+		view{route: "/peers", localTime: v.localTime, reader: v.reader}, who(), true)...)
 }
 
 // orphanActions are what can be done to an unresolved orphan, and its name in a bulk action.
 func (s *site) orphanActions(v view, o *service.Orphan) (pick string, list []views.ActionLink) {
 	if !s.mayAct(v) {
 		return "", nil
+	}
+	if o.Claim != nil {
+		list = s.releaseLink(v, o.Claim)
 	}
 	list = append(list, s.link("Assign", "assign", v, one(paramOrphan, o.ID), false)...)
 	return o.ID, append(list, s.link("Dismiss", "dismiss", v, one(paramOrphan, o.ID), true)...)

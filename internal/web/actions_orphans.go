@@ -52,7 +52,7 @@ func (s *site) allOrphans(f *form) (chosenOrphans, error) {
 	q := v.orphanQuery()
 	q.Page = service.Page{Limit: listLimit}
 	if v.state == "all" || v.state == string(coordination.OrphanResolved) {
-		q.State = []coordination.OrphanState{coordination.OrphanOpen, coordination.OrphanHeld}
+		q.State = unresolved()
 	}
 	list, err := s.Service.Orphans(q)
 	if err == nil && (list.Total > maxBulk || list.NextCursor != "") {

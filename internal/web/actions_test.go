@@ -254,7 +254,7 @@ func TestWhatFailsIsToldInPlainWords(t *testing.T) {
 		s := silencing()
 		w := do(t, site1(t, s), "/actions/silence", "reason", "disks")
 		assert.Equal(t, http.StatusUnprocessableEntity, w.Code)
-		assert.Contains(t, w.Body.String(), "Group is left out.")
+		assert.Contains(t, w.Body.String(), "Group or peers or subscriptions must be set.")
 		assert.Contains(t, w.Body.String(), `value="disks"`, "what was typed stays")
 		assert.Empty(t, s.deeds.all())
 	})

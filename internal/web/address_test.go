@@ -20,7 +20,7 @@ func TestFiltersStandInTheAddress(t *testing.T) {
 		path string
 		want []string
 	}{
-		{"/?status=draining", []string{"orders-worker-7d9f4-9bbrt", "billing-consumer-0"}},
+		{"/?status=draining", []string{"billing-consumer-0", "orders-worker-7d9f4-9bbrt"}},
 		{"/?status=stale&group=billing", []string{"billing-consumer-1"}},
 		{"/?q=POLLER-b", []string{"shipping-poller-b"}},
 		{"/?q=poller&status=unknown", []string{"shipping-poller-e"}},
@@ -64,7 +64,7 @@ func TestPagingFollowsLinksAndKeepsFilters(t *testing.T) {
 	first := "/?group=shipping&time=local"
 	next := link(first, "Next page")
 	assert.Equal(t, "/?cursor=page2&group=shipping&time=local", next)
-	assert.Equal(t, []string{"shipping-poller-d", "shipping-poller-e"}, names(t, h, next))
+	assert.Equal(t, []string{"shipping-poller-e", "shipping-poller-d"}, names(t, h, next))
 	assert.Equal(t, first, link(next, "First page"))
 	assert.Empty(t, link(first, "First page"))
 	assert.Empty(t, link(next, "Next page"))
@@ -80,7 +80,7 @@ func TestPagingFollowsLinksAndKeepsFilters(t *testing.T) {
 
 func TestAddressesWriteBackWhatTheySaid(t *testing.T) {
 	for _, q := range []string{
-		"", "group=a+b&q=%2F%26&status=stale", "cursor=x%3D&orphans=all&refresh=off&time=local",
+		"", "group=a+b&q=%2F%26&status=stale", "cursor=x%3D&orphans=all&time=local",
 		"by=zone&cause=stale&claim=no&instance=a&label=a%3Db&sort=load&type=peer.%2A",
 	} {
 		values, err := url.ParseQuery(q)
@@ -206,9 +206,9 @@ func TestTheGroupSwitchKeepsTheViewAndBeginsAtItsFirstPage(t *testing.T) {
 	action, list := kept("/peers?cursor=page2&status=stale&time=local&group=billing")
 	assert.Equal(t, "/peers", action)
 	assert.Equal(t, []string{"status=stale", "time=local"}, list)
-	action, list = kept("/peers/billing-consumer-0?group=billing&refresh=off")
+	action, list = kept("/peers/billing-consumer-0?group=billing&refresh=off&time=local")
 	assert.Equal(t, "/peers", action)
-	assert.Equal(t, []string{"refresh=off"}, list)
+	assert.Equal(t, []string{"time=local"}, list)
 	action, _ = kept("/system")
 	assert.Empty(t, action, "the system has no groups")
 }

@@ -116,7 +116,7 @@ func (s *site) assignmentRow(v view, now time.Time, a *service.Assignment) views
 	if more := len(a.Subscriptions) - len(row.Subs); more > 0 {
 		row.SubsMore = "+" + strconv.Itoa(more)
 	}
-	if a.SourceInstanceID != "" {
+	if row.Planned = a.SourceInstanceID == coordination.PlanSource; a.SourceInstanceID != "" && !row.Planned {
 		row.Source = &views.Link{Label: a.SourceInstanceID, Href: s.peerURL(v, a.Group, a.SourceInstanceID)}
 	}
 	if a.Priority != 0 {
@@ -185,6 +185,12 @@ func (s *site) claimRow(v view, now time.Time, c *service.Claim) views.ClaimRow 
 		ID: elementID("c", c.ID), Group: c.Group, Subscription: c.Subscription, Token: "#" + decimal(c.FencingToken),
 		Holder: views.Link{Label: c.InstanceID, Href: s.peerURL(v, c.Group, c.InstanceID)}, Status: claimStatus(c),
 		Claimed: ageOf(now, c.ClaimedAt), Ended: optional(ageOf(now, c.EndedAt), c.EndedAt),
+	}
+	if row.Start = start(now, c); row.Start.Since != nil {
+		row.Status = views.Status{Key: "stale", Label: "Not started"}
+	}
+	if c.State == coordination.ClaimActive {
+		row.Actions = s.releaseLink(v, c)
 	}
 	if c.State == coordination.ClaimActive && !c.Ready {
 		row.NotBefore, row.Waits = optional(clockOf(now, c.NotBefore), c.NotBefore), c.NotBefore.IsZero()

@@ -1,9 +1,7 @@
 package web
 
 import (
-	"cmp"
 	"net/http"
-	"slices"
 	"strconv"
 
 	"github.com/a-h/templ"
@@ -15,8 +13,6 @@ import (
 
 const (
 	drainsPerPage = 25
-	// overdueShown bounds the peers above the first page: somebody has to look at each of them.
-	overdueShown = 25
 	// workShown is how many subscriptions of a leaving peer are told one by one.
 	workShown = 6
 )
@@ -55,33 +51,25 @@ func (s *site) drains(r *http.Request, v view) (templ.Component, error) {
 func (s *site) drainsDone(v view, sum service.Summary) (views.EventList, error) {
 	return s.events(v, sum, eventsOf{
 		types: []string{string(coordination.EventPeerTerminated), string(coordination.EventPeerRejoined)},
-		title: "Ended lately",
+		title: "Deadlines and returns",
 	})
 }
 
 func (s *site) drainBoard(v view, sum service.Summary) (views.DrainBoard, error) {
 	q := service.PeerQuery{
 		Page: service.Page{Limit: drainsPerPage, Cursor: v.cursor}, Group: v.group, Q: v.q,
-		Status: []coordination.Status{coordination.StatusDraining},
+		Leaving: true, Order: service.OrderUrgency,
 	}
 	list, err := s.Service.Peers(q)
 	if err != nil {
 		return views.DrainBoard{}, err
 	}
-	late, err := s.overduePeers(v, sum)
-	if err != nil {
-		return views.DrainBoard{}, err
-	}
-	slices.SortStableFunc(list.Items, bySoonestEnd)
 	b := views.DrainBoard{
 		Part: s.partURL(v, "drains"), Shown: shown(len(list.Items), list.Total),
 		ShowGroup: v.group == "" && len(sum.Groups) > 1,
 	}
-	if late.Total > 0 {
-		b.Overdue = grouped(late.Total) + " overdue"
-	}
-	for i := range late.Items {
-		b.Rows = append(b.Rows, s.drainRow(v, sum, &late.Items[i]))
+	if n := scopeOf(sum, v.group).overdue; n > 0 && v.q == "" {
+		b.Overdue = grouped(n) + " overdue"
 	}
 	for i := range list.Items {
 		b.Rows = append(b.Rows, s.drainRow(v, sum, &list.Items[i]))
@@ -98,24 +86,6 @@ func (s *site) drainBoard(v view, sum service.Summary) (views.DrainBoard, error)
 		b.Clear = s.plainURL(v)
 	}
 	return b, nil
-}
-
-// overduePeers stand above the first page. They are looked for only where the counts say that there are some.
-func (s *site) overduePeers(v view, sum service.Summary) (service.List[service.Peer], error) {
-	if scopeOf(sum, v.group).overdue == 0 || v.cursor != "" {
-		return service.List[service.Peer]{}, nil
-	}
-	return s.Service.Peers(service.PeerQuery{
-		Page: service.Page{Limit: overdueShown}, Group: v.group, Q: v.q, Overdue: true,
-	})
-}
-
-func bySoonestEnd(a, b service.Peer) int {
-	if a.Shutdown == nil || b.Shutdown == nil {
-		return 0
-	}
-	return cmp.Or(a.Shutdown.Deadline.Compare(b.Shutdown.Deadline), cmp.Compare(a.Group, b.Group),
-		cmp.Compare(a.InstanceID, b.InstanceID))
 }
 
 func (s *site) drainRow(v view, sum service.Summary, p *service.Peer) views.DrainRow {

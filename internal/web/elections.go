@@ -38,8 +38,9 @@ func (s *site) elections(r *http.Request, v view) (templ.Component, error) {
 
 func (s *site) electionTable(v view, sum service.Summary) (views.ElectionTable, error) {
 	q := service.ElectionQuery{Page: service.Page{Limit: electionsPerPage, Cursor: v.cursor}, Group: v.group}
-	if !v.showAll {
-		q.State = []coordination.ElectionState{coordination.ElectionHeld}
+	q.State, q.ByState = []coordination.ElectionState{coordination.ElectionExpired, coordination.ElectionHeld}, true
+	if v.showAll {
+		q.State = append(q.State, coordination.ElectionReleased)
 	}
 	list, err := s.Service.Elections(q)
 	if err != nil {
@@ -48,10 +49,10 @@ func (s *site) electionTable(v view, sum service.Summary) (views.ElectionTable, 
 	t := views.ElectionTable{
 		Part: s.partURL(v, "elections"), Shown: shown(len(list.Items), list.Total),
 		ShowGroup: v.group == "" && len(sum.Groups) > 1, All: v.showAll, Toggle: s.url(v.toggled()),
-		ToggleLabel: "with ended",
+		ToggleLabel: "with released",
 	}
 	if v.showAll {
-		t.ToggleLabel = "held only"
+		t.ToggleLabel = "without released"
 	}
 	for i := range list.Items {
 		t.Rows = append(t.Rows, electionRow(sum.Now, &list.Items[i]))
@@ -89,7 +90,7 @@ func electionStatus(st coordination.ElectionState) views.Status {
 	case coordination.ElectionReleased:
 		return views.Status{Key: "terminated", Label: "Released"}
 	case coordination.ElectionExpired:
-		return views.Status{Key: "stale", Label: "Expired"}
+		return views.Status{Key: "overdue", Label: "Expired"}
 	}
 	return views.Status{Key: "unknown", Label: string(st)}
 }

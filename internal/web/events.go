@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/service"
@@ -14,8 +15,8 @@ import (
 type eventsOf struct {
 	instance string
 	// types are patterns; none means all.
-	types []string
-	title string
+	types       []string
+	title, none string
 	// journal: the list is the page's own, with its filters and pages.
 	journal bool
 }
@@ -34,13 +35,16 @@ func (s *site) events(v view, sum service.Summary, of eventsOf) (views.EventList
 	}
 	l := views.EventList{
 		Title: cmp.Or(of.title, "Recent events"), Part: s.partURL(v, "events"),
-		ShowGroup: v.group == "" && len(sum.Groups) > 1,
+		ShowGroup: v.group == "" && len(sum.Groups) > 1, None: cmp.Or(of.none, "No events in the journal."),
 	}
 	for i := range list.Items {
 		e := &list.Items[i].Event
 		row := views.EventRow{
 			ID: elementID("e", e.ID), Type: string(e.Type), Tone: tone(e.Type), At: clockOf(sum.Now, e.Timestamp),
 			Group: e.Data.Group, Text: eventText(e),
+		}
+		if e.Type == coordination.EventPeerTerminated && s.stillLeaving(e) {
+			row.Tone, row.Text = "stale", "deadline passed, may still be working"
 		}
 		if e.Data.InstanceID != "" && e.Data.InstanceID != of.instance {
 			row.Peer, row.PeerHref = e.Data.InstanceID, s.peerURL(v, e.Data.Group, e.Data.InstanceID)
@@ -53,6 +57,12 @@ func (s *site) events(v view, sum service.Summary, of eventsOf) (views.EventList
 		l.All = s.journalURL(v, of.instance)
 	}
 	return l, nil
+}
+
+// stillLeaving reports whether the drain that an event is about goes on past its deadline.
+func (s *site) stillLeaving(e *coordination.Event) bool {
+	p, err := s.Service.Peer(coordination.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
+	return err == nil && (p.Due || p.Overdue) && p.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
 }
 
 // tone is the colour of an event's line.

@@ -166,7 +166,8 @@ func (s *site) send(w http.ResponseWriter, r *http.Request, status int, p pictur
 
 // fail renders an error page, or a problem (RFC 9457) for a client that does not read HTML.
 func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, text string) {
-	if !readsHTML(r) {
+	// htmx accepts */*, and shows the answer in place of the page.
+	if !readsHTML(r) && (r.Header.Get("Hx-Request") == "" || partName(r) != "") {
 		s.problem(w, r, status, title, text)
 		return
 	}

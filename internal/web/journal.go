@@ -42,7 +42,7 @@ func (s *site) journalEvents(v view, sum service.Summary) (views.EventList, erro
 }
 
 func (s *site) journalFilter(v view) views.Filter {
-	f := s.groupFilter(v, "Search peers")
+	f := s.groupFilter(v, "Search peers, or name a subscription")
 	f.Selects = append(f.Selects, selectOf(paramType, "Type", v.types, typeOptions()))
 	if v.instance != "" {
 		without := v
@@ -70,7 +70,7 @@ func (s *site) journalPages(v view, l *views.EventList, next string, total int) 
 
 // journalURL is the page of the events that a list beside something else shows the newest of.
 func (s *site) journalURL(v view, instance string) string {
-	to := view{route: "/events", group: v.group, localTime: v.localTime, paused: v.paused}
+	to := view{route: "/events", group: v.group, localTime: v.localTime}
 	to.instance = instance
 	return s.url(to)
 }

@@ -134,6 +134,8 @@ func (s *site) loginPage(w http.ResponseWriter, r *http.Request, status int, fau
 	next := r.URL.Query().Get(paramNext)
 	if r.Method == http.MethodPost {
 		next = r.PostForm.Get(paramNext)
+	} else if status == http.StatusForbidden { // the form stands in place of the wanted page
+		next = strings.TrimPrefix(r.URL.RequestURI(), s.BasePath)
 	}
 	s.renderOnce(w, r, status, views.LoginPage(views.Login{
 		Theme: theme(r), Assets: s.assets.links(), Action: s.BasePath + loginPath, Next: localPath(next), Fault: fault,

@@ -26,6 +26,7 @@ type narrowing struct {
 
 // The flags by which peers can be kept.
 const (
+	flagOverdue  = "overdue"
 	flagStuck    = "stuck"
 	flagFlapping = "flapping"
 )
@@ -90,7 +91,9 @@ func causeOptions() []option {
 }
 
 func flagOptions() []option {
-	return []option{{"", "With any flag or none"}, {flagStuck, "Stuck"}, {flagFlapping, "Flapping"}}
+	return []option{
+		{"", "With any flag or none"}, {flagOverdue, "Overdue"}, {flagStuck, "Stuck"}, {flagFlapping, "Flapping"},
+	}
 }
 
 // typeOptions are the families of events, and every type below its own.
@@ -180,6 +183,7 @@ func statusOptions() []option {
 func (v view) peerQuery() service.PeerQuery {
 	q := service.PeerQuery{
 		Page: service.Page{Limit: peersPerPage, Cursor: v.cursor}, Group: v.group, Q: v.q, Order: service.OrderUrgency,
+		Dashboard: true, Overdue: v.flag == flagOverdue,
 	}
 	q.Stuck, q.Flapping = v.flag == flagStuck, v.flag == flagFlapping
 	if v.status != "" {
@@ -207,11 +211,11 @@ func (v view) peerQuery() service.PeerQuery {
 func (v view) orphanQuery() service.OrphanQuery {
 	q := service.OrphanQuery{
 		Page: service.Page{Limit: orphansListed, Cursor: v.cursor}, Group: v.group, Q: v.q, InstanceID: v.instance,
-		Cause: coordination.Status(v.cause), Claimable: v.claim == "no", Claimed: v.claim == "yes",
+		Cause: coordination.Status(v.cause), Claimable: v.claim == "no", Claimed: v.claim == "yes", MostUrgent: true,
 	}
 	switch v.state {
 	case "":
-		q.State = []coordination.OrphanState{coordination.OrphanOpen, coordination.OrphanHeld}
+		q.State = unresolved()
 	case "all":
 	default:
 		q.State = []coordination.OrphanState{coordination.OrphanState(v.state)}

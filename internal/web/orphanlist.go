@@ -54,7 +54,7 @@ func (s *site) orphanTable(v view, sum service.Summary) (views.OrphanTable, erro
 	}
 	t := views.OrphanTable{
 		Part: s.partURL(v, "orphans"), Shown: shown(len(list.Items), list.Total),
-		ShowGroup: v.group == "" && len(sum.Groups) > 1,
+		ShowGroup: v.group == "" && len(sum.Groups) > 1, Unserved: s.unserved(v, v.instance), Partial: list.Partial,
 	}
 	for i := range list.Items {
 		t.Rows = append(t.Rows, s.orphanRow(v, sum.Now, &list.Items[i]))

@@ -10,9 +10,11 @@ import (
 
 // orphans lists the open ones, and the resolved ones when the view asks for them; instance narrows to one peer's.
 func (s *site) orphans(v view, sum service.Summary, instance string) (views.OrphanList, error) {
-	q := service.OrphanQuery{Page: service.Page{Limit: orphansPerPage}, Group: v.group, InstanceID: instance}
+	q := service.OrphanQuery{
+		Page: service.Page{Limit: orphansPerPage}, Group: v.group, InstanceID: instance, MostUrgent: true,
+	}
 	if !v.allOrphans {
-		q.State = []coordination.OrphanState{coordination.OrphanOpen, coordination.OrphanHeld}
+		q.State = unresolved()
 	}
 	list, err := s.Service.Orphans(q)
 	if err != nil {
@@ -22,13 +24,13 @@ func (s *site) orphans(v view, sum service.Summary, instance string) (views.Orph
 	other.allOrphans = !v.allOrphans
 	l := views.OrphanList{
 		Part: s.partURL(v, "orphans"), Total: grouped(list.Total), ShowGroup: v.group == "" && len(sum.Groups) > 1,
-		Toggle: s.url(other), ToggleLabel: "with resolved",
+		Toggle: s.url(other), ToggleLabel: "with resolved", Unserved: s.unserved(v, instance),
 	}
 	if v.allOrphans {
 		l.ToggleLabel = "open only"
 	}
 	if instance != "" {
-		l.ShowGroup = false
+		l.ShowGroup, l.OfPeer = false, true
 	}
 	for i := range list.Items {
 		l.Rows = append(l.Rows, s.orphanRow(v, sum.Now, &list.Items[i]))
@@ -39,9 +41,31 @@ func (s *site) orphans(v view, sum service.Summary, instance string) (views.Orph
 	return l, nil
 }
 
+func unresolved() []coordination.OrphanState {
+	return []coordination.OrphanState{coordination.OrphanOpen, coordination.OrphanHeld}
+}
+
+func (s *site) countOrphans(q service.OrphanQuery) int {
+	q.Limit = 1
+	list, _ := s.Service.Orphans(q) // only a cursor or a limit can be refused
+	return list.Total
+}
+
+// unserved links the subscriptions whose orphans were dismissed, and that no peer serves; nil for none.
+func (s *site) unserved(v view, instance string) *views.Link {
+	n := s.countOrphans(service.OrphanQuery{Group: v.group, InstanceID: instance, Unserved: true})
+	if n == 0 {
+		return nil
+	}
+	return &views.Link{
+		Label: grouped(n) + " dismissed, served by nobody",
+		Href:  s.url(view{route: "/subscriptions", group: v.group, localTime: v.localTime}),
+	}
+}
+
 // orphansURL is the page of the orphans that a list beside something else shows the first of.
 func (s *site) orphansURL(v view, instance string) string {
-	to := view{route: "/orphans", group: v.group, localTime: v.localTime, paused: v.paused}
+	to := view{route: "/orphans", group: v.group, localTime: v.localTime}
 	to.instance = instance
 	if v.allOrphans {
 		to.state = "all"
@@ -53,13 +77,17 @@ func (s *site) orphanRow(v view, now time.Time, o *service.Orphan) views.OrphanR
 	r := views.OrphanRow{
 		ID: elementID("o", o.ID), Subscription: o.Subscription, Group: o.Group,
 		Peer: o.InstanceID, PeerHref: s.peerURL(v, o.Group, o.InstanceID),
-		Cause: status(o.Cause), Opened: ageOf(now, o.OpenedAt), Claim: s.claim(v, now, o),
+		Cause: leavingStatus(o.Cause, o.Due, o.Overdue), Opened: ageOf(now, o.OpenedAt), Claim: s.claim(v, now, o),
 		Intent: intent(o.Intent), Reason: o.DismissReason, CoveredBy: some(o.CoveredBy, subscriptionsNamed),
 	}
-	if o.Cause == coordination.StatusDraining && !o.Deadline.IsZero() {
-		d := clockOf(now, o.Deadline)
-		d.Text = "until " + d.Text
-		r.Deadline = &views.Drain{Deadline: d}
+	if (o.Cause == coordination.StatusDraining || o.Overdue) && !o.Deadline.IsZero() {
+		r.Deadline = countdown(now, o.Deadline, o.Overdue)
+	}
+	if a := o.Assignment; a != nil {
+		r.Asked = &views.Link{Label: a.TargetInstanceID, Href: s.peerURL(v, o.Group, a.TargetInstanceID)}
+		if a.EndedAt.IsZero() {
+			r.AskedUntil = countdown(now, a.ExpiresAt, false)
+		}
 	}
 	switch o.State {
 	case coordination.OrphanResolved:
@@ -71,6 +99,9 @@ func (s *site) orphanRow(v view, now time.Time, o *service.Orphan) views.OrphanR
 		r.Held = optional(clockOf(now, o.HeldUntil), o.HeldUntil)
 	case coordination.OrphanOpen:
 		r.State = views.Status{Key: "orphan", Label: "Open"}
+		if r.Cause.Key == string(coordination.StatusDraining) { // its peer still does the work
+			r.State.Key = r.Cause.Key
+		}
 	}
 	if o.State != coordination.OrphanResolved {
 		r.Pick, r.Actions = s.orphanActions(v, o)
@@ -97,5 +128,15 @@ func (s *site) claim(v view, now time.Time, o *service.Orphan) views.Claim {
 	if c.Ready {
 		m.State = "ready"
 	}
+	if m.Start = start(now, c); m.Start.Since != nil {
+		m.State = "waiting"
+	}
 	return m
+}
+
+func start(now time.Time, c *service.Claim) views.Start {
+	if c.IdleAt.IsZero() || now.Before(c.IdleAt) {
+		return views.Start{By: optional(instant(c.IdleAt, ""), c.IdleAt)}
+	}
+	return views.Start{Since: new(ageOf(now, c.ReadyAt))}
 }

@@ -77,27 +77,30 @@ func (s *site) overviewModel(r *http.Request, v view, sum service.Summary) (view
 	return o, err
 }
 
-// scope is what the counts cover: one group, or all.
+// scope is what the counts cover: one group, or all. Peers that may still work are not among the terminated.
 type scope struct {
 	peers                   map[coordination.Status]int
 	total, overdue, orphans int
-	stuck, flapping         int
+	stuck, flapping, claims int
 }
 
 func scopeOf(sum service.Summary, group string) scope {
+	var g service.GroupSummary
 	if group == "" {
-		return scope{sum.Peers, sum.TotalPeers, sum.Overdue, sum.OpenOrphans, sum.Stuck, sum.Flapping}
-	}
-	for _, g := range sum.Groups {
-		if g.Group == group {
-			total := 0
-			for _, n := range g.Peers {
-				total += n
-			}
-			return scope{g.Peers, total, g.Overdue, g.OpenOrphans, g.Stuck, g.Flapping}
+		g = service.GroupSummary{
+			Peers: sum.Peers, Due: sum.Due, Overdue: sum.Overdue, OpenOrphans: sum.OpenOrphans, Stuck: sum.Stuck,
+			Flapping: sum.Flapping, OpenClaims: sum.OpenClaims,
 		}
+	} else if i := slices.IndexFunc(sum.Groups, func(g service.GroupSummary) bool { return g.Group == group }); i >= 0 {
+		g = sum.Groups[i]
 	}
-	return scope{}
+	c := scope{map[coordination.Status]int{}, 0, g.Overdue, g.OpenOrphans, g.Stuck, g.Flapping, g.OpenClaims}
+	for status, n := range g.Peers {
+		c.peers[status], c.total = n, c.total+n
+	}
+	c.peers[coordination.StatusDraining] += g.Due
+	c.peers[coordination.StatusTerminated] -= g.Due + g.Overdue
+	return c
 }
 
 func (s *site) glance(v view, sum service.Summary, title string) views.Glance {
@@ -106,28 +109,32 @@ func (s *site) glance(v view, sum service.Summary, title string) views.Glance {
 		Part: s.partURL(v, "glance"), DocTitle: docTitle(sum.OpenOrphans, title), OpenOrphans: sum.OpenOrphans,
 		Summary: summaryText(c), Banners: s.banners(sum, v.group),
 	}
-	all := view{route: v.route, group: v.group, localTime: v.localTime, paused: v.paused}
-	g.Tiles = append(g.Tiles, tile("all", "Peers", c.total, s.url(all), v.status == "" && v.flag == ""))
+	all := view{route: v.route, group: v.group, localTime: v.localTime}
+	ended := c.peers[coordination.StatusTerminated]
+	g.Tiles = append(g.Tiles, tile("all", "Peers", c.total-ended, s.url(all), v.status == "" && v.flag == ""))
+	if ended > 0 {
+		g.Tiles[0].Note = "+" + grouped(ended) + " ended"
+	}
 	for _, st := range statuses() {
 		to := all
 		to.status = st
 		g.Tiles = append(g.Tiles, tile(string(st), statusLabel(st), c.peers[st], s.url(to), v.status == st))
-		if st == coordination.StatusTerminated && c.overdue > 0 {
-			g.Tiles[len(g.Tiles)-1].Note = grouped(c.overdue) + " overdue"
-		}
 	}
 	for _, f := range []struct {
 		flag, label string
 		count       int
-	}{{flagStuck, "Stuck", c.stuck}, {flagFlapping, "Flapping", c.flapping}} {
+	}{{flagOverdue, "Overdue", c.overdue}, {flagStuck, "Stuck", c.stuck}, {flagFlapping, "Flapping", c.flapping}} {
 		to := all
 		to.flag = f.flag
 		g.Tiles = append(g.Tiles, tile(f.flag, f.label, f.count, s.url(to), v.flag == f.flag))
 	}
 	all.route = "/orphans"
 	orphans := tile("orphan", "Orphans", c.orphans, s.url(all), false)
-	if sum.OpenClaims > 0 && v.group == "" {
-		orphans.Note = grouped(sum.OpenClaims) + " claimed"
+	running := s.countOrphans(service.OrphanQuery{Group: v.group, State: unresolved(), Running: true})
+	if running > 0 {
+		orphans.Note = grouped(max(c.orphans-running, 0)) + " stopped"
+	} else if c.claims > 0 {
+		orphans.Note = grouped(c.claims) + " claimed"
 	}
 	g.Tiles = append(g.Tiles, orphans)
 	return g
@@ -169,7 +176,7 @@ func statusLabel(st coordination.Status) string {
 
 // filter is the form for peers, with their statuses.
 func (s *site) filter(v view) views.Filter {
-	f := s.groupFilter(v, "Search peers")
+	f := s.groupFilter(v, "Search peers, or name a subscription")
 	f.Selects = append(f.Selects, selectOf(paramStatus, "Status", string(v.status), statusOptions()))
 	return f
 }
@@ -177,7 +184,7 @@ func (s *site) filter(v view) views.Filter {
 // groupFilter is the form for what has a name in a group; placeholder says what is searched.
 func (s *site) groupFilter(v view, placeholder string) views.Filter {
 	f := views.Filter{Action: s.BasePath + v.route, Q: v.q, Placeholder: placeholder}
-	rest := view{allOrphans: v.allOrphans, showAll: v.showAll, localTime: v.localTime, paused: v.paused}
+	rest := view{allOrphans: v.allOrphans, showAll: v.showAll, localTime: v.localTime}
 	rest.label, rest.instance = v.label, v.instance
 	rest.group = v.group
 	f.Keep = hidden(rest.values())

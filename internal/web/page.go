@@ -13,18 +13,25 @@ import (
 
 // page is what every page has around its content.
 func (s *site) page(r *http.Request, v view, sum service.Summary, title string) views.Page {
-	utc, local, on, off := v, v, v, v
-	utc.localTime, local.localTime, on.paused, off.paused = false, true, false, true
+	utc, local, off := v, v, v.values()
+	utc.localTime, local.localTime = false, true
+	off.Set(paramRefresh, "off")
+	var pausedAt *views.Instant
+	if v.paused {
+		pausedAt = until(sum.Now, sum.Now)
+	}
 	return views.Page{
 		Title:       docTitle(sum.OpenOrphans, title),
 		Theme:       theme(r),
 		LocalTime:   v.localTime,
 		RefreshOn:   !v.paused,
+		PausedAt:    pausedAt,
+		ReadOnly:    s.ReadOnly(r.Context()),
 		OpenOrphans: sum.OpenOrphans,
 		Assets:      s.assets.links(),
 		Links: views.PageLinks{
 			Home: s.homeURL(v), Docs: s.BasePath + "/docs", Stream: s.BasePath + "/live",
-			RefreshOn: s.url(on), RefreshOff: s.url(off),
+			RefreshOn: s.url(v), RefreshOff: address(s.BasePath, v.route, off),
 			TimeUTC: s.url(utc), TimeLocal: s.url(local),
 			ThemeSystem: s.themeURL(v, "system"), ThemeLight: s.themeURL(v, "light"), ThemeDark: s.themeURL(v, "dark"),
 			HeaderPart: s.partURL(v, "header"),
@@ -43,7 +50,7 @@ func (s *site) groupSwitch(v view, sum service.Summary) *views.GroupSwitch {
 	to := v
 	switch {
 	case strings.HasPrefix(v.route, "/peers/"):
-		to = view{route: "/peers", localTime: v.localTime, paused: v.paused}
+		to = view{route: "/peers", localTime: v.localTime}
 	case v.route == "/system" || v.under("/webhooks") || v.under("/actions"):
 		return nil
 	}

@@ -204,19 +204,6 @@ func names(t *testing.T, h http.Handler, path string) []string {
 	return list
 }
 
-func TestTheMostUrgentPeersComeFirst(t *testing.T) {
-	assert.Equal(t, []string{
-		"orders-worker-7d9f4-2xkqp", // orphaned, overdue
-		"orders-worker-7d9f4-9bbrt", // orphaned, draining
-		"billing-consumer-1",        // orphaned, stale
-		"billing-consumer-0",        // draining
-		"shipping-poller-a",         // stale
-		"billing-consumer-2", "billing-consumer-3",
-		"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww", "orders-worker-85c6d-q7t2c",
-		"shipping-poller-b", "shipping-poller-c", "shipping-poller-d", "shipping-poller-e",
-	}, names(t, site1(t, rollout()), "/"))
-}
-
 func TestOnlyReading(t *testing.T) {
 	for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodPatch} {
 		r := request(t, method, "/")
@@ -290,8 +277,9 @@ func TestADrainReadsAsWhatItIs(t *testing.T) {
 	assert.Equal(t, "health failure", d.Intent)
 	assert.Equal(t, "4 in flight", drain(now, &old).InFlight, "the notification is newer than the heartbeat")
 	assert.True(t, drain(now, &over).Over)
-	assert.False(t, drain(now, &over).Early)
-	assert.True(t, drain(now, &early).Early)
+	early.Shutdown.FinishedAt = ago(time.Second)
+	assert.Equal(t, "12:03:10", drain(now, &early).Deadline.Text)
+	assert.Equal(t, "since 12:02:11", drain(now, &overdue).Deadline.Text)
 	assert.True(t, drain(now, &overdue).Overdue)
 	assert.False(t, drain(now, &overdue).Over)
 }

@@ -2,6 +2,7 @@ package web
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -25,7 +26,7 @@ func (s *site) peers(v view, sum service.Summary) (views.PeerTable, error) {
 	}
 	t := views.PeerTable{
 		Part: s.partURL(v, "peers"), Shown: shown(len(list.Items), list.Total),
-		ShowGroup: v.group == "" && len(sum.Groups) > 1,
+		ShowGroup: v.group == "" && len(sum.Groups) > 1, Partial: list.Partial,
 	}
 	for i := range list.Items {
 		row := s.peerRow(v, sum, &list.Items[i])
@@ -80,10 +81,21 @@ func (s *site) peerRow(v view, sum service.Summary, p *service.Peer) views.PeerR
 }
 
 func peerStatus(p *service.Peer) views.Status {
-	if p.Overdue {
-		return views.Status{Key: "overdue", Label: "Overdue"}
+	if p.Stuck && p.Status == coordination.StatusHealthy {
+		return views.Status{Key: flagStuck, Label: "Stuck"}
 	}
-	return status(p.Status)
+	return leavingStatus(p.Status, p.Due, p.Overdue)
+}
+
+// leavingStatus does not call a peer terminated that may still work.
+func leavingStatus(st coordination.Status, due, overdue bool) views.Status {
+	switch {
+	case overdue:
+		return views.Status{Key: flagOverdue, Label: "Overdue"}
+	case due:
+		return views.Status{Key: string(coordination.StatusDraining), Label: "Due"}
+	}
+	return status(st)
 }
 
 func status(st coordination.Status) views.Status {
@@ -98,7 +110,7 @@ func flags(p *service.Peer) []views.Flag {
 		}
 	}
 	note(p.LastHeartbeat != nil && p.LastHeartbeat.IsLeader, "leader", false)
-	note(p.Stuck, "stuck", true)
+	note(p.Stuck && p.Status != coordination.StatusHealthy, "stuck", true)
 	note(p.Flapping, "flapping", true)
 	note(p.IDConflict, "id conflict", true)
 	if p.ClockSkew != nil && p.ClockSkew.Abs() > skewShown {
@@ -108,23 +120,27 @@ func flags(p *service.Peer) []views.Flag {
 	return list
 }
 
+func countdown(now, end time.Time, overdue bool) *views.Drain {
+	if overdue {
+		return &views.Drain{Deadline: instant(end, "since "+clockOf(now, end).Text), Overdue: true}
+	}
+	return &views.Drain{Deadline: deadline(now, end)}
+}
+
 func drain(now time.Time, p *service.Peer) *views.Drain {
-	if p.Shutdown == nil {
-		return nil
-	}
-	deadline := p.Shutdown.Deadline
-	if p.Overdue && !p.OverdueSince.IsZero() {
-		deadline = p.OverdueSince
-	}
-	d := &views.Drain{Deadline: clockOf(now, deadline), Overdue: p.Overdue, Intent: intent(p.Shutdown.Intent)}
-	d.Over = p.Status == coordination.StatusTerminated && !p.Overdue
+	n := p.Shutdown
 	switch {
-	case d.Over && deadline.After(now):
-		d.Early = true
-	case !d.Over:
-		d.Deadline.Text = "until " + d.Deadline.Text
-		d.InFlight = strconv.FormatInt(inFlight(p), 10) + " in flight"
+	case n == nil:
+		return nil
+	case p.Status == coordination.StatusTerminated && !p.Overdue && !p.Due:
+		ended := n.FinishedAt
+		if ended.IsZero() { // a late worker worked until its last heartbeat
+			ended = slices.MaxFunc([]time.Time{n.Deadline, p.LastSeen}, time.Time.Compare)
+		}
+		return &views.Drain{Deadline: clockOf(now, ended), Over: true, Intent: intent(n.Intent)}
 	}
+	d := countdown(now, n.Deadline, p.Overdue)
+	d.Due, d.Intent, d.InFlight = p.Due, intent(n.Intent), strconv.FormatInt(inFlight(p), 10)+" in flight"
 	return d
 }
 

@@ -135,7 +135,7 @@ func partName(r *http.Request) string { return r.URL.Query().Get(paramPart) }
 func (s *site) navigation(v view, sum service.Summary) []views.NavLink {
 	links := make([]views.NavLink, 0, len(s.pages))
 	for _, page := range s.pages {
-		to := view{route: page.path, localTime: v.localTime, paused: v.paused}
+		to := view{route: page.path, localTime: v.localTime}
 		if known(sum, v.group) {
 			to.group = v.group
 		}

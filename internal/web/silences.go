@@ -81,24 +81,39 @@ func silenceLengths() []views.Choice {
 	}
 }
 
+// silenceGroupField offers the groups that exist, unless they are too many.
+func (s *site) silenceGroupField() views.Field {
+	field, sum := views.Field{Name: paramIn, Label: "Group", Hint: "Empty for any", Max: "255"}, s.Service.Glance("")
+	if len(sum.Groups) > service.MaxGroups {
+		return field
+	}
+	field.Kind, field.Choices = views.FieldSelect, []views.Choice{{Label: "Any group"}}
+	for _, g := range sum.Groups {
+		label := g.Group + " · " + counted(scopeOf(sum, g.Group).total, "peer", "peers")
+		field.Choices = append(field.Choices, views.Choice{Value: g.Group, Label: label})
+	}
+	return field
+}
+
 // askSilence begins a silence.
 func (s *site) askSilence(_ *http.Request, f *form) (*question, error) {
 	q := &question{once: true}
 	q.page = views.Confirm{
 		Before: "Silence deliveries for maintenance?", Button: "Silence deliveries",
 		Consequences: []views.Sentence{
+			say(words("Choose a group, peers or subscriptions. To silence everything, enter * for peers.")),
 			say(words("No webhook is called about what you name. Orphans are detected, shown and claimed as ever.")),
 			say(words("At the end, orphans that were silenced and are still open are told, once. Nothing else is sent afterwards.")),
 		},
 		Fields: []views.Field{
-			{Name: paramIn, Label: "Group", Hint: "Empty for every group", Max: "255"},
+			s.silenceGroupField(),
 			{
 				Name: paramPeers, Label: "Peers", Hint: "A pattern of instance ids with * and ?; empty for any",
 				Max: "255",
 			},
 			{Name: paramSubs, Label: "Subscriptions", Hint: "A pattern; empty for any", Max: "512"},
 			{Name: paramFor, Kind: views.FieldSelect, Label: "For", Required: true, Choices: silenceLengths()},
-			{Name: paramReason, Label: "Reason", Required: true, Max: "1024"},
+			{Name: paramReason, Label: "Reason", Hint: "Required", Required: true, Max: "1024"},
 		},
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
@@ -106,6 +121,11 @@ func (s *site) askSilence(_ *http.Request, f *form) (*question, error) {
 		if err != nil {
 			return outcome{}, &coordination.InvalidError{
 				Fields: []coordination.FieldError{{Pointer: "/for", Detail: "must be chosen"}},
+			}
+		}
+		if f.values.Get(paramIn)+f.values.Get(paramPeers)+f.values.Get(paramSubs) == "" {
+			return outcome{}, &coordination.InvalidError{
+				Fields: []coordination.FieldError{{Pointer: "/group", Detail: "or peers or subscriptions must be set"}},
 			}
 		}
 		made, err := s.Webhooks.CreateSilence(ctx, service.SilenceCreate{

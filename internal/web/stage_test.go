@@ -61,6 +61,7 @@ func (s *stage) Peers(q service.PeerQuery) (service.List[service.Peer], error) {
 	var l service.List[service.Peer]
 	for _, p := range s.peers {
 		if (q.Group == "" || q.Group == p.Group) && (len(q.Status) == 0 || slices.Contains(q.Status, p.Status)) &&
+			(!q.Leaving || p.Overdue || p.Status == coordination.StatusDraining) &&
 			(!q.Overdue || p.Overdue) && (!q.Stuck || p.Stuck) && (!q.Flapping || p.Flapping) &&
 			labelled(&p, q.Labels) && strings.Contains(strings.ToLower(p.InstanceID), strings.ToLower(q.Q)) {
 			l.Items = append(l.Items, s.withTimeout(p))
@@ -108,19 +109,11 @@ func compareBy(q *service.PeerQuery, a, b *service.Peer) int {
 }
 
 func urgency(p *service.Peer) int {
-	n := 3
-	switch {
-	case p.Overdue:
-		n = 0
-	case p.Status == coordination.StatusDraining:
-		n = 1
-	case p.Status == coordination.StatusStale:
-		n = 2
-	}
-	if p.OpenOrphans == 0 {
-		n += 4
-	}
-	return n
+	stale := p.Status == coordination.StatusStale
+	return slices.Index([]bool{
+		stale && p.OpenOrphans > 0, p.Overdue, p.Status == coordination.StatusDraining, p.Stuck, stale,
+		p.Status != coordination.StatusTerminated, true,
+	}, true)
 }
 
 func loadOf(p *service.Peer) float64 {
@@ -182,7 +175,7 @@ func (s *stage) Orphans(q service.OrphanQuery) (service.List[service.Orphan], er
 		if (q.Group == "" || q.Group == o.Group) && (q.InstanceID == "" || q.InstanceID == o.InstanceID) &&
 			(len(q.State) == 0 || slices.Contains(q.State, o.State)) && (q.Cause == "" || q.Cause == o.Cause) &&
 			(!q.Claimable || o.State == coordination.OrphanOpen && o.Claim == nil) &&
-			(!q.Claimed || o.Claim != nil) &&
+			(!q.Claimed || o.Claim != nil) && !q.Unserved && (!q.Running || o.Cause == coordination.StatusDraining) &&
 			strings.Contains(o.Subscription, q.Q) {
 			l.Items = append(l.Items, o)
 		}

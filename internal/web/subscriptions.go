@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -54,7 +53,7 @@ func (s *site) subscriptionTable(v view, sum service.Summary) (views.Subscriptio
 	}
 	t := views.SubscriptionTable{
 		Part: s.partURL(v, "subscriptions"), Shown: shown(len(list.Items), list.Total),
-		ShowGroup: v.group == "" && len(sum.Groups) > 1,
+		ShowGroup: v.group == "" && len(sum.Groups) > 1, Partial: list.Partial,
 	}
 	var urgent []service.Subscription
 	if v.cursor == "" && v.q == "" {
@@ -68,9 +67,7 @@ func (s *site) subscriptionTable(v view, sum service.Summary) (views.Subscriptio
 		t.Urgent = append(t.Urgent, s.subscriptionRow(v, sum, &urgent[i]))
 	}
 	if v.q != "" {
-		slices.SortStableFunc(list.Items, func(a, b service.Subscription) int {
-			return cmp.Compare(subscriptionUrgency(&a), subscriptionUrgency(&b))
-		})
+		slices.SortStableFunc(list.Items, byUrgency)
 	}
 	for i := range list.Items {
 		if !above[subscriptionKey(&list.Items[i])] {
@@ -95,20 +92,19 @@ func subscriptionKey(sub *service.Subscription) coordination.SubscriptionKey {
 	return coordination.SubscriptionKey{Group: sub.Group, Subscription: sub.Name}
 }
 
-// urgentSubscriptions are those with an unresolved orphan, newest first, then those that are served twice.
+// urgentSubscriptions are those with an unresolved orphan, those whose orphan was dismissed, and those served twice.
 func (s *site) urgentSubscriptions(v view) ([]service.Subscription, error) {
-	orphans, err := s.Service.Orphans(service.OrphanQuery{
-		Page: service.Page{Limit: urgentShown}, Group: v.group,
-		State: []coordination.OrphanState{coordination.OrphanOpen, coordination.OrphanHeld},
-	})
-	if err != nil {
-		return nil, err
-	}
 	var keys []coordination.SubscriptionKey
-	for i := range orphans.Items {
-		keys = append(keys, coordination.SubscriptionKey{
-			Group: orphans.Items[i].Group, Subscription: orphans.Items[i].Subscription,
-		})
+	for _, q := range []service.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unserved: true}} {
+		q.Limit, q.Group = urgentShown, v.group
+		orphans, err := s.Service.Orphans(q)
+		if err != nil {
+			return nil, err
+		}
+		for i := range orphans.Items {
+			o := &orphans.Items[i]
+			keys = append(keys, coordination.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})
+		}
 	}
 	for _, c := range s.Service.Conflicts(v.group, urgentShown) {
 		keys = append(keys, coordination.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
@@ -125,12 +121,15 @@ func (s *site) urgentSubscriptions(v view) ([]service.Subscription, error) {
 			list = append(list, sub)
 		}
 	}
+	slices.SortStableFunc(list, byUrgency)
 	return list, nil
 }
 
-// subscriptionUrgency orders a page: orphaned, served twice, served by nobody, the rest.
+// subscriptionUrgency orders a page: orphaned, served twice, served by nobody, being handed over, the rest.
 func subscriptionUrgency(sub *service.Subscription) int {
 	switch {
+	case sub.Serving == 0 && sub.Leaving != nil:
+		return 3
 	case sub.Orphan != nil:
 		return 0
 	case !sub.ConflictSince.IsZero():
@@ -138,7 +137,11 @@ func subscriptionUrgency(sub *service.Subscription) int {
 	case sub.Serving == 0:
 		return 2
 	}
-	return 3
+	return 4
+}
+
+func byUrgency(a, b service.Subscription) int {
+	return subscriptionUrgency(&a) - subscriptionUrgency(&b)
 }
 
 func (s *site) subscriptionRow(v view, sum service.Summary, sub *service.Subscription) views.SubscriptionRow {
@@ -154,9 +157,13 @@ func (s *site) subscriptionRow(v view, sum service.Summary, sub *service.Subscri
 		row.Status = views.Status{Key: "conflict", Label: "Conflict"}
 		row.Since = optional(ageOf(sum.Now, sub.ConflictSince), sub.ConflictSince)
 	case 2:
-		row.Status = views.Status{Key: "unknown", Label: "Unserved"}
+		row.Status = views.Status{Key: "stale", Label: "Unserved"}
 	default:
 		row.Status = views.Status{Key: "healthy", Label: "Served"}
+	}
+	if p := sub.Leaving; p != nil && sub.Serving == 0 {
+		row.Status, row.Until = peerStatus(p), drain(sum.Now, p)
+		row.ServedBy = s.owners(v, sub.Group, []string{p.InstanceID}, 1)
 	}
 	if sub.Orphan != nil {
 		o := s.orphanRow(v, sum.Now, sub.Orphan)

@@ -51,7 +51,8 @@ type view struct {
 	// claimsCursor is the page of the claims, which stand beside another list.
 	claimsCursor string
 	localTime    bool
-	paused       bool
+	// paused holds for this page only: no link carries it.
+	paused bool
 	// reader stands in no address.
 	reader reader
 	// more is what an action's page carries besides; nil elsewhere.
@@ -129,9 +130,6 @@ func (v view) values() url.Values {
 func (v view) modes(q url.Values) {
 	if v.localTime {
 		q.Set(paramTime, "local")
-	}
-	if v.paused {
-		q.Set(paramRefresh, "off")
 	}
 }
 

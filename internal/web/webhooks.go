@@ -54,7 +54,7 @@ func (s *site) webhooks(r *http.Request, v view) (templ.Component, error) {
 
 func (s *site) webhookEvents(v view, sum service.Summary) (views.EventList, error) {
 	v.group = "" // what happens to an endpoint belongs to no group
-	return s.events(v, sum, eventsOf{types: []string{"webhook.*"}})
+	return s.events(v, sum, eventsOf{types: []string{"webhook.*"}, none: "No endpoint was disabled lately."})
 }
 
 func (s *site) endpointTable(r *http.Request, v view, sum service.Summary) (views.EndpointTable, error) {
@@ -81,7 +81,7 @@ func (s *site) endpointTable(r *http.Request, v view, sum service.Summary) (view
 }
 
 func (s *site) endpointURL(v view, id string) string {
-	return s.url(view{route: endpointRoute(id), localTime: v.localTime, paused: v.paused})
+	return s.url(view{route: endpointRoute(id), localTime: v.localTime})
 }
 
 func endpointRoute(id string) string { return "/webhooks/" + url.PathEscape(id) }
@@ -149,7 +149,7 @@ func (s *site) endpoint(r *http.Request, v view, id string) (templ.Component, er
 }
 
 func (s *site) webhooksURL(v view) string {
-	return s.url(view{route: "/webhooks", localTime: v.localTime, paused: v.paused})
+	return s.url(view{route: "/webhooks", localTime: v.localTime})
 }
 
 func (s *site) endpointDetail(v view, sum service.Summary, w *service.Webhook) views.EndpointDetail {
@@ -211,7 +211,7 @@ func (s *site) deliveryLog(r *http.Request, v view, sum service.Summary, id stri
 func (s *site) deliveryRow(v view, now time.Time, d *service.Delivery) views.DeliveryRow {
 	row := views.DeliveryRow{
 		ID: elementID("m", d.ID), Name: d.ID, Event: d.EventType, Test: d.Test,
-		Href:   s.url(view{route: deliveryRoute(d.ID), localTime: v.localTime, paused: v.paused}),
+		Href:   s.url(view{route: deliveryRoute(d.ID), localTime: v.localTime}),
 		Status: deliveryStatus(d), Cause: deliveryCause(d.Cause),
 		Created: ageOf(now, d.CreatedAt), Finished: optional(ageOf(now, d.FinishedAt), d.FinishedAt),
 		Attempts: counted(d.AttemptCount, "attempt", "attempts"),

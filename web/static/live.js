@@ -4,6 +4,7 @@
 //   time[data-age]             shown as an age
 //   time[data-deadline]        shown as what is left, never below 0; with data-overdue as what it is over
 //   time[data-clock]           shown as a time of day, in UTC or the browser's zone
+//   time[data-recheck]         its part is fetched again once the time has passed
 //
 // Everything is read from the document at the moment of use, because the page is morphed in place.
 (() => {
@@ -78,9 +79,11 @@
       if (el.hasAttribute("data-age")) {
         put(el, aged(Math.max(0, Math.floor((now - t) / 1000))));
       } else if (el.hasAttribute("data-overdue")) {
-        put(el, "overdue +" + span(Math.max(0, Math.floor((now - t) / 1000))));
+        put(el, "+" + aged(Math.max(0, Math.floor((now - t) / 1000))));
       } else if (el.hasAttribute("data-deadline")) {
         put(el, span(Math.max(0, Math.ceil((t - now) / 1000))));
+      } else if (el.hasAttribute("data-recheck")) {
+        if (now > t) schedule(el.closest("[data-live]").id);
       } else if (el.hasAttribute("data-clock")) {
         put(el, day(at) === day(new Date(now)) ? clock(at) : day(at) + " " + clock(at).slice(0, 5));
       }
@@ -197,11 +200,30 @@
     if (isPart(target)) {
       if (pathInfo && pathInfo.requestPath !== target.dataset.src) e.detail.shouldSwap = false;
       if (xhr.status === 404) location.reload();
-    } else if (target && target.id === "page" && xhr.status >= 400) {
-      e.detail.shouldSwap = true;
+    } else if (target && target.id === "page") {
+      e.detail.shouldSwap = xhr.responseText.includes('id="page"');
       e.detail.isError = false;
+      showRefusal(e.detail.shouldSwap ? "" : reason(xhr));
     }
   });
+
+  // A replica without a leader, or a proxy, answers without a page. The old page stays then.
+  function reason(xhr) {
+    try {
+      const { title, detail } = JSON.parse(xhr.responseText);
+      if (detail || title) return detail || title;
+    } catch {
+      // It is no problem document.
+    }
+    return "The server answered " + xhr.status + " without a page. Reload to see whether anything was done.";
+  }
+
+  function showRefusal(text) {
+    byId("refused").textContent = text;
+    byId("refused").hidden = !text;
+  }
+
+  byId("refused").addEventListener("click", () => showRefusal(""));
 
   document.addEventListener("htmx:afterOnLoad", (e) => {
     const { target, xhr, pathInfo } = e.detail;
@@ -210,18 +232,26 @@
       if (xhr.status === 200 && pathInfo.requestPath === target.dataset.src) p.etag = xhr.getResponseHeader("ETag") || "";
       // What the server could not answer is asked again, less and less often.
       p.wait = xhr.status >= 500 ? Math.min(2 * p.wait, POLL) : THROTTLE;
-      if (xhr.status >= 500) schedule(target.id);
+      if (xhr.status >= 500) {
+        unanswered.add(target.id);
+        lose("No answer from a leader", p.at + offset);
+        schedule(target.id);
+      } else {
+        unanswered.delete(target.id);
+      }
     }
     if (xhr.status < 500) heard(Number(xhr.getResponseHeader("X-Server-Now")), 1000);
   });
 
-  document.addEventListener("htmx:sendError", () => {
-    if (!paused()) lose();
+  document.addEventListener("htmx:sendError", (e) => {
+    if (!isPart(e.detail.target)) showRefusal("The service cannot be reached. Reload to see whether anything was done.");
+    if (!paused()) lose("Connection lost", serverNow());
   });
 
   // A morph puts the server's coarse texts in place; they are replaced before anything is painted.
   document.addEventListener("htmx:afterSwap", (e) => {
     if (e.target.id === "page" || (e.detail.target && e.detail.target.id === "page")) {
+      unanswered.clear();
       takeIn(e.detail.requestConfig?.asked ?? 0);
       follow(e);
     }
@@ -272,12 +302,15 @@
   // ---- the connection
 
   let lost = false;
+  // Parts whose last request got a 5xx. A former leader's stream stays open, so its pings prove nothing.
+  const unanswered = new Set();
 
   const CONN = {
     live: "Live",
     poll: "Every 10 s",
     connecting: "Connecting",
     lost: "Disconnected",
+    leaderless: "No leader",
     paused: "Paused",
   };
 
@@ -304,6 +337,7 @@
   function connState() {
     if (paused()) return "paused";
     if (lost) return "lost";
+    if (byId("no-leader")) return "leaderless";
     if (stream.up) return "live";
     return stream.waiting ? "poll" : "connecting";
   }
@@ -319,20 +353,21 @@
   // The server answered, by whatever way.
   function heard(now, trip) {
     learnClock(now, trip);
-    if (lost) {
+    if (lost && ![...unanswered].some(byId)) {
       lost = false;
       byId("lost").hidden = true;
+      if (stream.waiting) stream.seek(0); // its own next try may be 20 s away
       invalidate("*");
     }
     renderConn();
   }
 
-  function lose() {
+  function lose(what, since) {
     if (!lost) {
       lost = true;
       const el = byId("lost");
       const zone = page().dataset.time === "local" ? "" : " UTC";
-      el.textContent = "Connection lost, showing data from " + clock(new Date(lastGood || serverNow())) + zone;
+      el.textContent = what + ", showing data from " + clock(new Date(Math.min(lastGood || since, since))) + zone;
       el.hidden = false;
     }
     renderConn();
@@ -360,7 +395,7 @@
   setInterval(poll, POLL);
 
   setInterval(() => {
-    if (!paused() && !document.hidden) renderTimes();
+    if (!document.hidden) renderTimes();
   }, 1000);
 
   // A hidden tab costs the server nothing.
@@ -401,6 +436,23 @@
     setTimeout(() => (b.textContent = "Copy"), 2000);
   });
 
+  // ---- the time zone that this browser chose last
+
+  try {
+    const url = new URL(location.href);
+    const shownOnce = document.querySelector("#result, .confirm");
+    if (localStorage.getItem("coordsvc-time") === "local" && !url.searchParams.has("time") && !shownOnce) {
+      url.searchParams.set("time", "local");
+      location.replace(url);
+    }
+    document.addEventListener("click", (e) => {
+      const link = e.target.closest?.("#zones a");
+      if (link) localStorage.setItem("coordsvc-time", new URL(link.href).searchParams.get("time") || "utc");
+    });
+  } catch {
+    // Without storage the address alone decides.
+  }
+
   // ---- start
 
   document.documentElement.classList.add("js");
@@ -408,7 +460,7 @@
   renderTab();
   renderConn();
   if (paused()) {
-    // One question for the clock; nothing ticks.
+    // One question for the clock.
     fetch(location.href, { method: "HEAD" })
       .then((r) => learnClock(Number(r.headers.get("X-Server-Now")), 1000))
       .catch(() => {})

@@ -115,7 +115,7 @@ func LoginPage(l Login) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 9, "\"><p class=\"field\"><label for=\"token\">Token</label> <input type=\"password\" id=\"token\" name=\"token\" required autocomplete=\"current-password\" spellcheck=\"false\" maxlength=\"200\" aria-describedby=\"h-token\"> <span class=\"dim\" id=\"h-token\">A viewer's, operator's or admin's, from <code>coordsvc token new</code>.</span></p><p class=\"choices\"><button type=\"submit\" class=\"button\">Log in</button></p></form></section></main></div></body></html>")
+		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 9, "\"><p class=\"field\"><label for=\"token\">Token</label> <input type=\"password\" id=\"token\" name=\"token\" required autofocus autocomplete=\"current-password\" spellcheck=\"false\" maxlength=\"200\" aria-describedby=\"h-token\"> <span class=\"dim\" id=\"h-token\">A viewer's, operator's or admin's, from <code>coordsvc token new</code>.</span></p><p class=\"choices\"><button type=\"submit\" class=\"button\">Log in</button></p></form></section></main></div></body></html>")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

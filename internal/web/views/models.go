@@ -12,6 +12,10 @@ type Page struct {
 	LocalTime bool
 	// RefreshOn: the page keeps itself up to date.
 	RefreshOn bool
+	// PausedAt is when a page that the reader paused was made.
+	PausedAt *Instant
+	// ReadOnly: no reader may act.
+	ReadOnly bool
 	// OpenOrphans chooses the favicon.
 	OpenOrphans int
 	Assets      Assets
@@ -189,10 +193,11 @@ type Instant struct {
 
 // EventList is the newest events.
 type EventList struct {
-	Title     string
-	Part      string
-	Rows      []EventRow
-	ShowGroup bool
+	// None stands in place of an empty list.
+	Title, None string
+	Part        string
+	Rows        []EventRow
+	ShowGroup   bool
 	// All is the journal, where this is an extract.
 	All string
 	// Shown, First, Next and Clear belong to the journal itself.

@@ -8,7 +8,9 @@ type Status struct {
 
 // PeerTable is one page of peers.
 type PeerTable struct {
-	Part string
+	// Partial: the search has read only a part of the records.
+	Partial bool
+	Part    string
 	// Shown says how many there are, and how many of them are here.
 	Shown string
 	Rows  []PeerRow
@@ -55,10 +57,10 @@ type Drain struct {
 	Deadline Instant
 	// Overdue: the deadline has passed and work is still in flight.
 	Overdue bool
-	// Over: the window has ended; Early: the peer had finished before it did.
-	Over, Early bool
-	Intent      string
-	InFlight    string
+	// Over: the peer has ended, and Deadline says when. Due: it is not known yet whether it has.
+	Over, Due bool
+	Intent    string
+	InFlight  string
 }
 
 // Load is a load factor with a bar of 0 to 40 units.
@@ -80,6 +82,9 @@ type Spark struct {
 
 // OrphanList is the open orphans.
 type OrphanList struct {
+	// Unserved counts the dismissed whose work no peer does.
+	Unserved  *Link
+	OfPeer    bool
 	Part      string
 	Total     string
 	Rows      []OrphanRow
@@ -100,6 +105,9 @@ type OrphanRow struct {
 	Claim                   Claim
 	CoveredBy               string
 	Held                    *Instant
+	// Asked is the target of an assignment, AskedUntil its expiry.
+	Asked      *Link
+	AskedUntil *Drain
 	// Resolution is set for resolved ones.
 	Resolution string
 	Resolved   *Instant
@@ -119,6 +127,13 @@ type Claim struct {
 	Token              string
 	// NotBefore is the estimate of when it turns ready.
 	NotBefore *Instant
+	Start     Start
+}
+
+// Start says whether the holder of a ready claim is late to begin.
+type Start struct {
+	// By is when it will be late. Once it is, Since is when the claim became ready.
+	By, Since *Instant
 }
 
 // PeerDetail is all that is known of one peer.
@@ -192,6 +207,8 @@ type Subscriptions struct {
 
 // SubscriptionTable is one page of subscriptions.
 type SubscriptionTable struct {
+	// Partial: the search has read only a part of the records.
+	Partial     bool
 	Part, Shown string
 	// Urgent stands above Rows: what is orphaned or served twice.
 	Urgent, Rows []SubscriptionRow
@@ -208,6 +225,8 @@ type SubscriptionRow struct {
 	// Since is the beginning of what is wrong.
 	Since    *Instant
 	ServedBy Owners
+	// Until is the drain of that peer, if it is leaving.
+	Until *Drain
 	// OtherBy are peers that report it without being healthy.
 	OtherBy Owners
 	Orphan  *OrphanRow
@@ -270,6 +289,10 @@ type Orphans struct {
 
 // OrphanTable is one page of orphans.
 type OrphanTable struct {
+	// Partial: the search has read only a part of the records.
+	Partial bool
+	// Unserved counts the dismissed whose work no peer does.
+	Unserved    *Link
 	Part, Shown string
 	Rows        []OrphanRow
 	ShowGroup   bool

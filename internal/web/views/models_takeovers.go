@@ -29,6 +29,7 @@ type AssignmentRow struct {
 	Target    Link
 	// Source is the peer that the work comes from, nil when nobody said so.
 	Source   *Link
+	Planned  bool
 	Status   Status
 	Priority string
 	Assigned Instant
@@ -97,6 +98,8 @@ type ClaimRow struct {
 	// Waits: until the old owner is gone, and nobody knows when that is; otherwise NotBefore, if it is not ready.
 	Waits            bool
 	NotBefore, Ended *Instant
+	Start            Start
+	Actions          []ActionLink
 }
 
 // Elections is the page at /elections.

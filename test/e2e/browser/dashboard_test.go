@@ -99,7 +99,7 @@ func TestACountdownTicksToZeroAndThenCountsWhatItIsOver(t *testing.T) {
 	b.until(`window.shown.some(t => /^overdue \+[2-9] s$/.test(t))`)
 	last, over := 1<<30, -1
 	for _, text := range eval[[]string](b, `window.shown`) {
-		if n, found := strings.CutPrefix(text, "overdue +"); found {
+		if n, found := strings.CutPrefix(text, "+"); found {
 			seconds, err := strconv.Atoi(strings.TrimSuffix(n, " s"))
 			require.NoError(t, err, text)
 			assert.GreaterOrEqual(t, seconds, over, "it runs back")
@@ -267,12 +267,14 @@ func TestAPausedPageStandsStillUntilItIsResumed(t *testing.T) {
 	text := eval[string](b, row("first")+`.querySelector("time").textContent`)
 	assert.Equal(t, 0, eval[int](b, `new Promise(r => setTimeout(() => r(window.requests), 2500))`),
 		"a paused page asked for something")
-	assert.Equal(t, text, eval[string](b, row("first")+`.querySelector("time").textContent`), "a paused page ticks")
+	b.until(row("first") + `.querySelector("time").textContent !== ` + quoted(text))
+	assert.Contains(t, eval[string](b, `document.getElementById("b-paused").textContent`), "Paused at")
+	assert.Zero(t, eval[int](b, `document.querySelectorAll('[href*="refresh"]').length`))
 	b.do(chromedp.Click(chromedp.CSS(`#toggle-refresh`)))
 	b.until(status("second") + ` === "Healthy"`)
 	b.until(`document.getElementById("conn").textContent === "Live" && location.search === ""`)
 	b.do(chromedp.Click(chromedp.CSS(`#toggle-refresh`)))
-	b.until(`document.getElementById("conn").textContent === "Paused" && location.search === "?refresh=off"`)
+	b.until(`document.getElementById("conn").textContent === "Paused" && location.search === ""`)
 }
 
 func TestThePolicyStandsOnEveryAnswer(t *testing.T) {

@@ -56,7 +56,7 @@ func TestOrphansAreAssignedAndDismissed(t *testing.T) {
 		b.click(`.bulk button[formaction="/actions/dismiss"]`)
 		b.confirm("Dismiss 2 orphans?")
 		b.says("#result", "2 orphans dismissed")
-		b.says("#part-orphans", "Every subscription has a peer")
+		b.says("#part-orphans", "No open orphans")
 	})
 }
 
@@ -106,7 +106,7 @@ func TestStuckPeersAreFoundByTheirTile(t *testing.T) {
 		b.open(s.url("/"))
 		b.click("#tile-stuck")
 		b.says("#part-peers tbody", "hangs")
-		b.says("#part-peers .flag", "stuck")
+		b.says("#part-peers .badge", "Stuck")
 		b.says("#part-peers h2", "Peers 1")
 		b.click("#part-peers tbody a")
 		b.says("#part-peer", "Last progress")

@@ -1,0 +1,227 @@
+package web
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/net/html"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/standalone"
+)
+
+// fleet is the dashboard on a real coordinator, in virtual time.
+type fleet struct {
+	*coordinator.Coordinator
+
+	t    *testing.T
+	site http.Handler
+}
+
+func withFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		store, err := file.Open(t.Context(), file.Options{Dir: t.TempDir()})
+		require.NoError(t, err)
+		f := &fleet{t: t}
+		elector := standalone.NewElector("a",
+			func(ctx context.Context, id string, fence service.Fence) (uint64, error) {
+				return f.TakeEpoch(ctx, id, fence)
+			}, slog.New(slog.DiscardHandler))
+		f.Coordinator = coordinator.New(coordinator.Options{
+			Store: store, Elector: elector, Rules: rules.Rules{Config: coordination.DefaultConfig()},
+			Limits: coordination.DefaultLimits(),
+		})
+		f.must(elector.TryAcquire(t.Context(), 0))
+		go func() { _ = f.Lead(t.Context()); _ = store.Close() }()
+		f.site, err = New(Options{Service: f})
+		require.NoError(t, err)
+		test(t, f)
+	})
+}
+
+func (f *fleet) must(_ any, err error) {
+	f.t.Helper()
+	require.NoError(f.t, err)
+}
+
+// beat is a heartbeat with ten messages in flight.
+func (f *fleet) beat(id string, subs ...string) {
+	f.t.Helper()
+	f.must(f.Heartbeat(f.t.Context(), coordination.Heartbeat{
+		InstanceID: id, Incarnation: "1", Subscriptions: subs, InFlightCount: 10, HasInFlight: true,
+	}))
+}
+
+func (f *fleet) drain(id string, within time.Duration) {
+	f.t.Helper()
+	f.beat(id, "work-"+id)
+	f.must(f.Shutdown(f.t.Context(), coordination.Shutdown{
+		InstanceID: id, Incarnation: "1", Intent: coordination.IntentGraceful, DrainTimeout: within,
+		HasDrainTimeout: true,
+	}))
+}
+
+// crash returns the id of the orphan that a peer leaves.
+func (f *fleet) crash(id string) string {
+	f.t.Helper()
+	f.beat(id, "work-"+id)
+	<-time.After(16 * time.Second)
+	return f.PeerOrphans(coordination.PeerKey{Group: coordination.DefaultGroup, InstanceID: id}, 1).Items[0].ID
+}
+
+// reads is the text of a page.
+func (f *fleet) reads(path string) string {
+	f.t.Helper()
+	page, err := html.Parse(get(f.t, f.site, path).Body)
+	require.NoError(f.t, err)
+	var all []string
+	for n := range page.Descendants() {
+		if n.Type == html.TextNode {
+			all = append(all, strings.Fields(n.Data)...)
+		}
+	}
+	return strings.Join(all, " ")
+}
+
+func (f *fleet) shows(path string, texts ...string) {
+	f.t.Helper()
+	for _, text := range texts {
+		assert.Contains(f.t, f.reads(path), text, path)
+	}
+}
+
+func TestPagesShowCrashedWorkFirstAndThenWhoEndsNext(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		f.crash("z")
+		for i := range 70 {
+			f.drain(fmt.Sprintf("w%02d", i), time.Duration(100-i)*time.Minute)
+		}
+		assert.Equal(t, []string{"z", "w69", "w68"}, names(t, f.site, "/peers")[:3])
+		assert.Regexp(t, `^Draining 25 of 70 \D+69 `, f.reads("/drains?part=drains"))
+		for _, path := range []string{"/?part=orphans", "/orphans", "/subscriptions"} {
+			assert.Equal(t, "work-z", regexp.MustCompile(`work-\w+`).FindString(f.reads(path)), path)
+		}
+		f.shows("/", "71 Orphans 1 stopped")
+	})
+}
+
+func TestPagesDoNotCallALateWorkerDead(t *testing.T) {
+	withFleet(t, func(_ *testing.T, f *fleet) {
+		f.drain("a", 5*time.Second)
+		f.shows("/subscriptions", "work-a Draining under a minute a until 00:00:05")
+		<-time.After(6 * time.Second)
+		f.shows("/drains", "due now", "may still be working")
+		f.shows("/?status=draining", "1 Draining", "0 Terminated", "a Due", "due now 10 in flight")
+		f.shows("/orphans", "a Due")
+		f.shows("/subscriptions", "a due now")
+		f.beat("a", "work-a")
+		f.shows("/drains", "since 00:00:05 Overdue")
+		f.shows("/?flag=overdue", "1 Overdue", "0 Terminated", "a Overdue")
+		f.shows("/peers?status=terminated", "No peer matches")
+		f.shows("/orphans", "a Overdue")
+		f.shows("/subscriptions", "work-a Overdue under a minute a since 00:00:05")
+		<-time.After(16 * time.Second)
+		f.shows("/drains", "Nobody is leaving")
+		f.shows("/", "0 Peers +1 ended", "ended 00:00:06")
+		f.shows("/subscriptions", "work-a Orphaned under a minute nobody")
+	})
+}
+
+func TestPagesShowDismissedWorkUntilItIsServed(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		f.must(f.DismissOrphan(t.Context(), f.crash("z"), ""))
+		f.beat("a", "work-a")
+		f.shows("/", "No open orphans. 1 dismissed, served by nobody")
+		f.shows("/orphans", "No open orphans. 1 dismissed, served by nobody")
+		f.shows("/subscriptions", "work-z Unserved nobody z work-a")
+		f.shows("/peers/a", "This peer has no open orphans. Recent")
+		f.beat("a", "work-z")
+		assert.NotContains(t, f.reads("/"), "served by nobody")
+	})
+}
+
+func TestElectionsShowTheExpiredFirst(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		for name, ttl := range map[string]time.Duration{"a": time.Hour, "ledger-close": time.Second} {
+			_, _, err := f.AcquireElection(t.Context(), service.AcquireRequest{Name: name, Identity: "w", TTL: ttl})
+			require.NoError(t, err)
+		}
+		<-time.After(2 * time.Second)
+		assert.Regexp(t, "ledger-close Expired nobody .* a Held", f.reads("/elections"))
+	})
+}
+
+func TestPagesShowWhoWasAskedToTakeAnOrphan(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		orphan := f.crash("z")
+		f.beat("a")
+		f.beat("b")
+		plan, err := f.MakePlan(t.Context(), service.PlanRequest{})
+		require.NoError(t, err)
+		f.must(f.ApplyPlan(t.Context(), plan.ID))
+		f.shows("/orphans", "asked a until 00:10:16")
+		f.shows("/actions/assign?orphan="+orphan, "a was already asked", "Least loaded: b")
+		assert.NotContains(t, get(t, f.site, "/assignments").Body.String(), "/peers/coordsvc-plan")
+	})
+}
+
+func TestAskReleaseEndsAClaimWhoseHolderDoesNotStart(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		f.crash("z")
+		claim, _, err := f.Claim(t.Context(), service.ClaimRequest{Subscription: "work-z", InstanceID: "a"})
+		require.NoError(t, err)
+		for range 3 {
+			f.shows("/?group=default", "claimed a ready", "1 claimed")
+			f.beat("a")
+			<-time.After(10 * time.Second)
+		}
+		f.shows("/orphans", "claimed a has not started", "Release work-z")
+		f.shows("/assignments", "Not started", "Release work-z")
+		release := "/actions/release?claim=" + claim.ID
+		assert.Equal(t, "The claim on work-z is released", resultOf(t, f.site, do(t, f.site, release)))
+		f.shows("/orphans", "unclaimed")
+		f.shows(release, "has ended already")
+	})
+}
+
+func TestAskDrainWarnsOfAGroupWithoutSurvivors(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		f.beat("a", "s")
+		f.beat("b", "u")
+		f.shows("/actions/drain?all=1", "No healthy peer would be left in default : 2 subscriptions stop.")
+		assert.NotContains(t, f.reads("/actions/drain?peer=default/a"), "No healthy peer would")
+	})
+}
+
+func TestSearchFindsEventsAndPeersBySubscription(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		f.crash("z")
+		f.beat("a")
+		f.shows("/events?q=work-z&part=events", "Events 3 ")
+		assert.Equal(t, []string{"z"}, names(t, f.site, "/peers?q=work-z"))
+	})
+}
+
+func TestFailAnswersHtmxWithAPage(t *testing.T) {
+	for path, kind := range map[string]string{
+		"/peers/nobody": "text/html", "/actions/drain": "text/html", "/peers/nobody?part=peer": "problem+json",
+	} {
+		w := get(t, site1(t, rollout()), path, "Accept", "*/*", "HX-Request", "true")
+		assert.Contains(t, w.Header().Get("Content-Type"), kind, path)
+	}
+}
