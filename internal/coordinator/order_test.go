@@ -47,6 +47,6 @@ func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
 		}) {
 			subs = append(subs, o.Subscription)
 		}
-		assert.Equal(t, []string{"z-crashed", "y-crashed", "b-late", "c-soon", "d-due"}, subs)
+		assert.Equal(t, []string{"z-crashed", "y-crashed", "d-due", "b-late", "c-soon"}, subs)
 	})
 }

@@ -87,14 +87,29 @@ func (c *Coordinator) Orphans(q service.OrphanQuery) (service.List[service.Orpha
 	return list.page(q.Page)
 }
 
-// mostUrgentOrphans lists the work that stands still, then the work of leaving peers, both oldest first. The resolved
-// follow, newest first.
+// mostUrgentOrphans lists the work that stands still, then that of peers past their deadlines, then that of draining
+// peers, each oldest first. The resolved follow, newest first.
 func mostUrgentOrphans(v *state.State, group string, keep func(state.Left) bool) state.List[state.Left] {
-	open := func(o state.Left) bool { return o.State != coordination.OrphanResolved }
-	return state.Union(
-		v.OldestOrphans(group, func(o state.Left) bool { return keep(o) && open(o) && !o.Running() }).Ranked("0"),
-		v.OldestOrphans(group, func(o state.Left) bool { return keep(o) && open(o) && o.Running() }).Ranked("1"),
-		v.Orphans(group, func(o state.Left) bool { return keep(o) && !open(o) }).Ranked("2"))
+	ranked := func(rank string) func(state.Left) bool {
+		return func(o state.Left) bool { return keep(o) && orphanRank(o) == rank }
+	}
+	lists := []state.List[state.Left]{v.Orphans(group, ranked("3")).Ranked("3")}
+	for _, rank := range []string{"0", "1", "2"} {
+		lists = append(lists, v.OldestOrphans(group, ranked(rank)).Ranked(rank))
+	}
+	return state.Union(lists...)
+}
+
+func orphanRank(o state.Left) string {
+	switch {
+	case o.State == coordination.OrphanResolved:
+		return "3"
+	case !o.Running():
+		return "0"
+	case o.Episode.Cause == coordination.StatusTerminated:
+		return "1"
+	}
+	return "2"
 }
 
 func matchesOrphanClass(q *service.OrphanQuery, v *state.State, o state.Left) bool {

@@ -174,7 +174,7 @@ func TestPagesShowWhoWasAskedToTakeAnOrphan(t *testing.T) {
 		plan, err := f.MakePlan(t.Context(), service.PlanRequest{})
 		require.NoError(t, err)
 		f.must(f.ApplyPlan(t.Context(), plan.ID))
-		f.shows("/orphans", "asked a until 00:10:16")
+		f.shows("/orphans", "asked a valid until 00:10:16")
 		f.shows("/actions/assign?orphan="+orphan, "a was already asked", "Least loaded: b")
 		assert.NotContains(t, get(t, f.site, "/assignments").Body.String(), "/peers/coordsvc-plan")
 	})
