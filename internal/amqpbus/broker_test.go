@@ -3,6 +3,7 @@
 package amqpbus
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"regexp"
@@ -108,7 +109,8 @@ func TestTopicOfRecognisesMessagesWithoutTheirRoutingKeys(t *testing.T) {
 			require.NoError(t, w.ch.ExchangeDeclare(name, way.kind, true, false, false, false, nil))
 			r := up(t, broker, name, "replica-a", nil)
 			for _, body := range [][]byte{
-				[]byte(`{"order":1}`), []byte("{"), beat("w"), leaving("w"),
+				beat("an application's event"), []byte("{"), leaving("w"),
+				bytes.Replace(beat("w"), []byte("{"), []byte(`{"subscriptions":[],`), 1),
 				coordination.EncodeAssignment(fullAssignment()),
 			} {
 				w.publish(name, way.key, fmt.Appendf(nil, way.envelope, body))

@@ -38,11 +38,11 @@ func topicOf(d *amqp.Delivery) string {
 	var m object
 	switch {
 	case len(d.Body) > maxBody || json.Unmarshal(unwrap(d.Body), &m) != nil:
-	case m.has("target_instance_id"):
+	case m.has("target_instance_id") && m.has("subscriptions"):
 		return coordination.TopicWorkAssignment
 	case m.has("instance_id") && m.has("intent"):
 		return coordination.TopicShutdown
-	case m.has("instance_id") && m.has("timestamp"):
+	case m.has("instance_id") && m.has("timestamp") && m.has("subscriptions"):
 		return coordination.TopicHeartbeat
 	}
 	return ""

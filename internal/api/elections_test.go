@@ -217,3 +217,16 @@ func TestElectionCallsReadTheGroupInTheBodyAndReleaseWithEpochZero(t *testing.T)
 		assert.Equal(t, []any{apigen.ElectionStateReleased, a.Epoch}, []any{e.State, e.Epoch})
 	}
 }
+
+func TestMakeRoomLetsNoGroupKeepAnotherFromWaiting(t *testing.T) {
+	t.Parallel()
+	h := startWith(t, setup{api: func(o *Options) { o.MaxPolls = 2 }})
+	const wait = "/v1/orphans?claimable=true&wait=60s&group="
+	oldest, newest := h.waiting(wait+"busy"), h.waiting(wait+"busy")
+	h.want(429, "GET", wait+"busy", nil)
+	h.want(200, "GET", "/v1/orphans?claimable=true&wait=1ms&group=other", nil)
+	assert.Equal(t, http.StatusOK, (<-newest).status)
+	assert.Empty(t, oldest)
+	h.api.EndStreams()
+	<-oldest
+}

@@ -45,7 +45,7 @@ func (a *API) longPoll(c echo.Context, wait *string, answer func() error) error 
 	if err != nil {
 		return err
 	}
-	ctx, leave, err := a.polls.join(c.Request().Context())
+	ctx, leave, err := a.polls.join(c.Request().Context(), c.QueryParam("group"))
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/service"
@@ -22,69 +21,10 @@ const (
 	streamRetry = 2 * time.Second
 )
 
-// streams knows the open event streams, or the requests that wait, so that they can be bounded, counted and ended.
-type streams struct {
-	limit int
-	full  error // what one too many is told
-
-	mu    sync.Mutex
-	next  uint64
-	open  map[uint64]context.CancelFunc
-	ended bool
-	cut   uint64
-}
-
-func newStreams(limit int, full error) *streams {
-	return &streams{limit: limit, full: full, open: make(map[uint64]context.CancelFunc)}
-}
-
-// join registers a stream; leave must be called when it is over.
-func (s *streams) join(ctx context.Context) (_ context.Context, leave func(), err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch {
-	case s.ended:
-		return nil, nil, errStopping
-	case len(s.open) >= s.limit:
-		return nil, nil, fmt.Errorf("%w: %d are open", s.full, len(s.open))
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	id := s.next
-	s.next++
-	s.open[id] = cancel
-	return ctx, func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		delete(s.open, id)
-		cancel()
-	}, nil
-}
-
-func (s *streams) end() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.ended = true
-	for _, cancel := range s.open {
-		cancel()
-	}
-}
-
-func (s *streams) countCut() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.cut++
-}
-
-func (s *streams) counts() (open int, cut uint64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.open), s.cut
-}
-
 // stream sends events until the client leaves, reads too slowly, or the streams are ended. It holds no queue: the
 // journal is the queue, and a client that is slower than the journal's bound gets a gap.
 func (a *API) stream(w http.ResponseWriter, r *http.Request, query service.EventQuery, after *service.Position) error {
-	ctx, leave, err := a.streams.join(r.Context())
+	ctx, leave, err := a.streams.join(r.Context(), query.Group)
 	if err != nil {
 		return err
 	}

@@ -319,12 +319,12 @@ func TestWhoWantsAStream(t *testing.T) {
 func TestStreamsAreRefusedWhenFullOrEnded(t *testing.T) {
 	t.Parallel()
 	s := newStreams(1, errTooManyStreams)
-	_, leave, err := s.join(t.Context())
+	_, leave, err := s.join(t.Context(), "")
 	require.NoError(t, err)
-	_, _, err = s.join(t.Context())
+	_, _, err = s.join(t.Context(), "")
 	require.ErrorIs(t, err, errTooManyStreams)
 	leave()
 	s.end()
-	_, _, err = s.join(t.Context())
+	_, _, err = s.join(t.Context(), "")
 	require.ErrorIs(t, err, errStopping)
 }

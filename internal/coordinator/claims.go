@@ -83,7 +83,11 @@ func (c *Coordinator) checkIDs(ids ...id) error {
 
 // ReleaseClaim gives a claim back; doing so again answers the same.
 func (c *Coordinator) ReleaseClaim(ctx context.Context, id string) (service.Claim, error) {
-	return do(ctx, c, operatorLane, func(d *state.Draft) (claim service.Claim, refused error) {
+	lane := operatorLane
+	if r := c.View().Claims.ByID(id); r != nil {
+		lane = r.Group
+	}
+	return do(ctx, c, lane, func(d *state.Draft) (claim service.Claim, refused error) {
 		r := d.Claims.ByID(id)
 		if r == nil {
 			return claim, coordination.NotFound("claim", id)
@@ -194,7 +198,11 @@ func (c *Coordinator) Assign(ctx context.Context, a coordination.Assignment) (se
 
 // AcknowledgeAssignment ends an assignment because its target takes it; doing so again answers the same.
 func (c *Coordinator) AcknowledgeAssignment(ctx context.Context, id string) (service.Assignment, error) {
-	return do(ctx, c, operatorLane, func(d *state.Draft) (service.Assignment, error) {
+	lane := operatorLane
+	if r := c.View().Assignments.Get(id); r != nil {
+		lane = r.Group
+	}
+	return do(ctx, c, lane, func(d *state.Draft) (service.Assignment, error) {
 		taken, refused := c.rules.Acknowledge(d, id)
 		if refused != nil {
 			return service.Assignment{}, refused

@@ -328,7 +328,11 @@ func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*st
 
 // Change makes a change, and returns once that is stored.
 func (c *Coordinator) Change(ctx context.Context, change func(*state.Draft) error) error {
-	_, err := do(ctx, c, operatorLane, func(d *state.Draft) (struct{}, error) { return struct{}{}, change(d) })
+	return c.changeIn(ctx, operatorLane, change)
+}
+
+func (c *Coordinator) changeIn(ctx context.Context, lane string, change func(*state.Draft) error) error {
+	_, err := do(ctx, c, lane, func(d *state.Draft) (struct{}, error) { return struct{}{}, change(d) })
 	return err
 }
 

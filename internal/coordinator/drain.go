@@ -107,7 +107,7 @@ func shutdown(p *state.Peer) *service.ShutdownView {
 
 // CancelDrain takes a drain back that is not over.
 func (c *Coordinator) CancelDrain(ctx context.Context, k coordination.PeerKey) (service.Peer, error) {
-	if err := c.Change(ctx, func(d *state.Draft) error {
+	if err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		return c.rules.Cancel(d, state.Name(k.Group, k.InstanceID))
 	}); err != nil {
 		return service.Peer{}, err
@@ -118,7 +118,7 @@ func (c *Coordinator) CancelDrain(ctx context.Context, k coordination.PeerKey) (
 
 // RemovePeer forgets a peer at once.
 func (c *Coordinator) RemovePeer(ctx context.Context, k coordination.PeerKey) error {
-	err := c.Change(ctx, func(d *state.Draft) error {
+	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		if !c.rules.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
 			return coordination.NotFound("peer", k.Group+"/"+k.InstanceID)
 		}
@@ -164,7 +164,7 @@ func (c *Coordinator) RequestDrain(
 
 // WithdrawDrain takes back that a peer was asked to drain.
 func (c *Coordinator) WithdrawDrain(ctx context.Context, k coordination.PeerKey) error {
-	err := c.Change(ctx, func(d *state.Draft) error {
+	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		return c.rules.Withdraw(d, coordination.DirectiveKey{PeerKey: k, Type: coordination.DirectiveDrain})
 	})
 	if err == nil {

@@ -78,9 +78,10 @@ func (c *Coordinator) Events(q service.EventQuery) (service.List[service.Journal
 	search := q.Q
 	q.Q = ""
 	name, _ := json.Marshal(search) //nolint:errchkjson // a string
+	key := slices.Concat(name, []byte(":"))
 	for at, e := range all {
 		if !q.Matches(e.Type, e.Group, e.InstanceID) ||
-			!containsFold(e.InstanceID, search) && !bytes.Contains(e.JSON, name) {
+			!containsFold(e.InstanceID, search) && bytes.Count(e.JSON, name) == bytes.Count(e.JSON, key) {
 			continue
 		}
 		list.Total++
@@ -118,7 +119,7 @@ func (c *Coordinator) After(
 	for {
 		changed := c.signals.events.on(filter.Group)
 		v := c.View()
-		if pos != (service.Position{}) && (head(v).Before(pos) || forgotten(v, pos)) {
+		if pos != (service.Position{}) && (head(v).Before(pos) || v.Events.Get(state.EventName(pos.Revision)) == nil) {
 			return nil, service.ErrGap
 		}
 		var entries []service.JournalEntry
@@ -138,15 +139,11 @@ func (c *Coordinator) After(
 			return nil, err
 		}
 		changed.wait(ctx)
+		// Other groups may have replaced the whole journal meanwhile. That is no gap: resume at their last event.
+		if quiet := c.signals.events.quietThrough(changed); pos.Before(quiet) {
+			pos = service.Position{Revision: quiet.Revision, Index: quiet.Index - 1}
+		}
 	}
-}
-
-// forgotten reports whether a position is before all that is kept: others may have been between.
-func forgotten(v *state.State, pos service.Position) bool {
-	for name := range v.Events.All() {
-		return pos.Revision < state.EventNumber(name)
-	}
-	return false
 }
 
 // feedEvery is how often live readers are told of changes at the most.

@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"fmt"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,4 +51,28 @@ func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
 		}
 		assert.Equal(t, []string{"z-crashed", "y-crashed", "d-due", "b-late", "c-soon"}, subs)
 	})
+}
+
+func TestOrphansFindsAnExactNameBeyondWhatASearchReads(t *testing.T) {
+	t.Parallel()
+	c := inMemory(t, Options{})
+	for peer := range maxExamined/1000 + 1 {
+		n := coordination.Shutdown{
+			InstanceID: strconv.Itoa(peer), Intent: coordination.IntentGraceful,
+			HasSubscriptions: true,
+		}
+		for i := range 1000 {
+			n.Subscriptions = append(n.Subscriptions, fmt.Sprintf("s%02d-%03d", peer, i))
+		}
+		_, err := c.Shutdown(t.Context(), n)
+		require.NoError(t, err)
+	}
+	for _, name := range []string{"s00-500", "s20-500"} {
+		for _, urgent := range []bool{false, true} {
+			found, err := c.Orphans(service.OrphanQuery{Q: name, MostUrgent: urgent})
+			require.NoError(t, err)
+			require.Len(t, found.Items, 1)
+			assert.Equal(t, name, found.Items[0].Subscription)
+		}
+	}
 }

@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
@@ -76,6 +77,11 @@ func (c *Coordinator) Orphans(q service.OrphanQuery) (service.List[service.Orpha
 		list.kind, list.of = "o/urgency", mostUrgentOrphans(v, q.Group, inClass)
 	default:
 		list.of = v.Orphans(q.Group, inClass)
+	}
+	if q.Q != "" && q.InstanceID == "" && list.of.Len > maxExamined {
+		hits := maps.Collect(v.OrphansOfSubscription(q.Group, q.Q).From(""))
+		maps.DeleteFunc(hits, func(_ string, o state.Left) bool { return !inClass(o) })
+		list.of = exactFirst(list.of, hits, func(_ string, o state.Left) string { return state.Place(o.ID) })
 	}
 	if q.InstanceID != "" || q.Subscription != "" || q.Q != "" || q.Unserved {
 		list.bounded = q.Q != ""

@@ -64,12 +64,12 @@ func (l *listing[R, T]) page(p service.Page) (service.List[T], error) {
 }
 
 // exactFirst moves the exact hits of a search to the front of a list that is too long to be searched at once. hits are
-// keyed by their places, which are names.
-func exactFirst[R any](of state.List[R], hits map[string]R) state.List[R] {
+// keyed by what name returns for a record and its place.
+func exactFirst[R any](of state.List[R], hits map[string]R, name func(string, R) string) state.List[R] {
 	others := state.List[R]{Len: of.Len - len(hits), From: func(from string) iter.Seq2[string, R] {
 		return func(yield func(string, R) bool) {
 			for place, r := range of.From(from) {
-				if _, hit := hits[place]; !hit && !yield(place, r) {
+				if _, hit := hits[name(place, r)]; !hit && !yield(place, r) {
 					return
 				}
 			}
@@ -77,6 +77,8 @@ func exactFirst[R any](of state.List[R], hits map[string]R) state.List[R] {
 	}}
 	return state.Union(state.Sorted(hits).Ranked("\x00"), others)
 }
+
+func byPlace[R any](place string, _ R) string { return place }
 
 func containsFold(text, part string) bool {
 	return part == "" || strings.Contains(strings.ToLower(text), strings.ToLower(part))

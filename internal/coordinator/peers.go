@@ -90,7 +90,7 @@ func (c *Coordinator) Peers(q service.PeerQuery) (service.List[service.Peer], er
 	case !indexed:
 		list.matches = func(r *state.Peer) bool { return matchesPeer(&q, r) }
 		if q.Q != "" && list.of.Len > maxExamined {
-			list.of = exactFirst(list.of, exactPeers(v, &q))
+			list.of = exactFirst(list.of, exactPeers(v, &q), byPlace)
 		}
 	}
 	return list.page(q.Page)

@@ -77,7 +77,10 @@ func (c *Coordinator) autoAssign(ctx context.Context) {
 			if len(choices) == 0 {
 				continue
 			}
-			err := c.Change(ctx, func(d *state.Draft) error { c.rules.AssignVacant(d, group, choices); return nil })
+			err := c.changeIn(ctx, group, func(d *state.Draft) error {
+				c.rules.AssignVacant(d, group, choices)
+				return nil
+			})
 			if err != nil && ctx.Err() == nil {
 				c.opts.Logger.Warn("automatic assignment failed, retrying", "group", group, "error", err)
 			}

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/coordination"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -18,6 +18,8 @@ import (
 type signal struct {
 	mu    sync.Mutex
 	slots map[uint32]*wakeup
+	// through is the newest event whose entry has been signalled.
+	through service.Position
 }
 
 // wakeup is the next signal of one slot.
@@ -25,6 +27,8 @@ type wakeup struct {
 	// fired is nil while no request waits.
 	fired chan struct{}
 	pace  *rate.Limiter
+	// quiet is the signal's through at the moment of firing.
+	quiet *service.Position
 }
 
 // The requests of one slot wake at this rate. A thousand at once would keep every core from the writer for 50 ms.
@@ -53,7 +57,7 @@ func (s *signal) on(name string) wakeup {
 		s.slots[slot(name)] = w
 	}
 	if w.fired == nil {
-		w.fired = make(chan struct{})
+		w.fired, w.quiet = make(chan struct{}), new(service.Position)
 	}
 	return *w
 }
@@ -77,41 +81,54 @@ func (s *signal) fireAll() {
 
 func (s *signal) close(at uint32) {
 	if w := s.slots[at]; w != nil && w.fired != nil {
+		*w.quiet = s.through
 		close(w.fired)
 		w.fired = nil
+	}
+}
+
+func (s *signal) advance(through service.Position) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.through = through
+}
+
+// quietThrough returns the position up to which no event concerned the waiter of w.
+func (s *signal) quietThrough(w wakeup) service.Position {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	select {
+	case <-w.fired:
+		return *w.quiet
+	default:
+		return s.through
 	}
 }
 
 // signals are named by group, those of elections by election.
 type signals struct {
 	handovers, events, elections, expiries signal
-	// replaced is the share of the journal that was written since every stream was last woken.
-	replaced float64
 }
 
 // wake wakes the requests that an entry concerns.
 func (c *Coordinator) wake(d *state.Draft) {
-	s, size := &c.signals, c.opts.JournalSize
+	s := &c.signals
 	s.handovers.fire(d.Handovers()...)
 	s.elections.fire(d.Elected()...)
 	for _, e := range d.Emitted() {
 		s.events.fire(e.Group)
-		s.replaced += max(1/float64(size), float64(len(e.JSON))/float64(rules.ByteBudget(size)))
 		if e.Type == coordination.EventAssignmentExpired {
 			s.expiries.fire(e.Group)
 		}
 	}
-	// The stream of a quiet group must move on too, or its position would leave the journal and look like a gap.
-	if s.replaced >= 0.125 {
-		s.replaced = 0
-		s.events.fireAll()
-	}
+	s.events.advance(c.Head())
 }
 
 // wakeAll is for a state that was read anew.
 func (c *Coordinator) wakeAll() {
 	c.signals.handovers.fireAll()
 	c.signals.events.fireAll()
+	c.signals.events.advance(service.Position{})
 	c.signals.elections.fireAll()
 }
 

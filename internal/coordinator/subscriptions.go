@@ -59,7 +59,7 @@ func (c *Coordinator) Subscriptions(q service.SubscriptionQuery) (service.List[s
 		for _, p := range peersOf(v, q.Group, q.Q).From("") {
 			hits[state.Name(p.Group, q.Q)] = coordination.SubscriptionKey{Group: p.Group, Subscription: q.Q}
 		}
-		list.of = exactFirst(list.of, hits)
+		list.of = exactFirst(list.of, hits, byPlace)
 	}
 	return list.page(q.Page)
 }

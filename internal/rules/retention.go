@@ -13,9 +13,9 @@ const keptEnded = 1000
 // keptNames bounds the subscriptions in all ended assignments, and those in all past episodes.
 const keptNames = 50_000
 
-// ByteBudget is the size allowed to a list of at most so many events. One event can name a thousand subscriptions, so a
+// byteBudget is the size allowed to a list of at most so many events. One event can name a thousand subscriptions, so a
 // count alone does not bound memory.
-func ByteBudget(events int) int { return max(events*4<<10, 4<<20) }
+func byteBudget(events int) int { return max(events*4<<10, 4<<20) }
 
 // forget removes what nobody needs any more: peers that have been gone for the retention and left nothing open, and the
 // oldest of what ended.

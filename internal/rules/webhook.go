@@ -46,7 +46,7 @@ func (r *Rules) Recipients(d *state.Draft, e *coordination.Event, text json.RawM
 	}
 	return slices.DeleteFunc(to, func(id string) bool {
 		full := Waiting(&d.State, id) >= r.Sending.Queue ||
-			d.Deliveries.Bytes(id, "pending") >= ByteBudget(r.Sending.Queue)
+			d.Deliveries.Bytes(id, "pending") >= byteBudget(r.Sending.Queue)
 		if full && !d.Full() {
 			dead := NewDelivery(d.Now, id, e, text, place)
 			finish(d, dead, DeadQueueFull)
@@ -139,7 +139,7 @@ func (r *Rules) Record(d *state.Draft, s *Sent) *state.Delivery {
 func (r *Rules) trimLog(d *state.Draft, id string) {
 	log := &d.Deliveries
 	for !d.Full() && (log.Count(id, "delivered")+log.Count(id, "dead") > r.Sending.Log ||
-		log.Bytes(id, "delivered")+log.Bytes(id, "dead") > ByteBudget(r.Sending.Log)) {
+		log.Bytes(id, "delivered")+log.Bytes(id, "dead") > byteBudget(r.Sending.Log)) {
 		d.ForgetDelivery(log.Oldest(id, "delivered", "dead").ID)
 	}
 }
@@ -259,7 +259,7 @@ func (*Rules) forgetWebhooks(d *state.Draft) {
 // ForgetEvents removes the oldest until at most so many are left. What is still to be sent becomes a delivery
 // with its own copy.
 func (r *Rules) ForgetEvents(d *state.Draft, most int) {
-	for (d.Events.Count() > most || d.Events.Bytes() > ByteBudget(most)) && !d.Full() {
+	for (d.Events.Count() > most || d.Events.Bytes() > byteBudget(most)) && !d.Full() {
 		number := d.Events.Oldest()
 		for place := range d.Dues.Of(number) {
 			for webhook := range d.Dues.To(place) {

@@ -188,13 +188,20 @@ func BenchmarkMassEvent(b *testing.B) {
 }
 
 // BenchmarkStart reports the time from the start of the binary to its first stored change, and its peak memory, with
-// 250,000 known peers that have three subscriptions and four labels each.
+// known peers that have three subscriptions each.
 func BenchmarkStart(b *testing.B) {
+	b.Run("100000", func(b *testing.B) { benchmarkStart(b, 100_000) })
+	b.Run("250000", func(b *testing.B) {
+		benchmarkStart(b, 250_000, `"version":"2026.12.4"`, `"zone":"eu-west-1a"`, `"node":"node-17"`, `"app":"shop"`)
+	})
+}
+
+func benchmarkStart(b *testing.B, peers int, labels ...string) {
+	b.Helper()
 	onBothStores(b, func(b *testing.B, o app.Options) {
-		const peers = 250_000
 		args := []string{"--data-dir", b.TempDir(), "--consul-addr", o.Consul.Addr}
 		first := spawn(b, args...)
-		beat(b, first.address, peers, `"version":"2026.12.4"`, `"zone":"eu-west-1a"`, `"node":"node-17"`, `"app":"shop"`)
+		beat(b, first.address, peers, labels...)
 		first.stop()
 		var took, peak []float64
 		for b.Loop() {

@@ -219,11 +219,12 @@
   }
 
   function showRefusal(text) {
+    if (!byId("refused")) return; // during an upgrade, the page can come from an older leader
     byId("refused").textContent = text;
     byId("refused").hidden = !text;
   }
 
-  byId("refused").addEventListener("click", () => showRefusal(""));
+  byId("refused")?.addEventListener("click", () => showRefusal(""));
 
   document.addEventListener("htmx:afterOnLoad", (e) => {
     const { target, xhr, pathInfo } = e.detail;
@@ -234,7 +235,7 @@
       p.wait = xhr.status >= 500 ? Math.min(2 * p.wait, POLL) : THROTTLE;
       if (xhr.status >= 500) {
         unanswered.add(target.id);
-        lose("No answer from a leader", p.at + offset);
+        lose(xhr.status === 500 ? "The service failed to render this page" : "No answer from a leader", p.at + offset);
         schedule(target.id);
       } else {
         unanswered.delete(target.id);

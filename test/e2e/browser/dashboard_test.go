@@ -96,7 +96,7 @@ func TestACountdownTicksToZeroAndThenCountsWhatItIsOver(t *testing.T) {
 		look();
 		return true;
 	})()`)
-	b.until(`window.shown.some(t => /^overdue \+[2-9] s$/.test(t))`)
+	b.until(`window.shown.some(t => /^\+[2-9] s$/.test(t))`)
 	last, over := 1<<30, -1
 	for _, text := range eval[[]string](b, `window.shown`) {
 		if n, found := strings.CutPrefix(text, "+"); found {

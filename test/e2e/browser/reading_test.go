@@ -134,7 +134,7 @@ func TestItWorksWithoutScript(t *testing.T) {
 	// The other pages are complete, and their forms work.
 	s.post("/v1/shutdowns", map[string]any{"instance_id": "alpha", "intent": "graceful", "drain_timeout_seconds": 0})
 	for path, says := range map[string]string{
-		"/peers?by=version": "without version", "/subscriptions": "Subscriptions", "/drains": "Nobody is leaving",
+		"/peers?by=version": "without version", "/subscriptions": "Subscriptions", "/drains": "may still be working",
 		"/orphans": "No open orphans", "/assignments": "No assignment waits",
 		"/elections": "Nobody holds an election", "/events": "peer.terminated", "/webhooks": "/v1/webhooks",
 		"/system": "heartbeat-timeout",

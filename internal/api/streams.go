@@ -1,0 +1,101 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"sync"
+)
+
+// streams knows the open event streams, or the requests that wait, so that they can be bounded, counted and ended.
+type streams struct {
+	limit int
+	full  error // what one too many is told
+
+	mu       sync.Mutex
+	next     uint64
+	open     map[uint64]member
+	perGroup map[string]int
+	ended    bool
+	cut      uint64
+}
+
+type member struct {
+	group  string
+	cancel context.CancelFunc
+}
+
+func newStreams(limit int, full error) *streams {
+	return &streams{limit: limit, full: full, open: map[uint64]member{}, perGroup: map[string]int{}}
+}
+
+// join registers a stream; leave must be called when it is over.
+func (s *streams) join(ctx context.Context, group string) (_ context.Context, leave func(), err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.ended:
+		return nil, nil, errStopping
+	case len(s.open) >= s.limit && !s.makeRoom(group):
+		return nil, nil, fmt.Errorf("%w: %d are open", s.full, len(s.open))
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	id := s.next
+	s.next++
+	s.open[id] = member{group, cancel}
+	s.perGroup[group]++
+	return ctx, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.remove(id)
+	}, nil
+}
+
+// makeRoom ends the newest member of the largest group, if that stays at least as large as group. So one group may
+// use the whole limit, but cannot keep another out.
+func (s *streams) makeRoom(group string) bool {
+	var newest uint64
+	largest := 0
+	for id, m := range s.open {
+		if n := s.perGroup[m.group]; n > largest || n == largest && id > newest {
+			newest, largest = id, n
+		}
+	}
+	if largest <= s.perGroup[group]+1 {
+		return false
+	}
+	s.remove(newest)
+	return true
+}
+
+func (s *streams) remove(id uint64) {
+	m, open := s.open[id]
+	if !open {
+		return
+	}
+	m.cancel()
+	delete(s.open, id)
+	if s.perGroup[m.group]--; s.perGroup[m.group] == 0 {
+		delete(s.perGroup, m.group)
+	}
+}
+
+func (s *streams) end() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.ended = true
+	for _, m := range s.open {
+		m.cancel()
+	}
+}
+
+func (s *streams) countCut() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cut++
+}
+
+func (s *streams) counts() (open int, cut uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.open), s.cut
+}

@@ -1,0 +1,90 @@
+package coordinator
+
+import (
+	"context"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/service"
+)
+
+func TestAfterReportsAGapForAnEventThatARestoreLost(t *testing.T) {
+	joinAndResume := func(dir, id string, from service.Position) (head service.Position, resumed error) {
+		t.Run(id, func(t *testing.T) {
+			store, err := file.Open(t.Context(), file.Options{Dir: dir})
+			require.NoError(t, err)
+			t.Cleanup(func() { assert.NoError(t, store.Close()) })
+			c := New(Options{
+				Store: store, Elector: alone{}, Rules: rules.Rules{Config: coordination.DefaultConfig()},
+				Limits: coordination.DefaultLimits(), Patience: time.Minute,
+			})
+			_, err = c.Begin(t.Context(), id)
+			require.NoError(t, err)
+			lead(t, c)
+			_, err = c.Heartbeat(t.Context(), coordination.Heartbeat{InstanceID: id})
+			require.NoError(t, err)
+			head = c.Head()
+			_, resumed = c.After(t.Context(), from, service.EventQuery{}, 1)
+		})
+		return head, resumed
+	}
+	live, backup := t.TempDir(), t.TempDir()
+	saved, err := joinAndResume(live, "saved", service.Position{})
+	require.NoError(t, err)
+	require.NoError(t, os.CopyFS(backup, os.DirFS(live)))
+	lost, err := joinAndResume(live, "lost", saved)
+	require.NoError(t, err, "a restart is no gap")
+	require.Eventually(t, func() bool { return ledger.NextNumber(0, time.Now()) > lost.Revision },
+		time.Minute, time.Millisecond)
+	_, err = joinAndResume(backup, "restored", lost)
+	assert.ErrorIs(t, err, service.ErrGap)
+}
+
+func TestAfterReportsNoGapWhenOtherGroupsReplaceTheJournal(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{JournalSize: 100})
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		var streams sync.WaitGroup
+		for i := range 900 {
+			streams.Go(func() {
+				got, err := c.After(ctx, c.Head(), service.EventQuery{Group: []string{"quiet", "last"}[i%2]}, 10)
+				if assert.NoError(t, err) && assert.Len(t, got, 1) {
+					assert.Equal(t, c.Head(), got[0].Position)
+				}
+			})
+		}
+		synctest.Wait()
+		for i, group := range append(slices.Repeat([]string{"busy"}, 500), "last") {
+			_, err := c.Heartbeat(ctx, coordination.Heartbeat{Group: group, InstanceID: strconv.Itoa(i)})
+			require.NoError(t, err)
+		}
+		streams.Wait()
+	})
+}
+
+func TestEventsSearchesValuesAndNotKeys(t *testing.T) {
+	t.Parallel()
+	c := inMemory(t, Options{})
+	_, err := c.Heartbeat(t.Context(), coordination.Heartbeat{Group: "type", InstanceID: "a"})
+	require.NoError(t, err)
+	for search, want := range map[string]int{"data": 0, "type": 1} {
+		found, err := c.Events(service.EventQuery{Q: search})
+		require.NoError(t, err)
+		assert.Equal(t, want, found.Total, search)
+	}
+}
