@@ -86,7 +86,7 @@ func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 	return t, nil
 }
 
-// modeWarnings tells of a file that others than its owner can read or write. Windows has no such modes.
+// modeWarnings reports a file that its group can change, or other users can read. Windows has no such modes.
 func modeWarnings(path string, mode fs.FileMode) []string {
 	if runtime.GOOS == "windows" || mode.Perm()&0o037 == 0 {
 		return nil

@@ -258,7 +258,7 @@ func TestAFileThatOthersCanReadIsAcceptedAndReported(t *testing.T) {
 	path := newFile(t)
 	token := add(t, path, "alice", Admin)
 	for mode, warned := range map[os.FileMode]bool{
-		0o600: false, 0o400: false, 0o640: true, 0o604: true, 0o620: true, 0o666: true,
+		0o600: false, 0o400: false, 0o640: false, 0o604: true, 0o620: true, 0o666: true,
 	} {
 		require.NoError(t, os.Chmod(path, mode))
 		tokens, err := Load(path)
@@ -270,7 +270,8 @@ func TestAFileThatOthersCanReadIsAcceptedAndReported(t *testing.T) {
 			continue
 		}
 		assert.Equal(t, []string{
-			fmt.Sprintf("%s has mode %04o: others than its owner can read or change it; make it 0600", path, mode),
+			fmt.Sprintf("%s has mode %04o: other users can read or change it; make it 0600, or 0640 for a group",
+				path, mode),
 		}, tokens.Warnings())
 	}
 }

@@ -90,8 +90,8 @@ func EventNumber(name string) uint64 {
 func (d *Draft) Emit(t coordination.EventType, data coordination.EventData) {
 	data.Epoch = d.Epoch
 	e := coordination.Event{
-		ID: fmt.Sprintf("evt_%d_%d", d.Number, len(d.emitted)), Type: t, Timestamp: d.Now.UTC(), Data: data,
-		Traceparent: d.Cause,
+		ID: fmt.Sprintf("evt_%d_%d", d.Number, len(d.emitted)), Type: t, Data: data, Traceparent: d.Cause,
+		Timestamp: d.Now.UTC().Truncate(time.Microsecond), // as in its JSON, which the next leader reads
 	}
 	text, err := json.Marshal(e)
 	if err != nil {
