@@ -77,6 +77,8 @@ type Options struct {
 	Transport http.RoundTripper
 	UserAgent string
 	Resolver  Resolver
+	// AttemptsPerSecond is the rate at which attempts start (1,000).
+	AttemptsPerSecond int
 }
 
 const maxSecretOverlap = 7 * 24 * time.Hour

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -43,7 +44,7 @@ func (e *Webhooks) Run(ctx context.Context) error {
 	attempts, cut := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer cut(errCut)
 	s := &sender{e: e, done: make(chan ended), busy: map[string]map[string]bool{}, paused: map[string]time.Time{}}
-	s.pace = rate.NewLimiter(attemptsPerSecond, attemptsAtOnce)
+	s.pace = rate.NewLimiter(rate.Limit(cmp.Or(e.opts.AttemptsPerSecond, attemptsPerSecond)), attemptsAtOnce)
 	for ctx.Err() == nil {
 		v, newer := e.ledger.Watch()
 		timer := time.NewTimer(s.start(attempts, v))
@@ -78,7 +79,7 @@ func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 				wait = min(wait, after)
 				break
 			}
-			s.attempt(ctx, w, next)
+			s.attempt(ctx, v, w, next)
 		}
 	}
 	return max(wait, shortestNap)
@@ -135,14 +136,26 @@ func (s *sender) next(v *state.State, w *state.Webhook) (d *state.Delivery, wait
 	return again, 0
 }
 
-func (s *sender) attempt(ctx context.Context, w *state.Webhook, d *state.Delivery) {
+func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.Webhook, d *state.Delivery) {
 	if s.busy[w.ID] == nil {
 		s.busy[w.ID] = map[string]bool{}
 	} else {
 		s.shared++
 	}
 	s.busy[w.ID][d.ID] = true
-	time.AfterFunc(s.pace.Reserve().Delay(), func() { s.done <- s.e.attempt(ctx, w, d) })
+	stored := chosenIn.Deliveries.Get(d.ID)
+	time.AfterFunc(s.pace.Reserve().Delay(), func() {
+		// The term may have ended during the wait, or the delivery or its endpoint changed.
+		v := s.e.ledger.View()
+		current := v.Webhooks.Get(w.ID)
+		_, leads := s.e.opts.Elector.Fence()
+		if !leads || v.Deliveries.Get(d.ID) != stored ||
+			current == nil || current.Deleted || current.Enabled != w.Enabled {
+			s.done <- ended{webhook: w.ID, id: d.ID}
+			return
+		}
+		s.done <- s.e.attempt(ctx, current, d)
+	})
 }
 
 func (s *sender) end(e ended) {

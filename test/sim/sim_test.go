@@ -303,7 +303,8 @@ func (w *world) settle() {
 		}
 		w.turn()
 	}
-	for range rules.Waiting(w.stored(), hook) { // a turn records one delivery
+	for n := 0; n < 1000 && rules.Waiting(w.stored(), hook) > 0; n++ { // a turn records one delivery
+		w.sleep(2 * time.Millisecond) // attempts are paced
 		w.turn()
 	}
 }

@@ -41,6 +41,7 @@ func (w *world) sending(r *replica) webhook.Options {
 	return webhook.Options{
 		Elector: &seat{w: w, r: r}, Transport: &w.receiver, RetrySchedule: schedule,
 		Random: func() float64 { return 0.5 }, LogLimit: 20, AttemptsPerEndpoint: 1, // several at once end in any order
+		AttemptsPerSecond: 997,
 	}
 }
 
