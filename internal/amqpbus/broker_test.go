@@ -40,7 +40,7 @@ func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testi
 	require.NoError(t, err)
 	queues := ctl(t, broker, "list_queues", "name", "type", "consumers", "arguments")
 	assert.Contains(t, queues, p.probes+"\tclassic\t1")
-	assert.Regexp(t, r.shutdownQueue()+`\tquorum\t.*"x-delivery-limit",2147483647`, queues)
+	assert.Contains(t, queues, r.shutdownQueue()+"\tclassic")
 }
 
 func TestPublishDeadLetterDropsHeadersThatRouteOrDoNotFit(t *testing.T) {
@@ -86,9 +86,15 @@ func TestDeclareSurvivesTheLossOfAQueuesNode(t *testing.T) {
 		t.Skip("three nodes take a minute: make chaos")
 	}
 	cluster := engine.StartRabbitMQ(t, 3)
+	quorum := amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": 2147483647}
+	operator := newWorker(t, cluster.URL(3))
+	for name, arguments := range map[string]amqp.Table{
+		"new.shutdown": quorum, "new.dead-letter": quorum, "old.shutdown": nil,
+	} {
+		_, err := operator.ch.QueueDeclare("coordsvc."+name, true, false, false, false, arguments)
+		require.NoError(t, err)
+	}
 	up(t, cluster.URL(3), "new", "replica-a", nil).stop()
-	_, err := newWorker(t, cluster.URL(3)).ch.QueueDeclare("coordsvc.old.shutdown", true, false, false, false, nil)
-	require.NoError(t, err)
 	cluster.Kill(3)
 	r := up(t, cluster.URL(1), "new", "replica-a", nil)
 	newWorker(t, cluster.URL(2)).publish("new", coordination.TopicShutdown, leaving("worker"))

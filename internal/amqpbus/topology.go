@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"math"
 	"strings"
 
 	amqp "github.com/rabbitmq/amqp091-go"
@@ -138,18 +136,9 @@ func (b *Bus) declareExchange(conn *amqp.Connection, name string) error {
 	return nil
 }
 
-// declareQueue makes a quorum queue, which survives the loss of a node. It takes a queue that is there as it is, and
-// makes a classic one on a broker that refuses quorum queues.
+// declareQueue takes a queue that is there as it is. It does not ask for a quorum queue: on a single node, one can stay
+// without a leader after the broker is killed (seen on RabbitMQ 3.10.8).
 func (b *Bus) declareQueue(conn *amqp.Connection, name string, arguments amqp.Table) error {
-	// RabbitMQ 4 drops a message after 20 deliveries by default, and RabbitMQ 3 refuses -1 for no limit.
-	quorum := amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": math.MaxInt32}
-	maps.Copy(quorum, arguments)
-	if onChannel(conn, func(ch *amqp.Channel) error {
-		_, err := ch.QueueDeclare(name, true, false, false, false, quorum)
-		return err
-	}) == nil {
-		return nil
-	}
 	conflict, err := makeOrFind(conn, func(ch *amqp.Channel) error {
 		_, err := ch.QueueDeclare(name, true, false, false, false, arguments)
 		return err
