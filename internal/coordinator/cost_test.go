@@ -38,7 +38,22 @@ func TestAfterDoesNotDecodeEvents(t *testing.T) {
 	}), 500.0, "decoding allocates for each subscription")
 }
 
+// dismiss ends a peer that serves the subscription of its name, and dismisses the orphan.
+func dismiss(t *testing.T, c *Coordinator, id string) error {
+	t.Helper()
+	_, ended := c.Shutdown(t.Context(), coordination.Shutdown{
+		Group: "ended", InstanceID: id, Intent: coordination.IntentGraceful, HasSubscriptions: true,
+		Subscriptions: []string{id}, Finished: true,
+	})
+	left, err := c.Orphans(service.OrphanQuery{Group: "ended", InstanceID: id})
+	for i := range left.Items {
+		_, err = c.DismissOrphan(t.Context(), left.Items[i].ID, "not needed")
+	}
+	return errors.Join(ended, err)
+}
+
 // crowded has n peers that serve the same, n groups, and n leaving peers with a claimed and an unclaimed orphan each.
+// Another n peers have ended, and their orphans are dismissed.
 func crowded(t *testing.T, n int) *Coordinator {
 	t.Helper()
 	now := time.Now()
@@ -63,7 +78,7 @@ func crowded(t *testing.T, n int) *Coordinator {
 			_, assigned := c.Assign(ctx, coordination.Assignment{
 				Group: "g", TargetInstanceID: id, Subscriptions: []string{"free" + id},
 			})
-			return errors.Join(joined, alone, left, claimed, assigned)
+			return errors.Join(joined, alone, left, claimed, assigned, dismiss(t, c, id))
 		})
 	}
 	require.NoError(t, all.Wait())
@@ -84,6 +99,10 @@ func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
 		"urgent orphans":    reading(orphans, service.OrphanQuery{Page: one, MostUrgent: true}),
 		"orphans of a peer": reading(orphans, service.OrphanQuery{InstanceID: "old7"}),
 		"one orphan":        reading(orphans, service.OrphanQuery{Subscription: "free7"}),
+		"shared orphan":     reading(orphans, service.OrphanQuery{Page: one, Subscription: "all"}),
+		"dismissed":         reading(orphans, service.OrphanQuery{Page: one, Unserved: true}),
+		"events":            reading((*Coordinator).Events, service.EventQuery{Page: one}),
+		"no events":         reading((*Coordinator).Events, service.EventQuery{Group: "quiet"}),
 		"urgent peers":      reading(peers, service.PeerQuery{Page: one, Order: service.OrderUrgency}),
 		"stuck":             reading(peers, service.PeerQuery{Stuck: true}),
 		"label":             reading(peers, service.PeerQuery{Page: one, Labels: map[string]string{"version": "1"}}),
@@ -107,7 +126,10 @@ func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
 	list, err := large.Orphans(service.OrphanQuery{Page: one, Claimable: true})
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
-	assert.Equal(t, 9000, large.Glance("999").TotalPeers)
+	list, err = large.Orphans(service.OrphanQuery{Page: one, Unserved: true})
+	require.NoError(t, err)
+	assert.Equal(t, 3000, list.Total)
+	assert.Equal(t, 12000, large.Glance("999").TotalPeers)
 	assert.Equal(t, "999", large.Glance("999").Groups[service.MaxGroups+1].Group)
 	counts, _ := large.LabelCounts("g", "version", 20)
 	require.Len(t, counts, 2)

@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"iter"
@@ -45,60 +44,6 @@ func undecoded(at service.Position, e *state.Event) service.JournalEntry {
 	}}
 }
 
-// newest are all events that are kept, the newest first.
-func newest(v *state.State) iter.Seq2[service.Position, *state.Event] {
-	return func(yield func(service.Position, *state.Event) bool) {
-		for name, r := range v.Events.Backward() {
-			for i := range slices.Backward(r.Events) {
-				if !yield(service.Position{Revision: state.EventNumber(name), Index: i}, &r.Events[i]) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// Events pages the events that are kept, newest first unless asked otherwise.
-func (c *Coordinator) Events(q service.EventQuery) (service.List[service.JournalEntry], error) {
-	list := service.List[service.JournalEntry]{Items: []service.JournalEntry{}}
-	limit, place, err := q.Read(listEvents)
-	if err != nil {
-		return list, err
-	}
-	var after service.Position
-	if place != "" {
-		if after, err = service.ParsePosition(place); err != nil {
-			return list, invalid("/cursor", err.Error())
-		}
-	}
-	all := newest(c.View())
-	if q.OldestFirst {
-		all = eventsAfter(c.View(), service.Position{})
-	}
-	search := q.Q
-	q.Q = ""
-	name, _ := json.Marshal(search) //nolint:errchkjson // a string
-	key := slices.Concat(name, []byte(":"))
-	for at, e := range all {
-		if !q.Matches(e.Type, e.Group, e.InstanceID) ||
-			!containsFold(e.InstanceID, search) && bytes.Count(e.JSON, name) == bytes.Count(e.JSON, key) {
-			continue
-		}
-		list.Total++
-		switch {
-		case place != "" && (at == after || at.Before(after) == q.OldestFirst):
-		case len(list.Items) < limit:
-			list.Items = append(list.Items, entry(at, e))
-		case list.NextCursor == "":
-			list.NextCursor = service.Cursor(listEvents, list.Items[limit-1].String())
-		}
-	}
-	return list, nil
-}
-
-// listEvents names the list in its cursors.
-const listEvents = "events"
-
 // Head is the position of the newest event.
 func (c *Coordinator) Head() service.Position { return head(c.View()) }
 
@@ -119,11 +64,11 @@ func (c *Coordinator) After(
 	for {
 		changed := c.signals.events.on(filter.Group)
 		v := c.View()
-		if pos != (service.Position{}) && (head(v).Before(pos) || v.Events.Get(state.EventName(pos.Revision)) == nil) {
+		last := head(v)
+		if pos != (service.Position{}) && (last.Before(pos) || v.Events.Get(state.EventName(pos.Revision)) == nil) {
 			return nil, service.ErrGap
 		}
 		var entries []service.JournalEntry
-		last := head(v)
 		for at, e := range eventsAfter(v, pos) {
 			if at != last && !filter.Matches(e.Type, e.Group, e.InstanceID) {
 				continue

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -71,23 +72,24 @@ func (c *Coordinator) Orphans(q service.OrphanQuery) (service.List[service.Orpha
 	switch {
 	case q.InstanceID != "":
 		list.of = v.OrphansOfInstance(q.Group, q.InstanceID)
+	case q.Unserved:
+		list.kind, list.of = "o/unserved", v.UnservedOrphans(q.Group)
 	case q.Subscription != "":
-		list.of = v.OrphansOfSubscription(q.Group, q.Subscription)
+		list.of = v.OrphansOfSubscription(q.Group, q.Subscription, inClass)
 	case q.MostUrgent:
 		list.kind, list.of = "o/urgency", mostUrgentOrphans(v, q.Group, inClass)
 	default:
 		list.of = v.Orphans(q.Group, inClass)
 	}
 	if q.Q != "" && q.InstanceID == "" && list.of.Len > maxExamined {
-		hits := maps.Collect(v.OrphansOfSubscription(q.Group, q.Q).From(""))
-		maps.DeleteFunc(hits, func(_ string, o state.Left) bool { return !inClass(o) })
+		hits := maps.Collect(v.OrphansOfSubscription(q.Group, q.Q, inClass).From(""))
 		list.of = exactFirst(list.of, hits, func(_ string, o state.Left) string { return state.Place(o.ID) })
 	}
-	if q.InstanceID != "" || q.Subscription != "" || q.Q != "" || q.Unserved {
+	if q.InstanceID != "" || q.Q != "" || q.Unserved && q.Subscription != "" {
 		list.bounded = q.Q != ""
 		list.matches = func(o state.Left) bool {
 			return (q.Subscription == "" || q.Subscription == o.Subscription) && containsFold(o.Subscription, q.Q) &&
-				inClass(o) && (!q.Unserved || unserved(v, o))
+				inClass(o) && (!q.Unserved || v.IsUnserved(o))
 		}
 	}
 	return list.page(q.Page)
@@ -99,23 +101,25 @@ func mostUrgentOrphans(v *state.State, group string, keep func(state.Left) bool)
 	ranked := func(rank string) func(state.Left) bool {
 		return func(o state.Left) bool { return keep(o) && orphanRank(o) == rank }
 	}
-	lists := []state.List[state.Left]{v.Orphans(group, ranked("3")).Ranked("3")}
-	for _, rank := range []string{"0", "1", "2"} {
+	lists := []state.List[state.Left]{v.Orphans(group, ranked(rankResolved)).Ranked(rankResolved)}
+	for _, rank := range []string{rankStopped, rankOverdue, rankDraining} {
 		lists = append(lists, v.OldestOrphans(group, ranked(rank)).Ranked(rank))
 	}
 	return state.Union(lists...)
 }
 
+const rankStopped, rankOverdue, rankDraining, rankResolved = "0", "1", "2", "3"
+
 func orphanRank(o state.Left) string {
 	switch {
 	case o.State == coordination.OrphanResolved:
-		return "3"
+		return rankResolved
 	case !o.Running():
-		return "0"
+		return rankStopped
 	case o.Episode.Cause == coordination.StatusTerminated:
-		return "1"
+		return rankOverdue
 	}
-	return "2"
+	return rankDraining
 }
 
 func matchesOrphanClass(q *service.OrphanQuery, v *state.State, o state.Left) bool {
@@ -124,16 +128,10 @@ func matchesOrphanClass(q *service.OrphanQuery, v *state.State, o state.Left) bo
 		q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan),
 		q.Claimable && (o.State != coordination.OrphanOpen || v.IsClaimed(o)),
 		q.Claimed && !v.IsClaimed(o),
-		q.Running && !o.Running(),
-		q.Unserved && (o.Peer == nil || o.Running() || o.Resolution != coordination.ResolvedDismissed):
+		q.Running && !o.Running():
 		return false
 	}
 	return true
-}
-
-// unserved reports whether an orphan is the last word on a subscription that no healthy peer serves.
-func unserved(v *state.State, o state.Left) bool {
-	return v.Peers.LeftBy(o.Group, o.Subscription) == o.Peer && !v.Peers.Served(o.Group, o.Subscription, "")
 }
 
 // PeerOrphans reads what a peer that is gone left behind, the unresolved first.
@@ -172,7 +170,8 @@ func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (ser
 	if err := checkReason(reason); err != nil {
 		return service.Orphan{}, err
 	}
-	return do(ctx, c, operatorLane, func(d *state.Draft) (service.Orphan, error) {
+	seen, _ := c.View().Orphan(id)
+	return do(ctx, c, cmp.Or(seen.Group, operatorLane), func(d *state.Draft) (service.Orphan, error) {
 		o, known := d.Orphan(id)
 		if !known {
 			return service.Orphan{}, coordination.NotFound("orphan", id)

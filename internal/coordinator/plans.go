@@ -39,8 +39,11 @@ func (c *Coordinator) MakePlan(ctx context.Context, r service.PlanRequest) (serv
 
 // ApplyPlan assigns what a plan proposes, if what it rests on is still so; doing so again answers the same.
 func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (service.Plan, error) {
-	basis := rules.CurrentBasis(c.View(), id)
-	return do(ctx, c, operatorLane, func(d *state.Draft) (service.Plan, error) {
+	basis, lane := rules.CurrentBasis(c.View(), id), operatorLane
+	if r := c.View().Plans.Get(id); r != nil {
+		lane = r.Group
+	}
+	return do(ctx, c, lane, func(d *state.Draft) (service.Plan, error) {
 		r, refused := c.rules.Apply(d, id, basis)
 		if refused != nil {
 			return service.Plan{}, refused

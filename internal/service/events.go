@@ -68,6 +68,11 @@ func (q *EventQuery) Matches(t coordination.EventType, group, instanceID string)
 	if q.Q != "" && !strings.Contains(strings.ToLower(instanceID), strings.ToLower(q.Q)) {
 		return false
 	}
+	return q.MatchesType(t)
+}
+
+// MatchesType reports whether a type passes the filter.
+func (q *EventQuery) MatchesType(t coordination.EventType) bool {
 	if len(q.Types) == 0 {
 		return true
 	}

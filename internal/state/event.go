@@ -56,7 +56,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 // Events are those of the entries, by their numbers.
 type Events struct{ Table[EntryEvents] }
 
-const countEvents = 0
+const countEvents, countFiltered = 0, 1
 
 func newEvents() Events {
 	t := newTable[EntryEvents]("event")
@@ -67,6 +67,10 @@ func newEvents() Events {
 		}
 		count(len(r.Events))
 		count(size, "bytes")
+	})
+	t.by((*EntryEvents).filterKeys)
+	t.counting(func(r *EntryEvents, count func(n int, of ...string)) { // countFiltered
+		r.filterKeys(func(key ...string) { count(1, key...) })
 	})
 	return Events{t}
 }

@@ -54,35 +54,16 @@ type Past struct {
 // PastEpisodes are the newest ones, the oldest first.
 type PastEpisodes struct{ Table[Past] }
 
-const (
-	pastByInstance = iota
-	pastBySubscription
-)
-
 func newPastEpisodes() PastEpisodes {
 	t := newTable[Past]("past")
 	t.by(func(p *Past, list func(key ...string)) { list(p.ID, p.Group) })
-	t.by(func(p *Past, list func(key ...string)) {
-		for i := range p.Episode.Orphans {
-			list(p.Episode.Orphans[i].Subscription, p.Group)
-		}
-	})
+	t.counting(func(p *Past, count func(n int, of ...string)) { count(len(p.Episode.Orphans)) })
 	t.joined = func(s *State, name string, old, p *Past) { s.indexEpisode(name, old.origin(), p.origin()) }
 	return PastEpisodes{t}
 }
 
 // Orphans counts the orphans of all past episodes.
-func (t *PastEpisodes) Orphans() int { return t.indexes[pastBySubscription].set.Len() }
-
-func (t *PastEpisodes) listedIn(index int, part, group string) iter.Seq[*Past] {
-	return func(yield func(*Past) bool) {
-		for key := range t.span(index, part).inGroup(group).from("") {
-			if _, p := t.byPlace(key); !yield(p) {
-				return
-			}
-		}
-	}
-}
+func (t *PastEpisodes) Orphans() int { return t.counted(0) }
 
 // PutPast keeps an episode that is over.
 func (d *Draft) PutPast(p *Past) {

@@ -52,10 +52,28 @@ func changePeerOrClaim(t *rapid.T, d *Draft) {
 				o = old.Episode.Orphans[i]
 			}
 			o.State = pick(t, coordination.OrphanOpen, coordination.OrphanHeld, coordination.OrphanResolved)
+			if o.Resolution = ""; o.State == coordination.OrphanResolved {
+				o.Resolution = pick(t, coordination.ResolvedDismissed, coordination.ResolvedTakenOver)
+			}
 			p.Episode.Orphans = append(p.Episode.Orphans, o)
 		}
 		d.PutPeer(p)
 	}
+}
+
+func checkOrphanFilters(t *rapid.T, d *Draft, group string) {
+	all, id := func(Left) bool { return true }, func(o Left) string { return o.ID }
+	var ofX, unserved []string
+	for _, o := range d.Orphans(group, all).From("") {
+		if o.Subscription == "x" {
+			ofX = append(ofX, o.ID)
+		}
+		if d.IsUnserved(o) {
+			unserved = append(unserved, o.ID)
+		}
+	}
+	assert.Equal(t, ofX, collect(t, d.OrphansOfSubscription(group, "x", all), id))
+	assert.ElementsMatch(t, unserved, collect(t, d.UnservedOrphans(group), id))
 }
 
 func TestListsAgreeWithAScanOfTheRecords(t *testing.T) {
@@ -85,6 +103,7 @@ func TestListsAgreeWithAScanOfTheRecords(t *testing.T) {
 			id := func(o Left) string { return o.ID }
 			assert.ElementsMatch(t, orphans, collect(t, d.Orphans(group, keep), id))
 			assert.ElementsMatch(t, orphans, collect(t, d.OldestOrphans(group, keep), id))
+			checkOrphanFilters(t, d, group)
 			assert.Equal(t, gone, collect(t, d.Peers.Select(group, "", "", (*Peer).Gone), (*Peer).Name))
 			assert.ElementsMatch(t, gone, collect(t, d.Peers.MostUrgent(group, (*Peer).Gone), (*Peer).Name))
 			assert.Equal(t, Set(subs), Set(collect(t, d.Peers.Subscriptions(group),

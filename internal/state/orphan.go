@@ -69,13 +69,19 @@ func (o Left) class() orphanClass {
 	}
 }
 
-// keys lists the orphan at index i of the record name: under its group, and under "" for all groups.
+// keys lists the orphan at index i of the record name: among all, under its group, and under its subscription.
 func (o Left) keys(name string, i int, claimed bool, list func(string)) {
 	c := o.class()
 	class := flags(c.past, claimed, c.running, c.dismissed) + string(c.state) + string(c.cause)
-	key := Name(o.Group, class, Place(o.ID), strconv.Itoa(i), name)
+	key := Name(o.Subscription, o.Group, class, Place(o.ID), strconv.Itoa(i), name)
 	list(key)
-	list(key[len(o.Group):])
+	list(key[len(o.Subscription):])
+	list(sep + key[len(o.Subscription)+len(sep)+len(o.Group):])
+}
+
+// orphansIn has a branch for each class. "" is any subscription, and then "" is any group.
+func (s *State) orphansIn(subscription, group string) span {
+	return span{keys: s.orphans}.under(subscription, group)
 }
 
 // readOrphan reads the keys of a class.
@@ -129,19 +135,19 @@ func (s *State) indexClaim(name string, old, c *Claim) {
 // Orphans lists those of a group, "" for all, newest first. keep sees one orphan of each class, so it may ask only for
 // state, cause, dismissal, Running, IsClaimed, and whether Peer is nil.
 func (s *State) Orphans(group string, keep func(Left) bool) List[Left] {
-	return s.selectOrphans(group, keep, listOf)
+	return s.selectOrphans(s.orphansIn("", group), keep, listOf)
 }
 
 // OldestOrphans is Orphans with the oldest first.
 func (s *State) OldestOrphans(group string, keep func(Left) bool) List[Left] {
-	return s.selectOrphans(group, keep, s.oldestFirst)
+	return s.selectOrphans(s.orphansIn("", group), keep, s.oldestFirst)
 }
 
 func (s *State) selectOrphans(
-	group string, keep func(Left) bool, list func(span, func(string) (string, Left)) List[Left],
+	classes span, keep func(Left) bool, list func(span, func(string) (string, Left)) List[Left],
 ) List[Left] {
 	var lists []List[Left]
-	for class, in := range (span{keys: s.orphans}).under(group).branches() {
+	for class, in := range classes.branches() {
 		read := s.readOrphan(class)
 		key, _ := in.first("")
 		if _, o := read(key); keep(o) {
@@ -181,7 +187,7 @@ func (s *State) oldestFirst(in span, read func(string) (string, Left)) List[Left
 
 // Orphan is the one with an id; false: nobody knows it any more.
 func (s *State) Orphan(id string) (Left, bool) {
-	for class, in := range (span{keys: s.orphans}).under("").branches() {
+	for class, in := range s.orphansIn("", "").branches() {
 		if key, found := in.first(Place(id)); found {
 			if _, o := s.readOrphan(class)(key); o.ID == id {
 				return o, true
@@ -202,24 +208,21 @@ func (s *State) OrphansOfInstance(group, id string) List[Left] {
 	for name := range s.Peers.span(byEpisode, id).inGroup(group).from("") {
 		add(s.Peers.Get(name).origin())
 	}
-	for p := range s.Past.listedIn(pastByInstance, id, group) {
+	for key := range s.Past.span(0, id).inGroup(group).from("") {
+		_, p := s.Past.byPlace(key)
 		add(p.origin())
 	}
 	return Sorted(found)
 }
 
-// OrphansOfSubscription is OrphansOfInstance for a subscription.
-func (s *State) OrphansOfSubscription(group, sub string) List[Left] {
-	found := map[string]Left{}
-	add := func(o Left) {
-		o.Orphan = o.Episode.Find(sub)
-		found[Place(o.ID)] = o
+// OrphansOfSubscription is Orphans for one subscription.
+func (s *State) OrphansOfSubscription(group, sub string, keep func(Left) bool) List[Left] {
+	if group != "" {
+		return s.selectOrphans(s.orphansIn(sub, group), keep, listOf)
 	}
-	for p := range s.Peers.leftBy(group, sub) {
-		add(p.origin())
+	var lists []List[Left]
+	for _, classes := range (span{keys: s.orphans}).under(sub).branches() {
+		lists = append(lists, s.selectOrphans(classes, keep, listOf))
 	}
-	for p := range s.Past.listedIn(pastBySubscription, sub, group) {
-		add(p.origin())
-	}
-	return Sorted(found)
+	return Union(lists...)
 }

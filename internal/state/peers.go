@@ -113,7 +113,10 @@ func newPeers() Peers {
 		p.servedKeys(func(key ...string) { count(1, p.Group, key[0]) })
 	})
 	t.counting(func(p *Peer, count func(n int, of ...string)) { count(1, p.Group) }) // countGroups
-	t.joined = func(s *State, name string, old, p *Peer) { s.indexEpisode(name, old.origin(), p.origin()) }
+	t.joined = func(s *State, name string, old, p *Peer) {
+		s.indexEpisode(name, old.origin(), p.origin())
+		s.indexUnserved(old, p)
+	}
 	return Peers{t}
 }
 
@@ -137,6 +140,9 @@ func (p *Peer) countStanding(count func(n int, of ...string)) {
 	for range p.Episode.Open() {
 		open++
 	}
+	if p.hasDismissed() {
+		count(1, p.Group, dismissed)
+	}
 	for _, group := range []string{p.Group, ""} {
 		if p.Overdue {
 			count(1, group, overdue)
@@ -156,7 +162,7 @@ func (p *Peer) countStanding(count func(n int, of ...string)) {
 	}
 }
 
-const overdue, flapping, stuck, orphaned = "overdue", "flapping", "stuck", "orphaned"
+const overdue, flapping, stuck, orphaned, dismissed = "overdue", "flapping", "stuck", "orphaned", "dismissed"
 
 // Overdue counts the peers of a group that are past their deadline with work in flight.
 func (t *Peers) Overdue(group string) int { return t.counted(countStanding, group, overdue) }

@@ -23,7 +23,9 @@ type State struct {
 
 	// orphans indexes those of Peers and Past, by whether Claims has an active claim on them. See orphanClass.
 	orphans *btree.Set[string]
-	codec   *codec
+	// unserved has the names of the subscriptions that UnservedOrphans lists.
+	unserved *btree.Set[string]
+	codec    *codec
 }
 
 // Handover is who is to serve or lead what, and who is asked to leave.
@@ -51,6 +53,7 @@ func New() State {
 	return State{
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
+		unserved: new(btree.Set[string]),
 		Handover: Handover{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
 			Elections: newElections(), Directives: newDirectives(),
@@ -123,7 +126,7 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 // View is the state as readers may keep it.
 func (s *State) View() *State {
 	v := *s
-	v.orphans = s.orphans.Copy()
+	v.orphans, v.unserved = s.orphans.Copy(), s.unserved.Copy()
 	for _, t := range v.tables() {
 		t.fork()
 	}

@@ -106,6 +106,13 @@ func TestEveryActionIsAskedThenDoneThenTold(t *testing.T) {
 			"/plans/pln_made",
 			"The plan is made There is nothing to give away, or nobody to give it to.",
 		},
+		"plan, too many groups to list": {
+			manyGroups, "/actions/plan",
+			[]string{"in", "group-100"},
+			[]string{"plan group-100 least_loaded"},
+			"/plans/pln_made",
+			"The plan is made There is nothing to give away, or nobody to give it to.",
+		},
 		"apply": {
 			planned, "/actions/apply-plan?plan=pln_new&back=%2Fplans%2Fpln_new", nil,
 			[]string{"apply pln_new"},

@@ -160,7 +160,7 @@ func (s *site) askPlan(_ *http.Request, f *form) (*question, error) {
 		},
 		Fields: []views.Field{s.planGroupField(f), strategyField()},
 	}
-	if len(q.page.Fields[0].Choices) == 0 {
+	if group := &q.page.Fields[0]; group.Kind == views.FieldSelect && len(group.Choices) == 0 {
 		q.page.Blocked, q.page.Fields = "No group is known yet, so there is nothing to plan for.", nil
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
@@ -183,7 +183,11 @@ func (s *site) planGroupField(f *form) views.Field {
 	field := views.Field{
 		Name: paramIn, Kind: views.FieldSelect, Label: "Group", Required: true, Value: f.values.Get(paramGroup),
 	}
-	for i, g := range s.Service.Summary().Groups {
+	groups := s.Service.Glance("").Groups
+	if len(groups) > service.MaxGroups { // the name is typed then
+		return views.Field{Name: paramIn, Label: field.Label, Required: true, Value: field.Value, Max: "255"}
+	}
+	for i, g := range groups {
 		label := g.Group + " · " + counted(g.OpenOrphans, "open orphan", "open orphans")
 		field.Choices = append(field.Choices, views.Choice{Value: g.Group, Label: label, Selected: i == 0})
 	}

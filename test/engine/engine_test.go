@@ -4,6 +4,7 @@ package engine_test
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -81,4 +82,13 @@ func childStarts(t *testing.T, temp string, then func(*exec.Cmd)) string {
 	require.NoError(t, err)
 	then(child)
 	return addr
+}
+
+func TestKillReturnsWhenThePortIsFree(t *testing.T) {
+	t.Parallel()
+	consul := engine.StartConsul(t, 1)
+	consul.Kill(1)
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", consul.Addr(1))
+	require.NoError(t, err)
+	require.NoError(t, listener.Close())
 }

@@ -195,3 +195,28 @@ func TestCompactShrinksAFileThatIsMostlyFree(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, map[string][]byte{"a": []byte("third"), "b": []byte("afterwards")}, found)
 }
+
+func TestCompactKeepsTheOldFileIfTheCopyFails(t *testing.T) {
+	t.Parallel()
+	dir, _ := filled(t)
+	s := open(t, dir)
+	_, number, err := s.Load(t.Context(), "2")
+	require.NoError(t, err)
+	// The open file stays writable, and no new one can be created, not even by root.
+	elsewhere := filepath.Join(t.TempDir(), "moved")
+	for i, value := range [][]byte{make([]byte, 20<<20), nil, []byte("afterwards")} {
+		number++
+		require.NoError(t, s.Append(t.Context(), "2",
+			ledger.Entry{Number: number, Writes: map[string][]byte{"b": value}}))
+		if i == 0 {
+			require.NoError(t, os.Rename(dir, elsewhere))
+		}
+	}
+	require.NoError(t, s.Close())
+	info, err := os.Stat(filepath.Join(elsewhere, "coordsvc.db"))
+	require.NoError(t, err)
+	assert.Greater(t, info.Size(), int64(20<<20))
+	found, _, err := open(t, elsewhere).Load(t.Context(), "3")
+	require.NoError(t, err)
+	assert.Equal(t, map[string][]byte{"a": []byte("third"), "b": []byte("afterwards")}, found)
+}

@@ -3,6 +3,7 @@
 package browser
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 
@@ -79,4 +80,25 @@ func TestLocalTimeIsRemembered(t *testing.T) {
 	b.until(`location.search === "?time=local"`)
 	eval[string](b, `location.href = "/drains"`)
 	b.until(`location.href.endsWith("/drains?time=local")`)
+}
+
+// During an upgrade a new replica serves the script, and an older leader serves the page, which lacks #refused.
+func TestAFailedRenderIsNamedOnAnOlderLeadersPage(t *testing.T) {
+	t.Parallel()
+	s, b := startService(t), openTab(t)
+	b.outage, b.failing = true, true
+	g := openGate(t, s)
+	b.open(g.URL + "/elections")
+	b.until(live)
+	eval[bool](b, `!document.getElementById("refused").remove()`)
+	failing := func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) {
+		w.WriteHeader(http.StatusInternalServerError)
+	}
+	g.meet.Store(&failing)
+	s.elects("first")
+	b.until(`document.body.innerText.includes("The service failed to render this page")`)
+	g.meet.Store(nil)
+	b.until(live + " && " + elected("first"))
+	b.do(chromedp.Click(chromedp.CSS(`nav a[href="/drains"]`)))
+	b.until(`location.pathname === "/drains" && ` + live)
 }

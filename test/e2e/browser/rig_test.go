@@ -276,7 +276,8 @@ func (b *tab) noErrors() {
 		if strings.Contains(m, "htmx:sendAbort") || strings.Contains(m, "htmx:afterRequest") {
 			continue
 		}
-		if b.failing && strings.Contains(m, "the server responded with a status of") {
+		if b.failing && (strings.Contains(m, "the server responded with a status of") ||
+			strings.Contains(m, "Response Status Error Code")) {
 			continue
 		}
 		if b.outage &&

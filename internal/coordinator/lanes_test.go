@@ -1,0 +1,53 @@
+package coordinator
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func TestCommandsByIDDoNotWaitBehindTheOperatorLane(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, ctx := inMemory(t, Options{}), t.Context()
+		orphaning(t, c, "g", 3)
+		claim, _, claimed := c.Claim(ctx, service.ClaimRequest{
+			Group: "g", Subscription: "subscription-0", InstanceID: "b",
+		})
+		asked, assigned := c.Assign(ctx, coordination.Assignment{
+			Group: "g", TargetInstanceID: "b", Subscriptions: []string{"subscription-1"},
+		})
+		left, listed := c.Orphans(service.OrphanQuery{Subscription: "subscription-2"})
+		made, planned := c.MakePlan(ctx, service.PlanRequest{Group: "g"})
+		require.NoError(t, errors.Join(claimed, assigned, listed, planned))
+
+		resume, seen := make(chan struct{}), &state.State{}
+		var all errgroup.Group
+		for range 10 {
+			all.Go(func() error {
+				return c.Change(ctx, func(d *state.Draft) error { <-resume; seen = d.View(); return nil })
+			})
+		}
+		synctest.Wait()
+		all.Go(func() error { _, err := c.ReleaseClaim(ctx, claim.ID); return err })
+		all.Go(func() error { _, err := c.AcknowledgeAssignment(ctx, asked.ID); return err })
+		all.Go(func() error { _, err := c.DismissOrphan(ctx, left.Items[0].ID, "not needed"); return err })
+		all.Go(func() error { _, err := c.ApplyPlan(ctx, made.ID); return err })
+		synctest.Wait()
+		close(resume)
+		require.NoError(t, all.Wait())
+
+		assert.False(t, seen.Claims.ByID(claim.ID).Active())
+		assert.False(t, seen.Assignments.Get(asked.ID).Open())
+		assert.Equal(t, 2, seen.Peers.Orphaned("g"))
+		assert.NotZero(t, seen.Plans.Get(made.ID).AppliedAt)
+	})
+}
