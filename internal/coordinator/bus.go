@@ -41,7 +41,7 @@ func (c *Coordinator) BusUp() {
 	timeout := c.rules.Default.HeartbeatTimeout
 	c.presence.BusUp(c.opts.Now().Add(timeout))
 	if c.heard.busAway.Swap(false) {
-		c.grantGrace(timeout)
+		c.grantGrace()
 	}
 	c.opts.Logger.Info("bus consuming")
 }
@@ -53,8 +53,12 @@ func (c *Coordinator) BusDown(reason error) {
 	c.opts.Logger.Warn("bus away: peers heard over it do not turn stale meanwhile", "error", reason)
 }
 
-// grantGrace notes until when nobody who was not heard can be stale.
-func (c *Coordinator) grantGrace(timeout time.Duration) {
+// grantGrace notes when the first of the timeouts that restart now can end.
+func (c *Coordinator) grantGrace() {
+	timeout := c.rules.Default.HeartbeatTimeout
+	for group := range c.rules.Groups {
+		timeout = min(timeout, c.rules.Timeout(group))
+	}
 	c.heard.grace.Store(c.opts.Now().Add(timeout).UnixNano())
 }
 

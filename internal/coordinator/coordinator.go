@@ -142,7 +142,7 @@ func (c *Coordinator) Begin(ctx context.Context, term string) (epoch uint64, err
 		c.follow(name, p)
 	}
 	if c.ledger.View().Peers.Len() > 0 {
-		c.grantGrace(c.rules.Default.HeartbeatTimeout)
+		c.grantGrace()
 	}
 	for name, e := range c.ledger.View().Elections.All() {
 		if e.Held() {
@@ -273,8 +273,9 @@ func (c *Coordinator) publish(ctx context.Context) {
 func (c *Coordinator) Look() {
 	now := c.opts.Now()
 	if missed := c.presence.Look(now); missed > 0 {
-		c.presence.Excuse(missed)
-		c.grantGrace(c.rules.Default.HeartbeatTimeout)
+		if c.presence.Excuse(missed) {
+			c.grantGrace()
+		}
 		c.opts.Metrics.Paused(missed)
 		c.opts.Logger.Warn("own pause made up for", "gap_seconds", missed.Seconds())
 	}

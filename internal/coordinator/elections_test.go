@@ -52,3 +52,20 @@ func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		require.ErrorIs(t, err, coordination.ErrNotHolder)
 	})
 }
+
+func TestRenewElectionAndLostAttemptsStoreNothing(t *testing.T) {
+	t.Parallel()
+	c := leads(t)
+	ask := service.AcquireRequest{Name: "e", Identity: "a", TTL: time.Hour}
+	e, _, err := c.AcquireElection(t.Context(), ask)
+	require.NoError(t, err)
+	stored := c.View().Number
+	_, err = c.RenewElection(t.Context(), service.Term{Name: "e", Identity: "a", Epoch: e.Epoch})
+	require.NoError(t, err)
+	for _, ask.Identity = range []string{"a", "b"} {
+		_, won, err := c.AcquireElection(t.Context(), ask)
+		require.NoError(t, err)
+		assert.Equal(t, ask.Identity == "a", won)
+	}
+	assert.Equal(t, stored, c.View().Number)
+}

@@ -189,5 +189,6 @@ func TestLookGivesEveryPeerAFullTimeoutAfterAPause(t *testing.T) {
 		*now = now.Add(time.Second)
 		c.Look()
 		assert.True(t, staleAfter(1), "repeated short pauses do not hide a crash")
+		assert.Zero(t, c.Summary().GraceUntil)
 	}
 }

@@ -149,15 +149,17 @@ func (p *Presence) BusUp(doubted time.Time) {
 }
 
 // Excuse gives every peer a full timeout after a pause of this process. Short pauses do so once between two
-// heartbeats: a process that stalls every few seconds must still detect crashes.
-func (p *Presence) Excuse(pause time.Duration) {
+// heartbeats: a process that stalls every few seconds must still detect crashes. It reports whether all got one.
+func (p *Presence) Excuse(pause time.Duration) (all bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	all = true
 	p.renewAll(func(s *sighting) bool {
-		again := s.excused
-		s.excused = true
-		return !again || pause > s.timeout/2
+		full := !s.excused || pause > s.timeout/2
+		s.excused, all = true, all && full
+		return full
 	})
+	return all
 }
 
 func (p *Presence) renewAll(which func(*sighting) bool) {
