@@ -23,7 +23,8 @@ func TestFiltersStandInTheAddress(t *testing.T) {
 		{"/?status=draining", []string{"billing-consumer-0", "orders-worker-7d9f4-9bbrt"}},
 		{"/?status=stale&group=billing", []string{"billing-consumer-1"}},
 		{"/?q=POLLER-b", []string{"shipping-poller-b"}},
-		{"/?q=poller&status=unknown", []string{"shipping-poller-e"}},
+		{"/?q=poller&status=terminated", []string{"shipping-poller-d"}},
+		{"/?status=unknown", nil},
 		{"/?q=nobody", nil},
 		{"/?group=elsewhere", nil},
 		{

@@ -30,7 +30,7 @@ func TestColoursHaveEnoughContrastInBothThemes(t *testing.T) {
 	}
 	for _, on := range []string{"paper", "surface", "sunken"} {
 		for _, text := range []string{
-			"ink", "dim", "accent", "healthy", "draining", "stale", "terminated", "unknown", "alarm",
+			"ink", "dim", "accent", "healthy", "draining", "stale", "terminated", "alarm",
 		} {
 			pairs = append(pairs, struct {
 				text, on string

@@ -153,7 +153,7 @@ func rollout() *stage {
 	gone := shutdown(peer("shipping", "shipping-poller-d", coordination.StatusTerminated, 12*time.Minute,
 		"shipping.rates"), coordination.IntentGraceful, -11*time.Minute, 0)
 	fresh := service.Peer{
-		Group: "shipping", InstanceID: "shipping-poller-e", Status: coordination.StatusUnknown,
+		Group: "shipping", InstanceID: "shipping-poller-e", Status: coordination.StatusHealthy,
 		FirstSeen: ago(time.Second),
 	}
 	s.peers = append(s.peers, gone, fresh)

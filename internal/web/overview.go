@@ -166,8 +166,7 @@ func statusLabel(st coordination.Status) string {
 		return "Stale"
 	case coordination.StatusTerminated:
 		return "Terminated"
-	case coordination.StatusUnknown:
-		return "Unknown"
+	case coordination.StatusUnknown: // no peer has it
 	case coordination.CauseDropped:
 		return "Dropped"
 	}

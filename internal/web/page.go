@@ -98,7 +98,7 @@ func (s *site) banners(sum service.Summary, group string) []views.Banner {
 	if sum.GraceUntil.After(sum.Now) {
 		list = append(list, views.Banner{
 			ID: "b-grace", Tone: views.ToneInfo, Title: "The service was interrupted",
-			Text:  "Silence in that time was its own, not the peers'. Nobody turns stale before",
+			Text:  "Peers that could not reach it do not turn stale before",
 			Until: until(sum.Now, sum.GraceUntil),
 		})
 	}

@@ -62,7 +62,7 @@ type view struct {
 func statuses() []coordination.Status {
 	return []coordination.Status{
 		coordination.StatusHealthy, coordination.StatusDraining, coordination.StatusStale,
-		coordination.StatusTerminated, coordination.StatusUnknown,
+		coordination.StatusTerminated,
 	}
 }
 
@@ -87,9 +87,9 @@ func parseView(route string, q url.Values) (view, error) {
 	v.showAll = choose(paramShow, "open", "all")
 	v.localTime = choose(paramTime, "utc", "local")
 	v.paused = choose(paramRefresh, "on", "off")
-	if v.status != "" && !slices.Contains(statuses(), v.status) {
+	if v.status != "" && !slices.Contains(coordination.Statuses(), v.status) { // old links may ask for "unknown"
 		wrong = append(wrong, coordination.FieldError{
-			Pointer: "/status", Detail: "must be healthy, draining, stale, terminated or unknown",
+			Pointer: "/status", Detail: "must be healthy, draining, stale or terminated",
 		})
 	}
 	if len(wrong) > 0 {
