@@ -22,9 +22,6 @@ BENCH_TIME  ?= 2s
 BENCH_TURNS ?= 5x
 STRESS_TIME ?= 30m
 
-# Generated files, relative to the root; `make verify` compares exactly these.
-GENERATED = internal/api/apigen client/rest $(wildcard internal/web/views/*_templ.go) docs/configuration.md
-
 ##@ Run
 
 .PHONY: run
@@ -32,8 +29,8 @@ run: build ## Build and serve on http://127.0.0.1:8080, no settings needed
 	$(BIN)/coordsvc serve
 
 .PHONY: demo
-demo: build ## Serve with a simulated fleet that drains, crashes, comes back and takes over
-	$(BIN)/coordsvc demo
+demo: build ## A simulated fleet that drains, crashes and takes over; joins `make run`, or starts its own service
+	$(BIN)/coordsvc demo --join $(addprefix --listen=,$(COORDSVC_LISTEN))
 
 .PHONY: cluster
 cluster: build test-deps ## Three replicas on a real Consul and RabbitMQ, with a simulated fleet spread over them
@@ -45,7 +42,7 @@ storybook: ## Every state of every page from the fixtures of its golden, on http
 
 .PHONY: build
 build: ## Build the service into bin/
-	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/coordsvc ./cmd/coordsvc
+	$(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/coordsvc ./cmd/coordsvc
 
 .PHONY: dist
 dist: ## Archives for linux and darwin in dist/, with checksums and bills of materials, reproducible
@@ -161,7 +158,7 @@ fmt: $(BIN)/golangci-lint $(BIN)/templ ## Format Go and templ files
 	$(BIN)/templ fmt internal/web/views
 
 .PHONY: generate
-generate: $(BIN)/oapi-codegen $(BIN)/templ ## Generate HTTP types, routes and the Go client's calls from openapi.yaml, Go from *.templ, docs/configuration.md from the settings
+generate: $(BIN)/oapi-codegen $(BIN)/templ ## Generate HTTP types, routes and the Go client's calls from openapi.yaml, Go from *.templ, and the reference pages of settings, events and errors
 	scripts/generate
 
 .PHONY: verify

@@ -2,12 +2,15 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,6 +28,7 @@ type demoFlags struct {
 	timeout         time.Duration
 	seed            uint64
 	rounds          int
+	join            bool
 }
 
 func demoCommand(s *streams) *cobra.Command {
@@ -33,22 +37,22 @@ func demoCommand(s *streams) *cobra.Command {
 		Use:   "demo",
 		Short: "Start the service with a simulated fleet to look at",
 		Long: `Start the service and thirteen simulated workers in three groups, which roll, crash, come back and take over, so
-that the dashboard shows every state within a minute. Ctrl-C ends it. With --server the fleet joins a service that
-runs already: it should have a short --heartbeat-timeout, and is told nothing that it would not forget.`,
+that the dashboard shows every state within a minute. Ctrl-C ends it.
+
+With --server or --join the fleet joins a running service, at the pace of that service's heartbeat timeout. It claims
+orphans in the groups orders, billing and search, triggers webhooks and leaves orphans. Do not point it at production.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.timeout < 500*time.Millisecond || f.timeout > time.Minute {
 				return usageError("--heartbeat-timeout: %s is out of range, it may be 500ms to 1m", f.timeout)
 			}
-			if len(f.servers) > 0 {
-				return f.drive(cmd.Context(), s, f.servers...)
-			}
-			return f.serveAndDrive(cmd.Context(), s)
+			return f.run(cmd.Context(), s, cmd.Flags().Changed("heartbeat-timeout"))
 		},
 	}
 	cmd.Flags().StringSliceVar(&f.servers, "server", nil,
 		"URLs of the replicas of a running service to join, comma-separated, instead of starting one")
+	cmd.Flags().BoolVar(&f.join, "join", false, "if a service already runs at --listen, join it")
 	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
-		"with --server: a file with an admin's bearer token, or the token itself in ["+envToken+"]")
+		"when joining: a file with an admin's bearer token, or the token itself in ["+envToken+"]")
 	cmd.Flags().StringVar(&f.receiveOn, "receive-on", "",
 		"host:port where the service reaches the fleet's webhook receiver; unset: a free port on loopback")
 	cmd.Flags().StringVar(&f.listen, "listen", "127.0.0.1:8080", "address of the service that is started")
@@ -59,6 +63,35 @@ runs already: it should have a short --heartbeat-timeout, and is told nothing th
 	cmd.Flags().Uint64Var(&f.seed, "seed", 1, "decides all that is left to chance")
 	cmd.Flags().IntVar(&f.rounds, "rounds", 0, "end after so many rounds of the script; 0: with Ctrl-C")
 	return cmd
+}
+
+// run joins a service or starts one. paced: the user chose the heartbeat timeout.
+func (f *demoFlags) run(ctx context.Context, s *streams, paced bool) error {
+	if local := fromListen(f.listen, false); f.join && len(f.servers) == 0 && local != "" && isService(ctx, s, local) {
+		s.printf("joining the service at %s\n", local)
+		f.servers = []string{local}
+	}
+	if len(f.servers) > 0 {
+		if !paced {
+			f.timeout = 0
+		}
+		return f.drive(ctx, s, f.servers...)
+	}
+	err := f.serveAndDrive(ctx, s)
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return fmt.Errorf("%w; choose another --listen, or use --join if that is a coordsvc", err)
+	}
+	return err
+}
+
+// isService reports whether a ready coordsvc answers at a URL.
+func isService(ctx context.Context, s *streams, server string) bool {
+	client := &clientFlags{streams: s, server: server, timeout: 3 * time.Second}
+	answer, err := client.call(ctx, http.MethodGet, "/readyz", nil)
+	var probe struct {
+		Reasons []string `json:"reasons"`
+	}
+	return err == nil && json.Unmarshal(answer, &probe) == nil && probe.Reasons != nil
 }
 
 // serveAndDrive runs the service and the fleet; when one of them ends, so does the other, the fleet first.
@@ -102,8 +135,7 @@ func (f *demoFlags) serveAndDrive(ctx context.Context, s *streams) error {
 }
 
 func (f *demoFlags) drive(ctx context.Context, s *streams, servers ...string) error {
-	s.printf("\n  dashboard  %s\n  workers    13 in 3 groups, heartbeat timeout %s\n  end        Ctrl-C\n\n",
-		strings.Join(servers, " "), f.timeout)
+	s.printf("\n  dashboard  %s\n  end        Ctrl-C\n\n", strings.Join(servers, " "))
 	token, err := tokenOf(s, f.tokenFile)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync/atomic"
+	"time"
 )
 
 // client is the little that a worker needs to speak to the service.
@@ -117,6 +118,15 @@ type heartbeatReply struct {
 	Directives    []struct {
 		Type string `json:"type"`
 	} `json:"directives"`
+}
+
+// heartbeatTimeout reads the service's setting from the answer to a worker's first heartbeat.
+func (c *client) heartbeatTimeout(ctx context.Context, group, id string) (time.Duration, error) {
+	var reply struct {
+		Seconds float64 `json:"heartbeat_timeout_seconds"`
+	}
+	err := c.call(ctx, http.MethodPost, "/v1/heartbeats", object{"group": group, "instance_id": id}, &reply)
+	return time.Duration(reply.Seconds * float64(time.Second)), err
 }
 
 type orphan struct {

@@ -17,7 +17,7 @@ type Options struct {
 	Servers []string
 	// Token is an admin's bearer token, "" where the service asks for none.
 	Token string
-	// HeartbeatTimeout is the service's; the script's pace follows it.
+	// HeartbeatTimeout is the service's; the script's pace follows it. 0: Run asks the service.
 	HeartbeatTimeout time.Duration
 	// Seed decides all that is left to chance.
 	Seed uint64
@@ -43,8 +43,8 @@ func (o Options) withDefaults() (Options, error) {
 		}
 		o.Servers[i] = strings.TrimSuffix(server, "/")
 	}
-	if o.HeartbeatTimeout <= 0 {
-		return o, errors.New("demo: HeartbeatTimeout must be positive")
+	if o.HeartbeatTimeout < 0 {
+		return o, errors.New("demo: HeartbeatTimeout must not be negative")
 	}
 	if o.Out == nil {
 		o.Out = io.Discard

@@ -19,6 +19,11 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	f := newFleet(o)
+	if o.HeartbeatTimeout == 0 {
+		if f.options.HeartbeatTimeout, err = f.client.heartbeatTimeout(ctx, plans()[0].group, f.order[0]); err != nil {
+			return err
+		}
+	}
 	operator, err := listenOperator(ctx, f)
 	if err != nil {
 		return err
@@ -43,7 +48,8 @@ func Run(ctx context.Context, o Options) error {
 
 // play starts everybody and then goes through the rounds.
 func (f *fleet) play(ctx context.Context) {
-	f.say("%d workers in %d groups start", len(f.order), len(plans()))
+	f.say("%d workers in %d groups start, heartbeat timeout %s", len(f.order), len(plans()),
+		f.options.HeartbeatTimeout)
 	for _, id := range f.order {
 		f.workers[id].begin()
 	}

@@ -3,7 +3,6 @@ package demo
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"time"
 )
 
@@ -43,7 +42,6 @@ func (f *fleet) script(round int) []scene {
 			f.say("search-4 begins to report catalogue.en, which search-1 serves: duplicate processing")
 			w("search-4").change(func() { w("search-4").extra = "catalogue.en" })
 		}},
-		{1.5, func(ctx context.Context) { f.ghost(ctx, beats(4)) }},
 		{2, func(ctx context.Context) {
 			f.say("search-2 announces %s to drain, and will not make it", beats(1.5))
 			w("search-2").drain(ctx, "preemption", beats(1.5), true)
@@ -90,22 +88,4 @@ func (f *fleet) script(round int) []scene {
 	}
 	scenes = append(scenes, roll(0.8, fmt.Sprintf("orders-%d", 1+round%4))...)
 	return append(scenes, roll(4, fmt.Sprintf("orders-%d", 1+(round+1)%4))...)
-}
-
-// ghost makes a peer that was never heard: it announces its shutdown before its first heartbeat and takes it back.
-func (f *fleet) ghost(ctx context.Context, window time.Duration) {
-	announce := f.client.call(ctx, http.MethodPost, "/v1/shutdowns", object{
-		"group": "search", "instance_id": "search-ghost", "intent": "maintenance",
-		"drain_timeout_seconds": window.Seconds(), "subscriptions": []string{},
-	}, nil)
-	if announce != nil {
-		f.trouble(ctx, announce)
-		return
-	}
-	if err := f.client.call(ctx, http.MethodDelete, "/v1/peers/search-ghost/shutdown?group=search", nil,
-		nil); err != nil {
-		f.trouble(ctx, err)
-		return
-	}
-	f.say("search-ghost announced its shutdown, took it back and was never heard: its status is unknown")
 }

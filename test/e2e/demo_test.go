@@ -6,6 +6,8 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,7 +21,8 @@ import (
 
 func TestTheDemonstrationShowsEverything(t *testing.T) {
 	t.Parallel()
-	cmd := command(t.Context(), "demo", "--listen", "127.0.0.1:0", "--heartbeat-timeout", "1s", "--rounds", "1")
+	cmd := command(t.Context(), "demo", "--join", "--listen", "127.0.0.1:0", "--heartbeat-timeout", "1s", "--rounds",
+		"1")
 	cmd.Env = append(cmd.Env, "TMPDIR="+t.TempDir())
 	var out, errOut bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errOut
@@ -29,7 +32,7 @@ func TestTheDemonstrationShowsEverything(t *testing.T) {
 		"claims payments.card", "waits until its old owner is done", "takes over payments.card (fencing token ",
 		"peer.stale · billing-3", "orphan.detected · billing-3 · cause stale", "orphan.escalated",
 		"ended as taken_over", "ended as recovered", "subscription.conflict · group search",
-		"subscription.conflict_resolved", "group.mass_staleness · group billing", "its status is unknown",
+		"subscription.conflict_resolved", "group.mass_staleness · group billing",
 	} {
 		assert.Contains(t, out.String(), want)
 	}
@@ -88,4 +91,18 @@ func TestTheDemonstrationLeavesNothingBehind(t *testing.T) {
 	left, err := os.ReadDir(dir)
 	require.NoError(t, err)
 	assert.Empty(t, left)
+}
+
+func TestDemoJoinsOnlyACoordsvcAndOnlyIfAsked(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer other.Close()
+	for server, join := range map[string]string{s.url: "--join=false", other.URL: "--join"} {
+		out, err := command(t.Context(), "demo", join, "--listen", server[len("http://"):]).CombinedOutput()
+		require.Error(t, err)
+		assert.Contains(t, string(out), "address already in use")
+		assert.Contains(t, string(out), "choose another --listen")
+	}
+	assert.Empty(t, items(t, s.get("/v1/peers")))
 }
