@@ -4,7 +4,7 @@
 //
 // # What to read, in this order
 //
-//   - README.md: what it does, in a tour of curl commands
+//   - README.md and docs/tutorial.md: what it does
 //   - internal/state: all that lasts, as records in tables
 //   - internal/rules: what heartbeats, notifications, claims and the passing of time do to it; one of them, with the
 //     table of its tests

@@ -216,6 +216,28 @@ func TestEveryLibraryIsAccountedFor(t *testing.T) {
 	}
 }
 
+func TestReadmeLinksEveryPage(t *testing.T) {
+	t.Parallel()
+	docs := documents(t)
+	for doc := range docs {
+		if dir := path.Dir(doc); (dir == "docs" || dir == "docs/guides") &&
+			!strings.Contains(docs["README.md"], "("+doc+")") {
+			t.Errorf("README.md has no link to %s", doc)
+		}
+	}
+}
+
+func TestArchitectureNamesEveryPackage(t *testing.T) {
+	t.Parallel()
+	text := documents(t)["docs/architecture.md"]
+	for _, p := range packages(t) {
+		name := strings.TrimPrefix(p.ImportPath, module+"/")
+		if path.Dir(name) == "internal" && !strings.Contains(text, "`"+name+"`") {
+			t.Errorf("docs/architecture.md does not name %s", name)
+		}
+	}
+}
+
 // Every family of records in the store stands in the architecture, with what they hold.
 func TestEveryRecordFamilyIsDescribed(t *testing.T) {
 	t.Parallel()

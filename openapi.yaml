@@ -867,7 +867,8 @@ paths:
         turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
 
         409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-        with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+        with Retry-After during mass staleness, or if the former owner flaps.
+        A subscription that nobody ever served can be claimed.
       requestBody:
         required: true
         content:
@@ -2610,7 +2611,7 @@ components:
         `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
         `webhook-disabled`, `plan-changed` (409),
         `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-        `unavailable` (503). More may be added.
+        `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
       required: [type, title, status]
       properties:
         type: {type: string, description: 'Names the kind of problem; stable.'}
@@ -3477,7 +3478,7 @@ components:
       type: object
       required: [name, kind, ready, reason, since]
       properties:
-        name: {type: string, description: '`store`, `bus`, `elector`, or `tokens` where there is a token file.'}
+        name: {type: string, description: '`store`, `bus`, `elector`, and if configured `tokens` and `certificate`.'}
         kind: {type: string, description: 'The engine behind it, such as `bbolt`.'}
         ready: {type: boolean}
         reason: {type: string, nullable: true, description: 'What is wrong and what would help; null while ready.'}
@@ -3495,7 +3496,7 @@ components:
         self: {type: boolean, description: 'It is the one that answers.'}
         parts:
           type: array
-          description: The store, the bus and the elector as that replica sees them.
+          description: The parts as that replica sees them.
           items: {$ref: '#/components/schemas/Part'}
     Summary:
       type: object
@@ -3513,11 +3514,13 @@ components:
           type: string
           format: date-time
           nullable: true
-          description: After an interruption of the service's own observation nobody turns stale before this. Else null.
+          description: |
+            After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
+            RabbitMQ, that holds for the peers that publish there. Otherwise null.
         leader: {$ref: '#/components/schemas/Leader'}
         parts:
           type: array
-          description: The store, the bus and the elector.
+          description: The store, the bus, the elector, and if configured the token file and the certificate.
           items: {$ref: '#/components/schemas/Part'}
         replicas:
           type: array
@@ -3532,7 +3535,7 @@ components:
       x-go-type: json.RawMessage
       required: [id, type, timestamp, data]
       properties:
-        id: {type: string, description: 'Derives from peer, episode and type; a repeat carries the same one.'}
+        id: {type: string, description: 'Unique. A repeated delivery carries the same id.'}
         type: {$ref: '#/components/schemas/EventType'}
         timestamp: {type: string, format: date-time}
         data: {$ref: '#/components/schemas/EventData'}

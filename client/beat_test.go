@@ -169,6 +169,16 @@ func TestAReplacedTokenFileIsUsedWithTheNextRequest(t *testing.T) {
 	})
 }
 
+func TestStartTakesNoTokenFromTheEnvironment(t *testing.T) {
+	t.Setenv("COORDSVC_TOKEN", "secret")
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork("a")
+		n.worker(t, client.Options{}, "a")
+		pass(time.Second)
+		assert.Empty(t, n.last(t, "/v1/heartbeats").authorization)
+	})
+}
+
 func TestWrongOptionsAreRefusedWithTheirName(t *testing.T) {
 	good := client.Options{Servers: []string{"http://a"}, InstanceID: "w1"}
 	for name, spoil := range map[string]func(*client.Options){

@@ -1155,7 +1155,7 @@ type Part struct {
 	// Kind The engine behind it, such as `bbolt`.
 	Kind string `json:"kind"`
 
-	// Name `store`, `bus`, `elector`, or `tokens` where there is a token file.
+	// Name `store`, `bus`, `elector`, and if configured `tokens` and `certificate`.
 	Name  string `json:"name"`
 	Ready bool   `json:"ready"`
 
@@ -1334,7 +1334,7 @@ type PlanStrategy string
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Problem struct {
 	// Detail What is wrong this time.
 	Detail *string `json:"detail,omitempty"`
@@ -1376,7 +1376,7 @@ type RejectedHeartbeat struct {
 	// `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 	// `webhook-disabled`, `plan-changed` (409),
 	// `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-	// `unavailable` (503). More may be added.
+	// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 	Problem Problem `json:"problem"`
 }
 
@@ -1388,7 +1388,7 @@ type Replica struct {
 	// Leading It leads, as far as the replica that answers knows.
 	Leading bool `json:"leading"`
 
-	// Parts The store, the bus and the elector as that replica sees them.
+	// Parts The parts as that replica sees them.
 	Parts []Part `json:"parts"`
 
 	// SeenAt When the replica that answers last heard of it.
@@ -1564,7 +1564,8 @@ type Summary struct {
 	// CrashDetectionSuspended The bus is away. Peers that are heard over it do not turn stale until it is back; those that are heard over HTTP do.
 	CrashDetectionSuspended bool `json:"crash_detection_suspended"`
 
-	// GraceUntil After an interruption of the service's own observation nobody turns stale before this. Else null.
+	// GraceUntil After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
+	// RabbitMQ, that holds for the peers that publish there. Otherwise null.
 	GraceUntil *time.Time `json:"grace_until"`
 
 	// Groups Ordered by name.
@@ -1580,7 +1581,7 @@ type Summary struct {
 	// OpenOrphans Open and held ones of all groups.
 	OpenOrphans int `json:"open_orphans"`
 
-	// Parts The store, the bus and the elector.
+	// Parts The store, the bus, the elector, and if configured the token file and the certificate.
 	Parts []Part     `json:"parts"`
 	Peers PeerCounts `json:"peers"`
 
@@ -1753,7 +1754,7 @@ type SubscriptionFilter = string
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type BadRequest = Problem
 
 // Conflict An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1762,7 +1763,7 @@ type BadRequest = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Conflict = Problem
 
 // Forbidden An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1771,7 +1772,7 @@ type Conflict = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Forbidden = Problem
 
 // Internal An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1780,7 +1781,7 @@ type Forbidden = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Internal = Problem
 
 // Invalid An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1789,7 +1790,7 @@ type Internal = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Invalid = Problem
 
 // Limited An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1798,7 +1799,7 @@ type Invalid = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Limited = Problem
 
 // NotFound An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1807,7 +1808,7 @@ type Limited = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type NotFound = Problem
 
 // TooLarge An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1816,7 +1817,7 @@ type NotFound = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type TooLarge = Problem
 
 // Unauthorized An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1825,7 +1826,7 @@ type TooLarge = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unauthorized = Problem
 
 // Unavailable An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1834,7 +1835,7 @@ type Unauthorized = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unavailable = Problem
 
 // UnsupportedMediaType An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1843,7 +1844,7 @@ type Unavailable = Problem
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
 // `webhook-disabled`, `plan-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
-// `unavailable` (503). More may be added.
+// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type UnsupportedMediaType = Problem
 
 // GetReadyzParams defines parameters for GetReadyz.
@@ -2339,7 +2340,8 @@ type ClientInterface interface {
 	// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
 	//
 	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-	// with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+	// with Retry-After during mass staleness, or if the former owner flaps.
+	// A subscription that nobody ever served can be claimed.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2357,7 +2359,8 @@ type ClientInterface interface {
 	// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
 	//
 	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-	// with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+	// with Retry-After during mass staleness, or if the former owner flaps.
+	// A subscription that nobody ever served can be claimed.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3116,7 +3119,8 @@ func (c *Client) ListClaims(ctx context.Context, params *ListClaimsParams, reqEd
 // turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
 //
 // 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-// with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+// with Retry-After during mass staleness, or if the former owner flaps.
+// A subscription that nobody ever served can be claimed.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3144,7 +3148,8 @@ func (c *Client) CreateClaimWithBody(ctx context.Context, contentType string, bo
 // turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
 //
 // 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-// with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+// with Retry-After during mass staleness, or if the former owner flaps.
+// A subscription that nobody ever served can be claimed.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7483,7 +7488,8 @@ type ClientWithResponsesInterface interface {
 	// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
 	//
 	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-	// with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+	// with Retry-After during mass staleness, or if the former owner flaps.
+	// A subscription that nobody ever served can be claimed.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -7501,7 +7507,8 @@ type ClientWithResponsesInterface interface {
 	// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
 	//
 	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-	// with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+	// with Retry-After during mass staleness, or if the former owner flaps.
+	// A subscription that nobody ever served can be claimed.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14651,7 +14658,8 @@ func (c *ClientWithResponses) ListClaimsWithResponse(ctx context.Context, params
 // turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
 //
 // 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-// with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+// with Retry-After during mass staleness, or if the former owner flaps.
+// A subscription that nobody ever served can be claimed.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14675,7 +14683,8 @@ func (c *ClientWithResponses) CreateClaimWithBodyWithResponse(ctx context.Contex
 // turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
 //
 // 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-// with Retry-After during mass staleness or grace. A subscription that nobody ever served can be claimed.
+// with Retry-After during mass staleness, or if the former owner flaps.
+// A subscription that nobody ever served can be claimed.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

@@ -21,7 +21,8 @@ import (
 // but are no part of it: a service need not carry a Markdown renderer.
 func buildTimeCommands(s *streams) []*cobra.Command {
 	parent := &cobra.Command{Use: "reference", Short: "Write the reference from the code", Hidden: true}
-	parent.AddCommand(manCommand(), settingsCommand(s))
+	parent.AddCommand(manCommand(), settingsCommand(s),
+		pageCommand(s, "events", eventsPage), pageCommand(s, "errors", errorsPage))
 	return []*cobra.Command{parent}
 }
 
@@ -80,7 +81,7 @@ func markdown(text string) string {
 
 func settingsCommand(s *streams) *cobra.Command {
 	return &cobra.Command{
-		Use: "settings", Short: "Write the reference of the settings, as Markdown",
+		Use: "configuration", Short: "Write the reference of the settings, as Markdown",
 		RunE: func(*cobra.Command, []string) error {
 			s.printf("%s", settingsReference())
 			return nil
@@ -107,18 +108,27 @@ the same settings and shows what is in force and why.
 	}
 	writeSettings(&b)
 	writeGroupSettings(&b)
-	fmt.Fprintf(&b, `
-## What is no setting
-
-| variable | read by | meaning |
-| --- | --- | --- |
-| %s | the commands that call a service, the agent | the service's URL; the agent takes several, by commas |
-| %s | the agent | the bearer token, where no file holds it |
-| %s | %s | OpenTelemetry's own variables; see [operations](operations.md#traces) |
-`, "`"+envServer+"`", "`"+envToken+"`", "`OTEL_…`", "`coordsvc serve`")
+	writeOtherVariables(&b)
 	b.WriteString("\n`coordsvc serve` ignores the variables that are reserved for workers: `" + envPrefix +
 		strings.Join(clientVariables(), "`, `"+envPrefix) + "`. Without a certificate it also ignores `" + envCAFile + "`.\n")
 	return b.String()
+}
+
+func writeOtherVariables(b *strings.Builder) {
+	const clients = "`heartbeat`, `shutdown`, `healthcheck`, `agent`"
+	b.WriteString("\n## Other environment variables\n\n| variable | read by | meaning |\n| --- | --- | --- |\n")
+	for _, v := range [][3]string{
+		{envServer, clients, "The service's URL. The agent takes several, separated by commas."},
+		{envToken, clients + ", `demo`", "The bearer token, unless `--token-file` is set."},
+		{envCAFile, clients, "As `--tls-ca-file`."},
+		{envWatchPreemption, "`agent`", "As `--watch-preemption`."},
+		{envPreemptionEndpoint, "`agent`", "As `--preemption-endpoint`."},
+		{envDrainOnRebalance, "`agent`", "As `--drain-on-rebalance`."},
+		{envPrefix + "AGENT", "the agent's program", "The agent sets it to its own [URL](guides/agent.md)."},
+		{"OTEL_…", "`serve`", "OpenTelemetry's variables for [traces](operations.md#traces)."},
+	} {
+		fmt.Fprintf(b, "| `%s` | %s | %s |\n", v[0], v[1], v[2])
+	}
 }
 
 func writeSettings(b *strings.Builder) {

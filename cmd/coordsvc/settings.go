@@ -225,7 +225,7 @@ func limitSettings() []*setting {
 		size("max-body", "Largest request body.", func(o *app.Options) *int64 { return &o.Limits.Body }),
 		size("max-batch-body", "Largest body of a heartbeat batch.",
 			func(o *app.Options) *int64 { return &o.Limits.BatchBody }),
-		count("max-subscriptions", "Subscriptions one peer may report.",
+		count("max-subscriptions", "Subscriptions one peer may report. Their names may have 56 KiB together.",
 			func(o *app.Options) *int { return &o.Limits.Subscriptions }),
 		count("max-labels", "Labels one peer may carry.", func(o *app.Options) *int { return &o.Limits.Labels }),
 		size("max-metadata", "Largest metadata object of a shutdown notification.",

@@ -167,7 +167,7 @@ func TestWhatScopesAreWorth(t *testing.T) {
 		"ListEvents": "viewer operator admin", "GetMetrics": "viewer operator admin",
 		"ListWebhooks": "viewer operator admin", "DeletePeer": "operator admin", "DismissOrphan": "operator admin",
 		"CreateAssignment": "operator admin", "HandOffLeadership": "operator admin", "CreateWebhook": "admin",
-		"RotateWebhookSecret": "admin",
+		"RotateWebhookSecret": "admin", "CreateSilence": "operator admin", "PostNodeTermination": "operator admin",
 	} {
 		var got []string
 		for _, scope := range []auth.Scope{auth.Worker, auth.Viewer, auth.Operator, auth.Admin} {

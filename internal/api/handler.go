@@ -146,8 +146,7 @@ func (a *API) serve(w *recorder, r *http.Request) {
 	}
 	if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
 		// A parameter that is dropped because it cannot be read would widen what is asked for.
-		a.send(w, r, newAnswer(http.StatusBadRequest, "bad-parameter", "A parameter cannot be read",
-			"The query is not percent-encoded as it should be."), err)
+		a.send(w, r, newAnswer("bad-parameter", "The query is not percent-encoded as it should be."), err)
 		return
 	}
 	if strings.HasPrefix(r.URL.Path, "//") && isAPI(r.URL.Path[1:]) {
@@ -253,13 +252,12 @@ func allowed(methods string) string {
 }
 
 func (a *API) refuseCrossSite(w http.ResponseWriter, r *http.Request, cause error) {
-	const title = "Cross-site requests are refused"
 	detail := "The request comes from another origin."
 	if r.Header.Get("Sec-Fetch-Site") == "" { // over plain HTTP the Host header decides
 		detail += " Behind a proxy, pass the Host header on (nginx: proxy_set_header Host $http_host)," +
 			" or set X-Forwarded-Host and --trusted-proxies."
 	}
-	a.send(w, r, newAnswer(http.StatusForbidden, "cross-site", title, detail), cause)
+	a.send(w, r, newAnswer("cross-site", detail), cause)
 }
 
 // refuse answers with the problem that err stands for.

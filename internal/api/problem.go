@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,8 +28,11 @@ type answer struct {
 	challenge string
 }
 
-func newAnswer(status int, slug, title, detail string) answer {
-	a := answer{problem: apigen.Problem{Type: problemType + slug, Title: title, Status: status}}
+// newAnswer takes the name of one of ProblemTypes.
+func newAnswer(slug, detail string) answer {
+	types := ProblemTypes()
+	t := &types[slices.IndexFunc(types, func(t ProblemType) bool { return t.Name == slug })]
+	a := answer{problem: apigen.Problem{Type: problemType + slug, Title: t.Title, Status: t.Status}}
 	if detail != "" {
 		a.problem.Detail = &detail
 	}
@@ -54,25 +58,21 @@ func (a *API) answerTo(err error) answer {
 	)
 	switch {
 	case errors.Is(err, errUnauthenticated):
-		out := newAnswer(http.StatusUnauthorized, "unauthenticated", "Credentials are needed",
+		out := newAnswer("unauthenticated",
 			"Send a token that is in the service's token file: Authorization: Bearer coordsvc_… (`coordsvc token new` makes one).")
 		out.challenge = `Bearer realm="coordsvc"`
 		return out
 	case errors.As(err, &no):
-		return newAnswer(http.StatusForbidden, "forbidden", "The token does not allow it", no.detail)
+		return newAnswer("forbidden", no.detail)
 	case errors.As(err, &broken):
 		fields := []apigen.FieldError{{Pointer: broken.pointer, Detail: broken.detail}}
-		return newAnswer(http.StatusBadRequest, "malformed-json", "The body is not valid JSON",
-			broken.detail).withErrors(fields)
+		return newAnswer("malformed-json", broken.detail).withErrors(fields)
 	case errors.As(err, &types):
-		return newAnswer(http.StatusBadRequest, "wrong-type", "A value has the wrong type",
-			types.Error()).withErrors(types.fields)
+		return newAnswer("wrong-type", types.Error()).withErrors(types.fields)
 	case errors.As(err, &media):
-		return newAnswer(http.StatusUnsupportedMediaType, "unsupported-media-type", "The body must be JSON",
-			media.detail)
+		return newAnswer("unsupported-media-type", media.detail)
 	case errors.As(err, &large):
-		return newAnswer(http.StatusRequestEntityTooLarge, "too-large", "The body is too large",
-			fmt.Sprintf("The limit is %d bytes.", large.Limit))
+		return newAnswer("too-large", fmt.Sprintf("The limit is %d bytes.", large.Limit))
 	case errors.As(err, &handled):
 		return answerToRouter(handled)
 	}
@@ -81,7 +81,7 @@ func (a *API) answerTo(err error) answer {
 			return a.kinds[i].answer(err)
 		}
 	}
-	return newAnswer(http.StatusInternalServerError, "internal", titleInternal, "The cause is in the service's log.")
+	return newAnswer("internal", "The cause is in the service's log.")
 }
 
 func (k *kind) answer(err error) answer {
@@ -89,11 +89,11 @@ func (k *kind) answer(err error) answer {
 	if detail == "" {
 		detail = err.Error()
 	}
-	out := newAnswer(k.status, k.slug, k.title, detail)
+	out := newAnswer(k.slug, detail)
 	out.retryAfter = k.retryAfter
 	var wrong *coordination.InvalidError
 	if errors.As(err, &wrong) {
-		out = newAnswer(k.status, k.slug, k.title, fieldsText(wrong.Fields)).withErrors(fieldErrors(wrong.Fields))
+		out = newAnswer(k.slug, fieldsText(wrong.Fields)).withErrors(fieldErrors(wrong.Fields))
 	}
 	var held *coordination.HeldError
 	if errors.As(err, &held) {
@@ -130,21 +130,19 @@ func fieldErrors(fields []coordination.FieldError) []apigen.FieldError {
 func answerToRouter(err *echo.HTTPError) answer {
 	switch err.Code {
 	case http.StatusNotFound:
-		return newAnswer(http.StatusNotFound, "no-such-path", "No such path", "See /docs for the paths that there are.")
+		return newAnswer("no-such-path", "See /docs for the paths that there are.")
 	case http.StatusMethodNotAllowed:
-		return newAnswer(http.StatusMethodNotAllowed, "method-not-allowed", "The path does not know this method",
-			"The Allow header names those it knows.")
+		return newAnswer("method-not-allowed", "The Allow header names those it knows.")
 	case http.StatusBadRequest:
 		name := badParameter(fmt.Sprint(err.Message))
 		if name == "" {
-			return newAnswer(http.StatusBadRequest, "bad-parameter", "A parameter cannot be read",
-				"See /docs for what the path takes.")
+			return newAnswer("bad-parameter", "See /docs for what the path takes.")
 		}
 		const detail = "cannot be read, or stands more than once; see /docs for what it takes"
-		return newAnswer(http.StatusBadRequest, "bad-parameter", "A parameter cannot be read", name+" "+detail).
+		return newAnswer("bad-parameter", name+" "+detail).
 			withErrors([]apigen.FieldError{{Pointer: "/" + name, Detail: detail}})
 	}
-	return newAnswer(http.StatusInternalServerError, "internal", titleInternal, "The cause is in the service's log.")
+	return newAnswer("internal", "The cause is in the service's log.")
 }
 
 // badParameter finds the parameter's name in the generated wrapper's message.

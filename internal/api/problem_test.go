@@ -1,10 +1,13 @@
 package api
 
 import (
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -57,4 +60,25 @@ func sentinelsOf(t *testing.T, pkg string) []string {
 		}
 	}
 	return names
+}
+
+func TestProblemTypesAreThoseOfTheCodeAndTheContract(t *testing.T) {
+	t.Parallel()
+	used, listed := map[string]bool{}, map[string]bool{}
+	files, err := filepath.Glob("*.go")
+	require.NoError(t, err)
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		require.NoError(t, err)
+		for _, m := range regexp.MustCompile(`(?:newAnswer\(|slug: +)"([a-z-]+)"`).FindAllSubmatch(source, -1) {
+			used[string(m[1])] = true
+		}
+	}
+	contract, err := os.ReadFile("../../openapi.yaml")
+	require.NoError(t, err)
+	for _, p := range ProblemTypes() {
+		listed[p.Name] = true
+		assert.True(t, regexp.MustCompile(fmt.Sprintf("%#q[^(]*\\(%d\\)", p.Name, p.Status)).Match(contract), p.Name)
+	}
+	assert.Equal(t, listed, used)
 }

@@ -168,6 +168,19 @@ func TestWhileTheStoreIsAwayDurableWritesSayWhenToComeBack(t *testing.T) {
 	h.want(202, "POST", "/v1/shutdowns", `{"instance_id":"a","intent":"graceful"}`)
 }
 
+func TestAFailingStoreRefusesNewsAndStillRenewsLeases(t *testing.T) {
+	t.Parallel()
+	const holder = `{"identity":"a","ttl_seconds":600}`
+	h := startWith(t, setup{service: impatient})
+	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
+	h.want(200, "POST", "/v1/elections/held/acquire", holder)
+	h.store.goAway(service.ErrUnavailable)
+	h.want(503, "POST", "/v1/elections/new/acquire", holder)
+	h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"new"}`)
+	h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"a","subscriptions":["new"]}`)
+	h.want(200, "POST", "/v1/elections/held/acquire", holder)
+}
+
 // Whoever passed a request on to a leader whose term ends under it may ask the next one, whatever the request was.
 func TestWhatALeaderDidNotBeginIsMarked(t *testing.T) {
 	t.Parallel()

@@ -24,7 +24,7 @@ var (
 	ErrClaimHeld = errors.New("claim is held")
 	// ErrServed: a healthy peer serves the subscription; see HeldError.
 	ErrServed = errors.New("subscription is served")
-	// ErrHeld: orphan events of the group are held (mass staleness or grace); claims must wait; see HeldError.
+	// ErrHeld: the orphan is held (mass staleness, or a flapping peer); claims must wait; see HeldError.
 	ErrHeld = errors.New("held")
 	// ErrEnded: the claim, orphan or assignment has ended already.
 	ErrEnded = errors.New("has ended")

@@ -72,7 +72,7 @@ func EventTypes() []EventType {
 }
 
 // Event is one object, the same wherever it shows: API, SSE, dashboard, webhook body, log.
-// Its ID derives from peer, episode and type, so that a repeat by the next leader carries the same one.
+// Its ID is unique, and stays the same when the event is delivered again.
 type Event struct {
 	ID        string    `json:"id"`
 	Type      EventType `json:"type"`

@@ -70,6 +70,7 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 		for _, e := range emitted.Events {
 			var event coordination.Event
 			require.NoError(w.t, json.Unmarshal(e.JSON, &event))
+			w.checkPayload(&e)
 			w.emitted = append(w.emitted, event)
 		}
 	}

@@ -52,11 +52,12 @@ func exampleEvents() []coordination.Event {
 		d.Subscriptions, d.Metadata = []string{"orders.eu", "orders.us"}, json.RawMessage(`{"node":"n-12"}`)
 	})
 	orphan := with(leaving, func(d *coordination.EventData) {
-		d.Status, d.PreviousStatus, d.Metadata, d.InFlightCount = "", "", nil, nil
+		d.Status, d.PreviousStatus, d.Incarnation, d.Metadata, d.InFlightCount = "", "", "", nil, nil
 		d.Cause, d.Uncovered = coordination.StatusDraining, []string{"orders.us"}
 		d.CoveredBy, d.OrphanIDs = map[string][]string{"orders.eu": {"worker-2"}}, []string{"orp_1", "orp_2"}
 	})
 	assigned := with(peer, func(d *coordination.EventData) {
+		d.Incarnation = ""
 		d.AssignmentID, d.SourceInstanceID, d.Priority, d.Subscriptions = "asg_1", "worker-1", pointer(int64(5)),
 			[]string{"orders.us"}
 	})
@@ -75,7 +76,9 @@ func exampleEvents() []coordination.Event {
 		coordination.EventPeerStale:      status(coordination.StatusStale, coordination.StatusHealthy),
 		coordination.EventPeerRecovered:  status(coordination.StatusHealthy, coordination.StatusStale),
 		coordination.EventPeerRejoined:   status(coordination.StatusHealthy, coordination.StatusTerminated),
-		coordination.EventPeerRemoved:    peer,
+		coordination.EventPeerRemoved: with(peer, func(d *coordination.EventData) {
+			d.Incarnation, d.PreviousStatus, d.Reason = "", coordination.StatusStale, "retention"
+		}),
 		coordination.EventPeerIDConflict: with(peer, func(d *coordination.EventData) {
 			d.Incarnations = []string{"pod-5f2c", "pod-9a01"}
 		}),
@@ -165,6 +168,17 @@ func TestEveryEventHasASchemaAndAGolden(t *testing.T) {
 	}
 }
 
+func TestEventSchemaAcceptsTheSampleOfTheGuide(t *testing.T) {
+	t.Parallel()
+	guide, err := os.ReadFile("../../docs/guides/webhooks.md")
+	require.NoError(t, err)
+	_, sample, _ := strings.Cut(string(guide), "```json")
+	sample, _, _ = strings.Cut(sample, "```")
+	value, err := jsonschema.UnmarshalJSON(strings.NewReader(sample))
+	require.NoError(t, err)
+	require.NoError(t, compileSchema(t).Validate(value))
+}
+
 func TestSchemaRefuses(t *testing.T) {
 	t.Parallel()
 	schema := compileSchema(t)
@@ -214,7 +228,7 @@ func TestSchemaNamesEveryKeyAndType(t *testing.T) {
 	for _, typ := range types {
 		def, ok := doc.Defs[string(typ)]
 		assert.True(t, ok, "%s is defined", typ)
-		assert.NotEmpty(t, def.Description, typ)
+		assert.Contains(t, def.Description, "\n\nWhat to do: ", typ)
 		assert.Contains(t, def.Required, "epoch", typ)
 	}
 }

@@ -26,14 +26,13 @@ func (s *service) openStream(path string) *stream {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+path, http.NoBody)
 	require.NoError(s.t, err)
 	req.Header.Set("Accept", "text/event-stream")
-	client := &http.Client{Transport: s.client.Transport.(*http.Transport).Clone()}
-	resp, err := client.Do(req) //nolint:bodyclose // closed by the goroutine below
+	client := &http.Client{Transport: s.client.Transport} // without its timeout
+	resp, err := client.Do(req)                           //nolint:bodyclose // closed by the goroutine below
 	require.NoError(s.t, err)
 	require.Equal(s.t, http.StatusOK, resp.StatusCode)
 	st := &stream{lines: make(chan string, 10_000), ended: make(chan struct{})}
 	go func() {
 		defer close(st.ended)
-		defer client.CloseIdleConnections()
 		defer resp.Body.Close()
 		for lines := bufio.NewScanner(resp.Body); lines.Scan(); {
 			st.lines <- lines.Text()

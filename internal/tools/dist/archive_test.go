@@ -24,15 +24,15 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// contents is what every archive holds.
+// contents is what every archive holds beside docs/.
 var contents = []string{
-	"CHANGELOG.md", "LICENSE", "README.md",
+	"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md",
 	"completions/_coordsvc", "completions/coordsvc.bash", "completions/coordsvc.fish",
 	"coordsvc",
 	"man/coordsvc-agent.1", "man/coordsvc-config-check.1", "man/coordsvc-config.1", "man/coordsvc-demo.1",
 	"man/coordsvc-healthcheck.1", "man/coordsvc-heartbeat.1", "man/coordsvc-install.1", "man/coordsvc-serve.1",
 	"man/coordsvc-shutdown.1", "man/coordsvc-token-list.1", "man/coordsvc-token-new.1", "man/coordsvc-token.1",
-	"man/coordsvc-version.1", "man/coordsvc.1", "systemd/coordsvc.env", "systemd/coordsvc.service",
+	"man/coordsvc-version.1", "man/coordsvc.1", "openapi.yaml", "systemd/coordsvc.env", "systemd/coordsvc.service",
 }
 
 type entry struct {
@@ -124,6 +124,7 @@ func TestArchivesHoldWhatBelongsInThem(t *testing.T) {
 				t.Errorf("%s: type %c, mode %o, %d bytes", h.Name, h.Typeflag, h.Mode, len(e.content))
 			}
 		}
+		files = slices.DeleteFunc(files, func(name string) bool { return strings.HasPrefix(name, "docs/") })
 		if !slices.Equal(files, contents) {
 			t.Errorf("the archive for %s holds\n%q, not\n%q", platform, files, contents)
 		}
@@ -171,8 +172,8 @@ func TestTheProgramSaysWhichBuildItIs(t *testing.T) {
 		t.Errorf("version says %q", out)
 	}
 	// The commands that write the reference are no part of it.
-	if out, err := exec.CommandContext(t.Context(), program(t), "reference", "settings").CombinedOutput(); err == nil {
-		t.Errorf("`coordsvc reference settings` works in what is published: %.80s", out)
+	if out, err := exec.CommandContext(t.Context(), program(t), "reference", "events").CombinedOutput(); err == nil {
+		t.Errorf("`coordsvc reference events` works in what is published: %.80s", out)
 	}
 }
 

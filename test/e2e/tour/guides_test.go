@@ -4,23 +4,32 @@ package tour_test
 
 import (
 	"context"
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
-// blocks are the fenced blocks of a guide in one language.
-func blocks(t *testing.T, guide, language string) []string {
+// page reads a document by its path from docs/guides.
+func page(t *testing.T, guide string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", "guides", guide))
 	if err != nil {
 		t.Fatal(err)
 	}
+	return string(text)
+}
+
+// blocks are the fenced blocks of a guide in one language.
+func blocks(t *testing.T, guide, language string) []string {
+	t.Helper()
 	var found []string
-	for _, m := range regexp.MustCompile("(?s)\n```"+language+"\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
+	for _, m := range regexp.MustCompile("(?s)\n```"+language+"\n(.*?)```").FindAllStringSubmatch(page(t, guide), -1) {
 		found = append(found, m[1])
 	}
 	if len(found) == 0 {
@@ -55,6 +64,21 @@ func TestTheGuideToElectionsWorksAsPasted(t *testing.T) {
 		`"total":1`,
 	})
 	onlyProblem(t, out, "not-holder")
+	var answers []any
+	for line := range strings.Lines(out) {
+		answers = append(answers, withoutNumbers(line))
+	}
+	for _, sample := range blocks(t, "elections.md", "json") {
+		assert.Contains(t, answers, withoutNumbers(sample))
+	}
+}
+
+// withoutNumbers decodes JSON in which every number is replaced. It returns other text unchanged.
+func withoutNumbers(text string) (value any) {
+	if json.Unmarshal(regexp.MustCompile(`\d[\d.]*`).ReplaceAll([]byte(text), []byte("0")), &value) != nil {
+		return text
+	}
+	return value
 }
 
 // The holder of the guide leads while it renews, by its own clock; another one of the same kind follows it.

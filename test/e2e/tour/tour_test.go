@@ -8,12 +8,13 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/test/program"
 )
@@ -24,36 +25,24 @@ const root = "../../.."
 const documented = "127.0.0.1:8080"
 
 // patience is how long a pasted script may take: only a broken product lets it run out.
-const patience = 2 * time.Minute
+const patience = 5 * time.Minute
 
-func TestTheReadmesTourWorksAsPasted(t *testing.T) {
+// Each piece of JSON that the text quotes must be in the output of the block above it.
+func TestTutorialWorksAsPasted(t *testing.T) {
 	t.Parallel()
-	coordsvc := build(t)
-	address := serve(t, coordsvc)
-	script := strings.ReplaceAll(tour(t), documented, address)
-	script = strings.ReplaceAll(script, "bin/coordsvc", coordsvc)
-
-	out := paste(t, address, script)
-	inOrder(t, out, []string{
-		`"status":"healthy"`,        // worker-1
-		`"status":"healthy"`,        // worker-2
-		`"secret":"whsec_`,          // the webhook
-		`"status":"draining"`,       // worker-2 leaves
-		`"subscription":"shipping"`, // an orphan
-		`"fencing_token":`,          // worker-1's claim
-		`"ready":false`,             // not yet
-		`"holder":"worker-1"`,       // worker-9 is refused
-		`"status":"terminated"`,     // worker-2 finished early
-		`"ready":true`,              // now
-		`"resolution":"taken_over"`, // the claim is done
-		`"type":"orphan.resolved"`,  // the page of events
-		"event: peer.joined",        // the stream, from its start
-		"event: orphan.resolved",    // to its end
-		`"error":`,                  // nothing listens on the webhook's port
-		`"status": "healthy"`,       // the program as a client prints indented
-		`"status": "draining"`,      // and announces
-	})
+	const mark = "end-of-block"
+	address := serve(t, build(t))
+	script := strings.Join(blocks(t, "../tutorial.md", "sh"), "echo "+mark+"\n")
+	out := paste(t, address, strings.ReplaceAll(script, documented, address))
 	onlyProblem(t, out, "claim-held")
+	outputs, quoted := strings.Split(out, mark), 0
+	for i, step := range strings.Split(page(t, "../tutorial.md"), "```sh")[1:] {
+		for _, m := range regexp.MustCompile("`(\"[^`]+)`").FindAllStringSubmatch(step, -1) {
+			assert.Contains(t, outputs[i], m[1])
+			quoted++
+		}
+	}
+	assert.Greater(t, quoted, 10)
 }
 
 // paste runs a script as somebody at a terminal would.
@@ -97,26 +86,6 @@ func onlyProblem(t *testing.T, out, kind string) {
 			t.Errorf("met with %s:\n%s", problem, out)
 		}
 	}
-}
-
-// tour is every block of commands in the README's section, one after the other.
-func tour(t *testing.T) string {
-	t.Helper()
-	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, found := strings.Cut(string(readme), "\n## A tour\n")
-	section, _, ended := strings.Cut(section, "\n## ")
-	blocks := regexp.MustCompile("(?s)\n```sh\n(.*?)```").FindAllStringSubmatch(section, -1)
-	if !found || !ended || len(blocks) < 10 {
-		t.Fatalf("the README's tour has %d blocks of commands: where is it?", len(blocks))
-	}
-	var script strings.Builder
-	for _, block := range blocks {
-		script.WriteString(block[1])
-	}
-	return script.String()
 }
 
 func build(t *testing.T) string {

@@ -1,0 +1,149 @@
+package api
+
+import "net/http"
+
+// ProblemType is one value of a problem's type. docs/errors.md is generated from these.
+type ProblemType struct {
+	// Name follows urn:coordsvc:problem:.
+	Name   string
+	Status int
+	Title  string
+	// Cause and Retry are Markdown.
+	Cause, Retry string
+}
+
+// ProblemTypes lists all of them, by status.
+func ProblemTypes() []ProblemType { //nolint:funlen // a table
+	return []ProblemType{
+		{
+			"malformed-json", http.StatusBadRequest, "The body is not valid JSON",
+			"The body cannot be parsed, or it broke off.",
+			"No. Fix the body.",
+		},
+		{
+			"wrong-type", http.StatusBadRequest, "A value has the wrong type",
+			"A field has the wrong JSON type. `errors` names it.",
+			"No. Fix the field.",
+		},
+		{
+			"bad-parameter", http.StatusBadRequest, "A parameter cannot be read",
+			"A parameter is malformed, repeated or not percent-encoded.",
+			"No. Fix the URL.",
+		},
+		{
+			"unauthenticated", http.StatusUnauthorized, "Credentials are needed",
+			"The bearer token is missing, or it is not valid in the token file.",
+			"With a valid token.",
+		},
+		{
+			"forbidden", http.StatusForbidden, "The token does not allow it",
+			"The token's scope, groups or instances do not cover the request.",
+			"With another token. If the token is bound to groups, name the `group`.",
+		},
+		{
+			"cross-site", http.StatusForbidden, "Cross-site requests are refused",
+			"A browser sent the request from another origin, or a proxy replaced `Host`.",
+			"No. Check the [proxy](nginx.md).",
+		},
+		{
+			"not-found", http.StatusNotFound, "No such record",
+			"The record does not exist, or the service has removed it.",
+			"No. Check the id and the `group`.",
+		},
+		{
+			"no-such-path", http.StatusNotFound, "No such path",
+			"The API has no such path.",
+			"No. Check the URL and `--base-path`.",
+		},
+		{
+			"method-not-allowed", http.StatusMethodNotAllowed, "The path does not know this method",
+			"The path exists for other methods. `Allow` lists them.",
+			"No.",
+		},
+		{
+			"peer-terminated", http.StatusConflict, "The drain is over and cannot be cancelled",
+			"The drain ended before the request to cancel it.",
+			"No. The worker can [rejoin](handover.md#when-a-worker-comes-back).",
+		},
+		{
+			"not-draining", http.StatusConflict, "There is no drain to cancel",
+			"The peer is healthy or stale.",
+			"No.",
+		},
+		{
+			"peer-leaving", http.StatusConflict, "The peer is leaving already",
+			"The peer that you asked to drain has already announced its shutdown.",
+			"No.",
+		},
+		{
+			"claim-held", http.StatusConflict, "Another peer holds the claim",
+			"Another worker claimed the subscription first. `holder` names it.",
+			"When the orphan is claimable again.",
+		},
+		{
+			"subscription-served", http.StatusConflict, "A healthy peer serves the subscription",
+			"A healthy worker reports the subscription. `holder` names it.",
+			"When the subscription is an orphan.",
+		},
+		{
+			"held", http.StatusConflict, "Claims must wait",
+			"The former owner flaps, or its group is in mass staleness. It may come back.",
+			"Yes, after `Retry-After`.",
+		},
+		{
+			"ended", http.StatusConflict, "It has ended already",
+			"The claim, orphan or assignment has ended in another way.",
+			"No. Read the record to see how.",
+		},
+		{
+			"claimant-unfit", http.StatusConflict, "The claimant cannot take work over",
+			"The claiming worker is stale, draining or terminated.",
+			"When its heartbeat returns `healthy`.",
+		},
+		{
+			"not-holder", http.StatusConflict, "Not, or no longer, the holder of the election",
+			"The lease has ended, or the identity or epoch is wrong.",
+			"No. Stop the leader's work, then acquire again.",
+		},
+		{
+			"plan-changed", http.StatusConflict, "What the plan rests on has changed",
+			"The plan has expired, or its peers or orphans have changed.",
+			"No. Make a new plan.",
+		},
+		{
+			"webhook-disabled", http.StatusConflict, "The webhook is disabled",
+			"The delivery that you retried belongs to a disabled webhook.",
+			"After you enable the webhook.",
+		},
+		{
+			"too-large", http.StatusRequestEntityTooLarge, "The body is too large",
+			"The body exceeds `--max-body` or `--max-batch-body`.",
+			"No. Send less, or raise the limit.",
+		},
+		{
+			"unsupported-media-type", http.StatusUnsupportedMediaType, "The body must be JSON",
+			"The body is not sent as plain `application/json`.",
+			"No. Fix the header that `detail` names.",
+		},
+		{
+			"invalid", http.StatusUnprocessableEntity, "A value is out of its range",
+			"A value is missing or not allowed. `errors` names each field.",
+			"No. Fix the fields.",
+		},
+		{
+			"limit-reached", http.StatusTooManyRequests, "A configured limit is reached",
+			"The request would exceed a [limit](operations.md#sizes). `detail` names it.",
+			"Yes, after `Retry-After`. If it persists, raise the limit.",
+		},
+		{
+			"internal", http.StatusInternalServerError, "The service failed",
+			"The service has a bug, or its store refused the change. Its log has the cause.",
+			"No. Report it with the log.",
+		},
+		{
+			"unavailable", http.StatusServiceUnavailable, "A part of the service is away",
+			"There is no leader, the store is failing, or this replica is stopping.",
+			"Yes, at another replica or after `Retry-After`. See [retries](#retries).",
+		},
+	}
+}

@@ -1,0 +1,118 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
+	t.Parallel()
+	file, tokens := filepath.Join(t.TempDir(), "tokens.yaml"), map[string]string{}
+	for _, scope := range []string{"viewer", "operator", "admin"} {
+		tokens[scope] = newToken(t, file, scope)
+	}
+	open, guarded := serve(t, t.TempDir()), serve(t, t.TempDir(), "--auth-file", file).with(tokens["admin"])
+	for _, section := range [][3]string{
+		{"runbooks.md", "# Runbooks", `"peer.joined"`},
+		{"operations.md", "## Asking a worker to drain", "node pool is replaced"},
+		{"operations.md", "## Silencing", "new kernel"},
+		{"guides/webhooks.md", "## Register", "whsec_"},
+	} {
+		found := quoted(t, "docs/"+section[0], "(?s)"+section[1]+".*?scope.*?`(\\w+)`.*?```sh\n(.*?)```")
+		for s, token := range map[*service]string{open: "", guarded: tokens[found[0]]} {
+			s.beat("worker-1", object{"group": "orders"})
+			script := strings.ReplaceAll(found[1], "http://127.0.0.1:8080", s.url)
+			shell := exec.CommandContext(t.Context(), "bash", "-ec", script)
+			shell.Env = append(os.Environ(), "B="+s.url, "TOKEN="+token)
+			out, err := shell.Output()
+			require.NoError(t, err, script)
+			assert.Contains(t, string(out), section[2])
+			assert.NotContains(t, string(out), "urn:coordsvc:problem")
+		}
+	}
+}
+
+// An empty COORDSVC_AMQP_URL is what a pod gets from a Secret without RabbitMQ.
+func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
+	t.Parallel()
+	cert, key := certificate(t)
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	token := newToken(t, file, "admin")
+	s, err := tryServeIn(t, []string{"COORDSVC_AMQP_URL="}, t.TempDir(),
+		"--auth-file", file, "--tls-cert-file", cert, "--tls-key-file", key)
+	require.NoError(t, err)
+	s.secure(cert)
+	for _, args := range []string{"heartbeat --instance-id a", "shutdown --instance-id a", "healthcheck --ready"} {
+		cmd := command(t.Context(), strings.Fields(args)...)
+		cmd.Env = append(cmd.Env, "COORDSVC_SERVER="+s.url, "COORDSVC_TOKEN="+token, "COORDSVC_TLS_CA_FILE="+cert)
+		out, err := cmd.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+	}
+	s.get("/healthz")
+	var parts []string
+	for _, part := range items(t, object{"items": s.with(token).get("/readyz?verbose")["parts"]}) {
+		parts = append(parts, fmt.Sprintf("%#q", part["name"]))
+		assert.Equal(t, true, part["ready"], part)
+	}
+	listed := quoted(t, "docs/operations.md", `each part \((.*?)\)`)[0]
+	assert.Equal(t, regexp.MustCompile("`\\w+`").FindAllString(listed, -1), parts)
+	assert.Regexp(t, `(?m)^coordsvc_replicas 0$`, curl(t, "--cacert", cert, "--oauth2-bearer", token, s.url+"/metrics"))
+}
+
+func curl(t *testing.T, args ...string) string {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "curl", append([]string{"-fsS"}, args...)...).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return string(out)
+}
+
+func TestAgentExitCodesForAProgramThatCannotStart(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	for program, code := range map[string]int{"./doc.go": 126, "./missing": 127} {
+		cmd := command(t.Context(), "agent", "--server", s.url, "--instance-id", "a", "--", program)
+		require.Error(t, cmd.Run())
+		assert.Equal(t, code, cmd.ProcessState.ExitCode(), program)
+	}
+}
+
+// The steps are those of docs/upgrade.md.
+func TestMoveToConsulAndBackStartsEmptyAndKeepsNumbersGrowing(t *testing.T) {
+	t.Parallel()
+	dir, last := t.TempDir(), 0.0
+	c := newCluster(t, consulOf(t).Addr(1))
+	for _, args := range [][]string{
+		nil,
+		{"--consul-addr", c.consul, "--cluster", c.name},
+		{"--data-dir", t.TempDir()},
+	} {
+		s := serve(t, dir, append(args, "--leader-wait", "1m")...)
+		for _, list := range []string{"peers", "webhooks", "claims", "elections"} {
+			assert.Empty(t, items(t, s.get("/v1/"+list)), list)
+		}
+		s.beat("a", nil)
+		r := newReceiver(t)
+		r.register(s, "orphan.claimed")
+		claim := s.call(http.StatusCreated, http.MethodPost, "/v1/claims",
+			object{"instance_id": "a", "subscription": "s"})
+		term := s.call(http.StatusOK, http.MethodPost, "/v1/elections/e/acquire",
+			object{"identity": "a", "ttl_seconds": 1})
+		for _, number := range []any{claim["fencing_token"], term["epoch"]} {
+			require.Greater(t, number, last)
+			last, _ = number.(float64)
+		}
+		eventually(t, "the old secret verifies", func() bool { return len(r.deliveries("orphan.claimed")) > 0 })
+		s.terminate()
+	}
+}

@@ -1,0 +1,82 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"cmp"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// behindNginx runs the configuration of docs/nginx.md before a service, and returns its origin.
+func behindNginx(t *testing.T, upstream, cert string) string {
+	t.Helper()
+	// nginx inherits the listener, so that no other test can take the port.
+	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	require.NoError(t, err)
+	socket, err := listener.File()
+	require.NoError(t, err)
+	defer func() { assert.NoError(t, errors.Join(listener.Close(), socket.Close())) }()
+	dir := filepath.Dir(cert)
+	site := strings.NewReplacer("127.0.0.1:8080", upstream, "443", listener.Addr().String(), "/etc/nginx", dir).
+		Replace(quoted(t, "docs/nginx.md", "(?s)```nginx\n(.*?)```")[0])
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(`
+		daemon off; pid pid; error_log stderr; events {}
+		user root; # keeps access to the directory under root; ignored under other users
+		http { access_log off; client_body_temp_path temp; proxy_temp_path temp; fastcgi_temp_path temp;
+		uwsgi_temp_path temp; scgi_temp_path temp; `+site+"}"), 0o600))
+	inPath, _ := exec.LookPath("nginx")
+	nginx := exec.CommandContext(t.Context(), cmp.Or(inPath, "/usr/sbin/nginx"), "-p", dir, "-c", "nginx.conf", "-e",
+		"stderr")
+	nginx.Env, nginx.ExtraFiles, nginx.Stderr = []string{"NGINX=3;"}, []*os.File{socket}, t.Output()
+	nginx.Cancel = func() error { return nginx.Process.Signal(syscall.SIGTERM) }
+	require.NoError(t, nginx.Start())
+	t.Cleanup(func() { _ = nginx.Wait() })
+	return "https://" + listener.Addr().String()
+}
+
+func TestNginxConfigurationOfTheManual(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	token := newToken(t, file, "admin")
+	flags := strings.Replace(quoted(t, "docs/nginx.md", `coordsvc serve (.*)`)[0], "tokens.yaml", file, 1)
+	s := serve(t, t.TempDir(), strings.Fields(flags)...)
+	cert, _ := certificate(t)
+	origin := behindNginx(t, strings.Split(s.url, "/")[2], cert)
+	s.url = origin + "/coordination"
+	s.secure(cert)
+	s = s.with(token)
+
+	events := s.openStream("/v1/events")
+	s.beat("shop/worker 1", nil)
+	assert.Contains(t, events.awaitEvent(t, "peer.joined"), "shop/worker 1")
+	assert.Equal(t, "shop/worker 1", s.get("/v1/peers/shop%2Fworker%201")["instance_id"])
+	large := object{"instance_id": "a", "subscriptions": slices.Repeat([]string{strings.Repeat("s", 200)}, 100)}
+	s.call(http.StatusOK, http.MethodPost, "/v1/heartbeats/batch",
+		object{"heartbeats": slices.Repeat([]object{large}, 100)})
+
+	browse := func(args ...string) string {
+		return curl(t, append(args, "-iL", "--cacert", cert, "--cookie", "", "-H", "Accept: text/html")...)
+	}
+	assert.Contains(t, browse(s.url), `action="/coordination/login`)
+	page := browse(s.url+"/login", "-H", "Origin: "+origin, "-d", "token="+token)
+	assert.Regexp(t, `Set-Cookie: .*; Secure`, page)
+	assert.Contains(t, page, "shop/worker 1")
+	assets := regexp.MustCompile(`"([^"]*/static/[^"]+)"`).FindAllStringSubmatch(page, -1)
+	require.NotEmpty(t, assets)
+	for _, asset := range assets {
+		browse(origin + asset[1])
+	}
+}
