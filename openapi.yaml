@@ -2491,7 +2491,7 @@ components:
             put:
               value:
                 type: urn:coordsvc:problem:method-not-allowed
-                title: The path does not know this method
+                title: The method is not allowed
                 status: 405
                 detail: PUT is not among GET, HEAD, OPTIONS.
     Conflict:
@@ -2598,7 +2598,7 @@ components:
             store:
               value:
                 type: urn:coordsvc:problem:unavailable
-                title: A part of the service is away
+                title: The service is unavailable
                 status: 503
                 detail: The store cannot be reached. Nothing was promised; try again.
   schemas:
@@ -3472,7 +3472,7 @@ components:
           type: string
           format: date-time
           nullable: true
-          description: At least half of the group turned stale at once; its orphan events are held until then. Else null.
+          description: At least half of four or more healthy peers turned stale at once. Further orphans are held until then. Else null.
         shared_subscriptions: {type: boolean, description: 'Whether several peers may report one subscription without a conflict.'}
     Part:
       type: object

@@ -870,7 +870,7 @@ type GroupSummary struct {
 	// HeartbeatTimeoutSeconds Silence for longer than this makes a peer stale.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
-	// MassStalenessUntil At least half of the group turned stale at once; its orphan events are held until then. Else null.
+	// MassStalenessUntil At least half of four or more healthy peers turned stale at once. Further orphans are held until then. Else null.
 	MassStalenessUntil *time.Time `json:"mass_staleness_until"`
 
 	// OpenOrphans Open and held ones.

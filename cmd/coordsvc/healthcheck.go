@@ -39,6 +39,7 @@ asks the service that COORDSVC_LISTEN and COORDSVC_TLS_CERT_FILE tell about (pro
 		},
 	}
 	cmd.Flags().StringVar(&client.server, "url", "", "the service's URL")
+	cmd.Flags().StringVar(&client.server, "server", "", "the same as --url ["+envServer+"]")
 	client.registerTrust(cmd)
 	cmd.Flags().BoolVar(&ready, "ready", false, "ask for readiness instead of life")
 	cmd.Flags().DurationVar(&client.timeout, "timeout", 3*time.Second, "time for the call")

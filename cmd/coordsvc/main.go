@@ -18,7 +18,7 @@ var (
 	revision = "" //nolint:gochecknoglobals // the linker can set nothing else
 )
 
-// The exit codes, the same for every subcommand; `coordsvc --help` lists them.
+// The exit codes, of every subcommand but agent; `coordsvc --help` lists them.
 const (
 	exitOK = iota
 	// exitFailed: it did not work, and nothing below says why more precisely.
@@ -102,7 +102,8 @@ subscriptions nobody serves any more; it lets one survivor take each over, and t
                                       runs a program as a worker: beats, drains, reports its end
 
 Exit codes: 0 done · 1 failed · 2 wrong flags or configuration · 3 the service refused ·
-4 the service cannot be reached or cannot take the request now · 5 --wait ran out`,
+4 the service cannot be reached or cannot take the request now · 5 --wait ran out.
+The agent exits with its program's code instead.`,
 		SilenceErrors: true, SilenceUsage: true,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

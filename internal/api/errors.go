@@ -23,7 +23,7 @@ type kind struct {
 // kinds is the one table from errors to problems; the first that matches wins. A test requires every sentinel of
 // coordination and of service in it.
 func kinds() []kind {
-	const unavailable = "A part of the service is away. Nothing was promised; try again."
+	const unavailable = "The change may not be stored. Retry the request."
 	return []kind{
 		{is: coordination.ErrInvalid, slug: "invalid"},
 		{is: coordination.ErrNotFound, slug: "not-found"},

@@ -17,7 +17,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 	return []ProblemType{
 		{
 			"malformed-json", http.StatusBadRequest, "The body is not valid JSON",
-			"The body cannot be parsed, or it broke off.",
+			"The body cannot be parsed, or it is incomplete.",
 			"No. Fix the body.",
 		},
 		{
@@ -27,7 +27,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"bad-parameter", http.StatusBadRequest, "A parameter cannot be read",
-			"A parameter is malformed, repeated or not percent-encoded.",
+			"A parameter has the wrong type, is repeated or is not percent-encoded.",
 			"No. Fix the URL.",
 		},
 		{
@@ -56,7 +56,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 			"No. Check the URL and `--base-path`.",
 		},
 		{
-			"method-not-allowed", http.StatusMethodNotAllowed, "The path does not know this method",
+			"method-not-allowed", http.StatusMethodNotAllowed, "The method is not allowed",
 			"The path exists for other methods. `Allow` lists them.",
 			"No.",
 		},
@@ -91,7 +91,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 			"Yes, after `Retry-After`.",
 		},
 		{
-			"ended", http.StatusConflict, "It has ended already",
+			"ended", http.StatusConflict, "The record has already ended",
 			"The claim, orphan or assignment has ended in another way.",
 			"No. Read the record to see how.",
 		},
@@ -106,7 +106,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 			"No. Stop the leader's work, then acquire again.",
 		},
 		{
-			"plan-changed", http.StatusConflict, "What the plan rests on has changed",
+			"plan-changed", http.StatusConflict, "The plan is out of date",
 			"The plan has expired, or its peers or orphans have changed.",
 			"No. Make a new plan.",
 		},
@@ -141,7 +141,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 			"No. Report it with the log.",
 		},
 		{
-			"unavailable", http.StatusServiceUnavailable, "A part of the service is away",
+			"unavailable", http.StatusServiceUnavailable, "The service is unavailable",
 			"There is no leader, the store is failing, or this replica is stopping.",
 			"Yes, at another replica or after `Retry-After`. See [retries](#retries).",
 		},

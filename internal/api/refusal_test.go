@@ -173,12 +173,17 @@ func TestAFailingStoreRefusesNewsAndStillRenewsLeases(t *testing.T) {
 	const holder = `{"identity":"a","ttl_seconds":600}`
 	h := startWith(t, setup{service: impatient})
 	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
-	h.want(200, "POST", "/v1/elections/held/acquire", holder)
+	var held struct{ Epoch int64 }
+	require.NoError(t, json.Unmarshal(h.want(200, "POST", "/v1/elections/held/acquire", holder).body, &held))
+	term := fields{"identity": "a", "epoch": held.Epoch}
 	h.store.goAway(service.ErrUnavailable)
 	h.want(503, "POST", "/v1/elections/new/acquire", holder)
 	h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"new"}`)
 	h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"a","subscriptions":["new"]}`)
 	h.want(200, "POST", "/v1/elections/held/acquire", holder)
+	h.want(200, "POST", "/v1/elections/held/renew", term)
+	h.want(503, "POST", "/v1/elections/held/acquire", `{"identity":"b","ttl_seconds":600}`)
+	h.want(503, "POST", "/v1/elections/held/release", term)
 }
 
 // Whoever passed a request on to a leader whose term ends under it may ask the next one, whatever the request was.

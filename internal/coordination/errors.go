@@ -25,7 +25,7 @@ var (
 	// ErrServed: a healthy peer serves the subscription; see HeldError.
 	ErrServed = errors.New("subscription is served")
 	// ErrHeld: the orphan is held (mass staleness, or a flapping peer); claims must wait; see HeldError.
-	ErrHeld = errors.New("held")
+	ErrHeld = errors.New("the former owner flaps, or its group is in mass staleness")
 	// ErrEnded: the claim, orphan or assignment has ended already.
 	ErrEnded = errors.New("has ended")
 	// ErrClaimantUnfit: a claimant must be able to serve; a draining, terminated or stale one cannot claim.

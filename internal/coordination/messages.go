@@ -133,7 +133,7 @@ const (
 // Status is one of the original protocol's five.
 type Status string
 
-// The five statuses of a peer.
+// The statuses of a peer.
 const (
 	StatusHealthy    Status = "healthy"
 	StatusStale      Status = "stale"

@@ -277,7 +277,7 @@ func (c *Coordinator) Look() {
 			c.grantGrace()
 		}
 		c.opts.Metrics.Paused(missed)
-		c.opts.Logger.Warn("own pause made up for", "gap_seconds", missed.Seconds())
+		c.opts.Logger.Warn("process was paused", "gap_seconds", missed.Seconds())
 	}
 	c.leases.Look(now)
 	c.progress.Look(now)

@@ -20,6 +20,10 @@ func TestGraceUntilEndsWithTheShortestTimeoutOfAnyGroup(t *testing.T) {
 	_, err := c.Begin(t.Context(), "next term")
 	require.NoError(t, err)
 	assert.WithinDuration(t, now.Add(time.Second), c.Summary().GraceUntil, 0)
+	c.BusDown(assert.AnError)
+	*now = now.Add(look)
+	c.BusUp()
+	assert.WithinDuration(t, now.Add(time.Second), c.Summary().GraceUntil, 0)
 
 	lead(t, c)
 	_, _, err = c.Claim(t.Context(), service.ClaimRequest{Group: "quick", InstanceID: "b", Subscription: "s"})

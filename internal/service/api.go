@@ -56,7 +56,7 @@ type Summary struct {
 	Replicas []ReplicaView
 	// CrashDetectionSuspended: the bus is away, and peers that are heard over it do not turn stale.
 	CrashDetectionSuspended bool
-	// GraceUntil: after an interruption of the service's own observation nobody turns stale before this.
+	// GraceUntil: peers that an interruption cut off do not turn stale before this.
 	GraceUntil time.Time
 }
 

@@ -116,7 +116,7 @@ func (b NoBus) Health() PartHealth {
 	return PartHealth{Name: "bus", Kind: "in-process", Ready: true, Since: b.Since}
 }
 
-// PartHealth is the state of one part (store, bus, elector) as /readyz?verbose and the dashboard show it.
+// PartHealth is the state of one part as /readyz?verbose and the dashboard show it.
 type PartHealth struct {
 	// Name is store, bus, elector, or one of Options.Parts.
 	Name string

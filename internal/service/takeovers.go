@@ -53,7 +53,7 @@ type OrphanQuery struct {
 	Claimed bool
 	// Running keeps those on which a leaving peer may still work.
 	Running bool
-	// Unserved keeps the dismissed ones whose subscriptions no peer serves. Do not combine it with state or cause.
+	// Unserved keeps the dismissed ones whose subscriptions no peer serves. It combines with names only.
 	Unserved bool
 	// MostUrgent lists the work that stands still first, oldest first.
 	MostUrgent bool

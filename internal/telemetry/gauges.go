@@ -31,7 +31,7 @@ type State struct {
 	Replicas                int
 	CrashDetectionSuspended bool
 	Epoch                   uint64
-	// Parts tells by name (store, bus, elector) who is ready.
+	// Parts tells by name who is ready.
 	Parts map[string]bool
 	// WebhookQueueDepth counts deliveries that are due or waiting for their next attempt.
 	WebhookQueueDepth int
@@ -160,7 +160,7 @@ func readings() []reading {
 			one(func(s *State) int { return s.LongPolls }),
 		},
 		{
-			"coordsvc_part_ready", "1 while the store, bus, elector or token file can be used.",
+			"coordsvc_part_ready", "1 while the store, bus, elector, token file or certificate can be used.",
 			func(s *State, show series) {
 				for name, ready := range s.Parts {
 					show(int64(truth(ready)), attribute.String("part", name))

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -57,6 +58,8 @@ func TestTokenFileKeepsTheModeOfTheSystemdGuideWithoutAWarning(t *testing.T) {
 	newToken(t, file, "worker")
 	info, err := os.Stat(file)
 	require.NoError(t, err)
+	groups := quoted(t, "docs/deployment.md", `(?s)groupadd --system (\S+).*chgrp (\S+).*SupplementaryGroups=([\w-]+)`)
+	assert.Len(t, slices.Compact(groups), 1, "the unit must join the file's group")
 	assert.Equal(t, "-rw-r-----", info.Mode().String())
 	assert.NotContains(t, serve(t, t.TempDir(), "--auth-file", file).logged(), "has mode")
 }

@@ -27,6 +27,7 @@ func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
 		{"runbooks.md", "# Runbooks", `"peer.joined"`},
 		{"operations.md", "## Asking a worker to drain", "node pool is replaced"},
 		{"operations.md", "## Silencing", "new kernel"},
+		{"guides/aws.md", "To try it", `"total":1`},
 		{"guides/webhooks.md", "## Register", "whsec_"},
 	} {
 		found := quoted(t, "docs/"+section[0], "(?s)"+section[1]+".*?scope.*?`(\\w+)`.*?```sh\n(.*?)```")
@@ -34,7 +35,7 @@ func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
 			s.beat("worker-1", object{"group": "orders"})
 			script := strings.ReplaceAll(found[1], "http://127.0.0.1:8080", s.url)
 			shell := exec.CommandContext(t.Context(), "bash", "-ec", script)
-			shell.Env = append(os.Environ(), "B="+s.url, "TOKEN="+token)
+			shell.Env = append(os.Environ(), "B="+s.url, "COORDSVC_SERVER="+s.url, "TOKEN="+token)
 			out, err := shell.Output()
 			require.NoError(t, err, script)
 			assert.Contains(t, string(out), section[2])
@@ -53,7 +54,10 @@ func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 		"--auth-file", file, "--tls-cert-file", cert, "--tls-key-file", key)
 	require.NoError(t, err)
 	s.secure(cert)
-	for _, args := range []string{"heartbeat --instance-id a", "shutdown --instance-id a", "healthcheck --ready"} {
+	for _, args := range []string{
+		"heartbeat --instance-id a", "shutdown --instance-id a", "healthcheck --ready",
+		"healthcheck --server " + s.url,
+	} {
 		cmd := command(t.Context(), strings.Fields(args)...)
 		cmd.Env = append(cmd.Env, "COORDSVC_SERVER="+s.url, "COORDSVC_TOKEN="+token, "COORDSVC_TLS_CA_FILE="+cert)
 		out, err := cmd.CombinedOutput()

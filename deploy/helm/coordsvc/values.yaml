@@ -1,7 +1,7 @@
 # Two Secrets must exist, or the replicas wait for them: coordsvc-engines (amqp-url) and coordsvc-auth (tokens.yaml).
 # The guide docs/guides/kubernetes.md makes them.
 
-# How many replicas. They share a Consul and a RabbitMQ.
+# How many replicas. They share a Consul.
 replicas: 3
 
 image:
@@ -33,7 +33,7 @@ consul:
   tokenSecret: ""
 
 rabbitmq:
-  # The Secret whose key amqp-url is amqp://user:password@host:5672/vhost, or amqps:// for TLS.
+  # The Secret whose key amqp-url is amqp://user:password@host:5672/vhost, or amqps:// for TLS. Without RabbitMQ, leave that key empty.
   existingSecret: coordsvc-engines
 
 # Any further setting of `coordsvc serve --help`, by the name of its variable. A change rolls the replicas.

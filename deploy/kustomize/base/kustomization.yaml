@@ -1,4 +1,4 @@
-# The service on a Consul and a RabbitMQ that exist already. What differs from place to place is in ../overlays, and what is
+# The service on an existing Consul, and optionally RabbitMQ. What differs from place to place is in ../overlays, and what is
 # a choice is in ../components: one of auth-file and no-auth is needed, or the service refuses to start.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

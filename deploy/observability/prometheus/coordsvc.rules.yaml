@@ -95,7 +95,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The store of {{ $labels.instance }} cannot be used.
-          description: Shutdown notifications, claims and assignments are answered with 503 by {{ $labels.instance }}; heartbeats and reads go on.
+          description: Changes and new workers get 503 from {{ $labels.instance }}. Reads and unchanged heartbeats succeed while it leads.
           runbook_url: docs/runbooks.md#coordsvcstorenotready
 
       - alert: CoordsvcBusNotReady
@@ -173,7 +173,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: At least half of a group fell silent at once.
-          description: At least half of a group's peers turned stale within one heartbeat timeout at {{ $labels.job }}. What they leave behind is held for one timeout.
+          description: At least half of a group's four or more healthy peers turned stale within one heartbeat timeout at {{ $labels.job }}. What they leave behind is held for one timeout.
           runbook_url: docs/runbooks.md#coordsvcmassstaleness
 
       - alert: CoordsvcPeersStuck

@@ -2,7 +2,7 @@ package views
 
 // Status is a status as badge: icon, text and colour.
 type Status struct {
-	// Key is one of the five statuses, or overdue or orphan.
+	// Key is one of the statuses, or overdue or orphan.
 	Key, Label string
 }
 

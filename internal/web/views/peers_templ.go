@@ -187,7 +187,7 @@ func LabelsPart(t LabelTable) templ.Component {
 				return templ_7745c5c3_Err
 			}
 		} else {
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 11, "<table class=\"rows labels\"><colgroup><col class=\"c-name\"><col class=\"c-share\"><col class=\"c-count\" span=\"7\"></colgroup> <thead><tr><th scope=\"col\"><bdi>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 11, "<table class=\"rows labels\"><colgroup><col class=\"c-name\"><col class=\"c-share\"><col class=\"c-count\" span=\"6\"></colgroup> <thead><tr><th scope=\"col\"><bdi>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
