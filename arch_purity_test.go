@@ -30,16 +30,16 @@ func ours(imports []string) []string {
 func TestTheCoreIsPure(t *testing.T) {
 	t.Parallel()
 	for _, p := range packages(t) {
-		if p.rel() != "internal/coordination" {
+		if p.rel() != "internal/model" {
 			continue
 		}
 		for _, in := range p.Imports {
 			if strings.Contains(strings.Split(in, "/")[0], ".") {
-				t.Errorf("internal/coordination imports %s: standard library only", in)
+				t.Errorf("internal/model imports %s: standard library only", in)
 			}
 			for _, bad := range impure {
 				if in == bad || strings.HasPrefix(in, bad+"/") {
-					t.Errorf("internal/coordination imports %s: the core is told everything it knows", in)
+					t.Errorf("internal/model imports %s: the core is told everything it knows", in)
 				}
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
@@ -43,7 +43,7 @@ func TestAMemoryAlarmIsToldAndSurvived(t *testing.T) {
 	t.Cleanup(release) // what waits must not hold the stop
 	w := newWorker(t, url)
 	for n := range 20 {
-		w.publish(name, coordination.TopicShutdown, leaving(workerName(n)))
+		w.publish(name, model.TopicShutdown, leaving(workerName(n)))
 	}
 	eventually(t, "the broker has the shutdowns", func() bool {
 		q, err := newWorker(t, url).ch.QueueDeclarePassive(sender.shutdownQueue(), true, false, false, false, nil)

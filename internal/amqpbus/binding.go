@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // maxName is the longest name of an exchange or queue that AMQP carries, in bytes.
@@ -18,7 +18,7 @@ type Binding struct{ Exchange, Group string }
 func ParseBinding(s string) (Binding, error) {
 	exchange, group, named := strings.Cut(s, "=")
 	if !named {
-		group = coordination.DefaultGroup
+		group = model.DefaultGroup
 	}
 	b := Binding{exchange, group}
 	if err := b.check(); err != nil {
@@ -30,7 +30,7 @@ func ParseBinding(s string) (Binding, error) {
 // check: a group is what every other way in takes for one, for its messages are judged like theirs.
 func (b Binding) check() error {
 	exchange := b.Exchange != "" && len(b.Exchange) <= maxName && utf8.ValidString(b.Exchange)
-	if !exchange || coordination.DefaultLimits().CheckID("/group", b.Group) != nil {
+	if !exchange || model.DefaultLimits().CheckID("/group", b.Group) != nil {
 		return fmt.Errorf("%q is not EXCHANGE=GROUP, for example events=orders, with names of 1 to %d bytes without control characters",
 			b.String(), maxName)
 	}

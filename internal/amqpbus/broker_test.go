@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -28,10 +28,10 @@ func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testi
 	ctl(t, broker, "add_user", name, "as-written")
 	ctl(t, broker, "set_permissions", name, found[1], found[2], found[3])
 	r := up(t, as(t, broker.URL(1), name, "as-written"), name, "replica-a", func(o *Options, _ *recorder) {
-		o.Exchange = coordination.TopicPrefix
+		o.Exchange = model.TopicPrefix
 	})
 	w := newWorker(t, broker.URL(1))
-	w.publish(coordination.TopicPrefix, coordination.TopicShutdown, []byte("{"))
+	w.publish(model.TopicPrefix, model.TopicShutdown, []byte("{"))
 	assert.Equal(t, "{", string(w.dead(r).Body))
 	require.NoError(t, r.PublishAssignment(t.Context(), fullAssignment()))
 	assert.Zero(t, r.Stats().ConnectionsLost)
@@ -47,7 +47,7 @@ func TestPublishDeadLetterDropsHeadersThatRouteOrDoNotFit(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	r, w := up(t, broker, name, "replica-a", nil), newWorker(t, broker)
 	for header, value := range (amqp.Table{"CC": []any{r.shutdownQueue()}, "large": strings.Repeat("x", 130_900)}) {
-		require.NoError(t, w.ch.PublishWithContext(t.Context(), name, coordination.TopicShutdown, false, false,
+		require.NoError(t, w.ch.PublishWithContext(t.Context(), name, model.TopicShutdown, false, false,
 			amqp.Publishing{Body: []byte("{"), Headers: amqp.Table{header: value}}))
 		headers := w.dead(r).Headers
 		assert.NotContains(t, headers, header)
@@ -61,12 +61,12 @@ func withoutSharedQueue(t *testing.T, broker, name string, back func()) {
 	t.Helper()
 	r, w := runs(t, broker, name, "replica-a", nil), newWorker(t, broker)
 	await(t, "BusUp", r.up)
-	w.publish(name, coordination.TopicHeartbeat, beat("worker"))
+	w.publish(name, model.TopicHeartbeat, beat("worker"))
 	await(t, "a heartbeat", r.heartbeats)
 	assert.Contains(t, r.Health().Reason, r.shutdownQueue())
 	back()
 	ready(t, r)
-	w.publish(name, coordination.TopicShutdown, leaving("worker"))
+	w.publish(name, model.TopicShutdown, leaving("worker"))
 	await(t, "a shutdown", r.shutdowns)
 }
 
@@ -97,7 +97,7 @@ func TestDeclareSurvivesTheLossOfAQueuesNode(t *testing.T) {
 	up(t, cluster.URL(3), "new", "replica-a", nil).stop()
 	cluster.Kill(3)
 	r := up(t, cluster.URL(1), "new", "replica-a", nil)
-	newWorker(t, cluster.URL(2)).publish("new", coordination.TopicShutdown, leaving("worker"))
+	newWorker(t, cluster.URL(2)).publish("new", model.TopicShutdown, leaving("worker"))
 	await(t, "a shutdown through the quorum queue", r.shutdowns)
 	withoutSharedQueue(t, cluster.URL(1), "old", func() { cluster.Start(3) })
 }
@@ -108,7 +108,7 @@ func TestTopicOfRecognisesMessagesWithoutTheirRoutingKeys(t *testing.T) {
 	for what, way := range map[string]struct{ kind, key, envelope string }{
 		"fanout":     {amqp.ExchangeFanout, "", "%s"},
 		"topic":      {amqp.ExchangeTopic, "", `{"notification":%s}`},
-		"class name": {amqp.ExchangeTopic, coordination.TopicPrefix + ".MessageSent", `{"message":%s}`},
+		"class name": {amqp.ExchangeTopic, model.TopicPrefix + ".MessageSent", `{"message":%s}`},
 	} {
 		t.Run(what, func(t *testing.T) {
 			name, w := strings.ReplaceAll(unique(t), "/", "."), newWorker(t, broker)
@@ -117,7 +117,7 @@ func TestTopicOfRecognisesMessagesWithoutTheirRoutingKeys(t *testing.T) {
 			for _, body := range [][]byte{
 				beat("an application's event"), []byte("{"), leaving("w"),
 				bytes.Replace(beat("w"), []byte("{"), []byte(`{"subscriptions":[],`), 1),
-				coordination.EncodeAssignment(fullAssignment()),
+				model.EncodeAssignment(fullAssignment()),
 			} {
 				w.publish(name, way.key, fmt.Appendf(nil, way.envelope, body))
 			}

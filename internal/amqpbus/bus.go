@@ -13,7 +13,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 	"golang.org/x/time/rate"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -55,7 +55,7 @@ func New(options Options) (*Bus, error) {
 	}
 	b := &Bus{
 		options: options, run: options.Identity + " " + rand.Text(), address: redacted(options.URL),
-		groups:     map[string]string{options.Exchange: coordination.DefaultGroup},
+		groups:     map[string]string{options.Exchange: model.DefaultGroup},
 		beats:      make(chan *amqp.Publishing, options.MaxHeartbeats),
 		eachMinute: rate.Sometimes{Interval: time.Minute},
 		consumes:   errNotYet, publishes: errNotYet,
@@ -68,14 +68,14 @@ func New(options Options) (*Bus, error) {
 }
 
 // PublishHeartbeat implements service.Bus.
-func (b *Bus) PublishHeartbeat(ctx context.Context, hb coordination.Heartbeat) {
+func (b *Bus) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 	if _, _, err := b.usable(); err != nil {
 		b.counts.dropped.Add(1)
 		return
 	}
-	ctx, span := b.sending(ctx, coordination.TopicHeartbeat)
+	ctx, span := b.sending(ctx, model.TopicHeartbeat)
 	defer span.End()
-	m := b.message(ctx, coordination.EncodeHeartbeat(hb))
+	m := b.message(ctx, model.EncodeHeartbeat(hb))
 	m.Expiration = strconv.FormatInt(b.options.HeartbeatTimeout.Milliseconds(), 10)
 	select {
 	case b.beats <- &m:
@@ -85,16 +85,16 @@ func (b *Bus) PublishHeartbeat(ctx context.Context, hb coordination.Heartbeat) {
 }
 
 // PublishShutdown implements service.Bus; nil means that the broker has it.
-func (b *Bus) PublishShutdown(ctx context.Context, n coordination.Shutdown) error {
-	if err := b.publish(ctx, coordination.TopicShutdown, coordination.EncodeShutdown(n)); err != nil {
+func (b *Bus) PublishShutdown(ctx context.Context, n model.Shutdown) error {
+	if err := b.publish(ctx, model.TopicShutdown, model.EncodeShutdown(n)); err != nil {
 		return fmt.Errorf("publish shutdown of %q: %w", n.InstanceID, err)
 	}
 	return nil
 }
 
 // PublishAssignment implements service.Bus; nil means that the broker has it.
-func (b *Bus) PublishAssignment(ctx context.Context, a coordination.Assignment) error {
-	if err := b.publish(ctx, coordination.TopicWorkAssignment, coordination.EncodeAssignment(a)); err != nil {
+func (b *Bus) PublishAssignment(ctx context.Context, a model.Assignment) error {
+	if err := b.publish(ctx, model.TopicWorkAssignment, model.EncodeAssignment(a)); err != nil {
 		return fmt.Errorf("publish assignment to %q: %w", a.TargetInstanceID, err)
 	}
 	return nil

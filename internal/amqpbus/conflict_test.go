@@ -9,7 +9,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // An exchange of another type that can carry the topics is used as it is. A fanout exchange gives everything to
@@ -29,9 +29,9 @@ func TestAnExchangeOfAnotherTypeIsUsedAsItIs(t *testing.T) {
 				t.Errorf("the warning does not name the conflict:\n%s", log)
 			}
 			w.publish(name, "orders.created", []byte("an event of the domain"))
-			w.publish(name, coordination.TopicHeartbeat, beat("worker"))
-			w.publish(name, coordination.TopicWorkAssignment, coordination.EncodeAssignment(fullAssignment()))
-			w.publish(name, coordination.TopicShutdown, leaving("worker"))
+			w.publish(name, model.TopicHeartbeat, beat("worker"))
+			w.publish(name, model.TopicWorkAssignment, model.EncodeAssignment(fullAssignment()))
+			w.publish(name, model.TopicShutdown, leaving("worker"))
 			for _, each := range []*replica{r, other} {
 				await(t, "the heartbeat", each.heartbeats)
 				await(t, "the assignment", each.assignments)
@@ -77,7 +77,7 @@ func TestAHeadersExchangeIsReportedUntilItIsDeleted(t *testing.T) {
 	}
 	await(t, "BusUp", r.up)
 	ready(t, r)
-	w.publish(name, coordination.TopicHeartbeat, beat("worker"))
+	w.publish(name, model.TopicHeartbeat, beat("worker"))
 	await(t, "a heartbeat", r.heartbeats)
 	if len(r.down) != 0 {
 		t.Errorf("the receiver was told again: %v", <-r.down)
@@ -101,8 +101,8 @@ func TestAQueueOfOtherPropertiesIsUsedAsItIs(t *testing.T) {
 			t.Errorf("the warning does not tell of %s:\n%s", part, r.log)
 		}
 	}
-	w.publish(name, coordination.TopicShutdown, []byte("{"))
-	w.publish(name, coordination.TopicShutdown, leaving("worker"))
+	w.publish(name, model.TopicShutdown, []byte("{"))
+	w.publish(name, model.TopicShutdown, leaving("worker"))
 	await(t, "the shutdown", r.shutdowns)
 	eventually(t, "the poison is kept", func() bool { return r.Stats().Poison == 1 })
 }
@@ -121,8 +121,8 @@ func TestAUserOfFewPermissionsUsesWhatIsThere(t *testing.T) {
 	await(t, "BusUp", r.up)
 	ready(t, r)
 	w := newWorker(t, few)
-	w.publish(name, coordination.TopicHeartbeat, beat("worker"))
-	w.publish(name, coordination.TopicShutdown, leaving("worker"))
+	w.publish(name, model.TopicHeartbeat, beat("worker"))
+	w.publish(name, model.TopicShutdown, leaving("worker"))
 	await(t, "a heartbeat", r.heartbeats)
 	await(t, "a shutdown", r.shutdowns)
 	if log := r.log.String(); !strings.Contains(log, "used as it is") || !strings.Contains(log, "ACCESS_REFUSED") {

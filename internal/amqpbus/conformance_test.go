@@ -15,7 +15,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
@@ -141,9 +141,9 @@ func TestBusConformance(t *testing.T) {
 			},
 			Cut:     func(*testing.T) { proxy.Refuse() },
 			Restore: func(*testing.T) { proxy.Restore() },
-			Announce: func(t *testing.T, n coordination.Shutdown) {
+			Announce: func(t *testing.T, n model.Shutdown) {
 				t.Helper()
-				announcer.publish(exchange, coordination.TopicShutdown, coordination.EncodeShutdown(n))
+				announcer.publish(exchange, model.TopicShutdown, model.EncodeShutdown(n))
 			},
 			Within: 10 * time.Second,
 		}

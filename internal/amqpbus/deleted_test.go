@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestADeletedQueueOfAReplicaIsMadeAnew(t *testing.T) {
@@ -44,7 +44,7 @@ func TestADeletedSharedQueueIsMadeAnew(t *testing.T) {
 		t.Errorf("the reason is %s", reason)
 	}
 	await(t, "BusUp", r.up)
-	w.publish(name, coordination.TopicShutdown, leaving("worker"))
+	w.publish(name, model.TopicShutdown, leaving("worker"))
 	if got := await(t, "a shutdown", r.shutdowns); got.InstanceID != "worker" {
 		t.Errorf("committed %+v", got)
 	}
@@ -59,8 +59,8 @@ func TestADeletedDeadLetterQueueIsMadeAnew(t *testing.T) {
 	if _, err := w.ch.QueueDelete(r.deadLetterQueue(), false, false, false); err != nil {
 		t.Fatal(err)
 	}
-	w.publish(name, coordination.TopicShutdown, []byte("{"))
-	w.publish(name, coordination.TopicShutdown, leaving("worker"))
+	w.publish(name, model.TopicShutdown, []byte("{"))
+	w.publish(name, model.TopicShutdown, leaving("worker"))
 	if got := await(t, "a shutdown", r.shutdowns); got.InstanceID != "worker" {
 		t.Errorf("committed %+v", got)
 	}
@@ -92,7 +92,7 @@ func TestADeletedExchangeIsBoundAgain(t *testing.T) {
 			defer deadline.Stop()
 			for heard := false; !heard; {
 				// Where the exchange is missing the channel ends.
-				newWorker(t, broker).publish(name, coordination.TopicHeartbeat, beat("worker"))
+				newWorker(t, broker).publish(name, model.TopicHeartbeat, beat("worker"))
 				select {
 				case <-r.heartbeats:
 					heard = true

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // FuzzDecode: whatever comes is one message of its topic with a group and an id, or an error that makes it poison. An
@@ -22,11 +22,11 @@ func FuzzDecode(f *testing.F) {
 	} {
 		for _, body := range bodies {
 			f.Add(topic, []byte(body), "orders")
-			f.Add(topic, []byte(body), coordination.DefaultGroup)
+			f.Add(topic, []byte(body), model.DefaultGroup)
 		}
 	}
 	topics := []string{
-		coordination.TopicHeartbeat, coordination.TopicShutdown, coordination.TopicWorkAssignment, "another",
+		model.TopicHeartbeat, model.TopicShutdown, model.TopicWorkAssignment, "another",
 	}
 	f.Fuzz(func(t *testing.T, topic byte, body []byte, group string) {
 		if (Binding{"events", group}).check() != nil {
@@ -54,13 +54,13 @@ func checkEncoded(t *testing.T, topic string, m incoming, group string) {
 	var body []byte
 	switch {
 	case m.heartbeat != nil:
-		body = coordination.EncodeHeartbeat(*m.heartbeat)
+		body = model.EncodeHeartbeat(*m.heartbeat)
 	case m.shutdown != nil:
-		body = coordination.EncodeShutdown(*m.shutdown)
+		body = model.EncodeShutdown(*m.shutdown)
 	default:
-		body = coordination.EncodeAssignment(*m.assignment)
+		body = model.EncodeAssignment(*m.assignment)
 	}
-	again, err := decode(topic, body, coordination.DefaultGroup)
+	again, err := decode(topic, body, model.DefaultGroup)
 	if err != nil || again.group() != m.group() {
 		t.Errorf("in group %q %s is read again as of group %q, %v", group, body, again.group(), err)
 	}
@@ -74,7 +74,7 @@ func checkWrapped(t *testing.T, topic string, body []byte, group string) {
 		return // it was in an envelope already
 	}
 	wrapped, err := decode(topic, unwrap([]byte(`{"event_type":"x","payload":`+string(body)+`}`)), group)
-	if errors.Is(err, coordination.ErrInvalid) || !reflect.DeepEqual(wrapped, bare) {
+	if errors.Is(err, model.ErrInvalid) || !reflect.DeepEqual(wrapped, bare) {
 		t.Errorf("%q is another message in an envelope: %+v, %v", body, wrapped, err)
 	}
 }

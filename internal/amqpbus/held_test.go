@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -15,7 +15,7 @@ func TestAShutdownThatNobodyHeardWaitsForTheFirstReplica(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	up(t, broker, name, "replica-a", nil).stop()
 	w := newWorker(t, broker)
-	w.publish(name, coordination.TopicShutdown, leaving("worker"))
+	w.publish(name, model.TopicShutdown, leaving("worker"))
 	later := up(t, broker, name, "replica-b", nil)
 	if got := await(t, "the shutdown", later.shutdowns); got.InstanceID != "worker" {
 		t.Errorf("committed %+v", got)
@@ -39,7 +39,7 @@ func TestAShutdownThatCannotBeCommittedGoesToAnotherReplica(t *testing.T) {
 	})
 	w := newWorker(t, broker)
 	for n := range count {
-		w.publish(name, coordination.TopicShutdown, leaving(strconv.Itoa(n)))
+		w.publish(name, model.TopicShutdown, leaving(strconv.Itoa(n)))
 	}
 	for range 3 {
 		if id := await(t, "an offer", offered); id != "0" {
@@ -81,25 +81,25 @@ func TestMessagesOfABoundExchangeBelongToItsGroup(t *testing.T) {
 	inEvent := func(body []byte) []byte {
 		return fmt.Appendf(nil,
 			`{"event_id":"6f2a","event_type":"heartbeat","aggregate_type":%q,"occurred_at":"2026-07-27T12:00:00Z","payload":%s}`,
-			coordination.TopicPrefix, body)
+			model.TopicPrefix, body)
 	}
 	w.publish(events, "Order.OrderCreated", []byte("an event of the domain"))
-	w.publish(events, coordination.TopicHeartbeat, beat("bare"))
-	w.publish(events, coordination.TopicHeartbeat, inEvent(beat("enveloped")))
-	w.publish(name, coordination.TopicHeartbeat, beat("on the main exchange"))
+	w.publish(events, model.TopicHeartbeat, beat("bare"))
+	w.publish(events, model.TopicHeartbeat, inEvent(beat("enveloped")))
+	w.publish(name, model.TopicHeartbeat, beat("on the main exchange"))
 	for _, want := range []struct{ id, group string }{
-		{"bare", "orders"}, {"enveloped", "orders"}, {"on the main exchange", coordination.DefaultGroup},
+		{"bare", "orders"}, {"enveloped", "orders"}, {"on the main exchange", model.DefaultGroup},
 	} {
 		if got := await(t, "a heartbeat", r.heartbeats); got.InstanceID != want.id || got.Group != want.group {
 			t.Errorf("heard %+v, want %+v", got, want)
 		}
 	}
 	for _, form := range []func([]byte) []byte{func(b []byte) []byte { return b }, inEvent} {
-		w.publish(events, coordination.TopicShutdown, form(leaving("worker")))
+		w.publish(events, model.TopicShutdown, form(leaving("worker")))
 		if got := await(t, "a shutdown", r.shutdowns); got.InstanceID != "worker" || got.Group != "orders" {
 			t.Errorf("committed %+v", got)
 		}
-		w.publish(events, coordination.TopicWorkAssignment, form(coordination.EncodeAssignment(fullAssignment())))
+		w.publish(events, model.TopicWorkAssignment, form(model.EncodeAssignment(fullAssignment())))
 		if got := await(t, "an assignment", r.assignments); got.TargetInstanceID != "worker-2" ||
 			got.Group != "orders" {
 			t.Errorf("heard %+v", got)

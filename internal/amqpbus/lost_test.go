@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
@@ -41,7 +41,7 @@ func TestAKilledBrokerLosesNoAnnouncement(t *testing.T) {
 		t.Fatal(err)
 	}
 	for n := range announced {
-		w.publishConfirmed(name, coordination.TopicShutdown, leaving(workerName(n)))
+		w.publishConfirmed(name, model.TopicShutdown, leaving(workerName(n)))
 	}
 	restart := kill(t, broker)
 	if reason := isDown(t, holder); reason == "" || holder.Health().Ready {
@@ -109,7 +109,7 @@ func TestAStopDoesNotWaitForADeadPath(t *testing.T) {
 					}
 				})
 			if holding {
-				newWorker(t, broker).publish(r.options.Exchange, coordination.TopicShutdown, leaving("worker"))
+				newWorker(t, broker).publish(r.options.Exchange, model.TopicShutdown, leaving("worker"))
 				await(t, "the first offer", offered)
 			}
 			proxy.Cut()

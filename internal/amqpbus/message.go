@@ -11,7 +11,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 	"go.opentelemetry.io/otel/propagation"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Headers of messages.
@@ -100,9 +100,9 @@ var errUnknownTopic = errors.New("the routing key is none of the reserved topics
 
 // incoming is one decoded message; exactly one field is set.
 type incoming struct {
-	heartbeat  *coordination.Heartbeat
-	shutdown   *coordination.Shutdown
-	assignment *coordination.Assignment
+	heartbeat  *model.Heartbeat
+	shutdown   *model.Shutdown
+	assignment *model.Assignment
 }
 
 // decode reads a message that came with a routing key; it belongs to group unless it names one.
@@ -111,17 +111,17 @@ func decode(topic string, body []byte, group string) (incoming, error) {
 	var named *string
 	var err error
 	switch topic {
-	case coordination.TopicHeartbeat:
-		var hb coordination.Heartbeat
-		hb, err = coordination.DecodeHeartbeat(body)
+	case model.TopicHeartbeat:
+		var hb model.Heartbeat
+		hb, err = model.DecodeHeartbeat(body)
 		m.heartbeat, named = &hb, &hb.Group
-	case coordination.TopicShutdown:
-		var n coordination.Shutdown
-		n, err = coordination.DecodeShutdown(body)
+	case model.TopicShutdown:
+		var n model.Shutdown
+		n, err = model.DecodeShutdown(body)
 		m.shutdown, named = &n, &n.Group
-	case coordination.TopicWorkAssignment:
-		var a coordination.Assignment
-		a, err = coordination.DecodeAssignment(body)
+	case model.TopicWorkAssignment:
+		var a model.Assignment
+		a, err = model.DecodeAssignment(body)
 		m.assignment, named = &a, &a.Group
 	default:
 		return incoming{}, fmt.Errorf("%q: %w", topic, errUnknownTopic)
@@ -129,7 +129,7 @@ func decode(topic string, body []byte, group string) (incoming, error) {
 	if err != nil {
 		return incoming{}, err
 	}
-	if group != coordination.DefaultGroup && !namesGroup(body) {
+	if group != model.DefaultGroup && !namesGroup(body) {
 		*named = group
 	}
 	return m, nil

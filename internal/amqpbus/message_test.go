@@ -16,7 +16,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 	"go.opentelemetry.io/otel/propagation"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -43,26 +43,26 @@ func offline(t *testing.T, change func(*Options)) *Bus {
 	return b
 }
 
-func fullHeartbeat() coordination.Heartbeat {
-	return coordination.Heartbeat{
-		Group: coordination.DefaultGroup, InstanceID: "worker-1", Timestamp: noon.Add(-time.Second),
+func fullHeartbeat() model.Heartbeat {
+	return model.Heartbeat{
+		Group: model.DefaultGroup, InstanceID: "worker-1", Timestamp: noon.Add(-time.Second),
 		Subscriptions: []string{"order-projection", "inventory-sync"}, HasSubscriptions: true,
 		InFlightCount: 5, HasInFlight: true, IsLeader: true, LoadFactor: 0.75,
 	}
 }
 
-func fullShutdown() coordination.Shutdown {
-	return coordination.Shutdown{
-		Group: coordination.DefaultGroup, InstanceID: "worker-3", Intent: coordination.IntentPreemption,
+func fullShutdown() model.Shutdown {
+	return model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: "worker-3", Intent: model.IntentPreemption,
 		InitiatedAt: noon, ExpectedCompletionAt: noon.Add(30 * time.Second),
 		Subscriptions: []string{"order-projection"}, HasSubscriptions: true, InFlightCount: 15,
 		Metadata: []byte(`{"spot_termination_time":"2026-07-27T12:02:00Z"}`),
 	}
 }
 
-func fullAssignment() coordination.Assignment {
-	return coordination.Assignment{
-		ID: "as-1", Group: coordination.DefaultGroup, TargetInstanceID: "worker-2",
+func fullAssignment() model.Assignment {
+	return model.Assignment{
+		ID: "as-1", Group: model.DefaultGroup, TargetInstanceID: "worker-2",
 		Subscriptions: []string{"order-projection"}, SourceInstanceID: "worker-3", AssignedAt: noon, Priority: 7,
 	}
 }
@@ -85,8 +85,8 @@ func TestPublishedMessagesKeepTheirForm(t *testing.T) {
 	b.PublishHeartbeat(t.Context(), fullHeartbeat())
 	for name, m := range map[string]amqp.Publishing{
 		"heartbeat":       *<-b.beats,
-		"shutdown":        b.lasting(ctx, coordination.EncodeShutdown(fullShutdown())),
-		"work_assignment": b.lasting(ctx, coordination.EncodeAssignment(fullAssignment())),
+		"shutdown":        b.lasting(ctx, model.EncodeShutdown(fullShutdown())),
+		"work_assignment": b.lasting(ctx, model.EncodeAssignment(fullAssignment())),
 	} {
 		t.Run(name, func(t *testing.T) { golden(t, name, m) })
 	}
@@ -159,22 +159,22 @@ func TestTheMessageIsTakenOutOfItsEnvelope(t *testing.T) {
 
 func TestAMessageBelongsToItsGroupOrElseItsExchanges(t *testing.T) {
 	for name, test := range map[string]struct{ topic, body, group, want string }{
-		"a heartbeat of the binding":   {coordination.TopicHeartbeat, bareHeartbeat, "orders", "orders"},
-		"a shutdown of the binding":    {coordination.TopicShutdown, bareShutdown, "orders", "orders"},
-		"an assignment of the binding": {coordination.TopicWorkAssignment, bareAssignment, "orders", "orders"},
+		"a heartbeat of the binding":   {model.TopicHeartbeat, bareHeartbeat, "orders", "orders"},
+		"a shutdown of the binding":    {model.TopicShutdown, bareShutdown, "orders", "orders"},
+		"an assignment of the binding": {model.TopicWorkAssignment, bareAssignment, "orders", "orders"},
 		"its own": {
-			coordination.TopicHeartbeat, with(bareHeartbeat, `"group":"billing"`), "orders", "billing",
+			model.TopicHeartbeat, with(bareHeartbeat, `"group":"billing"`), "orders", "billing",
 		},
 		"its own, the default by name": {
-			coordination.TopicHeartbeat, with(bareHeartbeat, `"group":"default"`), "orders", "default",
+			model.TopicHeartbeat, with(bareHeartbeat, `"group":"default"`), "orders", "default",
 		},
 		"null is none": {
-			coordination.TopicHeartbeat, with(bareHeartbeat, `"group":null`), "orders", "orders",
+			model.TopicHeartbeat, with(bareHeartbeat, `"group":null`), "orders", "orders",
 		},
 		"another key is none": {
-			coordination.TopicHeartbeat, with(bareHeartbeat, `"Group":"billing"`), "orders", "orders",
+			model.TopicHeartbeat, with(bareHeartbeat, `"Group":"billing"`), "orders", "orders",
 		},
-		"the default exchange's default": {coordination.TopicHeartbeat, bareHeartbeat, "default", "default"},
+		"the default exchange's default": {model.TopicHeartbeat, bareHeartbeat, "default", "default"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, err := decode(test.topic, []byte(test.body), test.group)
@@ -207,15 +207,15 @@ func TestWhatNobodyCanReadIsPoison(t *testing.T) {
 		topic, body string
 		want        error
 	}{
-		"not JSON":                   {coordination.TopicHeartbeat, "\x00\xff", coordination.ErrInvalid},
-		"nothing":                    {coordination.TopicShutdown, "", coordination.ErrInvalid},
-		"a heartbeat as a shutdown":  {coordination.TopicShutdown, bareHeartbeat, coordination.ErrInvalid},
-		"an assignment as heartbeat": {coordination.TopicHeartbeat, bareAssignment, coordination.ErrInvalid},
-		"without a timestamp":        {coordination.TopicHeartbeat, `{"instance_id":"w"}`, coordination.ErrInvalid},
+		"not JSON":                   {model.TopicHeartbeat, "\x00\xff", model.ErrInvalid},
+		"nothing":                    {model.TopicShutdown, "", model.ErrInvalid},
+		"a heartbeat as a shutdown":  {model.TopicShutdown, bareHeartbeat, model.ErrInvalid},
+		"an assignment as heartbeat": {model.TopicHeartbeat, bareAssignment, model.ErrInvalid},
+		"without a timestamp":        {model.TopicHeartbeat, `{"instance_id":"w"}`, model.ErrInvalid},
 		"an unknown topic":           {"orders.created", bareHeartbeat, errUnknownTopic},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m, err := decode(test.topic, []byte(test.body), coordination.DefaultGroup)
+			m, err := decode(test.topic, []byte(test.body), model.DefaultGroup)
 			if !errors.Is(err, test.want) || !poison(err) || m != (incoming{}) {
 				t.Errorf("read as %+v, %v", m, err)
 			}

@@ -9,14 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestABindingIsAnExchangeAndTheGroupOfItsMessages(t *testing.T) {
 	long := strings.Repeat("x", maxName)
 	for text, want := range map[string]Binding{
 		"events=orders":      {"events", "orders"},
-		"events":             {"events", coordination.DefaultGroup},
+		"events":             {"events", model.DefaultGroup},
 		"a.b:c=g=h":          {"a.b:c", "g=h"},
 		long + "=" + long:    {long, long},
 		"ereignisse=größere": {"ereignisse", "größere"},
@@ -43,7 +43,7 @@ func TestOptionsHaveDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.Exchange != coordination.TopicPrefix || o.Cluster != "coordsvc" || o.HeartbeatTimeout != 15*time.Second ||
+	if o.Exchange != model.TopicPrefix || o.Cluster != "coordsvc" || o.HeartbeatTimeout != 15*time.Second ||
 		o.Silence != 6*time.Second {
 		t.Errorf("the defaults are %+v", o)
 	}

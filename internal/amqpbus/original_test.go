@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // typed is a message with the last part of its topic.
@@ -53,11 +53,11 @@ func TestTheOriginalsMessagesAreUnderstood(t *testing.T) {
 		var body []byte
 		switch sent.Type {
 		case "heartbeat":
-			body = coordination.EncodeHeartbeat(await(t, "a heartbeat", r.heartbeats))
+			body = model.EncodeHeartbeat(await(t, "a heartbeat", r.heartbeats))
 		case "shutdown":
-			body = coordination.EncodeShutdown(await(t, "a shutdown", r.shutdowns))
+			body = model.EncodeShutdown(await(t, "a shutdown", r.shutdowns))
 		default:
-			body = coordination.EncodeAssignment(await(t, "an assignment", r.assignments))
+			body = model.EncodeAssignment(await(t, "an assignment", r.assignments))
 		}
 		var got map[string]any
 		if err := json.Unmarshal(body, &got); err != nil {
@@ -127,35 +127,35 @@ func listening(t *testing.T, broker, exchange string, count int) <-chan answer {
 func TestTheOriginalReadsWhatReplicasPublish(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", func(o *Options, _ *recorder) { o.HeartbeatTimeout = time.Minute })
-	heartbeats := []coordination.Heartbeat{fullHeartbeat(), fullHeartbeat(), fullHeartbeat(), fullHeartbeat()}
+	heartbeats := []model.Heartbeat{fullHeartbeat(), fullHeartbeat(), fullHeartbeat(), fullHeartbeat()}
 	heartbeats[1].InstanceID, heartbeats[1].Timestamp = "whole second", noon.Truncate(time.Second)
 	heartbeats[2].InstanceID, heartbeats[2].Timestamp = "elsewhere", noon.In(time.FixedZone("", -(6*3600+30*60)))
 	heartbeats[3].InstanceID, heartbeats[3].Timestamp, heartbeats[3].LoadFactor = "wörker \"4\"\n",
 		noon.Add(999*time.Nanosecond), 3
 	heartbeats[3].Group, heartbeats[3].Incarnation, heartbeats[3].Labels = "orders", "pod-1",
 		map[string]string{"zone": "a"}
-	shutdowns := []coordination.Shutdown{fullShutdown(), fullShutdown(), shutdownLater(t)}
+	shutdowns := []model.Shutdown{fullShutdown(), fullShutdown(), shutdownLater(t)}
 	shutdowns[1].Subscriptions, shutdowns[1].Metadata, shutdowns[1].InFlightCount = nil, nil, 0
-	assignments := []coordination.Assignment{fullAssignment(), fullAssignment()}
+	assignments := []model.Assignment{fullAssignment(), fullAssignment()}
 	assignments[1].ID, assignments[1].Subscriptions, assignments[1].Group = "", nil, "orders"
 
 	answers := listening(t, broker, name, len(heartbeats)+len(shutdowns)+len(assignments))
 	var want []typed
 	for _, hb := range heartbeats {
 		r.PublishHeartbeat(t.Context(), hb)
-		want = append(want, parsed(t, "heartbeat", coordination.EncodeHeartbeat(hb)))
+		want = append(want, parsed(t, "heartbeat", model.EncodeHeartbeat(hb)))
 	}
 	for _, n := range shutdowns {
 		if err := r.PublishShutdown(t.Context(), n); err != nil {
 			t.Fatal(err)
 		}
-		want = append(want, parsed(t, "shutdown", coordination.EncodeShutdown(n)))
+		want = append(want, parsed(t, "shutdown", model.EncodeShutdown(n)))
 	}
 	for _, a := range assignments {
 		if err := r.PublishAssignment(t.Context(), a); err != nil {
 			t.Fatal(err)
 		}
-		want = append(want, parsed(t, "work_assignment", coordination.EncodeAssignment(a)))
+		want = append(want, parsed(t, "work_assignment", model.EncodeAssignment(a)))
 	}
 	for range want {
 		got := await(t, "what the original read", answers)
@@ -169,7 +169,7 @@ func TestTheOriginalReadsWhatReplicasPublish(t *testing.T) {
 }
 
 // shutdownLater is a drain that was given as a timeout.
-func shutdownLater(t *testing.T) coordination.Shutdown {
+func shutdownLater(t *testing.T) model.Shutdown {
 	t.Helper()
 	n := fullShutdown()
 	n.ExpectedCompletionAt, n.DrainTimeout, n.HasDrainTimeout = time.Time{}, 90*time.Second, true

@@ -11,7 +11,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const (
@@ -36,7 +36,7 @@ type deadLetter struct {
 
 // poison would be refused again. A limit that is reached, or a store that is away, is not the message's fault.
 func poison(err error) bool {
-	return errors.Is(err, coordination.ErrInvalid) || errors.Is(err, errUnknownTopic) || errors.Is(err, errPanicked) ||
+	return errors.Is(err, model.ErrInvalid) || errors.Is(err, errUnknownTopic) || errors.Is(err, errPanicked) ||
 		errors.Is(err, errTooLarge)
 }
 

@@ -10,7 +10,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // dead takes the next message from a replica's dead-letter queue.
@@ -34,20 +34,20 @@ func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
 		topic, reason string
 		body          []byte
 	}{
-		"a heartbeat that is no JSON": {coordination.TopicHeartbeat, "is not JSON", []byte("{")},
+		"a heartbeat that is no JSON": {model.TopicHeartbeat, "is not JSON", []byte("{")},
 		"an assignment without target": {
-			coordination.TopicWorkAssignment, "/target_instance_id: is required",
+			model.TopicWorkAssignment, "/target_instance_id: is required",
 			[]byte(`{"subscriptions":[],"source_instance_id":"v","assigned_at":"2026-07-27T12:00:00Z"}`),
 		},
 		"a shutdown of no intent": {
-			coordination.TopicShutdown, "/intent: is required",
+			model.TopicShutdown, "/intent: is required",
 			[]byte(`{"instance_id":"w","initiated_at":"2026-07-27T12:00:00Z","expected_completion_at":"2026-07-27T12:00:00Z"}`),
 		},
-		"an empty shutdown":            {coordination.TopicShutdown, "is not JSON", nil},
-		"a shutdown that is too large": {coordination.TopicShutdown, "too large", bytes.Repeat([]byte(" "), maxBody+5)},
-		"a receiver's bug":             {coordination.TopicHeartbeat, "panicked: a bug", beat("panic")},
-		"what the receiver refuses":    {coordination.TopicShutdown, "invalid", leaving("invalid")},
-		"a shutdown beyond a limit":    {coordination.TopicShutdown, "limit reached", leaving("limit")},
+		"an empty shutdown":            {model.TopicShutdown, "is not JSON", nil},
+		"a shutdown that is too large": {model.TopicShutdown, "too large", bytes.Repeat([]byte(" "), maxBody+5)},
+		"a receiver's bug":             {model.TopicHeartbeat, "panicked: a bug", beat("panic")},
+		"what the receiver refuses":    {model.TopicShutdown, "invalid", leaving("invalid")},
+		"a shutdown beyond a limit":    {model.TopicShutdown, "limit reached", leaving("limit")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			exchange := strings.NewReplacer("/", ".", " ", "-").Replace(unique(t))
@@ -57,9 +57,9 @@ func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
 					case "panic":
 						panic("a bug")
 					case "invalid":
-						return coordination.ErrInvalid
+						return model.ErrInvalid
 					case "limit":
-						return coordination.ErrLimit
+						return model.ErrLimit
 					}
 					return nil
 				}
@@ -72,8 +72,8 @@ func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
 			if err := w.ch.PublishWithContext(t.Context(), exchange, test.topic, false, false, m); err != nil {
 				t.Fatal(err)
 			}
-			w.publish(exchange, coordination.TopicHeartbeat, beat("worker"))
-			w.publish(exchange, coordination.TopicShutdown, leaving("worker"))
+			w.publish(exchange, model.TopicHeartbeat, beat("worker"))
+			w.publish(exchange, model.TopicShutdown, leaving("worker"))
 			await(t, "a heartbeat", r.heartbeats)
 			await(t, "a shutdown", r.shutdowns)
 			d := w.dead(r)
@@ -109,11 +109,11 @@ func TestAFloodOfPoisonIsBounded(t *testing.T) {
 	r := up(t, broker, name, "replica-a", func(o *Options, _ *recorder) { o.MaxPoison = most })
 	w := newWorker(t, broker)
 	for range flood {
-		w.publish(name, coordination.TopicHeartbeat, []byte("{"))
-		w.publish(name, coordination.TopicShutdown, []byte("{"))
+		w.publish(name, model.TopicHeartbeat, []byte("{"))
+		w.publish(name, model.TopicShutdown, []byte("{"))
 	}
-	w.publish(name, coordination.TopicHeartbeat, beat("worker"))
-	w.publish(name, coordination.TopicShutdown, leaving("worker"))
+	w.publish(name, model.TopicHeartbeat, beat("worker"))
+	w.publish(name, model.TopicShutdown, leaving("worker"))
 	await(t, "a heartbeat", r.heartbeats)
 	await(t, "a shutdown", r.shutdowns)
 	eventually(t, "each is counted", func() bool { s := r.Stats(); return s.Poison+s.PoisonLost == 2*flood })

@@ -9,7 +9,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // closeLimit bounds the closing of a connection whose broker does not answer; a stop closes two, one after the other.
@@ -167,7 +167,7 @@ func (b *Bus) publishBeat(ctx context.Context, p *publishing, m amqp.Publishing)
 		return nil
 	}
 	b.counts.published.Add(1)
-	return p.beats.PublishWithContext(ctx, b.options.Exchange, coordination.TopicHeartbeat, false, false, m)
+	return p.beats.PublishWithContext(ctx, b.options.Exchange, model.TopicHeartbeat, false, false, m)
 }
 
 // why a publisher fails: the library tells it that the connection is closed, and the listeners the reason.

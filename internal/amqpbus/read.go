@@ -10,7 +10,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // readOwn takes what every replica hears. A message is acknowledged with those before it.
@@ -73,7 +73,7 @@ func (c *consumer) deliver(ctx context.Context, d *amqp.Delivery) error {
 	if len(d.Body) > maxBody {
 		return fmt.Errorf("%w: it has %d bytes, at most %d are read", errTooLarge, len(d.Body), maxBody)
 	}
-	body, group := d.Body, coordination.DefaultGroup
+	body, group := d.Body, model.DefaultGroup
 	if replica == "" { // replicas say what they mean
 		body = unwrap(body)
 		if bound := c.bus.groups[d.Exchange]; bound != "" {

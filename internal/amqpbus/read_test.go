@@ -12,7 +12,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -41,7 +41,7 @@ func (a *acks) all() []uint64 {
 
 // onMain is a delivery that was published to the main exchange.
 func onMain(topic, body string) amqp.Delivery {
-	return amqp.Delivery{Exchange: coordination.TopicPrefix, RoutingKey: topic, Body: []byte(body)}
+	return amqp.Delivery{Exchange: model.TopicPrefix, RoutingKey: topic, Body: []byte(body)}
 }
 
 func consumerOf(b *Bus, r service.Receiver) *consumer {
@@ -56,18 +56,18 @@ func TestWhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) {
 		own, shared     bool
 	}{
 		"a heartbeat": {
-			coordination.TopicPrefix, coordination.TopicHeartbeat, false, true,
+			model.TopicPrefix, model.TopicHeartbeat, false, true,
 		},
 		"an assignment": {
-			coordination.TopicPrefix, coordination.TopicWorkAssignment, false, true,
+			model.TopicPrefix, model.TopicWorkAssignment, false, true,
 		},
 		"a shutdown": {
-			coordination.TopicPrefix, coordination.TopicShutdown, true, false,
+			model.TopicPrefix, model.TopicShutdown, true, false,
 		},
-		"an event of the main exchange":             {coordination.TopicPrefix, "orders.created", true, true},
+		"an event of the main exchange":             {model.TopicPrefix, "orders.created", true, true},
 		"an event of a bound exchange":              {"events", "orders.created", true, true},
-		"a heartbeat by way of another exchange":    {"elsewhere", coordination.TopicHeartbeat, false, true},
-		"a shutdown by way of another exchange":     {"elsewhere", coordination.TopicShutdown, true, false},
+		"a heartbeat by way of another exchange":    {"elsewhere", model.TopicHeartbeat, false, true},
+		"a shutdown by way of another exchange":     {"elsewhere", model.TopicShutdown, true, false},
 		"what somebody sent to the queue itself":    {"", "coordsvc.coordsvc.shutdown", false, false},
 		"what somebody bound the queue to, unknown": {"elsewhere", "orders.created", false, false},
 	} {
@@ -87,7 +87,7 @@ func TestWhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) {
 func TestOwnMessagesArePassedOver(t *testing.T) {
 	b := offline(t, nil)
 	r := newRecorder()
-	d := onMain(coordination.TopicHeartbeat, "not even readable")
+	d := onMain(model.TopicHeartbeat, "not even readable")
 	d.Headers = amqp.Table{headerReplica: b.run}
 	if err := consumerOf(b, r).deliver(t.Context(), &d); err != nil || len(r.heartbeats) != 0 {
 		t.Errorf("an own message is delivered: %v", err)
@@ -105,13 +105,13 @@ func TestTheGroupOfAMessageFollowsItsSender(t *testing.T) {
 	for _, test := range []struct {
 		exchange, replica, want string
 	}{
-		{coordination.TopicPrefix, "", coordination.DefaultGroup},
+		{model.TopicPrefix, "", model.DefaultGroup},
 		{"events", "", "orders"},
-		{"", "", coordination.DefaultGroup},
-		{"events", "replica-2 RUN", coordination.DefaultGroup},
+		{"", "", model.DefaultGroup},
+		{"events", "replica-2 RUN", model.DefaultGroup},
 	} {
 		d := amqp.Delivery{
-			Exchange: test.exchange, RoutingKey: coordination.TopicHeartbeat, Body: []byte(bareHeartbeat),
+			Exchange: test.exchange, RoutingKey: model.TopicHeartbeat, Body: []byte(bareHeartbeat),
 		}
 		if test.replica != "" {
 			d.Headers = amqp.Table{headerReplica: test.replica}
@@ -127,19 +127,19 @@ func TestTheGroupOfAMessageFollowsItsSender(t *testing.T) {
 
 func TestOnlyAWorkersMessageIsTakenOutOfAnEnvelope(t *testing.T) {
 	c := consumerOf(offline(t, nil), newRecorder())
-	d := onMain(coordination.TopicHeartbeat, `{"payload":`+bareHeartbeat+`}`)
+	d := onMain(model.TopicHeartbeat, `{"payload":`+bareHeartbeat+`}`)
 	if err := c.deliver(t.Context(), &d); err != nil {
 		t.Errorf("a worker's envelope is refused: %v", err)
 	}
 	d.Headers = amqp.Table{headerReplica: "replica-2 RUN"}
-	if err := c.deliver(t.Context(), &d); !errors.Is(err, coordination.ErrInvalid) {
+	if err := c.deliver(t.Context(), &d); !errors.Is(err, model.ErrInvalid) {
 		t.Errorf("a replica's envelope: %v", err)
 	}
 }
 
 func TestAMessageBeyondTheLimitIsPoison(t *testing.T) {
 	c := consumerOf(offline(t, nil), newRecorder())
-	d := onMain(coordination.TopicHeartbeat, with(bareHeartbeat, `"pad":"`+string(make([]byte, maxBody))+`"`))
+	d := onMain(model.TopicHeartbeat, with(bareHeartbeat, `"pad":"`+string(make([]byte, maxBody))+`"`))
 	if err := c.deliver(t.Context(), &d); !errors.Is(err, errTooLarge) || !poison(err) {
 		t.Errorf("the error is %v", err)
 	}
@@ -166,7 +166,7 @@ func TestPerishablePoisonNeverHoldsTheReading(t *testing.T) {
 			"{", with(bareHeartbeat, `"x":1`)[:20], `{"instance_id":"panic","timestamp":"2026-07-27T12:00:00Z"}`,
 			bareHeartbeat,
 		} {
-			d := onMain(coordination.TopicHeartbeat, body)
+			d := onMain(model.TopicHeartbeat, body)
 			d.Acknowledger, d.DeliveryTag = acked, uint64(i+1)
 			deliveries <- d
 		}
@@ -195,7 +195,7 @@ func TestManyMessagesAreAcknowledgedTogether(t *testing.T) {
 		var reader sync.WaitGroup
 		reader.Go(func() { c.readOwn(t.Context(), deliveries, nil) })
 		for i := range uint64(2*ackEvery + 1) {
-			d := onMain(coordination.TopicHeartbeat, bareHeartbeat)
+			d := onMain(model.TopicHeartbeat, bareHeartbeat)
 			d.Acknowledger, d.DeliveryTag = acked, i+1
 			deliveries <- d
 		}
@@ -212,7 +212,7 @@ func shutdowns(ctx context.Context, c *consumer, ids ...string) (acked *acks, wa
 	acked = &acks{}
 	deliveries := make(chan amqp.Delivery, len(ids))
 	for i, id := range ids {
-		d := onMain(coordination.TopicShutdown,
+		d := onMain(model.TopicShutdown,
 			fmt.Sprintf(`{"instance_id":%q,"intent":"graceful","initiated_at":"2026-07-27T12:00:00Z","expected_completion_at":"2026-07-27T12:00:30Z"}`,
 				id))
 		if id == "unreadable" {
@@ -281,7 +281,7 @@ func TestPoisonousShutdownsNeverHoldTheOthers(t *testing.T) {
 		r := newRecorder()
 		r.refuse = func(id string) error {
 			if id == "limit" {
-				return coordination.ErrLimit
+				return model.ErrLimit
 			}
 			return nil
 		}
@@ -310,7 +310,7 @@ func TestPoisonousShutdownsNeverHoldTheOthers(t *testing.T) {
 }
 
 func TestTopicOfTakesTheNameOfAnExchangeForEachTopic(t *testing.T) {
-	if got := topicOf(&amqp.Delivery{Exchange: coordination.TopicShutdown}); got != coordination.TopicShutdown {
+	if got := topicOf(&amqp.Delivery{Exchange: model.TopicShutdown}); got != model.TopicShutdown {
 		t.Errorf("the topic is %q", got)
 	}
 }

@@ -3,15 +3,15 @@ package amqpbus
 import (
 	"context"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // recorder is a receiver that hands on what it hears, where the test set a channel. refuse, when set, decides about a
 // message first.
 type recorder struct {
-	heartbeats  chan coordination.Heartbeat
-	shutdowns   chan coordination.Shutdown
-	assignments chan coordination.Assignment
+	heartbeats  chan model.Heartbeat
+	shutdowns   chan model.Shutdown
+	assignments chan model.Assignment
 	up          chan struct{}
 	down        chan error
 	refuse      func(id string) error
@@ -21,8 +21,8 @@ type recorder struct {
 func newRecorder() *recorder {
 	const room = 10_000
 	return &recorder{
-		heartbeats: make(chan coordination.Heartbeat, room), shutdowns: make(chan coordination.Shutdown, room),
-		assignments: make(chan coordination.Assignment, room), up: make(chan struct{}, room),
+		heartbeats: make(chan model.Heartbeat, room), shutdowns: make(chan model.Shutdown, room),
+		assignments: make(chan model.Assignment, room), up: make(chan struct{}, room),
 		down: make(chan error, room),
 	}
 }
@@ -34,7 +34,7 @@ func (r *recorder) refusal(id string) error {
 	return r.refuse(id)
 }
 
-func (r *recorder) ReceiveHeartbeat(_ context.Context, hb coordination.Heartbeat) error {
+func (r *recorder) ReceiveHeartbeat(_ context.Context, hb model.Heartbeat) error {
 	err := r.refusal(hb.InstanceID)
 	if err == nil && r.heartbeats != nil {
 		r.heartbeats <- hb
@@ -42,7 +42,7 @@ func (r *recorder) ReceiveHeartbeat(_ context.Context, hb coordination.Heartbeat
 	return err
 }
 
-func (r *recorder) ReceiveShutdown(_ context.Context, n coordination.Shutdown) error {
+func (r *recorder) ReceiveShutdown(_ context.Context, n model.Shutdown) error {
 	err := r.refusal(n.InstanceID)
 	if err == nil && r.shutdowns != nil {
 		r.shutdowns <- n
@@ -50,7 +50,7 @@ func (r *recorder) ReceiveShutdown(_ context.Context, n coordination.Shutdown) e
 	return err
 }
 
-func (r *recorder) ReceiveAssignment(_ context.Context, a coordination.Assignment) error {
+func (r *recorder) ReceiveAssignment(_ context.Context, a model.Assignment) error {
 	err := r.refusal(a.TargetInstanceID)
 	if err == nil && r.assignments != nil {
 		r.assignments <- a

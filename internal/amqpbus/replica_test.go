@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -149,7 +149,7 @@ func ownQueues(t *testing.T, r *engine.RabbitMQ, exchange string) []string {
 	var queues []string
 	for line := range strings.Lines(ctl(t, r, "list_bindings", "source_name", "destination_name", "routing_key")) {
 		fields := strings.Fields(line)
-		if len(fields) == 3 && fields[0] == exchange && fields[2] == coordination.TopicHeartbeat {
+		if len(fields) == 3 && fields[0] == exchange && fields[2] == model.TopicHeartbeat {
 			queues = append(queues, fields[1])
 		}
 	}
@@ -164,12 +164,12 @@ func beat(id string) []byte {
 // leaving is a worker's shutdown notification.
 func leaving(id string) []byte {
 	now := time.Now()
-	return coordination.EncodeShutdown(coordination.Shutdown{
-		Group: coordination.DefaultGroup, InstanceID: id, Intent: coordination.IntentGraceful, InitiatedAt: now,
+	return model.EncodeShutdown(model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: id, Intent: model.IntentGraceful, InitiatedAt: now,
 		ExpectedCompletionAt: now.Add(30 * time.Second),
 	})
 }
 
-func heartbeatOf(id string) coordination.Heartbeat {
-	return coordination.Heartbeat{Group: coordination.DefaultGroup, InstanceID: id, Timestamp: time.Now()}
+func heartbeatOf(id string) model.Heartbeat {
+	return model.Heartbeat{Group: model.DefaultGroup, InstanceID: id, Timestamp: time.Now()}
 }

@@ -7,21 +7,21 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // ownKeys are the binding keys of a replica's own queue. The pattern is for events that the original library's bus
 // names after their class, such as HeartbeatSent. A direct exchange knows no patterns.
 func ownKeys() []string {
-	return []string{coordination.TopicHeartbeat, coordination.TopicWorkAssignment, coordination.TopicPrefix + ".*", ""}
+	return []string{model.TopicHeartbeat, model.TopicWorkAssignment, model.TopicPrefix + ".*", ""}
 }
 
 // sharedKeys are those of the durable queue. The pattern would write every heartbeat to the broker's disk.
-func sharedKeys() []string { return []string{coordination.TopicShutdown, ""} }
+func sharedKeys() []string { return []string{model.TopicShutdown, ""} }
 
 func isTopic(name string) bool {
-	return name == coordination.TopicHeartbeat || name == coordination.TopicShutdown ||
-		name == coordination.TopicWorkAssignment
+	return name == model.TopicHeartbeat || name == model.TopicShutdown ||
+		name == model.TopicWorkAssignment
 }
 
 // topicOf says which of the three messages a delivery is; "" for none. Publishers to a fanout exchange set no routing
@@ -30,7 +30,7 @@ func topicOf(d *amqp.Delivery) string {
 	switch {
 	case isTopic(d.RoutingKey):
 		return d.RoutingKey
-	case d.RoutingKey != "" && !strings.HasPrefix(d.RoutingKey, coordination.TopicPrefix+"."):
+	case d.RoutingKey != "" && !strings.HasPrefix(d.RoutingKey, model.TopicPrefix+"."):
 		return ""
 	case isTopic(d.Exchange):
 		return d.Exchange
@@ -39,11 +39,11 @@ func topicOf(d *amqp.Delivery) string {
 	switch {
 	case len(d.Body) > maxBody || json.Unmarshal(unwrap(d.Body), &m) != nil:
 	case m.has("target_instance_id") && m.has("subscriptions"):
-		return coordination.TopicWorkAssignment
+		return model.TopicWorkAssignment
 	case m.has("instance_id") && m.has("intent"):
-		return coordination.TopicShutdown
+		return model.TopicShutdown
 	case m.has("instance_id") && m.has("timestamp") && m.has("subscriptions"):
-		return coordination.TopicHeartbeat
+		return model.TopicHeartbeat
 	}
 	return ""
 }
@@ -52,7 +52,7 @@ func topicOf(d *amqp.Delivery) string {
 // take it: a heartbeat in the shared queue can be of any age.
 func (c *consumer) stray(d *amqp.Delivery, shared bool) bool {
 	if topic := topicOf(d); topic != "" {
-		return shared != (topic == coordination.TopicShutdown && slices.Contains(sharedKeys(), d.RoutingKey))
+		return shared != (topic == model.TopicShutdown && slices.Contains(sharedKeys(), d.RoutingKey))
 	}
 	if _, bound := c.bus.groups[d.Exchange]; !bound {
 		return false // somebody sent it here: it is poison

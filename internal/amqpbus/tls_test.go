@@ -21,7 +21,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // authority signs certificates and leaves them, PEM, in a directory.
@@ -216,7 +216,7 @@ func TestTLSChecksTheBrokerAndShowsTheClientsCertificate(t *testing.T) {
 				return
 			}
 			await(t, "BusUp", r.up)
-			newWorker(t, broker).publish(exchange, coordination.TopicHeartbeat, beat("worker"))
+			newWorker(t, broker).publish(exchange, model.TopicHeartbeat, beat("worker"))
 			await(t, "a heartbeat", r.heartbeats)
 			ready(t, r)
 		})

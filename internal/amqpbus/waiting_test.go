@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // count is the number beside a queue in a list of rabbitmqctl.
@@ -51,16 +51,16 @@ func TestHeartbeatsThatWaitedLongerThanTheTimeoutAreNotDelivered(t *testing.T) {
 	})
 	w := newWorker(t, broker.URL(1))
 	for n := range prefetch {
-		w.publish(name, coordination.TopicHeartbeat, beat(fmt.Sprintf("before-%d", n)))
+		w.publish(name, model.TopicHeartbeat, beat(fmt.Sprintf("before-%d", n)))
 	}
 	for range dead {
-		w.publish(name, coordination.TopicHeartbeat, beat("dead"))
+		w.publish(name, model.TopicHeartbeat, beat("dead"))
 	}
 	eventually(t, "the heartbeats have expired", func() bool {
 		return count(t, ctl(t, broker, "list_queues", "name", "messages_ready"), queues[0]) == 0
 	})
 	release()
-	w.publish(name, coordination.TopicHeartbeat, beat("alive"))
+	w.publish(name, model.TopicHeartbeat, beat("alive"))
 	for heard := 0; ; heard++ {
 		switch got := await(t, "the heartbeat that is fresh", r.heartbeats); got.InstanceID {
 		case "dead":

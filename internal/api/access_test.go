@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -328,7 +328,7 @@ func TestNothingIsToldToATokenThatWasRevoked(t *testing.T) {
 	h := startWith(t, setup{api: func(o *Options) { o.Access = revocable{door{file}, open} }})
 	l := h.listen("", bearer(token)...)
 	open.Store(false)
-	_, err = h.service.Heartbeat(t.Context(), coordination.Heartbeat{InstanceID: "secret"})
+	_, err = h.service.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "secret"})
 	require.NoError(t, err)
 	for b := l.next(); b != nil; b = l.next() {
 		assert.Empty(t, b["data"])

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -17,7 +17,7 @@ func (h *handlers) CreateAssignment(
 		return nil, invalid("/subscriptions", "is required")
 	}
 	var wrong wrongFields
-	message := coordination.Assignment{
+	message := model.Assignment{
 		Group:            wrong.group(b.Group),
 		TargetInstanceID: b.TargetInstanceID,
 		Subscriptions:    b.Subscriptions,
@@ -47,7 +47,7 @@ func (h *handlers) ListAssignments(
 	if err != nil {
 		return nil, err
 	}
-	states, err := known[coordination.AssignmentState](
+	states, err := known[model.AssignmentState](
 		"/state", p.State,
 		apigen.AssignmentStatePending, apigen.AssignmentStateDelivered, apigen.AssignmentStateAcknowledged,
 		apigen.AssignmentStateCovered, apigen.AssignmentStateExpired,
@@ -102,7 +102,7 @@ func assignment(a service.Assignment) apigen.Assignment {
 		DeliveredAt:      orNull(a.DeliveredAt),
 		EndedAt:          orNull(a.EndedAt),
 	}
-	if a.State == coordination.AssignmentAcknowledged {
+	if a.State == model.AssignmentAcknowledged {
 		out.AcknowledgedAt = out.EndedAt
 	}
 	return out

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -26,7 +26,7 @@ func BenchmarkDecodeHeartbeat(b *testing.B) {
 		b.ReportAllocs()
 		var r reader
 		for b.Loop() {
-			var hb coordination.Heartbeat
+			var hb model.Heartbeat
 			if err := r.decodeHeartbeat(data, &hb); err != nil {
 				b.Fatal(err)
 			}
@@ -103,9 +103,9 @@ func (w *discardWriter) WriteHeader(status int)      { w.status = status }
 // answering is the service's port without a service: the benchmark measures what stands before it.
 type answering struct{ service.Coordinator }
 
-func (answering) Heartbeat(context.Context, coordination.Heartbeat) (service.HeartbeatReply, error) {
+func (answering) Heartbeat(context.Context, model.Heartbeat) (service.HeartbeatReply, error) {
 	return service.HeartbeatReply{
-		Status: coordination.StatusHealthy, Outcome: coordination.OutcomeAccepted, ReceivedAt: time.Now(),
+		Status: model.StatusHealthy, Outcome: model.OutcomeAccepted, ReceivedAt: time.Now(),
 		HeartbeatTimeout: 15 * time.Second, NextHeartbeat: 5 * time.Second, Leader: "node-a",
 	}, nil
 }

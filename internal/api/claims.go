@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -44,7 +44,7 @@ func (h *handlers) ListClaims(
 	if err != nil {
 		return nil, err
 	}
-	states, err := known[coordination.ClaimState](
+	states, err := known[model.ClaimState](
 		"/state", p.State,
 		apigen.ClaimStateActive, apigen.ClaimStateDone, apigen.ClaimStateReleased, apigen.ClaimStateRevoked,
 		apigen.ClaimStateExpired,
@@ -54,7 +54,7 @@ func (h *handlers) ListClaims(
 	}
 	read := h.service.Claims
 	if p.Wait != nil {
-		if len(states) > 0 && !slices.Contains(states, coordination.ClaimActive) {
+		if len(states) > 0 && !slices.Contains(states, model.ClaimActive) {
 			return nil, invalid("/wait", "is for active claims; add state=active, or leave state out")
 		}
 		read = func(q service.ClaimQuery) (service.List[service.Claim], error) { return h.service.AwaitClaims(ctx, q) }

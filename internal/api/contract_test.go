@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestEveryRouteIsInTheContractAndTheOtherWayRound(t *testing.T) {
@@ -42,11 +42,11 @@ func TestTheContractKnowsEveryEvent(t *testing.T) {
 	t.Parallel()
 	schemas := readContract(t).doc.Components.Schemas
 	about := schemas["EventType"].Value.Description
-	for _, e := range append(coordination.EventTypes(), coordination.EventWebhookTest) {
+	for _, e := range append(model.EventTypes(), model.EventWebhookTest) {
 		assert.Contains(t, about, "`"+string(e)+"`")
 	}
 	var keys []string
-	for field := range fieldsOf(coordination.EventData{}) {
+	for field := range fieldsOf(model.EventData{}) {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		keys = append(keys, name)
 	}
@@ -171,7 +171,7 @@ func slug(p problem) string { return strings.TrimPrefix(p.Type, problemType) }
 
 func tourTakeover(h *harness) (orphanID, claimID string) {
 	t := h.t
-	h.awaitEvent(coordination.EventOrphanDetected)
+	h.awaitEvent(model.EventOrphanDetected)
 	var view map[string][]string
 	h.want(200, "GET", "/v1/orphaned-subscriptions?group=orders", nil).decode(t, &view)
 	assert.Equal(t, map[string][]string{"worker-3": {"order-projection", "a/b"}}, view)
@@ -356,9 +356,9 @@ func tourReads(h *harness, orphanID, claimID string) {
 	h.want(200, "GET", "/v1/events?type=orphan.*&group=orders&instance_id=worker-3&order=oldest&limit=1",
 		nil).decode(t, &events)
 	require.Len(t, events.Items, 1)
-	var first coordination.Event
+	var first model.Event
 	require.NoError(t, json.Unmarshal(events.Items[0], &first))
-	assert.Equal(t, coordination.EventOrphanDetected, first.Type)
+	assert.Equal(t, model.EventOrphanDetected, first.Type)
 	assert.NotEqual(t, "0-0", events.Head)
 
 	for _, path := range []string{

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -98,17 +98,17 @@ func value[T any](p *T) T {
 
 // wrongFields collects what the entrance itself must judge, because nobody behind it could: the text of timestamps, and
 // a group that is named but empty. All that is wrong is reported together.
-type wrongFields []coordination.FieldError
+type wrongFields []model.FieldError
 
 func (w *wrongFields) add(pointer, detail string) {
-	*w = append(*w, coordination.FieldError{Pointer: pointer, Detail: detail})
+	*w = append(*w, model.FieldError{Pointer: pointer, Detail: detail})
 }
 
 func (w wrongFields) err() error {
 	if len(w) == 0 {
 		return nil
 	}
-	return &coordination.InvalidError{Fields: w}
+	return &model.InvalidError{Fields: w}
 }
 
 // time reads an optional timestamp; the zero time when it is absent.
@@ -116,7 +116,7 @@ func (w *wrongFields) time(pointer string, text *string) time.Time {
 	if text == nil {
 		return time.Time{}
 	}
-	t, err := coordination.ParseTimestamp(*text)
+	t, err := model.ParseTimestamp(*text)
 	if err != nil {
 		w.add(pointer, err.Error())
 	}
@@ -127,7 +127,7 @@ func (w *wrongFields) time(pointer string, text *string) time.Time {
 func (w *wrongFields) group(name *string) string {
 	switch {
 	case name == nil:
-		return coordination.DefaultGroup
+		return model.DefaultGroup
 	case *name == "":
 		w.add("/group", "is empty; name a group or leave it out")
 	}
@@ -135,9 +135,9 @@ func (w *wrongFields) group(name *string) string {
 }
 
 // peerKey is the peer that a path names.
-func peerKey(id string, group *string) (coordination.PeerKey, error) {
+func peerKey(id string, group *string) (model.PeerKey, error) {
 	var wrong wrongFields
-	key := coordination.PeerKey{Group: wrong.group(group), InstanceID: id}
+	key := model.PeerKey{Group: wrong.group(group), InstanceID: id}
 	return key, wrong.err()
 }
 

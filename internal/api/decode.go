@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // decode reads data into one of the generated request bodies. Heartbeats have functions of their own.
@@ -294,7 +294,7 @@ func (r *reader) texts() ([]string, bool) {
 			values = append(values, value)
 		}
 	}
-	return coordination.FoldDuplicates(values), r.broken == nil
+	return model.FoldDuplicates(values), r.broken == nil
 }
 
 // textMap reads an object of strings; never nil when there is one.

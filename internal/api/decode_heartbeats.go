@@ -4,13 +4,13 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // decodeHeartbeat reads data straight into the message: this body is read thousands of times a second, and
 // the generated type would cost an allocation for every optional field. What only the entrance can judge (a timestamp
-// that cannot be read) is an *coordination.InvalidError, which comes after all that is wrong with form and type.
-func (r *reader) decodeHeartbeat(data []byte, hb *coordination.Heartbeat) error {
+// that cannot be read) is an *model.InvalidError, which comes after all that is wrong with form and type.
+func (r *reader) decodeHeartbeat(data []byte, hb *model.Heartbeat) error {
 	r.reset(data)
 	wrong := r.heartbeat(hb)
 	if err := r.end(); err != nil {
@@ -21,7 +21,7 @@ func (r *reader) decodeHeartbeat(data []byte, hb *coordination.Heartbeat) error 
 
 // batchItem is one heartbeat of a batch and what the entrance finds wrong with it.
 type batchItem struct {
-	hb  coordination.Heartbeat
+	hb  model.Heartbeat
 	err error
 }
 
@@ -77,8 +77,8 @@ func (r *reader) batchItem() (item batchItem) {
 	return item
 }
 
-func (r *reader) heartbeat(hb *coordination.Heartbeat) (wrong wrongFields) {
-	hb.Group = coordination.DefaultGroup
+func (r *reader) heartbeat(hb *model.Heartbeat) (wrong wrongFields) {
+	hb.Group = model.DefaultGroup
 	if !r.object() {
 		return wrong
 	}

@@ -5,7 +5,7 @@ import (
 	"net/url"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -34,9 +34,9 @@ func (h *handlers) CreateDirective(
 }
 
 // directiveLocation is where a directive can be read.
-func (a *API) directiveLocation(k coordination.PeerKey, directiveType string) string {
+func (a *API) directiveLocation(k model.PeerKey, directiveType string) string {
 	at := a.location("/v1/peers", k.InstanceID) + "/directives/" + url.PathEscape(directiveType)
-	if k.Group != coordination.DefaultGroup {
+	if k.Group != model.DefaultGroup {
 		at += "?group=" + url.QueryEscape(k.Group)
 	}
 	return at
@@ -59,7 +59,7 @@ func (h *handlers) GetDirective(
 			return apigen.GetDirective200JSONResponse(directive(p.Directives[i])), nil
 		}
 	}
-	return nil, coordination.NotFound("directive", request.InstanceID+"/"+request.Type)
+	return nil, model.NotFound("directive", request.InstanceID+"/"+request.Type)
 }
 
 // WithdrawDirective implements apigen.StrictServerInterface.
@@ -70,8 +70,8 @@ func (h *handlers) WithdrawDirective(
 	if err != nil {
 		return nil, err
 	}
-	if request.Type != string(coordination.DirectiveDrain) {
-		return nil, coordination.NotFound("directive", request.InstanceID+"/"+request.Type)
+	if request.Type != string(model.DirectiveDrain) {
+		return nil, model.NotFound("directive", request.InstanceID+"/"+request.Type)
 	}
 	if err := h.service.WithdrawDrain(ctx, key); err != nil {
 		return nil, err

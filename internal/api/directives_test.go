@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestAPeerIsAskedToDrainInItsHeartbeats(t *testing.T) {
@@ -36,14 +36,14 @@ func TestAPeerIsAskedToDrainInItsHeartbeats(t *testing.T) {
 	assert.Equal(t, []directive{{"drain", "node pool is replaced"}}, beat())
 	assert.Contains(t, string(h.want(200, "GET", "/v1/peers/a%2Fb"+group, nil).body),
 		`"reason":"node pool is replaced"`)
-	requested := h.awaitEvent(coordination.EventPeerDrainRequested)
+	requested := h.awaitEvent(model.EventPeerDrainRequested)
 	assert.Equal(t, "a/b", requested.Data.InstanceID)
 	assert.Equal(t, "node pool is replaced", requested.Data.Reason)
 
 	h.want(204, "DELETE", at, nil)
 	assert.Empty(t, beat())
 	h.want(404, "DELETE", at, nil)
-	assert.Equal(t, "withdrawn", h.awaitEvent(coordination.EventPeerDrainRequestEnded).Data.Reason)
+	assert.Equal(t, "withdrawn", h.awaitEvent(model.EventPeerDrainRequestEnded).Data.Reason)
 
 	h.want(201, "POST", path+group, `{"type":"drain"}`)
 	h.want(202, "POST", "/v1/shutdowns", `{"instance_id":"a/b","group":"g&h","intent":"graceful","in_flight_count":1}`)

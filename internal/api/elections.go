@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -60,7 +60,7 @@ func (h *handlers) ReleaseElection(
 func (h *handlers) GetElection(
 	ctx context.Context, request apigen.GetElectionRequestObject,
 ) (apigen.GetElectionResponseObject, error) {
-	k := coordination.ElectionKey{Group: value(request.Params.Group), Name: request.Name}
+	k := model.ElectionKey{Group: value(request.Params.Group), Name: request.Name}
 	if request.Params.Wait == nil {
 		e, err := h.service.Election(k)
 		if err != nil {
@@ -84,7 +84,7 @@ func (h *handlers) ListElections(
 	if err != nil {
 		return nil, err
 	}
-	states, err := known[coordination.ElectionState](
+	states, err := known[model.ElectionState](
 		"/state", p.State,
 		apigen.ElectionStateHeld, apigen.ElectionStateReleased, apigen.ElectionStateExpired,
 	)

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func tourElections(h *harness) {
@@ -192,7 +192,7 @@ func shortWriteTimeout(s *httptest.Server) { s.Config.WriteTimeout = 100 * time.
 func TestNotHolderErrorsAreMapped(t *testing.T) {
 	t.Parallel()
 	a := &API{kinds: kinds()}
-	out := a.answerTo(&coordination.NotHolderError{Identity: "a", Epoch: 1})
+	out := a.answerTo(&model.NotHolderError{Identity: "a", Epoch: 1})
 	assert.Equal(t, http.StatusConflict, out.problem.Status)
 	assert.Nil(t, out.problem.Holder)
 }

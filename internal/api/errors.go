@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -21,24 +21,24 @@ type kind struct {
 }
 
 // kinds is the one table from errors to problems; the first that matches wins. A test requires every sentinel of
-// coordination and of service in it.
+// model and of service in it.
 func kinds() []kind {
 	const unavailable = "The change may not be stored. Retry the request."
 	return []kind{
-		{is: coordination.ErrInvalid, slug: "invalid"},
-		{is: coordination.ErrNotFound, slug: "not-found"},
-		{is: coordination.ErrPeerTerminated, slug: "peer-terminated"},
-		{is: coordination.ErrNotDraining, slug: "not-draining"},
-		{is: coordination.ErrLeaving, slug: "peer-leaving"},
-		{is: coordination.ErrClaimHeld, slug: "claim-held"},
-		{is: coordination.ErrServed, slug: "subscription-served"},
-		{is: coordination.ErrHeld, slug: "held", retryAfter: time.Second},
-		{is: coordination.ErrEnded, slug: "ended"},
-		{is: coordination.ErrClaimantUnfit, slug: "claimant-unfit"},
-		{is: coordination.ErrNotHolder, slug: "not-holder"},
-		{is: coordination.ErrPlanChanged, slug: "plan-changed"},
+		{is: model.ErrInvalid, slug: "invalid"},
+		{is: model.ErrNotFound, slug: "not-found"},
+		{is: model.ErrPeerTerminated, slug: "peer-terminated"},
+		{is: model.ErrNotDraining, slug: "not-draining"},
+		{is: model.ErrLeaving, slug: "peer-leaving"},
+		{is: model.ErrClaimHeld, slug: "claim-held"},
+		{is: model.ErrServed, slug: "subscription-served"},
+		{is: model.ErrHeld, slug: "held", retryAfter: time.Second},
+		{is: model.ErrEnded, slug: "ended"},
+		{is: model.ErrClaimantUnfit, slug: "claimant-unfit"},
+		{is: model.ErrNotHolder, slug: "not-holder"},
+		{is: model.ErrPlanChanged, slug: "plan-changed"},
 		{is: service.ErrWebhookDisabled, slug: "webhook-disabled"},
-		{is: coordination.ErrLimit, slug: "limit-reached", retryAfter: 30 * time.Second},
+		{is: model.ErrLimit, slug: "limit-reached", retryAfter: 30 * time.Second},
 		{is: service.ErrNotLeading, slug: "unavailable", detail: unavailable, retryAfter: time.Second},
 		{is: service.ErrUnavailable, slug: "unavailable", detail: unavailable, retryAfter: 5 * time.Second},
 		{is: service.ErrGap, slug: "unavailable", detail: unavailable, retryAfter: time.Second},
@@ -63,7 +63,7 @@ var (
 	errTooManyPolls = errors.New("too many requests wait for a change")
 )
 
-// invalid is an *coordination.InvalidError with one field.
+// invalid is an *model.InvalidError with one field.
 func invalid(pointer, detail string) error {
-	return &coordination.InvalidError{Fields: []coordination.FieldError{{Pointer: pointer, Detail: detail}}}
+	return &model.InvalidError{Fields: []model.FieldError{{Pointer: pointer, Detail: detail}}}
 }

@@ -19,10 +19,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/standalone"
@@ -102,8 +102,8 @@ func startWith(t *testing.T, with setup) *harness {
 		}, slog.New(slog.DiscardHandler))
 	options := coordinator.Options{
 		Store: h.store, StoreKind: "bbolt", Elector: elector, Patience: time.Minute,
-		Rules:  rules.Rules{Config: coordination.DefaultConfig(), Sending: webhooks.Options{}.Sending()},
-		Limits: coordination.DefaultLimits(),
+		Rules:  rules.Rules{Config: model.DefaultConfig(), Sending: webhooks.Options{}.Sending()},
+		Limits: model.DefaultLimits(),
 		Parts:  func() []service.PartHealth { return []service.PartHealth{bus.Health(), elector.Health()} },
 	}
 	if with.service != nil {
@@ -121,7 +121,7 @@ func startWith(t *testing.T, with setup) *harness {
 	h.api, err = New(apiOptions)
 	require.NoError(t, err)
 	h.serve(with.server)
-	h.awaitEvent(coordination.EventLeaderChanged)
+	h.awaitEvent(model.EventLeaderChanged)
 	return h
 }
 
@@ -160,7 +160,7 @@ func (h *harness) serve(adjust func(*httptest.Server)) {
 }
 
 // awaitEvent waits until the journal holds an event of the type and returns the first.
-func (h *harness) awaitEvent(want coordination.EventType) coordination.Event {
+func (h *harness) awaitEvent(want model.EventType) model.Event {
 	h.t.Helper()
 	ctx, cancel := context.WithTimeout(h.t.Context(), patience)
 	defer cancel()

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -31,7 +31,7 @@ func (a *API) heartbeat(w http.ResponseWriter, r *http.Request) error {
 	if err := a.bodies.read(w, r, a.bodies.limit, buf); err != nil {
 		return err
 	}
-	var hb coordination.Heartbeat
+	var hb model.Heartbeat
 	if err := buf.reader.decodeHeartbeat(buf.data, &hb); err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 // applyBatch hands on the heartbeats that can be read and says for each what became of it.
 func (a *API) applyBatch(r *http.Request, items []batchItem) []error {
 	fates := make([]error, len(items))
-	hbs := make([]coordination.Heartbeat, 0, len(items))
+	hbs := make([]model.Heartbeat, 0, len(items))
 	at := make([]int, 0, len(items))
 	for i := range items {
 		if fates[i] = items[i].err; fates[i] == nil {
@@ -104,13 +104,13 @@ func (a *API) applyBatch(r *http.Request, items []batchItem) []error {
 
 // inBatch moves an error's pointers to where the heartbeat stands in the batch.
 func inBatch(index int, err error) error {
-	var wrong *coordination.InvalidError
+	var wrong *model.InvalidError
 	if !errors.As(err, &wrong) {
 		return err
 	}
-	moved := &coordination.InvalidError{Fields: make([]coordination.FieldError, len(wrong.Fields))}
+	moved := &model.InvalidError{Fields: make([]model.FieldError, len(wrong.Fields))}
 	for i, f := range wrong.Fields {
-		moved.Fields[i] = coordination.FieldError{
+		moved.Fields[i] = model.FieldError{
 			Pointer: "/heartbeats/" + strconv.Itoa(index) + f.Pointer, Detail: f.Detail,
 		}
 	}
@@ -176,6 +176,6 @@ func heartbeatReply(reply *service.HeartbeatReply) apigen.HeartbeatReply {
 	}
 }
 
-func loss(l coordination.Loss) apigen.Loss {
+func loss(l model.Loss) apigen.Loss {
 	return apigen.Loss{Subscription: l.Subscription, Holder: l.Holder, FencingToken: signed(l.FencingToken)}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -255,7 +255,7 @@ func TestHeartbeatReplyIsEncodedAsTheContractsType(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 7, 27, 14, 0, 0, 123456789, time.FixedZone("", 7200))
 	base := service.HeartbeatReply{
-		Status: coordination.StatusHealthy, Outcome: coordination.OutcomeAccepted, ReceivedAt: at,
+		Status: model.StatusHealthy, Outcome: model.OutcomeAccepted, ReceivedAt: at,
 		HeartbeatTimeout: 15 * time.Second, NextHeartbeat: 4833333333 * time.Nanosecond, Leader: "node-a",
 	}
 	tests := map[string]func(*service.HeartbeatReply){

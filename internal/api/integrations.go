@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -15,7 +15,7 @@ const leastWindow = time.Second
 // nodeEvent is what a kind of the AWS Node Termination Handler means here.
 type nodeEvent struct {
 	// intent; empty: nothing is done.
-	intent coordination.Intent
+	intent model.Intent
 	window time.Duration
 	// sharp: the window is never longer, whatever the event's time says.
 	sharp bool
@@ -25,13 +25,13 @@ func nodeEventOf(kind apigen.NodeTerminationKind) (e nodeEvent, known bool) {
 	switch kind {
 	case apigen.SPOTITN, apigen.SQSTERMINATE:
 		// AWS gives two minutes, so that a time beyond them is one of a clock that is wrong.
-		return nodeEvent{coordination.IntentPreemption, 2 * time.Minute, true}, true
+		return nodeEvent{model.IntentPreemption, 2 * time.Minute, true}, true
 	case apigen.STATECHANGE:
-		return nodeEvent{coordination.IntentPreemption, 30 * time.Second, false}, true // it is stopping already
+		return nodeEvent{model.IntentPreemption, 30 * time.Second, false}, true // it is stopping already
 	case apigen.SCHEDULEDEVENT:
-		return nodeEvent{coordination.IntentMaintenance, 2 * time.Minute, false}, true
+		return nodeEvent{model.IntentMaintenance, 2 * time.Minute, false}, true
 	case apigen.ASGLIFECYCLE:
-		return nodeEvent{coordination.IntentGraceful, 2 * time.Minute, false}, true
+		return nodeEvent{model.IntentGraceful, 2 * time.Minute, false}, true
 	case apigen.REBALANCERECOMMENDATION:
 		return nodeEvent{}, true
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -158,7 +158,7 @@ func TestACallDrainsAPageAndTheNextOneTheRest(t *testing.T) {
 	h.want(202, "POST", nth, spot).decode(t, &reply)
 	assert.Len(t, reply.Drained, 10)
 	assert.False(t, reply.More)
-	list, err := h.service.Peers(service.PeerQuery{Status: []coordination.Status{coordination.StatusDraining}})
+	list, err := h.service.Peers(service.PeerQuery{Status: []model.Status{model.StatusDraining}})
 	require.NoError(t, err)
 	assert.Equal(t, 260, list.Total)
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -33,14 +33,14 @@ func (h *handlers) ListOrphans(
 	if err != nil {
 		return nil, err
 	}
-	states, err := known[coordination.OrphanState](
+	states, err := known[model.OrphanState](
 		"/state", p.State,
 		apigen.OrphanStateOpen, apigen.OrphanStateHeld, apigen.OrphanStateResolved,
 	)
 	if err != nil {
 		return nil, err
 	}
-	cause, err := knownOne[coordination.Status](
+	cause, err := knownOne[model.Status](
 		"/cause", p.Cause,
 		apigen.OrphanCauseDraining, apigen.OrphanCauseTerminated, apigen.OrphanCauseStale, apigen.OrphanCauseDropped,
 	)

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -18,7 +18,7 @@ func (h *handlers) ListPeers(
 	if err != nil {
 		return nil, err
 	}
-	statuses, err := known[coordination.Status](
+	statuses, err := known[model.Status](
 		"/status", p.Status,
 		apigen.PeerStatusHealthy, apigen.PeerStatusDraining, apigen.PeerStatusTerminated,
 		apigen.PeerStatusStale, apigen.PeerStatusUnknown,

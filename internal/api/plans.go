@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -14,7 +14,7 @@ func (h *handlers) CreatePlan(
 ) (apigen.CreatePlanResponseObject, error) {
 	var wrong wrongFields
 	r := service.PlanRequest{
-		Group: wrong.group(request.Body.Group), Strategy: coordination.Strategy(value(request.Body.Strategy)),
+		Group: wrong.group(request.Body.Group), Strategy: model.Strategy(value(request.Body.Strategy)),
 	}
 	if err := wrong.err(); err != nil {
 		return nil, err
@@ -76,7 +76,7 @@ func plan(p service.Plan) apigen.Plan {
 	}
 }
 
-func planChoice(c coordination.Choice) apigen.PlanChoice {
+func planChoice(c model.Choice) apigen.PlanChoice {
 	return apigen.PlanChoice{
 		Subscription: c.Subscription, OrphanID: c.OrphanID, TargetInstanceID: c.TargetInstanceID, Reason: c.Reason,
 	}

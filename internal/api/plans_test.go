@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestAPlanIsMadeReadAndApplied(t *testing.T) {
@@ -16,7 +16,7 @@ func TestAPlanIsMadeReadAndApplied(t *testing.T) {
 	h.do("POST", "/v1/heartbeats", `{"instance_id":"here","group":"orders"}`)
 	h.want(202, "POST", "/v1/shutdowns",
 		`{"instance_id":"gone","group":"orders","intent":"graceful","drain_timeout_seconds":0}`)
-	h.awaitEvent(coordination.EventOrphanDetected)
+	h.awaitEvent(model.EventOrphanDetected)
 
 	made := h.want(201, "POST", "/v1/plans", `{"group":"orders","strategy":"sticky"}`)
 	var plan struct {

@@ -14,7 +14,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const problemType = "urn:coordsvc:problem:"
@@ -91,18 +91,18 @@ func (k *kind) answer(err error) answer {
 	}
 	out := newAnswer(k.slug, detail)
 	out.retryAfter = k.retryAfter
-	var wrong *coordination.InvalidError
+	var wrong *model.InvalidError
 	if errors.As(err, &wrong) {
 		out = newAnswer(k.slug, fieldsText(wrong.Fields)).withErrors(fieldErrors(wrong.Fields))
 	}
-	var held *coordination.HeldError
+	var held *model.HeldError
 	if errors.As(err, &held) {
 		if held.Holder != "" {
 			out.problem.Holder = &held.Holder
 		}
 		out.retryAfter = max(out.retryAfter, held.RetryAfter)
 	}
-	var lost *coordination.NotHolderError
+	var lost *model.NotHolderError
 	if errors.As(err, &lost) {
 		out.problem.Holder = textOrNull(lost.Holder())
 	}
@@ -110,7 +110,7 @@ func (k *kind) answer(err error) answer {
 }
 
 // fieldsText says in one line what is wrong with all fields.
-func fieldsText(fields []coordination.FieldError) string {
+func fieldsText(fields []model.FieldError) string {
 	parts := make([]string, len(fields))
 	for i, f := range fields {
 		parts[i] = strings.TrimSpace(f.Pointer + " " + f.Detail)
@@ -118,7 +118,7 @@ func fieldsText(fields []coordination.FieldError) string {
 	return strings.Join(parts, "; ")
 }
 
-func fieldErrors(fields []coordination.FieldError) []apigen.FieldError {
+func fieldErrors(fields []model.FieldError) []apigen.FieldError {
 	out := make([]apigen.FieldError, len(fields))
 	for i, f := range fields {
 		out[i] = apigen.FieldError{Pointer: f.Pointer, Detail: f.Detail}

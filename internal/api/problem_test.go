@@ -28,7 +28,7 @@ func TestEverySentinelHasItsKindOfProblem(t *testing.T) {
 		}
 		return true
 	})
-	sentinels := append(sentinelsOf(t, "coordination"), sentinelsOf(t, "service")...)
+	sentinels := append(sentinelsOf(t, "model"), sentinelsOf(t, "service")...)
 	assert.Greater(t, len(sentinels), 15)
 	for _, name := range sentinels {
 		assert.True(t, mapped[name], "%s is not in the table of errors.go", name)

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestReaderNamesWhatIsWrongWithABody(t *testing.T) {
@@ -101,7 +101,7 @@ func TestReaderNamesWhatIsWrongWithABody(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var r reader
-			var hb coordination.Heartbeat
+			var hb model.Heartbeat
 			err := r.decodeHeartbeat([]byte(tt.body), &hb)
 			var broken *brokenError
 			if errors.As(err, &broken) {
@@ -123,7 +123,7 @@ func TestReaderNamesWhatIsWrongWithABody(t *testing.T) {
 func TestReaderListsAllWrongTypesTogetherUpToALimit(t *testing.T) {
 	t.Parallel()
 	var r reader
-	var hb coordination.Heartbeat
+	var hb model.Heartbeat
 	err := r.decodeHeartbeat([]byte(`{"instance_id":1,"is_leader":"x","subscriptions":["a",2],"load_factor":[]}`), &hb)
 	var wrong *typeError
 	require.ErrorAs(t, err, &wrong)
@@ -141,7 +141,7 @@ func TestReaderListsAllWrongTypesTogetherUpToALimit(t *testing.T) {
 func TestReaderReadsWhatIsRight(t *testing.T) {
 	t.Parallel()
 	var r reader
-	var hb coordination.Heartbeat
+	var hb model.Heartbeat
 	body := `{ "instance_id" : "w\u00f6rker\/1 \ud83d\ude00\n" , "group":null,"timestamp":"2026-07-27T14:00:00.5+02:00",
 		"subscriptions":["b","a","b","名前"],"in_flight_count":0,"is_leader":true,"load_factor":-0.5e1,
 		"incarnation":"i","progress":12,"labels":{"zone":"eu","":"x"},"INSTANCE_ID":7,"future":{"a":[{},[],[1,2.5e-3,"x",null,true,false]]}}`
@@ -174,7 +174,7 @@ func TestReaderTellsPresentFromAbsent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var r reader
-			var hb coordination.Heartbeat
+			var hb model.Heartbeat
 			require.NoError(t, r.decodeHeartbeat([]byte(tt.body), &hb))
 			assert.Equal(t, tt.subscriptions, hb.HasSubscriptions)
 			assert.Equal(t, tt.inFlight, hb.HasInFlight)
@@ -191,7 +191,7 @@ func TestReaderFindsRepetitionsAmongManyKeys(t *testing.T) {
 	}
 	body := b.String()
 	var r reader
-	var hb coordination.Heartbeat
+	var hb model.Heartbeat
 	require.NoError(t, r.decodeHeartbeat([]byte(body+`"last":"v"},"labels2":1}`), &hb))
 	err := r.decodeHeartbeat([]byte(body+`"k7":"v"},"labels2":1,"labels2":2}`), &hb)
 	var wrong *typeError
@@ -205,7 +205,7 @@ func TestReaderKeepsNothingOfTheBuffer(t *testing.T) {
 	t.Parallel()
 	data := []byte(`{"instance_id":"worker","incarnation":"first","labels":{"zone":"eu"},"subscriptions":["a","b"],"group":"orders"}`)
 	var r reader
-	var hb coordination.Heartbeat
+	var hb model.Heartbeat
 	require.NoError(t, r.decodeHeartbeat(data, &hb))
 	before, err := json.Marshal(hb)
 	require.NoError(t, err)
@@ -246,13 +246,13 @@ func TestBatchNamesTheHeartbeatByItsPlace(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, items, 2)
 	require.NoError(t, items[0].err)
-	require.ErrorIs(t, items[1].err, coordination.ErrInvalid)
+	require.ErrorIs(t, items[1].err, model.ErrInvalid)
 
 	for name, body := range map[string]string{
 		"too many": `{"heartbeats":[{},{},{}]}`, "missing": `{}`, "null": `{"heartbeats":null}`,
 	} {
 		_, err = r.decodeBatch([]byte(body), 2)
-		var invalid *coordination.InvalidError
+		var invalid *model.InvalidError
 		require.ErrorAs(t, err, &invalid, name)
 		assert.Equal(t, "/heartbeats", invalid.Fields[0].Pointer, name)
 	}
@@ -279,7 +279,7 @@ func FuzzReader(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var r reader
-		var hb coordination.Heartbeat
+		var hb model.Heartbeat
 		err := r.decodeHeartbeat(data, &hb)
 		var broken *brokenError
 		if !errors.As(err, &broken) && !json.Valid(data) {
@@ -318,7 +318,7 @@ func FuzzReader(f *testing.F) {
 		assert.InDelta(t, value(theirs.InFlightCount), float64(hb.InFlightCount), 0)
 		assert.InDelta(t, value(theirs.LoadFactor), hb.LoadFactor, 0)
 		assert.Equal(t, theirs.Subscriptions != nil, hb.HasSubscriptions)
-		assert.Equal(t, coordination.FoldDuplicates(value(theirs.Subscriptions)), hb.Subscriptions)
+		assert.Equal(t, model.FoldDuplicates(value(theirs.Subscriptions)), hb.Subscriptions)
 		assert.Len(t, hb.Labels, len(theirs.Labels))
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // text reads a string.
@@ -173,7 +173,7 @@ func (r *reader) integer() (int64, bool) {
 	if r.broken != nil {
 		return 0, false
 	}
-	value, err := coordination.ParseInteger(string(raw))
+	value, err := model.ParseInteger(string(raw))
 	if err != nil {
 		r.fault(err.Error())
 		return 0, false

@@ -6,7 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -227,4 +227,4 @@ func (a *API) subjectByID(ctx context.Context, request any) (subject, error) {
 }
 
 // groupOf is the group that a request names.
-func groupOf(group *string) string { return cmp.Or(value(group), coordination.DefaultGroup) }
+func groupOf(group *string) string { return cmp.Or(value(group), model.DefaultGroup) }

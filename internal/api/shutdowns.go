@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -26,18 +26,18 @@ func (h *handlers) PostShutdown(
 		Status:       apigen.PeerStatus(reply.Status),
 		Outcome:      apigen.ShutdownReplyOutcome(reply.Outcome),
 	}
-	if reply.Status == coordination.StatusDraining || reply.Status == coordination.StatusTerminated {
+	if reply.Status == model.StatusDraining || reply.Status == model.StatusTerminated {
 		out.TimeRemainingSeconds = seconds(&reply.TimeRemaining)
 	}
 	return out, nil
 }
 
-func shutdownMessage(b *apigen.ShutdownRequest) (coordination.Shutdown, error) {
+func shutdownMessage(b *apigen.ShutdownRequest) (model.Shutdown, error) {
 	var wrong wrongFields
-	n := coordination.Shutdown{
+	n := model.Shutdown{
 		Group:                wrong.group(b.Group),
 		InstanceID:           b.InstanceID,
-		Intent:               coordination.Intent(b.Intent),
+		Intent:               model.Intent(b.Intent),
 		InitiatedAt:          wrong.time("/initiated_at", b.InitiatedAt),
 		ExpectedCompletionAt: wrong.time("/expected_completion_at", b.ExpectedCompletionAt),
 		Subscriptions:        value(b.Subscriptions),

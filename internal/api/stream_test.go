@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // block is one block of a stream: its fields, comments under ":".
@@ -77,7 +77,7 @@ func (l *listener) next() block {
 }
 
 // event reads on to the next block with data.
-func (l *listener) event() (block, coordination.Event) {
+func (l *listener) event() (block, model.Event) {
 	l.t.Helper()
 	for {
 		b := l.next()
@@ -85,7 +85,7 @@ func (l *listener) event() (block, coordination.Event) {
 		if b["data"] == "" {
 			continue
 		}
-		var e coordination.Event
+		var e model.Event
 		require.NoError(l.t, json.Unmarshal([]byte(b["data"]), &e), b["data"])
 		return b, e
 	}
@@ -100,7 +100,7 @@ func TestStreamSendsWhatHappensNextAndOnlyThat(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.beat("before")
-	h.awaitEvent(coordination.EventPeerJoined)
+	h.awaitEvent(model.EventPeerJoined)
 	l := h.listen("?type=peer.*")
 	h.beat("after")
 	b, e := l.event()
@@ -135,9 +135,9 @@ func TestPageAndStreamTogetherMissNothing(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.beat("one")
-	h.awaitEvent(coordination.EventPeerJoined)
+	h.awaitEvent(model.EventPeerJoined)
 	var page struct {
-		Items []coordination.Event
+		Items []model.Event
 		Head  string
 	}
 	h.want(200, "GET", "/v1/events?type=peer.joined", nil).decode(t, &page)
@@ -166,7 +166,7 @@ func TestASilentStreamIsKeptAliveAndMovesItsPositionOn(t *testing.T) {
 	h := startWith(t, setup{api: func(o *Options) { o.StreamKeepAlive = 20 * time.Millisecond }})
 	l := h.listen("?type=orphan.*")
 	h.beat("hidden by the filter")
-	h.awaitEvent(coordination.EventPeerJoined)
+	h.awaitEvent(model.EventPeerJoined)
 	head := h.service.Head().String()
 	for {
 		b := l.next()

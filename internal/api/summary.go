@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -65,13 +65,13 @@ func groupSummary(g service.GroupSummary) apigen.GroupSummary {
 	}
 }
 
-func peerCounts(counts map[coordination.Status]int, overdue, stuck, flapping int) apigen.PeerCounts {
+func peerCounts(counts map[model.Status]int, overdue, stuck, flapping int) apigen.PeerCounts {
 	out := apigen.PeerCounts{
-		Healthy:    counts[coordination.StatusHealthy],
-		Stale:      counts[coordination.StatusStale],
-		Draining:   counts[coordination.StatusDraining],
-		Terminated: counts[coordination.StatusTerminated],
-		Unknown:    counts[coordination.StatusUnknown],
+		Healthy:    counts[model.StatusHealthy],
+		Stale:      counts[model.StatusStale],
+		Draining:   counts[model.StatusDraining],
+		Terminated: counts[model.StatusTerminated],
+		Unknown:    counts[model.StatusUnknown],
 		Overdue:    overdue,
 		Stuck:      stuck,
 		Flapping:   flapping,

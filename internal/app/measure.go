@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/webhook"
@@ -17,7 +17,7 @@ type serviceMetrics struct{ m *telemetry.Metrics }
 var _ service.Metrics = serviceMetrics{}
 
 // Heartbeat implements service.Metrics.
-func (s serviceMetrics) Heartbeat(outcome coordination.Outcome, entrance coordination.Entrance) {
+func (s serviceMetrics) Heartbeat(outcome model.Outcome, entrance model.Entrance) {
 	if outcome == "" {
 		outcome = "rejected"
 	}
@@ -25,7 +25,7 @@ func (s serviceMetrics) Heartbeat(outcome coordination.Outcome, entrance coordin
 }
 
 // Shutdown implements service.Metrics.
-func (s serviceMetrics) Shutdown(outcome coordination.Outcome) { s.m.ShutdownReceived(string(outcome)) }
+func (s serviceMetrics) Shutdown(outcome model.Outcome) { s.m.ShutdownReceived(string(outcome)) }
 
 // Claim implements service.Metrics: only what was granted is a claim.
 func (s serviceMetrics) Claim(result string) {
@@ -38,7 +38,7 @@ func (s serviceMetrics) Claim(result string) {
 func (s serviceMetrics) Acquire(result string) { s.m.ElectionAcquire(result) }
 
 // Event implements service.Metrics.
-func (s serviceMetrics) Event(t coordination.EventType) { s.m.EventRaised(string(t)) }
+func (s serviceMetrics) Event(t model.EventType) { s.m.EventRaised(string(t)) }
 
 // Commit implements service.Metrics.
 func (s serviceMetrics) Commit(d time.Duration, err error) {
@@ -172,7 +172,7 @@ func (p *parts) replicaCount() int {
 }
 
 func eventTypes() []string {
-	known := coordination.EventTypes()
+	known := model.EventTypes()
 	names := make([]string, len(known))
 	for i, t := range known {
 		names[i] = string(t)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/amqpbus"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -202,7 +202,7 @@ func Defaults() Options {
 		},
 		LogLevel:  slog.LevelInfo,
 		LogFormat: telemetry.LogFormatText,
-		AMQP:      AMQPOptions{Exchange: coordination.TopicPrefix},
+		AMQP:      AMQPOptions{Exchange: model.TopicPrefix},
 		Consul: ConsulOptions{
 			SessionTTL: 10 * time.Second, RenewInterval: 250 * time.Millisecond, TrustWindow: time.Second,
 			LockDelay: 1200 * time.Millisecond, CheckListen: "127.0.0.1:0",

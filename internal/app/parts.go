@@ -15,9 +15,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/certs"
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/login"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/replicas"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
@@ -216,20 +216,20 @@ func autoAssign(o *Options) map[string]service.AutoAssign {
 	for name, g := range o.Groups {
 		if g.AutoAssign != "" && g.AutoAssign != "off" {
 			groups[name] = service.AutoAssign{
-				Strategy: coordination.Strategy(g.AutoAssign), After: cmp.Or(g.AutoAssignAfter, defaultAutoAssignAfter),
+				Strategy: model.Strategy(g.AutoAssign), After: cmp.Or(g.AutoAssignAfter, defaultAutoAssignAfter),
 			}
 		}
 	}
 	return groups
 }
 
-func coreConfig(o *Options) coordination.Config {
-	c := coordination.DefaultConfig()
+func coreConfig(o *Options) model.Config {
+	c := model.DefaultConfig()
 	c.Default.HeartbeatTimeout, c.Default.StuckAfter = o.HeartbeatTimeout, o.StuckAfter
 	c.PeerRetention = o.PeerRetention
 	c.MaxPeers, c.MaxPeersPerGroup = o.Limits.Peers, cmp.Or(o.Limits.PeersPerGroup, max(1, o.Limits.Peers/2))
 	c.MaxElections = o.Limits.Elections
-	c.Groups = make(map[string]coordination.GroupSettings, len(o.Groups))
+	c.Groups = make(map[string]model.GroupSettings, len(o.Groups))
 	for name, g := range o.Groups {
 		settings := c.Default
 		if g.HeartbeatTimeout > 0 {
@@ -244,8 +244,8 @@ func coreConfig(o *Options) coordination.Config {
 	return c
 }
 
-func messageLimits(o *Options) coordination.Limits {
-	l := coordination.DefaultLimits()
+func messageLimits(o *Options) model.Limits {
+	l := model.DefaultLimits()
 	l.Subscriptions, l.Labels, l.MetadataBytes = o.Limits.Subscriptions, o.Limits.Labels, int(o.Limits.Metadata)
 	l.MaxDrain = o.MaxDrain
 	return l

@@ -13,7 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -251,8 +251,8 @@ const minAutoAssignAfter, maxAutoAssignAfter = time.Second, 24 * time.Hour
 
 func (v *validator) autoAssign(prefix string, g GroupOptions) {
 	switch g.AutoAssign {
-	case "", "off", string(coordination.StrategyLeastLoaded), string(coordination.StrategyRendezvous),
-		string(coordination.StrategySticky):
+	case "", "off", string(model.StrategyLeastLoaded), string(model.StrategyRendezvous),
+		string(model.StrategySticky):
 	default:
 		v.fault(prefix+".auto-assign", "%q is unknown, use off, least_loaded, rendezvous or sticky", g.AutoAssign)
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -23,7 +23,7 @@ type BusBackend struct {
 	Restore func(t *testing.T)
 	// Announce publishes a shutdown notification as a worker does. An engine that hands each notification to one
 	// replica may hand one to the replica that sent it, which passes over it.
-	Announce func(t *testing.T, n coordination.Shutdown)
+	Announce func(t *testing.T, n model.Shutdown)
 	// Within bounds what may take time (5 s).
 	Within time.Duration
 }
@@ -181,7 +181,7 @@ func aRefusedMessageDoesNotStopTheConsuming(t *testing.T, b BusBackend) {
 		if (call.heartbeat != nil && call.heartbeat.InstanceID == "bad") ||
 			(call.shutdown != nil && call.shutdown.InstanceID == "bad") ||
 			(call.assignment != nil && call.assignment.TargetInstanceID == "bad") {
-			return fmt.Errorf("refused: %w", coordination.ErrInvalid)
+			return fmt.Errorf("refused: %w", model.ErrInvalid)
 		}
 		return nil
 	}

@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // received is one call of a receiver.
 type received struct {
-	heartbeat  *coordination.Heartbeat
-	shutdown   *coordination.Shutdown
-	assignment *coordination.Assignment
+	heartbeat  *model.Heartbeat
+	shutdown   *model.Shutdown
+	assignment *model.Assignment
 }
 
 // receiver records calls. refuse, when set, decides about each first.
@@ -41,15 +41,15 @@ func (r *receiver) take(call received) error {
 	return nil
 }
 
-func (r *receiver) ReceiveHeartbeat(_ context.Context, hb coordination.Heartbeat) error {
+func (r *receiver) ReceiveHeartbeat(_ context.Context, hb model.Heartbeat) error {
 	return r.take(received{heartbeat: &hb})
 }
 
-func (r *receiver) ReceiveShutdown(_ context.Context, n coordination.Shutdown) error {
+func (r *receiver) ReceiveShutdown(_ context.Context, n model.Shutdown) error {
 	return r.take(received{shutdown: &n})
 }
 
-func (r *receiver) ReceiveAssignment(_ context.Context, a coordination.Assignment) error {
+func (r *receiver) ReceiveAssignment(_ context.Context, a model.Assignment) error {
 	return r.take(received{assignment: &a})
 }
 
@@ -80,37 +80,37 @@ func consume(t *testing.T, b BusBackend, identity string, refuse func(received) 
 	return r
 }
 
-func heartbeat(id string, n int64) coordination.Heartbeat {
-	return coordination.Heartbeat{
-		Group: coordination.DefaultGroup, InstanceID: id, Timestamp: time.Unix(1_700_000_000+n, 123_456_000).UTC(),
+func heartbeat(id string, n int64) model.Heartbeat {
+	return model.Heartbeat{
+		Group: model.DefaultGroup, InstanceID: id, Timestamp: time.Unix(1_700_000_000+n, 123_456_000).UTC(),
 		Subscriptions: []string{"orders"}, HasSubscriptions: true, InFlightCount: n, HasInFlight: true,
 	}
 }
 
-func shutdown(id string, n int64) coordination.Shutdown {
+func shutdown(id string, n int64) model.Shutdown {
 	at := time.Unix(1_700_000_000, 0).UTC()
-	return coordination.Shutdown{
-		Group: coordination.DefaultGroup, InstanceID: id, Intent: coordination.IntentPreemption,
+	return model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: id, Intent: model.IntentPreemption,
 		InitiatedAt: at, ExpectedCompletionAt: at.Add(30 * time.Second),
 		Subscriptions: []string{"orders"}, HasSubscriptions: true, InFlightCount: n,
 	}
 }
 
-func assignment(target string) coordination.Assignment {
-	return coordination.Assignment{
-		Group: coordination.DefaultGroup, TargetInstanceID: target, Subscriptions: []string{"orders", "billing"},
+func assignment(target string) model.Assignment {
+	return model.Assignment{
+		Group: model.DefaultGroup, TargetInstanceID: target, Subscriptions: []string{"orders", "billing"},
 		SourceInstanceID: "gone", AssignedAt: time.Unix(1_700_000_000, 0).UTC(), Priority: 3,
 	}
 }
 
-func publishShutdown(t *testing.T, bus service.Bus, n coordination.Shutdown) {
+func publishShutdown(t *testing.T, bus service.Bus, n model.Shutdown) {
 	t.Helper()
 	if err := bus.PublishShutdown(t.Context(), n); err != nil {
 		t.Fatalf("publish shutdown: %v", err)
 	}
 }
 
-func publishAssignment(t *testing.T, bus service.Bus, a coordination.Assignment) {
+func publishAssignment(t *testing.T, bus service.Bus, a model.Assignment) {
 	t.Helper()
 	if err := bus.PublishAssignment(t.Context(), a); err != nil {
 		t.Fatalf("publish assignment: %v", err)

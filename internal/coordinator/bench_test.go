@@ -10,16 +10,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // beat is a heartbeat of worker i, which runs three subscriptions of its own.
-func beat(i int) coordination.Heartbeat {
-	h := coordination.Heartbeat{
+func beat(i int) model.Heartbeat {
+	h := model.Heartbeat{
 		Group: fmt.Sprint("group-", i%100), InstanceID: fmt.Sprintf("worker-%06d", i), Incarnation: "1",
 	}
 	for j := range 3 {
@@ -29,7 +29,7 @@ func beat(i int) coordination.Heartbeat {
 }
 
 // competing is a heartbeat of worker i, which runs what all the others run as well.
-func competing(i int) coordination.Heartbeat {
+func competing(i int) model.Heartbeat {
 	h := beat(i)
 	h.Group, h.Subscriptions = "shared", []string{"a", "b", "c"}
 	return h
@@ -69,11 +69,11 @@ func leader(b testing.TB) (c *Coordinator, now *time.Time) {
 	require.NoError(b, err)
 	b.Cleanup(func() { require.NoError(b, store.Close()) })
 	now = new(time.Now())
-	config := coordination.DefaultConfig()
+	config := model.DefaultConfig()
 	config.MaxPeersPerGroup = config.MaxPeers
 	c = New(Options{
 		Store: roomy{store, b}, Elector: alone{}, Rules: rules.Rules{Config: config},
-		Limits: coordination.DefaultLimits(), Now: func() time.Time { return *now },
+		Limits: model.DefaultLimits(), Now: func() time.Time { return *now },
 		Patience: time.Minute, // only a broken store lets it run out
 	})
 	_, err = c.Begin(b.Context(), "first")
@@ -82,7 +82,7 @@ func leader(b testing.TB) (c *Coordinator, now *time.Time) {
 }
 
 // fleet is a leader with so many peers that send such heartbeats.
-func fleet(b testing.TB, peers int, beat func(int) coordination.Heartbeat) (c *Coordinator, now *time.Time) {
+func fleet(b testing.TB, peers int, beat func(int) model.Heartbeat) (c *Coordinator, now *time.Time) {
 	b.Helper()
 	c, now = leader(b)
 	// All at once, as they would come: an entry takes what waits.
@@ -122,7 +122,7 @@ func BenchmarkKnownHeartbeat(b *testing.B) {
 	const peers = 100_000
 	c, _ := fleet(b, peers, beat)
 	after := heap()
-	beats := make([]coordination.Heartbeat, 1000)
+	beats := make([]model.Heartbeat, 1000)
 	for i := range beats {
 		beats[i] = beat(i * peers / len(beats))
 	}
@@ -142,7 +142,7 @@ func BenchmarkMassEvent(b *testing.B) {
 	b.Run("competing", func(b *testing.B) { vanish(b, competing) })
 }
 
-func vanish(b *testing.B, beat func(int) coordination.Heartbeat) {
+func vanish(b *testing.B, beat func(int) model.Heartbeat) {
 	b.Helper()
 	const peers = 10_000
 	for b.Loop() {
@@ -153,7 +153,7 @@ func vanish(b *testing.B, beat func(int) coordination.Heartbeat) {
 			c.Look()
 		}
 		b.StartTimer()
-		for c.View().Peers.Count(coordination.StatusStale) < peers {
+		for c.View().Peers.Count(model.StatusStale) < peers {
 			if err := c.Turn(b.Context()); err != nil {
 				b.Fatal(err)
 			}

@@ -5,22 +5,22 @@ import (
 	"context"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 var _ service.Receiver = (*Coordinator)(nil)
 
 // ReceiveHeartbeat takes in one that a worker published.
-func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb coordination.Heartbeat) error {
-	_, err := c.beat(ctx, hb, coordination.EntranceBus)
+func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error {
+	_, err := c.beat(ctx, hb, model.EntranceBus)
 	return err
 }
 
 // ReceiveShutdown takes in a notification that a worker published: it is durable, and may be acknowledged, after nil.
-func (c *Coordinator) ReceiveShutdown(ctx context.Context, n coordination.Shutdown) error {
-	n.Group = cmp.Or(n.Group, coordination.DefaultGroup)
-	n.Subscriptions = coordination.FoldDuplicates(n.Subscriptions)
+func (c *Coordinator) ReceiveShutdown(ctx context.Context, n model.Shutdown) error {
+	n.Group = cmp.Or(n.Group, model.DefaultGroup)
+	n.Subscriptions = model.FoldDuplicates(n.Subscriptions)
 	if err := c.opts.Limits.CheckShutdownFromBus(&n); err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (c *Coordinator) ReceiveShutdown(ctx context.Context, n coordination.Shutdo
 }
 
 // ReceiveAssignment hears of one that somebody else published: it is between its sender and its target.
-func (c *Coordinator) ReceiveAssignment(_ context.Context, a coordination.Assignment) error {
+func (c *Coordinator) ReceiveAssignment(_ context.Context, a model.Assignment) error {
 	c.opts.Logger.Debug("assignment heard", "group", a.Group, "target_instance_id", a.TargetInstanceID,
 		"source_instance_id", a.SourceInstanceID)
 	return nil

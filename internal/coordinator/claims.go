@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -35,14 +35,14 @@ func (c *Coordinator) watchedClaim(v *state.State, r *state.Claim) service.Claim
 func (c *Coordinator) Claim(
 	ctx context.Context, r service.ClaimRequest,
 ) (claim service.Claim, created bool, err error) {
-	r.Group = cmp.Or(r.Group, coordination.DefaultGroup)
+	r.Group = cmp.Or(r.Group, model.DefaultGroup)
 	if err := c.checkIDs(id{"/subscription", r.Subscription}, id{"/instance_id", r.InstanceID},
 		id{"/group", r.Group}); err != nil {
 		return claim, false, err
 	}
 	done, err := do(ctx, c, r.Group, func(d *state.Draft) (made[service.Claim], error) {
 		given, is, refused := c.rules.Claim(d,
-			coordination.SubscriptionKey{Group: r.Group, Subscription: r.Subscription}, r.InstanceID)
+			model.SubscriptionKey{Group: r.Group, Subscription: r.Subscription}, r.InstanceID)
 		if refused != nil {
 			return made[service.Claim]{}, refused
 		}
@@ -68,9 +68,9 @@ type id struct{ pointer, value string }
 
 // checkIDs names all that are wrong.
 func (c *Coordinator) checkIDs(ids ...id) error {
-	all := &coordination.InvalidError{}
+	all := &model.InvalidError{}
 	for _, i := range ids {
-		var wrong *coordination.InvalidError
+		var wrong *model.InvalidError
 		if errors.As(c.opts.Limits.CheckID(i.pointer, i.value), &wrong) {
 			all.Fields = append(all.Fields, wrong.Fields...)
 		}
@@ -90,7 +90,7 @@ func (c *Coordinator) ReleaseClaim(ctx context.Context, id string) (service.Clai
 	return do(ctx, c, lane, func(d *state.Draft) (claim service.Claim, refused error) {
 		r := d.Claims.ByID(id)
 		if r == nil {
-			return claim, coordination.NotFound("claim", id)
+			return claim, model.NotFound("claim", id)
 		}
 		if r, refused = c.rules.Release(d, r.Name(), id); refused != nil {
 			return claim, refused
@@ -105,7 +105,7 @@ func (c *Coordinator) ClaimByID(id string) (service.Claim, error) {
 	if r := v.Claims.ByID(id); r != nil {
 		return c.claim(v, r), nil
 	}
-	return service.Claim{}, coordination.NotFound("claim", id)
+	return service.Claim{}, model.NotFound("claim", id)
 }
 
 // Claims pages claims, newest first.
@@ -152,7 +152,7 @@ func (c *Coordinator) AwaitClaims(ctx context.Context, q service.ClaimQuery) (se
 // activeClaims are those that match a query.
 func activeClaims(v *state.State, q *service.ClaimQuery) (claims []*state.Claim) {
 	scope := state.Narrowest(q.Group, q.InstanceID, q.Subscription)
-	for _, r := range v.Claims.Newest(scope, coordination.ClaimActive).From("") {
+	for _, r := range v.Claims.Newest(scope, model.ClaimActive).From("") {
 		if matchesClaim(q, r) {
 			claims = append(claims, r)
 		}
@@ -175,9 +175,9 @@ func assignment(r *state.Assignment) service.Assignment {
 }
 
 // Assign addresses subscriptions to one peer; it is durable when it returns.
-func (c *Coordinator) Assign(ctx context.Context, a coordination.Assignment) (service.Assignment, error) {
-	a.Group = cmp.Or(a.Group, coordination.DefaultGroup)
-	a.Subscriptions = coordination.FoldDuplicates(a.Subscriptions)
+func (c *Coordinator) Assign(ctx context.Context, a model.Assignment) (service.Assignment, error) {
+	a.Group = cmp.Or(a.Group, model.DefaultGroup)
+	a.Subscriptions = model.FoldDuplicates(a.Subscriptions)
 	if err := c.opts.Limits.CheckAssignment(&a); err != nil {
 		return service.Assignment{}, err
 	}
@@ -216,7 +216,7 @@ func (c *Coordinator) AssignmentByID(id string) (service.Assignment, error) {
 	if r := c.View().Assignments.Get(id); r != nil {
 		return assignment(r), nil
 	}
-	return service.Assignment{}, coordination.NotFound("assignment", id)
+	return service.Assignment{}, model.NotFound("assignment", id)
 }
 
 // Assignments pages assignments, newest first.

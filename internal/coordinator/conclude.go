@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -12,7 +12,7 @@ import (
 // wait for.
 func (c *Coordinator) follow(name string, p *state.Peer) {
 	c.term.peers.Store(name, p)
-	if p.Status == coordination.StatusHealthy || p.Status == coordination.StatusTerminated && !p.Quiet {
+	if p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.Quiet {
 		c.presence.Expect(name, c.rules.Timeout(p.Group))
 	}
 }
@@ -27,7 +27,7 @@ func (c *Coordinator) expect(d *state.Draft) {
 			c.presence.Leave(name)
 			c.progress.Leave(name)
 			continue
-		case p.Status == coordination.StatusTerminated && p.Since.Equal(d.Now):
+		case p.Status == model.StatusTerminated && p.Since.Equal(d.Now):
 			c.presence.Restart(name)
 		}
 		c.follow(name, p)
@@ -59,7 +59,7 @@ func (c *Coordinator) expect(d *state.Draft) {
 // conclude is what time, silence and the commands before led to.
 func (c *Coordinator) conclude(d *state.Draft) {
 	if c.term.announced < d.Epoch {
-		d.Emit(coordination.EventLeaderChanged, coordination.EventData{
+		d.Emit(model.EventLeaderChanged, model.EventData{
 			Identity: c.opts.Elector.Identity(), PreviousIdentity: lastLeader(&d.State),
 		})
 		c.term.announced = d.Epoch

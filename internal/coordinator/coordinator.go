@@ -12,8 +12,8 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
@@ -256,7 +256,7 @@ func (c *Coordinator) publish(ctx context.Context) {
 	for {
 		select {
 		case a := <-c.assigned:
-			err := c.opts.Bus.PublishAssignment(ctx, coordination.Assignment{
+			err := c.opts.Bus.PublishAssignment(ctx, model.Assignment{
 				ID: a.ID, Group: a.Group, TargetInstanceID: a.Target, Subscriptions: a.Subscriptions,
 				SourceInstanceID: a.Source, AssignedAt: a.AssignedAt, Priority: a.Priority,
 			})

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -22,8 +22,8 @@ func orphaning(t *testing.T, c *Coordinator, group string, n int) {
 	for i := range subs {
 		subs[i] = fmt.Sprint("subscription-", i)
 	}
-	_, err := c.Shutdown(t.Context(), coordination.Shutdown{
-		Group: group, InstanceID: "a", Intent: coordination.IntentGraceful, Subscriptions: subs, HasSubscriptions: true,
+	_, err := c.Shutdown(t.Context(), model.Shutdown{
+		Group: group, InstanceID: "a", Intent: model.IntentGraceful, Subscriptions: subs, HasSubscriptions: true,
 	})
 	require.NoError(t, err)
 }
@@ -41,8 +41,8 @@ func TestAfterDoesNotDecodeEvents(t *testing.T) {
 // dismiss ends a peer that serves the subscription of its name, and dismisses the orphan.
 func dismiss(t *testing.T, c *Coordinator, id string) error {
 	t.Helper()
-	_, ended := c.Shutdown(t.Context(), coordination.Shutdown{
-		Group: "ended", InstanceID: id, Intent: coordination.IntentGraceful, HasSubscriptions: true,
+	_, ended := c.Shutdown(t.Context(), model.Shutdown{
+		Group: "ended", InstanceID: id, Intent: model.IntentGraceful, HasSubscriptions: true,
 		Subscriptions: []string{id}, Finished: true,
 	})
 	left, err := c.Orphans(service.OrphanQuery{Group: "ended", InstanceID: id})
@@ -63,19 +63,19 @@ func crowded(t *testing.T, n int) *Coordinator {
 	for i := range n {
 		all.Go(func() error {
 			id, ctx := strconv.Itoa(i), t.Context()
-			_, joined := c.Heartbeat(ctx, coordination.Heartbeat{
+			_, joined := c.Heartbeat(ctx, model.Heartbeat{
 				Group: "g", InstanceID: id, Subscriptions: []string{"all"}, Labels: map[string]string{"version": "1"},
 			})
-			_, alone := c.Heartbeat(ctx, coordination.Heartbeat{Group: id, InstanceID: id})
-			_, left := c.Shutdown(ctx, coordination.Shutdown{
-				Group: "g", InstanceID: "old" + id, Intent: coordination.IntentGraceful, HasSubscriptions: true,
+			_, alone := c.Heartbeat(ctx, model.Heartbeat{Group: id, InstanceID: id})
+			_, left := c.Shutdown(ctx, model.Shutdown{
+				Group: "g", InstanceID: "old" + id, Intent: model.IntentGraceful, HasSubscriptions: true,
 				Subscriptions: []string{"all", "claimed" + id, "free" + id},
 			})
 			_, _, claimed := c.Claim(ctx, service.ClaimRequest{
 				Group: "g", Subscription: "claimed" + id,
 				InstanceID: id,
 			})
-			_, assigned := c.Assign(ctx, coordination.Assignment{
+			_, assigned := c.Assign(ctx, model.Assignment{
 				Group: "g", TargetInstanceID: id, Subscriptions: []string{"free" + id},
 			})
 			return errors.Join(joined, alone, left, claimed, assigned, dismiss(t, c, id))

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -16,9 +16,9 @@ import (
 const defaultDrain = 30 * time.Second
 
 // Shutdown takes a notification in that came over HTTP; it is durable when it returns.
-func (c *Coordinator) Shutdown(ctx context.Context, n coordination.Shutdown) (service.ShutdownReply, error) {
-	n.Group = cmp.Or(n.Group, coordination.DefaultGroup)
-	n.Subscriptions = coordination.FoldDuplicates(n.Subscriptions)
+func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (service.ShutdownReply, error) {
+	n.Group = cmp.Or(n.Group, model.DefaultGroup)
+	n.Subscriptions = model.FoldDuplicates(n.Subscriptions)
 	if n.Finished && n.ExpectedCompletionAt.IsZero() {
 		n.HasDrainTimeout = true
 	}
@@ -29,7 +29,7 @@ func (c *Coordinator) Shutdown(ctx context.Context, n coordination.Shutdown) (se
 		return service.ShutdownReply{}, err
 	}
 	reply, err := c.announce(ctx, &n)
-	if err != nil || reply.Outcome == coordination.OutcomeIgnoredStale {
+	if err != nil || reply.Outcome == model.OutcomeIgnoredStale {
 		return reply, err
 	}
 	known := &reply.Notification // what arrival and the peer's heartbeats added: others who hear of it know neither
@@ -48,9 +48,9 @@ func (c *Coordinator) Shutdown(ctx context.Context, n coordination.Shutdown) (se
 }
 
 // announce is the one way in for shutdown notifications.
-func (c *Coordinator) announce(ctx context.Context, n *coordination.Shutdown) (reply service.ShutdownReply, err error) {
+func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply service.ShutdownReply, err error) {
 	type result struct {
-		outcome coordination.Outcome
+		outcome model.Outcome
 		peer    *state.Peer
 	}
 	name := state.Name(n.Group, n.InstanceID)
@@ -68,7 +68,7 @@ func (c *Coordinator) announce(ctx context.Context, n *coordination.Shutdown) (r
 	}
 	c.opts.Metrics.Shutdown(done.outcome)
 	p, now := done.peer, c.opts.Now()
-	reply.Outcome, reply.Status = done.outcome, coordination.StatusUnknown
+	reply.Outcome, reply.Status = done.outcome, model.StatusUnknown
 	if p != nil {
 		reply.Status = p.Status
 	}
@@ -86,7 +86,7 @@ func (c *Coordinator) announce(ctx context.Context, n *coordination.Shutdown) (r
 			Incarnation: n.Incarnation,
 		}
 	}
-	if reply.Status == coordination.StatusDraining {
+	if reply.Status == model.StatusDraining {
 		reply.TimeRemaining = max(reply.Notification.Deadline.Sub(now), 0)
 	}
 	c.opts.Logger.Info("shutdown notification", "group", n.Group, "instance_id", n.InstanceID, "intent", n.Intent,
@@ -106,7 +106,7 @@ func shutdown(p *state.Peer) *service.ShutdownView {
 }
 
 // CancelDrain takes a drain back that is not over.
-func (c *Coordinator) CancelDrain(ctx context.Context, k coordination.PeerKey) (service.Peer, error) {
+func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (service.Peer, error) {
 	if err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		return c.rules.Cancel(d, state.Name(k.Group, k.InstanceID))
 	}); err != nil {
@@ -117,10 +117,10 @@ func (c *Coordinator) CancelDrain(ctx context.Context, k coordination.PeerKey) (
 }
 
 // RemovePeer forgets a peer at once.
-func (c *Coordinator) RemovePeer(ctx context.Context, k coordination.PeerKey) error {
+func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
 	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		if !c.rules.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
-			return coordination.NotFound("peer", k.Group+"/"+k.InstanceID)
+			return model.NotFound("peer", k.Group+"/"+k.InstanceID)
 		}
 		return nil
 	})
@@ -142,13 +142,13 @@ func checkReason(reason string) error {
 
 // RequestDrain asks a peer to drain; created is false when it is asked already.
 func (c *Coordinator) RequestDrain(
-	ctx context.Context, k coordination.PeerKey, reason string,
+	ctx context.Context, k model.PeerKey, reason string,
 ) (asked service.Directive, created bool, err error) {
 	if err := checkReason(reason); err != nil {
 		return asked, false, err
 	}
 	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Directive], error) {
-		ask, is, refused := c.rules.Ask(d, coordination.DirectiveKey{PeerKey: k, Type: coordination.DirectiveDrain},
+		ask, is, refused := c.rules.Ask(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain},
 			reason)
 		return made[*state.Directive]{ask, is}, refused
 	})
@@ -163,9 +163,9 @@ func (c *Coordinator) RequestDrain(
 }
 
 // WithdrawDrain takes back that a peer was asked to drain.
-func (c *Coordinator) WithdrawDrain(ctx context.Context, k coordination.PeerKey) error {
+func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error {
 	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
-		return c.rules.Withdraw(d, coordination.DirectiveKey{PeerKey: k, Type: coordination.DirectiveDrain})
+		return c.rules.Withdraw(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
 	})
 	if err == nil {
 		c.opts.Logger.Info("request to drain withdrawn", "group", k.Group, "instance_id", k.InstanceID)

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -32,29 +32,29 @@ func (c *Coordinator) election(r *state.Election) service.Election {
 	return e
 }
 
-func inGroup(k coordination.ElectionKey) coordination.ElectionKey {
-	k.Group = cmp.Or(k.Group, coordination.DefaultGroup)
+func inGroup(k model.ElectionKey) model.ElectionKey {
+	k.Group = cmp.Or(k.Group, model.DefaultGroup)
 	return k
 }
 
 // ElectionOf is the election that a call is about.
-func (c *Coordinator) ElectionOf(t service.Term) coordination.ElectionKey {
+func (c *Coordinator) ElectionOf(t service.Term) model.ElectionKey {
 	return electionOf(c.View(), &t)
 }
 
-func electionOf(v *state.State, t *service.Term) coordination.ElectionKey {
-	k := inGroup(coordination.ElectionKey{Group: t.Group, Name: t.Name})
+func electionOf(v *state.State, t *service.Term) model.ElectionKey {
+	k := inGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
 	if t.GroupInBody {
 		return rules.ElectionOf(v, k, t.Identity, t.Epoch)
 	}
 	return k
 }
 
-func (c *Coordinator) checkTerm(t *service.Term, more ...coordination.FieldError) error {
-	k := inGroup(coordination.ElectionKey{Group: t.Group, Name: t.Name})
-	var wrong *coordination.InvalidError
+func (c *Coordinator) checkTerm(t *service.Term, more ...model.FieldError) error {
+	k := inGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
+	var wrong *model.InvalidError
 	if !errors.As(c.checkIDs(id{"/group", k.Group}, id{"/name", k.Name}, id{"/identity", t.Identity}), &wrong) {
-		wrong = &coordination.InvalidError{}
+		wrong = &model.InvalidError{}
 	}
 	if wrong.Fields = append(wrong.Fields, more...); len(wrong.Fields) > 0 {
 		return wrong
@@ -67,9 +67,9 @@ func (c *Coordinator) AcquireElection(
 	ctx context.Context, r service.AcquireRequest,
 ) (e service.Election, won bool, err error) {
 	t := service.Term{Group: r.Group, Name: r.Name, Identity: r.Identity, GroupInBody: r.GroupInBody}
-	var more []coordination.FieldError
+	var more []model.FieldError
 	if r.TTL < minElectionTTL || r.TTL > maxElectionTTL {
-		more = append(more, coordination.FieldError{
+		more = append(more, model.FieldError{
 			Pointer: "/ttl_seconds",
 			Detail: fmt.Sprintf("is %v; it must be from %v to %v", r.TTL.Seconds(), minElectionTTL.Seconds(),
 				maxElectionTTL.Seconds()),
@@ -107,9 +107,9 @@ func (c *Coordinator) AcquireElection(
 
 // RenewElection extends the holder's lease by its full length.
 func (c *Coordinator) RenewElection(ctx context.Context, t service.Term) (service.Election, error) {
-	var more []coordination.FieldError
+	var more []model.FieldError
 	if t.Epoch == 0 {
-		more = append(more, coordination.FieldError{
+		more = append(more, model.FieldError{
 			Pointer: "/epoch", Detail: "is 0; a renewal needs the epoch that acquire answered, at least 1",
 		})
 	}
@@ -158,17 +158,17 @@ func (c *Coordinator) ReleaseElection(ctx context.Context, t service.Term) (serv
 }
 
 // Election reads one election.
-func (c *Coordinator) Election(k coordination.ElectionKey) (service.Election, error) {
+func (c *Coordinator) Election(k model.ElectionKey) (service.Election, error) {
 	k = inGroup(k)
 	if r := c.View().Elections.Get(state.Name(k.Group, k.Name)); r != nil {
 		return c.election(r), nil
 	}
-	return service.Election{}, coordination.NotFound("election", k.Group+"/"+k.Name)
+	return service.Election{}, model.NotFound("election", k.Group+"/"+k.Name)
 }
 
 // AwaitElection waits until the election's version is another than known, or than at the beginning when that is "".
 func (c *Coordinator) AwaitElection(
-	ctx context.Context, k coordination.ElectionKey, known string,
+	ctx context.Context, k model.ElectionKey, known string,
 ) (service.Election, error) {
 	for {
 		changed := c.signals.elections.on(state.Name(inGroup(k).Group, k.Name))

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
@@ -17,8 +17,8 @@ import (
 func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{
-			Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: coordination.DefaultConfig()},
-			Limits: coordination.DefaultLimits(),
+			Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
+			Limits: model.DefaultLimits(),
 		})
 		_, err := c.Begin(t.Context(), "term")
 		require.NoError(t, err)
@@ -41,7 +41,7 @@ func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		_, won = acquire("b")
 		assert.False(t, won, "the lease runs")
 		time.Sleep(3 * look)
-		ended, err := c.Election(coordination.ElectionKey{Name: "e"})
+		ended, err := c.Election(model.ElectionKey{Name: "e"})
 		require.NoError(t, err)
 		assert.Equal(t, renewed.RenewedAt, ended.RenewedAt)
 		second, won := acquire("b")
@@ -49,7 +49,7 @@ func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		assert.Greater(t, second.Epoch, first.Epoch)
 		assert.False(t, c.renew(read), "a renewal that read the term before it ended")
 		_, err = c.RenewElection(t.Context(), term)
-		require.ErrorIs(t, err, coordination.ErrNotHolder)
+		require.ErrorIs(t, err, model.ErrNotHolder)
 	})
 }
 

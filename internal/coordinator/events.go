@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -39,8 +39,8 @@ func entry(at service.Position, e *state.Event) service.JournalEntry {
 
 // undecoded is entry with only the fields that events are filtered by. Every stream reads every event.
 func undecoded(at service.Position, e *state.Event) service.JournalEntry {
-	return service.JournalEntry{Position: at, Raw: e.JSON, Event: coordination.Event{
-		Type: e.Type, Data: coordination.EventData{Group: e.Group, InstanceID: e.InstanceID},
+	return service.JournalEntry{Position: at, Raw: e.JSON, Event: model.Event{
+		Type: e.Type, Data: model.EventData{Group: e.Group, InstanceID: e.InstanceID},
 	}}
 }
 
@@ -191,7 +191,7 @@ func (c *Coordinator) RecordAttempt(ctx context.Context, s *rules.Sent) (*state.
 func lastLeader(v *state.State) (identity string) {
 	var last *state.Event
 	for _, e := range eventsAfter(v, service.Position{}) {
-		if e.Type == coordination.EventLeaderChanged {
+		if e.Type == model.EventLeaderChanged {
 			last = e
 		}
 	}

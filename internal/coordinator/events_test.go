@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
@@ -27,13 +27,13 @@ func TestAfterReportsAGapForAnEventThatARestoreLost(t *testing.T) {
 			require.NoError(t, err)
 			t.Cleanup(func() { assert.NoError(t, store.Close()) })
 			c := New(Options{
-				Store: store, Elector: alone{}, Rules: rules.Rules{Config: coordination.DefaultConfig()},
-				Limits: coordination.DefaultLimits(), Patience: time.Minute,
+				Store: store, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
+				Limits: model.DefaultLimits(), Patience: time.Minute,
 			})
 			_, err = c.Begin(t.Context(), id)
 			require.NoError(t, err)
 			lead(t, c)
-			_, err = c.Heartbeat(t.Context(), coordination.Heartbeat{InstanceID: id})
+			_, err = c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: id})
 			require.NoError(t, err)
 			head = c.Head()
 			_, resumed = c.After(t.Context(), from, service.EventQuery{}, 1)
@@ -70,7 +70,7 @@ func TestAfterReportsNoGapWhenOtherGroupsReplaceTheJournal(t *testing.T) {
 		}
 		synctest.Wait()
 		for i, group := range append(slices.Repeat([]string{"busy"}, 500), "last") {
-			_, err := c.Heartbeat(ctx, coordination.Heartbeat{Group: group, InstanceID: strconv.Itoa(i)})
+			_, err := c.Heartbeat(ctx, model.Heartbeat{Group: group, InstanceID: strconv.Itoa(i)})
 			require.NoError(t, err)
 		}
 		streams.Wait()
@@ -80,7 +80,7 @@ func TestAfterReportsNoGapWhenOtherGroupsReplaceTheJournal(t *testing.T) {
 func TestEventsSearchesValuesAndNotKeys(t *testing.T) {
 	t.Parallel()
 	c := inMemory(t, Options{})
-	_, err := c.Heartbeat(t.Context(), coordination.Heartbeat{Group: "type", InstanceID: "a"})
+	_, err := c.Heartbeat(t.Context(), model.Heartbeat{Group: "type", InstanceID: "a"})
 	require.NoError(t, err)
 	for search, want := range map[string]int{"data": 0, "type": 1} {
 		found, err := c.Events(service.EventQuery{Q: search})

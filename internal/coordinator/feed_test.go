@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
@@ -22,7 +22,7 @@ func TestANewLeaderSaysWhoLedBefore(t *testing.T) {
 		_, err := c.Begin(t.Context(), "next")
 		require.NoError(t, err)
 	}
-	list, err := c.Events(service.EventQuery{Types: []string{string(coordination.EventLeaderChanged)}})
+	list, err := c.Events(service.EventQuery{Types: []string{string(model.EventLeaderChanged)}})
 	require.NoError(t, err)
 	require.Len(t, list.Items, 2)
 	assert.Equal(t, "alone", list.Items[0].Event.Data.PreviousIdentity)
@@ -31,10 +31,10 @@ func TestANewLeaderSaysWhoLedBefore(t *testing.T) {
 
 func TestWhatIsDueIsToldWithinMilliseconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		config := coordination.DefaultConfig()
+		config := model.DefaultConfig()
 		c := New(Options{
 			Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: config},
-			Limits: coordination.DefaultLimits(),
+			Limits: model.DefaultLimits(),
 		})
 		_, err := c.Begin(t.Context(), "term")
 		require.NoError(t, err)
@@ -42,18 +42,18 @@ func TestWhatIsDueIsToldWithinMilliseconds(t *testing.T) {
 		time.Sleep(177 * time.Millisecond) // the clock was looked at
 		began := time.Now()
 		for _, id := range []string{"silent", "leaver"} {
-			_, err = c.Heartbeat(t.Context(), coordination.Heartbeat{InstanceID: id, InFlightCount: 1})
+			_, err = c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: id, InFlightCount: 1})
 			require.NoError(t, err)
 		}
 		const drain = 1234 * time.Millisecond
-		_, err = c.Shutdown(t.Context(), coordination.Shutdown{
-			InstanceID: "leaver", Intent: coordination.IntentGraceful, DrainTimeout: drain, HasDrainTimeout: true,
+		_, err = c.Shutdown(t.Context(), model.Shutdown{
+			InstanceID: "leaver", Intent: model.IntentGraceful, DrainTimeout: drain, HasDrainTimeout: true,
 			ReceivedAt: began,
 		})
 		require.NoError(t, err)
 		time.Sleep(2 * config.Default.HeartbeatTimeout)
-		for kind, after := range map[coordination.EventType]time.Duration{
-			coordination.EventPeerTerminated: drain, coordination.EventPeerStale: config.Default.HeartbeatTimeout,
+		for kind, after := range map[model.EventType]time.Duration{
+			model.EventPeerTerminated: drain, model.EventPeerStale: config.Default.HeartbeatTimeout,
 		} {
 			list, err := c.Events(service.EventQuery{Types: []string{string(kind)}})
 			require.NoError(t, err)
@@ -68,8 +68,8 @@ func TestWhatIsDueIsToldWithinMilliseconds(t *testing.T) {
 func TestARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{
-			Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: coordination.DefaultConfig()},
-			Limits: coordination.DefaultLimits(),
+			Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
+			Limits: model.DefaultLimits(),
 		})
 		_, err := c.Begin(t.Context(), "term")
 		require.NoError(t, err)
@@ -86,13 +86,13 @@ func TestARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
 		}{
 			{
 				"peers", func() error {
-					_, err := c.Heartbeat(t.Context(), coordination.Heartbeat{InstanceID: "a"})
+					_, err := c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "a"})
 					return err
 				},
 			},
 			{
 				"peers", func() error {
-					_, err := c.Heartbeat(t.Context(), coordination.Heartbeat{InstanceID: "a"})
+					_, err := c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "a"})
 					return err
 				},
 			},
@@ -107,7 +107,7 @@ func TestARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
 				return err
 			}},
 			{"assignments", func() error {
-				_, err := c.Assign(t.Context(), coordination.Assignment{
+				_, err := c.Assign(t.Context(), model.Assignment{
 					TargetInstanceID: "a", Subscriptions: []string{"s"},
 				})
 				return err

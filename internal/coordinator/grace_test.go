@@ -7,16 +7,16 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 func TestGraceUntilEndsWithTheShortestTimeoutOfAnyGroup(t *testing.T) {
 	t.Parallel()
-	c, now := fleet(t, 1, func(int) coordination.Heartbeat {
-		return coordination.Heartbeat{Group: "quick", InstanceID: "a", Subscriptions: []string{"s"}}
+	c, now := fleet(t, 1, func(int) model.Heartbeat {
+		return model.Heartbeat{Group: "quick", InstanceID: "a", Subscriptions: []string{"s"}}
 	})
-	c.rules.Groups = map[string]coordination.GroupSettings{"quick": {HeartbeatTimeout: time.Second}}
+	c.rules.Groups = map[string]model.GroupSettings{"quick": {HeartbeatTimeout: time.Second}}
 	_, err := c.Begin(t.Context(), "next term")
 	require.NoError(t, err)
 	assert.WithinDuration(t, now.Add(time.Second), c.Summary().GraceUntil, 0)
@@ -27,5 +27,5 @@ func TestGraceUntilEndsWithTheShortestTimeoutOfAnyGroup(t *testing.T) {
 
 	lead(t, c)
 	_, _, err = c.Claim(t.Context(), service.ClaimRequest{Group: "quick", InstanceID: "b", Subscription: "s"})
-	require.ErrorIs(t, err, coordination.ErrServed, "during grace the peer still serves it")
+	require.ErrorIs(t, err, model.ErrServed, "during grace the peer still serves it")
 }

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
@@ -17,12 +17,12 @@ import (
 )
 
 // Heartbeat takes in one that came over HTTP. It costs no write unless it brings something new.
-func (c *Coordinator) Heartbeat(ctx context.Context, hb coordination.Heartbeat) (service.HeartbeatReply, error) {
-	reply, err := c.beat(ctx, hb, coordination.EntranceHTTP)
+func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (service.HeartbeatReply, error) {
+	reply, err := c.beat(ctx, hb, model.EntranceHTTP)
 	if err != nil {
 		return reply, err
 	}
-	group := cmp.Or(hb.Group, coordination.DefaultGroup)
+	group := cmp.Or(hb.Group, model.DefaultGroup)
 	reply.Claims, reply.Assignments = c.held(group, hb.InstanceID), c.handOut(group, hb.InstanceID)
 	reply.Directives = c.directives(c.View(), group, hb.InstanceID)
 	if c.opts.PublishHeartbeats {
@@ -35,13 +35,13 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb coordination.Heartbeat) 
 }
 
 // HeartbeatBatch takes in many; each stands for itself.
-func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []coordination.Heartbeat) []service.BatchItem {
+func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat) []service.BatchItem {
 	items := make([]service.BatchItem, len(hbs))
 	var together errgroup.Group
 	together.SetLimit(batchCommands)
 	under := map[string]bool{}
 	for i := range hbs {
-		name := state.Name(cmp.Or(hbs[i].Group, coordination.DefaultGroup), hbs[i].InstanceID)
+		name := state.Name(cmp.Or(hbs[i].Group, model.DefaultGroup), hbs[i].InstanceID)
 		if under[name] { // what one peer says stays in its order
 			_ = together.Wait()
 			clear(under)
@@ -62,12 +62,12 @@ const batchCommands = 50
 
 // beat is the one way in for heartbeats.
 func (c *Coordinator) beat(
-	ctx context.Context, hb coordination.Heartbeat, from coordination.Entrance,
+	ctx context.Context, hb model.Heartbeat, from model.Entrance,
 ) (reply service.HeartbeatReply, err error) {
-	hb.Group = cmp.Or(hb.Group, coordination.DefaultGroup)
-	hb.Subscriptions = coordination.FoldDuplicates(hb.Subscriptions)
+	hb.Group = cmp.Or(hb.Group, model.DefaultGroup)
+	hb.Subscriptions = model.FoldDuplicates(hb.Subscriptions)
 	if err := c.opts.Limits.CheckHeartbeat(&hb); err != nil {
-		c.opts.Metrics.Heartbeat(coordination.OutcomeRejected, from)
+		c.opts.Metrics.Heartbeat(model.OutcomeRejected, from)
 		return reply, err
 	}
 	now, timeout := c.opts.Now(), c.rules.Timeout(hb.Group)
@@ -81,7 +81,7 @@ func (c *Coordinator) beat(
 		// Presence hears of it once it is recorded: it remembers nobody for whom there is no room, and an earlier
 		// process says nothing about whether the present one lives, unless it turns out to be that itself.
 		if err = c.takeIn(ctx, hb, presence.Seen{Newest: true}, &reply); err == nil &&
-			reply.Outcome != coordination.OutcomeIgnoredStale {
+			reply.Outcome != model.OutcomeIgnoredStale {
 			c.hear(now, name, &hb, timeout, from)
 		}
 		p = c.recorded(name)
@@ -91,9 +91,9 @@ func (c *Coordinator) beat(
 	}
 	reply.Lost = c.rules.Lost(c.View(), p, &hb)
 	if err != nil {
-		reply.Outcome = coordination.OutcomeRejected
+		reply.Outcome = model.OutcomeRejected
 	}
-	if errors.Is(err, coordination.ErrLimit) {
+	if errors.Is(err, model.ErrLimit) {
 		c.opts.Metrics.Dropped(service.DroppedPeerLimit, 1)
 	}
 	c.heard.beats.Add(1)
@@ -110,9 +110,9 @@ func (c *Coordinator) recorded(name string) *state.Peer {
 
 // hear has presence hear of a heartbeat, and watches what it says of its sender's progress.
 func (c *Coordinator) hear(
-	now time.Time, name string, hb *coordination.Heartbeat, timeout time.Duration, from coordination.Entrance,
+	now time.Time, name string, hb *model.Heartbeat, timeout time.Duration, from model.Entrance,
 ) (seen presence.Seen, expected, waited bool) {
-	seen, expected, waited = c.presence.Hear(now, name, hb, timeout, from == coordination.EntranceBus)
+	seen, expected, waited = c.presence.Hear(now, name, hb, timeout, from == model.EntranceBus)
 	if !waited && seen.Newest {
 		c.watchProgress(name, hb, seen.Progressed)
 	}
@@ -121,31 +121,31 @@ func (c *Coordinator) hear(
 
 // answerKnown answers a heartbeat that brings nothing that lasts. known is false where the writer has to do with it.
 func (c *Coordinator) answerKnown(
-	now time.Time, name string, p *state.Peer, hb *coordination.Heartbeat, from coordination.Entrance,
+	now time.Time, name string, p *state.Peer, hb *model.Heartbeat, from model.Entrance,
 	reply *service.HeartbeatReply,
 ) (seen presence.Seen, known bool) {
 	reply.Status = p.Status
 	seen, expected, waited := c.hear(now, name, hb, reply.HeartbeatTimeout, from)
 	switch {
 	case waited:
-		reply.Outcome = coordination.OutcomeIgnoredStale
-	case !rules.Known(p, hb) || !expected && p.Status != coordination.StatusDraining || !c.opts.Elector.IsLeader():
+		reply.Outcome = model.OutcomeIgnoredStale
+	case !rules.Known(p, hb) || !expected && p.Status != model.StatusDraining || !c.opts.Elector.IsLeader():
 		return seen, false
 	case !seen.Newest:
-		reply.Outcome = coordination.OutcomeIgnoredOlder
+		reply.Outcome = model.OutcomeIgnoredOlder
 	default:
-		reply.Outcome = coordination.OutcomeAccepted
+		reply.Outcome = model.OutcomeAccepted
 	}
 	return seen, true
 }
 
 // takeIn records what a heartbeat brings.
 func (c *Coordinator) takeIn(
-	ctx context.Context, hb coordination.Heartbeat, seen presence.Seen, reply *service.HeartbeatReply,
+	ctx context.Context, hb model.Heartbeat, seen presence.Seen, reply *service.HeartbeatReply,
 ) error {
 	type result struct {
-		status  coordination.Status
-		outcome coordination.Outcome
+		status  model.Status
+		outcome model.Outcome
 	}
 	name := state.Name(hb.Group, hb.InstanceID)
 	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
@@ -165,7 +165,7 @@ func (c *Coordinator) takeIn(
 
 // watchProgress counts the time without progress anew with each other count, and when work begins; it ends where there
 // is no work, or no count to judge by.
-func (c *Coordinator) watchProgress(name string, hb *coordination.Heartbeat, progressed bool) {
+func (c *Coordinator) watchProgress(name string, hb *model.Heartbeat, progressed bool) {
 	after := c.rules.StuckAfter(hb.Group)
 	switch {
 	case !hb.HasProgress || hb.InFlightCount == 0 || after <= 0:
@@ -204,7 +204,7 @@ func (c *Coordinator) handOut(group, id string) []service.Assignment {
 	var assigned []service.Assignment
 	for name := range v.Assignments.For(group, id) {
 		a := v.Assignments.Get(name)
-		if assigned = append(assigned, assignment(a)); a.State == coordination.AssignmentPending {
+		if assigned = append(assigned, assignment(a)); a.State == model.AssignmentPending {
 			c.delivered.add(a.ID)
 		}
 	}

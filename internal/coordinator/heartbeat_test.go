@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -19,10 +19,10 @@ func TestAnIncarnationThatComesAgainIsThePeerOnceTheOtherIsSilent(t *testing.T) 
 	t.Parallel()
 	c, now := leader(t)
 	timeout := c.rules.Default.HeartbeatTimeout
-	beats := func(incarnation string) coordination.Outcome {
-		done := make(chan coordination.Outcome, 1)
+	beats := func(incarnation string) model.Outcome {
+		done := make(chan model.Outcome, 1)
 		go func() {
-			reply, err := c.Heartbeat(t.Context(), coordination.Heartbeat{
+			reply, err := c.Heartbeat(t.Context(), model.Heartbeat{
 				InstanceID: "a", Incarnation: incarnation, Subscriptions: []string{"of-" + incarnation},
 			})
 			assert.NoError(t, err)
@@ -46,32 +46,32 @@ func TestAnIncarnationThatComesAgainIsThePeerOnceTheOtherIsSilent(t *testing.T) 
 	beats("7")
 	beats("8")
 	for waited := time.Duration(0); waited < timeout; waited += timeout / 3 {
-		assert.Equal(t, coordination.OutcomeIgnoredStale, beats("7"))
+		assert.Equal(t, model.OutcomeIgnoredStale, beats("7"))
 		pass(timeout / 3)
 	}
 	pass(time.Second)
-	assert.Equal(t, coordination.OutcomeAccepted, beats("7"))
-	p, err := c.Peer(coordination.PeerKey{Group: coordination.DefaultGroup, InstanceID: "a"})
+	assert.Equal(t, model.OutcomeAccepted, beats("7"))
+	p, err := c.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"})
 	require.NoError(t, err)
-	assert.Equal(t, coordination.StatusHealthy, p.Status)
+	assert.Equal(t, model.StatusHealthy, p.Status)
 	assert.Equal(t, []string{"of-7"}, p.Subscriptions)
 	pass(timeout / 2)
-	assert.Equal(t, coordination.OutcomeAccepted, beats("7"))
+	assert.Equal(t, model.OutcomeAccepted, beats("7"))
 }
 
 func TestABatchKeepsTheOrderOfEachPeer(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
-	var batch []coordination.Heartbeat
+	var batch []model.Heartbeat
 	for i := range 40 {
 		batch = append(batch,
-			coordination.Heartbeat{InstanceID: "a", Subscriptions: []string{fmt.Sprint("s", i)}},
-			coordination.Heartbeat{InstanceID: fmt.Sprint("b", i)})
+			model.Heartbeat{InstanceID: "a", Subscriptions: []string{fmt.Sprint("s", i)}},
+			model.Heartbeat{InstanceID: fmt.Sprint("b", i)})
 	}
 	for _, item := range c.HeartbeatBatch(t.Context(), batch) {
 		require.NoError(t, item.Err)
 	}
-	assert.Equal(t, []string{"s39"}, c.View().Peers.Get(state.Name(coordination.DefaultGroup, "a")).Reported)
+	assert.Equal(t, []string{"s39"}, c.View().Peers.Get(state.Name(model.DefaultGroup, "a")).Reported)
 	assert.Equal(t, 41, c.View().Peers.Len())
 }
 
@@ -82,19 +82,19 @@ func TestWhoIsRefusedForWantOfRoomIsNotRemembered(t *testing.T) {
 	c.rules.MaxPeers, c.rules.Default.StuckAfter = 1, time.Minute
 	lead(t, c)
 	beats := func(id string) error {
-		_, err := c.Heartbeat(t.Context(), coordination.Heartbeat{InstanceID: id, HasProgress: true, InFlightCount: 1})
+		_, err := c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: id, HasProgress: true, InFlightCount: 1})
 		return err
 	}
-	a, b := state.Name(coordination.DefaultGroup, "a"), state.Name(coordination.DefaultGroup, "b")
+	a, b := state.Name(model.DefaultGroup, "a"), state.Name(model.DefaultGroup, "b")
 	require.NoError(t, beats("a"))
 	assert.NotZero(t, c.presence.Heard(a))
 	assert.Positive(t, c.progress.Left(a))
-	require.ErrorIs(t, beats("b"), coordination.ErrLimit)
+	require.ErrorIs(t, beats("b"), model.ErrLimit)
 	assert.Zero(t, c.presence.Heard(b))
 	assert.Zero(t, c.progress.Left(b))
 
 	require.NoError(t, c.RemovePeer(t.Context(),
-		coordination.PeerKey{Group: coordination.DefaultGroup, InstanceID: "a"}))
+		model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"}))
 	assert.Zero(t, c.presence.Heard(a))
 	assert.Zero(t, c.progress.Left(a))
 }
@@ -111,20 +111,20 @@ func TestWhatIsHandedOutAgainAndAgainIsNotedOnce(t *testing.T) {
 func TestAPeerIsLedBackByItsFirstHeartbeatWhenAnotherProcessAnnouncedItsEnd(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
-	hb := coordination.Heartbeat{
+	hb := model.Heartbeat{
 		InstanceID: "a", Incarnation: "new", Subscriptions: []string{"s"}, HasSubscriptions: true, InFlightCount: 1,
 	}
 	_, err := c.Heartbeat(t.Context(), hb)
 	require.NoError(t, err)
-	_, err = c.Shutdown(t.Context(), coordination.Shutdown{
-		InstanceID: "a", Incarnation: "old", Intent: coordination.IntentGraceful, DrainTimeout: time.Hour,
+	_, err = c.Shutdown(t.Context(), model.Shutdown{
+		InstanceID: "a", Incarnation: "old", Intent: model.IntentGraceful, DrainTimeout: time.Hour,
 		HasDrainTimeout: true,
 	})
 	require.NoError(t, err)
 	reply, err := c.Heartbeat(t.Context(), hb)
 	require.NoError(t, err)
-	assert.Equal(t, coordination.OutcomeRejoined, reply.Outcome)
-	assert.Equal(t, coordination.StatusHealthy, reply.Status)
+	assert.Equal(t, model.OutcomeRejoined, reply.Outcome)
+	assert.Equal(t, model.StatusHealthy, reply.Status)
 }
 
 // A mass takes several entries; whoever is heard before its turn is not told stale.
@@ -137,32 +137,32 @@ func TestWhoIsHeardBeforeItIsConcludedOnWasNeverSilent(t *testing.T) {
 		c.Look()
 	}
 	require.NoError(t, c.Turn(t.Context()))
-	stale := c.View().Peers.Count(coordination.StatusStale)
+	stale := c.View().Peers.Count(model.StatusStale)
 	require.Less(t, stale, peers, "there is no room for all")
 	for i := range peers {
 		hb := beat(i)
-		c.hear(*now, state.Name(hb.Group, hb.InstanceID), &hb, c.rules.Timeout(hb.Group), coordination.EntranceHTTP)
+		c.hear(*now, state.Name(hb.Group, hb.InstanceID), &hb, c.rules.Timeout(hb.Group), model.EntranceHTTP)
 	}
 	for range 20 {
 		require.NoError(t, c.Turn(t.Context()))
 	}
-	assert.Equal(t, stale, c.View().Peers.Count(coordination.StatusStale))
+	assert.Equal(t, stale, c.View().Peers.Count(model.StatusStale))
 }
 
 func TestWhatANotificationDoesNotSayIsWhatItsPeerReportedLast(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
-	hb := coordination.Heartbeat{InstanceID: "a", Subscriptions: []string{"s"}, InFlightCount: 7}
+	hb := model.Heartbeat{InstanceID: "a", Subscriptions: []string{"s"}, InFlightCount: 7}
 	_, err := c.Heartbeat(t.Context(), hb)
 	require.NoError(t, err)
-	reply, err := c.Shutdown(t.Context(), coordination.Shutdown{InstanceID: "a", Intent: coordination.IntentGraceful})
+	reply, err := c.Shutdown(t.Context(), model.Shutdown{InstanceID: "a", Intent: model.IntentGraceful})
 	require.NoError(t, err)
 	assert.Equal(t, int64(7), reply.Notification.InFlightCount)
 	assert.Equal(t, []string{"s"}, reply.Notification.Subscriptions)
 
 	_, err = c.Heartbeat(t.Context(), hb)
 	require.NoError(t, err)
-	p, err := c.Peer(coordination.PeerKey{Group: coordination.DefaultGroup, InstanceID: "a"})
+	p, err := c.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"})
 	require.NoError(t, err)
 	orphans, err := c.Orphans(service.OrphanQuery{Page: service.Page{Limit: 1}})
 	require.NoError(t, err)
@@ -172,13 +172,13 @@ func TestWhatANotificationDoesNotSayIsWhatItsPeerReportedLast(t *testing.T) {
 func TestLookGivesEveryPeerAFullTimeoutAfterAPause(t *testing.T) {
 	t.Parallel()
 	for _, pause := range []time.Duration{time.Second, time.Hour} {
-		c, now := fleet(t, 1, func(int) coordination.Heartbeat { return coordination.Heartbeat{InstanceID: "a"} })
+		c, now := fleet(t, 1, func(int) model.Heartbeat { return model.Heartbeat{InstanceID: "a"} })
 		staleAfter := func(d time.Duration) bool {
 			for end := now.Add(d); now.Before(end); c.Look() {
 				*now = now.Add(min(look, end.Sub(*now)))
 			}
 			require.NoError(t, c.Turn(t.Context()))
-			return c.View().Peers.Count(coordination.StatusStale) > 0
+			return c.View().Peers.Count(model.StatusStale) > 0
 		}
 		timeout := c.rules.Default.HeartbeatTimeout
 		require.False(t, staleAfter(timeout-time.Second))

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -22,7 +22,7 @@ func TestCommandsByIDDoNotWaitBehindTheOperatorLane(t *testing.T) {
 		claim, _, claimed := c.Claim(ctx, service.ClaimRequest{
 			Group: "g", Subscription: "subscription-0", InstanceID: "b",
 		})
-		asked, assigned := c.Assign(ctx, coordination.Assignment{
+		asked, assigned := c.Assign(ctx, model.Assignment{
 			Group: "g", TargetInstanceID: "b", Subscriptions: []string{"subscription-1"},
 		})
 		left, listed := c.Orphans(service.OrphanQuery{Subscription: "subscription-2"})

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -39,7 +39,7 @@ func populate(t *testing.T, c *Coordinator) {
 	t.Helper()
 	for i := range 30 {
 		group, id := fmt.Sprint("g", i%3), fmt.Sprintf("w%02d", i)
-		hb := coordination.Heartbeat{
+		hb := model.Heartbeat{
 			Group: group, InstanceID: id, Subscriptions: []string{"shared", "own-" + id}, HasSubscriptions: true,
 			LoadFactor: float64(i * 7 % 10), Labels: map[string]string{"zone": fmt.Sprint("z", i%4)},
 		}
@@ -49,8 +49,8 @@ func populate(t *testing.T, c *Coordinator) {
 		_, err := c.Heartbeat(t.Context(), hb)
 		require.NoError(t, err)
 		if i%4 == 1 {
-			n := coordination.Shutdown{
-				Group: group, InstanceID: id, Intent: coordination.IntentGraceful, HasDrainTimeout: true,
+			n := model.Shutdown{
+				Group: group, InstanceID: id, Intent: model.IntentGraceful, HasDrainTimeout: true,
 				DrainTimeout: time.Hour * time.Duration(i%8/4),
 			}
 			_, err = c.Shutdown(t.Context(), n)
@@ -60,7 +60,7 @@ func populate(t *testing.T, c *Coordinator) {
 			})
 			require.NoError(t, err)
 		}
-		_, err = c.Assign(t.Context(), coordination.Assignment{
+		_, err = c.Assign(t.Context(), model.Assignment{
 			Group: group, TargetInstanceID: id, Subscriptions: []string{"more"},
 		})
 		require.NoError(t, err)
@@ -105,8 +105,8 @@ func TestEveryListIsTheSameInPagesAndWhole(t *testing.T) {
 	} {
 		for what, q := range map[string]service.PeerQuery{
 			"all": {}, "group": {Group: "g1"},
-			"status":  {Status: []coordination.Status{coordination.StatusDraining, coordination.StatusTerminated}},
-			"healthy": {Status: []coordination.Status{coordination.StatusHealthy}}, "search": {Q: "W1"},
+			"status":  {Status: []model.Status{model.StatusDraining, model.StatusTerminated}},
+			"healthy": {Status: []model.Status{model.StatusHealthy}}, "search": {Q: "W1"},
 			"subscription": {Subscription: "shared", Group: "g0"}, "label": {Labels: map[string]string{"zone": "z1"}},
 			"nobody": {Group: "none"},
 		} {

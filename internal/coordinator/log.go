@@ -4,14 +4,14 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // log tells metrics and the log of an event.
 func (c *Coordinator) log(stored *state.Event) {
 	c.opts.Metrics.Event(stored.Type)
-	var e coordination.Event
+	var e model.Event
 	if err := json.Unmarshal(stored.JSON, &e); err != nil {
 		panic(err) // Emit wrote it
 	}

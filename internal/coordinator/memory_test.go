@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // memory is a store for tests in virtual time, where no file can be waited for.
@@ -27,8 +27,8 @@ func (m *memory) Append(_ context.Context, _ string, e ledger.Entry) error {
 // inMemory has a coordinator on such a store write until the test ends.
 func inMemory(t *testing.T, o Options) *Coordinator {
 	t.Helper()
-	o.Store, o.Elector, o.Limits, o.Patience = &memory{}, alone{}, coordination.DefaultLimits(), time.Minute
-	o.Rules.Config = coordination.DefaultConfig()
+	o.Store, o.Elector, o.Limits, o.Patience = &memory{}, alone{}, model.DefaultLimits(), time.Minute
+	o.Rules.Config = model.DefaultConfig()
 	c := New(o)
 	_, err := c.Begin(t.Context(), "term")
 	require.NoError(t, err)

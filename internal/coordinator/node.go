@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -31,7 +31,7 @@ func (c *Coordinator) DrainNode(ctx context.Context, n service.NodeNotice) (serv
 	}
 	q := service.PeerQuery{
 		Page: service.Page{Limit: maxNodePeers}, Group: n.Group, Labels: map[string]string{nodeLabel: n.Node},
-		Status: []coordination.Status{coordination.StatusHealthy, coordination.StatusUnknown},
+		Status: []model.Status{model.StatusHealthy, model.StatusUnknown},
 	}
 	found, err := c.Peers(q)
 	if err == nil && found.Total == 0 && n.InstanceID != "" { // the handler's queue mode may not know the node's name
@@ -55,7 +55,7 @@ func (c *Coordinator) DrainNode(ctx context.Context, n service.NodeNotice) (serv
 	}
 	out := service.NodeDrain{Total: found.Total, More: found.NextCursor != ""}
 	for i := range replies {
-		if replies[i].Outcome != coordination.OutcomeIgnoredStale { // another process has taken its place meanwhile
+		if replies[i].Outcome != model.OutcomeIgnoredStale { // another process has taken its place meanwhile
 			out.Drained = append(out.Drained, replies[i].Notification)
 		}
 	}
@@ -89,8 +89,8 @@ func (c *Coordinator) checkNotice(n *service.NodeNotice) (json.RawMessage, error
 	return raw, nil
 }
 
-func announcement(n *service.NodeNotice, p *service.Peer, metadata json.RawMessage) coordination.Shutdown {
-	a := coordination.Shutdown{
+func announcement(n *service.NodeNotice, p *service.Peer, metadata json.RawMessage) model.Shutdown {
+	a := model.Shutdown{
 		Group: p.Group, InstanceID: p.InstanceID, Incarnation: p.Incarnation, Intent: n.Intent,
 		DrainTimeout: n.Window, HasDrainTimeout: true, Metadata: metadata, OnBehalf: true,
 	}

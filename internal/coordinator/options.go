@@ -10,17 +10,17 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // Publisher tells workers over the bus. A service.Bus is one.
 type Publisher interface {
-	PublishHeartbeat(ctx context.Context, hb coordination.Heartbeat)
-	PublishShutdown(ctx context.Context, n coordination.Shutdown) error
-	PublishAssignment(ctx context.Context, a coordination.Assignment) error
+	PublishHeartbeat(ctx context.Context, hb model.Heartbeat)
+	PublishShutdown(ctx context.Context, n model.Shutdown) error
+	PublishAssignment(ctx context.Context, a model.Assignment) error
 }
 
 // Options configures New. All but Store, Elector, Rules and Limits have defaults.
@@ -30,7 +30,7 @@ type Options struct {
 	StoreKind string
 	Elector   service.Elector
 	Rules     rules.Rules
-	Limits    coordination.Limits
+	Limits    model.Limits
 	// JournalSize is how many events are kept (10,000).
 	JournalSize int
 	// AutoAssign names the groups of which the work that nobody takes over is assigned.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -18,7 +18,7 @@ func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{})
 		join := func(id string) {
-			_, err := c.Heartbeat(t.Context(), coordination.Heartbeat{InstanceID: id, Subscriptions: []string{id}})
+			_, err := c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: id, Subscriptions: []string{id}})
 			require.NoError(t, err)
 		}
 		for _, id := range []string{"z-crashed", "y-crashed"} {
@@ -27,8 +27,8 @@ func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
 		}
 		for i, id := range []string{"b-late", "c-soon", "d-due"} {
 			join(id)
-			_, err := c.Shutdown(t.Context(), coordination.Shutdown{
-				InstanceID: id, Intent: coordination.IntentGraceful, HasDrainTimeout: true,
+			_, err := c.Shutdown(t.Context(), model.Shutdown{
+				InstanceID: id, Intent: model.IntentGraceful, HasDrainTimeout: true,
 				DrainTimeout: time.Duration(2-i) * time.Minute,
 			})
 			require.NoError(t, err)
@@ -57,8 +57,8 @@ func TestOrphansFindsAnExactNameBeyondWhatASearchReads(t *testing.T) {
 	t.Parallel()
 	c := inMemory(t, Options{})
 	for peer := range maxExamined/1000 + 1 {
-		n := coordination.Shutdown{
-			InstanceID: strconv.Itoa(peer), Intent: coordination.IntentGraceful,
+		n := model.Shutdown{
+			InstanceID: strconv.Itoa(peer), Intent: model.IntentGraceful,
 			HasSubscriptions: true,
 		}
 		for i := range 1000 {

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -36,7 +36,7 @@ func (c *Coordinator) orphan(v *state.State, o state.Left) service.Orphan {
 	if p := o.Peer; p != nil { // it may be heard still
 		view.LastSeen = latest(a.Heard, c.presence.Heard(p.Name()).UTC())
 	}
-	if o.State == coordination.OrphanHeld {
+	if o.State == model.OrphanHeld {
 		view.HeldUntil = a.HeldUntil
 	}
 	if r := v.Claims.Get(state.Name(o.Group, o.Subscription)); r.Active() {
@@ -57,7 +57,7 @@ func (c *Coordinator) Orphan(id string) (service.Orphan, error) {
 	v := c.View()
 	o, known := v.Orphan(id)
 	if !known {
-		return service.Orphan{}, coordination.NotFound("orphan", id)
+		return service.Orphan{}, model.NotFound("orphan", id)
 	}
 	return c.orphan(v, o), nil
 }
@@ -112,11 +112,11 @@ const rankStopped, rankOverdue, rankDraining, rankResolved = "0", "1", "2", "3"
 
 func orphanRank(o state.Left) string {
 	switch {
-	case o.State == coordination.OrphanResolved:
+	case o.State == model.OrphanResolved:
 		return rankResolved
 	case !o.Running():
 		return rankStopped
-	case o.Episode.Cause == coordination.StatusTerminated:
+	case o.Episode.Cause == model.StatusTerminated:
 		return rankOverdue
 	}
 	return rankDraining
@@ -126,7 +126,7 @@ func matchesOrphanClass(q *service.OrphanQuery, v *state.State, o state.Left) bo
 	switch {
 	case len(q.State) > 0 && !slices.Contains(q.State, o.State),
 		q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan),
-		q.Claimable && (o.State != coordination.OrphanOpen || v.IsClaimed(o)),
+		q.Claimable && (o.State != model.OrphanOpen || v.IsClaimed(o)),
 		q.Claimed && !v.IsClaimed(o),
 		q.Running && !o.Running():
 		return false
@@ -135,7 +135,7 @@ func matchesOrphanClass(q *service.OrphanQuery, v *state.State, o state.Left) bo
 }
 
 // PeerOrphans reads what a peer that is gone left behind, the unresolved first.
-func (c *Coordinator) PeerOrphans(k coordination.PeerKey, limit int) service.List[service.Orphan] {
+func (c *Coordinator) PeerOrphans(k model.PeerKey, limit int) service.List[service.Orphan] {
 	v, list := c.View(), service.List[service.Orphan]{Items: []service.Orphan{}}
 	p := v.Peers.Get(state.Name(k.Group, k.InstanceID))
 	if p == nil || p.Episode == nil {
@@ -145,7 +145,7 @@ func (c *Coordinator) PeerOrphans(k coordination.PeerKey, limit int) service.Lis
 	for _, resolved := range []bool{false, true} {
 		for i := range p.Episode.Orphans {
 			o := &p.Episode.Orphans[i]
-			if (o.State == coordination.OrphanResolved) == resolved && len(list.Items) < limit {
+			if (o.State == model.OrphanResolved) == resolved && len(list.Items) < limit {
 				list.Items = append(list.Items, c.orphan(v, p.Left(o)))
 			}
 		}
@@ -174,12 +174,12 @@ func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (ser
 	return do(ctx, c, cmp.Or(seen.Group, operatorLane), func(d *state.Draft) (service.Orphan, error) {
 		o, known := d.Orphan(id)
 		if !known {
-			return service.Orphan{}, coordination.NotFound("orphan", id)
+			return service.Orphan{}, model.NotFound("orphan", id)
 		}
 		switch {
-		case o.Resolution == coordination.ResolvedDismissed:
-		case o.State == coordination.OrphanResolved:
-			return service.Orphan{}, coordination.ErrEnded
+		case o.Resolution == model.ResolvedDismissed:
+		case o.State == model.OrphanResolved:
+			return service.Orphan{}, model.ErrEnded
 		default:
 			if refused := c.rules.Dismiss(d, state.Name(o.Group, o.InstanceID), id, reason); refused != nil {
 				return service.Orphan{}, refused

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -85,5 +85,5 @@ func containsFold(text, part string) bool {
 }
 
 func invalid(pointer, detail string) error {
-	return &coordination.InvalidError{Fields: []coordination.FieldError{{Pointer: pointer, Detail: detail}}}
+	return &model.InvalidError{Fields: []model.FieldError{{Pointer: pointer, Detail: detail}}}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -39,14 +39,14 @@ func (c *Coordinator) peer(v *state.State, r *state.Peer) service.Peer {
 		p.ClockSkew = &skew
 	}
 	if r.Flapping {
-		p.FlappingUntil = r.Swings[len(r.Swings)-1].Add(coordination.FlappingWindow)
+		p.FlappingUntil = r.Swings[len(r.Swings)-1].Add(model.FlappingWindow)
 	}
 	for range r.Episode.Open() {
 		p.OpenOrphans++
 	}
 	if r.Drain != nil {
 		left := time.Duration(0)
-		if r.Status == coordination.StatusDraining {
+		if r.Status == model.StatusDraining {
 			left = max(r.Drain.Deadline.Sub(now), 0)
 		}
 		p.Shutdown, p.TimeRemaining = shutdown(r), &left
@@ -65,12 +65,12 @@ func latest(a, b time.Time) time.Time {
 }
 
 // Peer reads one peer.
-func (c *Coordinator) Peer(k coordination.PeerKey) (service.Peer, error) {
+func (c *Coordinator) Peer(k model.PeerKey) (service.Peer, error) {
 	v := c.View()
 	if r := v.Peers.Get(state.Name(k.Group, k.InstanceID)); r != nil {
 		return c.peer(v, r), nil
 	}
-	return service.Peer{}, coordination.NotFound("peer", k.Group+"/"+k.InstanceID)
+	return service.Peer{}, model.NotFound("peer", k.Group+"/"+k.InstanceID)
 }
 
 // Peers pages peers by group, then instance id, or in the order that the query asks for.
@@ -150,10 +150,10 @@ func matchesPeerClass(q *service.PeerQuery, r *state.Peer) bool {
 }
 
 // shownStatus does not call a peer terminated that may still work.
-func shownStatus(r *state.Peer) coordination.Status {
+func shownStatus(r *state.Peer) model.Status {
 	switch {
 	case r.Due():
-		return coordination.StatusDraining
+		return model.StatusDraining
 	case r.Overdue:
 		return ""
 	}

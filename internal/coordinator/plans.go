@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -22,12 +22,12 @@ func plan(r *state.Plan) service.Plan {
 
 // MakePlan proposes who takes over what nobody serves, and keeps the proposal. It assigns nothing.
 func (c *Coordinator) MakePlan(ctx context.Context, r service.PlanRequest) (service.Plan, error) {
-	r.Group = cmp.Or(r.Group, coordination.DefaultGroup)
-	r.Strategy = cmp.Or(r.Strategy, coordination.StrategyLeastLoaded)
+	r.Group = cmp.Or(r.Group, model.DefaultGroup)
+	r.Strategy = cmp.Or(r.Strategy, model.StrategyLeastLoaded)
 	if err := c.checkIDs(id{"/group", r.Group}); err != nil {
 		return service.Plan{}, err
 	}
-	if !slices.Contains(coordination.Strategies(), r.Strategy) {
+	if !slices.Contains(model.Strategies(), r.Strategy) {
 		return service.Plan{}, invalid("/strategy",
 			fmt.Sprintf("is %q; it must be one of least_loaded, rendezvous and sticky", r.Strategy))
 	}
@@ -57,7 +57,7 @@ func (c *Coordinator) PlanByID(_ context.Context, id string) (service.Plan, erro
 	if r := c.View().Plans.Get(id); r != nil {
 		return plan(r), nil
 	}
-	return service.Plan{}, coordination.NotFound("plan", id)
+	return service.Plan{}, model.NotFound("plan", id)
 }
 
 // Plans lists the plans of one group, or of all, the newest first.

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Whatever comes of one thing is written in as many entries as it needs: no store takes one of any size.
@@ -32,7 +32,7 @@ func TestWhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
 		}
 		require.Fail(t, "it never comes")
 	}
-	beats := func(t *testing.T, c *Coordinator, hb coordination.Heartbeat) {
+	beats := func(t *testing.T, c *Coordinator, hb model.Heartbeat) {
 		t.Helper()
 		done := make(chan error, 1)
 		go func() { _, err := c.Heartbeat(t.Context(), hb); done <- err }()
@@ -44,7 +44,7 @@ func TestWhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
 		t.Parallel()
 		c, now := leader(t)
 		for _, id := range []string{"a", "b"} {
-			beats(t, c, coordination.Heartbeat{Group: "g", InstanceID: id, Subscriptions: subs})
+			beats(t, c, model.Heartbeat{Group: "g", InstanceID: id, Subscriptions: subs})
 		}
 		turns(t, c, func() bool { return c.View().Conflicts.Len() == many })
 		*now = now.Add(time.Minute)
@@ -57,24 +57,24 @@ func TestWhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
 			*now = now.Add(100 * time.Millisecond)
 			c.Look()
 		}
-		turns(t, c, func() bool { return c.View().Peers.Count(coordination.StatusStale) == 4*100 })
+		turns(t, c, func() bool { return c.View().Peers.Count(model.StatusStale) == 4*100 })
 		assert.Equal(t, 100, c.View().StaleGroups.Len())
 	})
 	t.Run("assignments", func(t *testing.T) {
 		t.Parallel()
 		c, _ := leader(t)
-		beats(t, c, coordination.Heartbeat{Group: "g", InstanceID: "a"})
+		beats(t, c, model.Heartbeat{Group: "g", InstanceID: "a"})
 		done := make(chan error, many)
 		for _, sub := range subs {
 			go func() {
-				_, err := c.Assign(t.Context(), coordination.Assignment{
+				_, err := c.Assign(t.Context(), model.Assignment{
 					Group: "g", TargetInstanceID: "a", Subscriptions: []string{sub},
 				})
 				done <- err
 			}()
 		}
 		turns(t, c, func() bool { return len(done) == many })
-		in := func(state coordination.AssignmentState) (n int) {
+		in := func(state model.AssignmentState) (n int) {
 			for _, a := range c.View().Assignments.All() {
 				if a.State == state {
 					n++
@@ -82,10 +82,10 @@ func TestWhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
 			}
 			return n
 		}
-		beats(t, c, coordination.Heartbeat{Group: "g", InstanceID: "a"})
-		turns(t, c, func() bool { return in(coordination.AssignmentDelivered) == many })
-		beats(t, c, coordination.Heartbeat{Group: "g", InstanceID: "a", Subscriptions: subs})
-		turns(t, c, func() bool { return in(coordination.AssignmentCovered) == many })
+		beats(t, c, model.Heartbeat{Group: "g", InstanceID: "a"})
+		turns(t, c, func() bool { return in(model.AssignmentDelivered) == many })
+		beats(t, c, model.Heartbeat{Group: "g", InstanceID: "a", Subscriptions: subs})
+		turns(t, c, func() bool { return in(model.AssignmentCovered) == many })
 	})
 }
 
@@ -101,15 +101,15 @@ func (s oldConsul) Append(ctx context.Context, term string, e ledger.Entry) erro
 
 func TestTurnMakesSmallerEntriesAfterTheStoreRefusedOne(t *testing.T) {
 	t.Parallel()
-	c, now := fleet(t, 300, func(i int) coordination.Heartbeat {
-		return coordination.Heartbeat{InstanceID: strconv.Itoa(i)}
+	c, now := fleet(t, 300, func(i int) model.Heartbeat {
+		return model.Heartbeat{InstanceID: strconv.Itoa(i)}
 	})
 	o := c.opts
 	o.Store = oldConsul{o.Store}
 	c = New(o)
 	massEvent := func() error {
 		_, err := c.Begin(t.Context(), "next")
-		for err == nil && c.View().Peers.Count(coordination.StatusStale) < 300 {
+		for err == nil && c.View().Peers.Count(model.StatusStale) < 300 {
 			*now = now.Add(100 * time.Millisecond)
 			c.Look()
 			err = c.Turn(t.Context())

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -117,7 +117,7 @@ func (c *Coordinator) wake(d *state.Draft) {
 	s.elections.fire(d.Elected()...)
 	for _, e := range d.Emitted() {
 		s.events.fire(e.Group)
-		if e.Type == coordination.EventAssignmentExpired {
+		if e.Type == model.EventAssignmentExpired {
 			s.expiries.fire(e.Group)
 		}
 	}

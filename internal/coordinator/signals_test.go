@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -41,7 +41,7 @@ func TestAfterKeepsAQuietGroupsStreamInsideTheJournal(t *testing.T) {
 		synctest.Wait()
 		pos := c.Head()
 		join := func(group string) {
-			_, err := c.Heartbeat(t.Context(), coordination.Heartbeat{Group: group, InstanceID: "a"})
+			_, err := c.Heartbeat(t.Context(), model.Heartbeat{Group: group, InstanceID: "a"})
 			assert.NoError(t, err)
 		}
 		go func() {
@@ -64,9 +64,9 @@ func TestAfterKeepsAQuietGroupsStreamInsideTheJournal(t *testing.T) {
 func TestAutoAssignWaitsAndChoosesAgainWhenTheTargetLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{AutoAssign: map[string]service.AutoAssign{
-			"g": {Strategy: coordination.StrategyLeastLoaded, After: 2 * time.Second},
+			"g": {Strategy: model.StrategyLeastLoaded, After: 2 * time.Second},
 		}})
-		c.HeartbeatBatch(t.Context(), []coordination.Heartbeat{
+		c.HeartbeatBatch(t.Context(), []model.Heartbeat{
 			{Group: "g", InstanceID: "b"}, {Group: "g", InstanceID: "c"},
 		})
 		orphaning(t, c, "g", 1)
@@ -74,7 +74,7 @@ func TestAutoAssignWaitsAndChoosesAgainWhenTheTargetLeaves(t *testing.T) {
 		assert.Zero(t, c.View().Assignments.Len())
 		time.Sleep(time.Second)
 		assert.Equal(t, 1, c.View().Assignments.CountFor("g", "b"))
-		require.NoError(t, c.RemovePeer(t.Context(), coordination.PeerKey{Group: "g", InstanceID: "b"}))
+		require.NoError(t, c.RemovePeer(t.Context(), model.PeerKey{Group: "g", InstanceID: "b"}))
 		synctest.Wait()
 		assert.Equal(t, 1, c.View().Assignments.CountFor("g", "c"))
 	})

@@ -3,27 +3,27 @@ package coordinator
 import (
 	"cmp"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Subscription reads who runs one subscription.
-func (c *Coordinator) Subscription(k coordination.SubscriptionKey) (service.Subscription, error) {
+func (c *Coordinator) Subscription(k model.SubscriptionKey) (service.Subscription, error) {
 	v := c.View()
 	sub := c.subscription(v, k)
 	if sub.Serving+sub.Other == 0 {
-		return service.Subscription{}, coordination.NotFound("subscription", k.Group+"/"+k.Subscription)
+		return service.Subscription{}, model.NotFound("subscription", k.Group+"/"+k.Subscription)
 	}
 	return sub, nil
 }
 
-func (c *Coordinator) subscription(v *state.State, k coordination.SubscriptionKey) service.Subscription {
+func (c *Coordinator) subscription(v *state.State, k model.SubscriptionKey) service.Subscription {
 	sub, name := service.Subscription{Group: k.Group, Name: k.Subscription}, state.Name(k.Group, k.Subscription)
 	sub.ServedBy, sub.Serving = named(v.Peers.Serving(k.Group, k.Subscription))
 	sub.OtherBy, sub.Other = named(v.Peers.FormerlyServing(k.Group, k.Subscription))
-	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, coordination.StatusTerminated),
-		v.Peers.LastToLeave(k.Group, k.Subscription, coordination.StatusDraining)); p != nil {
+	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated),
+		v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining)); p != nil {
 		sub.Leaving = new(c.peer(v, p))
 	}
 	if conflict := v.Conflicts.Get(name); conflict != nil && conflict.Announced {
@@ -35,7 +35,7 @@ func (c *Coordinator) subscription(v *state.State, k coordination.SubscriptionKe
 	}
 	if p := v.Peers.LeftBy(k.Group, k.Subscription); p != nil {
 		o := p.Episode.Find(k.Subscription)
-		if o.State != coordination.OrphanResolved {
+		if o.State != model.OrphanResolved {
 			orphan := c.orphan(v, p.Left(o))
 			sub.Orphan = &orphan
 		}
@@ -46,18 +46,18 @@ func (c *Coordinator) subscription(v *state.State, k coordination.SubscriptionKe
 // Subscriptions pages those that peers serve, or did when they left, by group, then name.
 func (c *Coordinator) Subscriptions(q service.SubscriptionQuery) (service.List[service.Subscription], error) {
 	v := c.View()
-	list := listing[coordination.SubscriptionKey, service.Subscription]{
+	list := listing[model.SubscriptionKey, service.Subscription]{
 		kind: "s", of: v.Peers.Subscriptions(q.Group), bounded: true,
-		show: func(k coordination.SubscriptionKey) service.Subscription { return c.subscription(v, k) },
+		show: func(k model.SubscriptionKey) service.Subscription { return c.subscription(v, k) },
 	}
 	if q.Q == "" {
 		return list.page(q.Page)
 	}
-	list.matches = func(k coordination.SubscriptionKey) bool { return containsFold(k.Subscription, q.Q) }
+	list.matches = func(k model.SubscriptionKey) bool { return containsFold(k.Subscription, q.Q) }
 	if list.of.Len > maxExamined {
-		hits := map[string]coordination.SubscriptionKey{}
+		hits := map[string]model.SubscriptionKey{}
 		for _, p := range peersOf(v, q.Group, q.Q).From("") {
-			hits[state.Name(p.Group, q.Q)] = coordination.SubscriptionKey{Group: p.Group, Subscription: q.Q}
+			hits[state.Name(p.Group, q.Q)] = model.SubscriptionKey{Group: p.Group, Subscription: q.Q}
 		}
 		list.of = exactFirst(list.of, hits, byPlace)
 	}

@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -46,10 +46,10 @@ func (c *Coordinator) Health() []service.PartHealth {
 }
 
 // ElectionCounts counts the elections by state.
-func (c *Coordinator) ElectionCounts() map[coordination.ElectionState]int {
-	counts := map[coordination.ElectionState]int{}
-	for _, s := range []coordination.ElectionState{
-		coordination.ElectionHeld, coordination.ElectionReleased, coordination.ElectionExpired,
+func (c *Coordinator) ElectionCounts() map[model.ElectionState]int {
+	counts := map[model.ElectionState]int{}
+	for _, s := range []model.ElectionState{
+		model.ElectionHeld, model.ElectionReleased, model.ElectionExpired,
 	} {
 		counts[s] = c.View().Elections.Count(s)
 	}
@@ -110,7 +110,7 @@ func (c *Coordinator) summary(v *state.State, groups []string) service.Summary {
 
 func (c *Coordinator) groupSummary(v *state.State, group string) service.GroupSummary {
 	g := service.GroupSummary{
-		Group: group, Peers: map[coordination.Status]int{}, Overdue: v.Peers.Overdue(group),
+		Group: group, Peers: map[model.Status]int{}, Overdue: v.Peers.Overdue(group),
 		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
 		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group), Due: v.Peers.Due(group),
 		HeartbeatTimeout: c.rules.Timeout(group), Shared: c.rules.Shared(group),
@@ -118,7 +118,7 @@ func (c *Coordinator) groupSummary(v *state.State, group string) service.GroupSu
 	if w := v.StaleGroups.Get(group); w != nil {
 		g.MassStaleUntil = w.HeldUntil
 	}
-	for _, s := range coordination.Statuses() {
+	for _, s := range model.Statuses() {
 		if n := v.Peers.CountIn(group, s); n > 0 {
 			g.Peers[s] = n
 		}
@@ -129,12 +129,12 @@ func (c *Coordinator) groupSummary(v *state.State, group string) service.GroupSu
 // LabelCounts compares the peers of a group, "" for all, by one label. Those without it come last.
 func (c *Coordinator) LabelCounts(group, label string, limit int) (counts []service.LabelCount, others int) {
 	v := c.View()
-	rest := service.LabelCount{Without: true, Peers: map[coordination.Status]int{}}
+	rest := service.LabelCount{Without: true, Peers: map[model.Status]int{}}
 	for p, class := range v.Peers.Classes(group, "", "") {
 		countClass(&rest, p, class.Len)
 	}
 	for value := range v.Peers.LabelValues(label) {
-		n := service.LabelCount{Value: value, Peers: map[coordination.Status]int{}}
+		n := service.LabelCount{Value: value, Peers: map[model.Status]int{}}
 		for p, class := range v.Peers.Classes(group, label, value) {
 			countClass(&n, p, class.Len)
 			countClass(&rest, p, -class.Len)

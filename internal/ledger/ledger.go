@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -21,7 +21,7 @@ type Options struct {
 	// Conclude is asked at every turn for what time, silence and the commands before led to, until the draft is full.
 	Conclude func(*state.Draft)
 	// Recipients says to which endpoints an event is to be sent; see state.Draft.
-	Recipients func(d *state.Draft, e *coordination.Event, text json.RawMessage, place string) []string
+	Recipients func(d *state.Draft, e *model.Event, text json.RawMessage, place string) []string
 	// Stored hears of every entry that is stored, before anybody is answered.
 	Stored func(*state.Draft)
 	// Leads says whether nobody else can lead yet.

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -85,7 +85,7 @@ func bubble(t *testing.T, test func(t *testing.T, b *bench)) {
 
 func emit(id string) func(*state.Draft) error {
 	return func(d *state.Draft) error {
-		d.Emit(coordination.EventPeerJoined, coordination.EventData{InstanceID: id})
+		d.Emit(model.EventPeerJoined, model.EventData{InstanceID: id})
 		return nil
 	}
 }

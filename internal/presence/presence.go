@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Presence is safe for concurrent use. What a heartbeat does in it takes constant time.
@@ -226,7 +226,7 @@ func (p *Presence) waiting(timeout time.Duration) *list.List {
 // Hear notes a heartbeat. expected is false for a peer that is not, or was handed out by Silent: what it says is for
 // the writer to judge. waited: it was sent longer than a timeout ago, and says nothing about whether its sender lives.
 func (p *Presence) Hear(
-	now time.Time, name string, hb *coordination.Heartbeat, timeout time.Duration, overBus bool,
+	now time.Time, name string, hb *model.Heartbeat, timeout time.Duration, overBus bool,
 ) (seen Seen, expected, waited bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -261,7 +261,7 @@ func (s *sighting) newest(now, stamp time.Time, timeout time.Duration) bool {
 	return s.beat.Timestamp.Sub(stamp) > timeout && s.clock.suspect(stampedBeat{now, stamp}, timeout)
 }
 
-func (s *sighting) take(now time.Time, hb *coordination.Heartbeat) {
+func (s *sighting) take(now time.Time, hb *model.Heartbeat) {
 	s.stamped = !hb.Timestamp.IsZero()
 	s.beat = Beat{
 		ProgressAt: s.beat.ProgressAt,
@@ -276,7 +276,7 @@ func (s *sighting) take(now time.Time, hb *coordination.Heartbeat) {
 	s.work.hear(now, hb)
 }
 
-func (w *work) hear(now time.Time, hb *coordination.Heartbeat) {
+func (w *work) hear(now time.Time, hb *model.Heartbeat) {
 	w.ever = w.ever || hb.InFlightCount > 0 || len(hb.Subscriptions) > 0
 	switch {
 	case hb.InFlightCount > 0, len(hb.Pending) > 0:

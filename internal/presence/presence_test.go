@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // With the bus away, who is heard over it cannot be silent; afterwards everybody of them has a full timeout.
@@ -19,7 +19,7 @@ func TestWhoIsHeardOverTheBusIsNotSilentWhileItIsAway(t *testing.T) {
 		pass(p, time.Second)
 		for _, name := range []string{"bus-1", "http", "bus-2"} {
 			p.Expect(name, timeout)
-			p.Hear(time.Now(), name, &coordination.Heartbeat{InstanceID: name}, timeout, name != "http")
+			p.Hear(time.Now(), name, &model.Heartbeat{InstanceID: name}, timeout, name != "http")
 		}
 		p.BusDown()
 		assert.Equal(t, []string{"http"}, pass(p, 3*timeout))
@@ -91,7 +91,7 @@ func TestATimeoutIsNeverShorterThanItsTime(t *testing.T) {
 }
 
 func beatAt(p *Presence, now, stamp time.Time, timeout time.Duration) (seen Seen, waited bool) {
-	seen, _, waited = p.Hear(now, "a", &coordination.Heartbeat{InstanceID: "a", Timestamp: stamp}, timeout, false)
+	seen, _, waited = p.Hear(now, "a", &model.Heartbeat{InstanceID: "a", Timestamp: stamp}, timeout, false)
 	return seen, waited
 }
 

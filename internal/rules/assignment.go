@@ -4,27 +4,27 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Assign addresses subscriptions to a peer.
-func (r *Rules) Assign(d *state.Draft, a *coordination.Assignment) (*state.Assignment, error) {
+func (r *Rules) Assign(d *state.Draft, a *model.Assignment) (*state.Assignment, error) {
 	if d.Assignments.CountFor(a.Group, a.TargetInstanceID) >= r.maxOpen() {
-		return nil, fmt.Errorf("%w: %s has %d open assignments", coordination.ErrLimit, a.TargetInstanceID,
+		return nil, fmt.Errorf("%w: %s has %d open assignments", model.ErrLimit, a.TargetInstanceID,
 			r.maxOpen())
 	}
 	return r.assign(d, d.ID("asg"), a), nil
 }
 
-func (r *Rules) assign(d *state.Draft, id string, a *coordination.Assignment) *state.Assignment {
+func (r *Rules) assign(d *state.Draft, id string, a *model.Assignment) *state.Assignment {
 	made := &state.Assignment{
 		ID: id, Group: a.Group, Target: a.TargetInstanceID, Subscriptions: a.Subscriptions, Source: a.SourceInstanceID,
-		AssignedAt: a.AssignedAt, Priority: a.Priority, State: coordination.AssignmentPending,
+		AssignedAt: a.AssignedAt, Priority: a.Priority, State: model.AssignmentPending,
 		ExpiresAt: d.Now.Add(r.AssignmentTTL).UTC(),
 	}
 	d.PutAssignment(made)
-	emitAssignment(d, made, coordination.EventAssignmentCreated)
+	emitAssignment(d, made, model.EventAssignmentCreated)
 	return made
 }
 
@@ -33,13 +33,13 @@ func (*Rules) Acknowledge(d *state.Draft, id string) (*state.Assignment, error) 
 	a := d.Assignments.Get(id)
 	switch {
 	case a == nil:
-		return nil, coordination.NotFound("assignment", id)
-	case a.State == coordination.AssignmentAcknowledged:
+		return nil, model.NotFound("assignment", id)
+	case a.State == model.AssignmentAcknowledged:
 		return a, nil
 	case !a.Open():
-		return nil, coordination.ErrEnded
+		return nil, model.ErrEnded
 	}
-	return endAssignment(d, a, coordination.AssignmentAcknowledged, coordination.EventAssignmentAcknowledged), nil
+	return endAssignment(d, a, model.AssignmentAcknowledged, model.EventAssignmentAcknowledged), nil
 }
 
 // Deliver notes that assignments were handed out for the first time, and returns those for which the entry has no room.
@@ -48,18 +48,18 @@ func (*Rules) Deliver(d *state.Draft, ids []string) (rest []string) {
 		if d.Full() {
 			return ids[i:]
 		}
-		if a := d.Assignments.Get(id); a != nil && a.State == coordination.AssignmentPending {
+		if a := d.Assignments.Get(id); a != nil && a.State == model.AssignmentPending {
 			next := *a
-			next.State, next.DeliveredAt = coordination.AssignmentDelivered, d.Now.UTC()
+			next.State, next.DeliveredAt = model.AssignmentDelivered, d.Now.UTC()
 			d.PutAssignment(&next)
-			emitAssignment(d, &next, coordination.EventAssignmentDelivered)
+			emitAssignment(d, &next, model.EventAssignmentDelivered)
 		}
 	}
 	return nil
 }
 
 func endAssignment(
-	d *state.Draft, a *state.Assignment, how coordination.AssignmentState, event coordination.EventType,
+	d *state.Draft, a *state.Assignment, how model.AssignmentState, event model.EventType,
 ) *state.Assignment {
 	ended := *a
 	ended.State, ended.EndedAt = how, d.Now.UTC()
@@ -68,9 +68,9 @@ func endAssignment(
 	return &ended
 }
 
-func emitAssignment(d *state.Draft, a *state.Assignment, t coordination.EventType) {
+func emitAssignment(d *state.Draft, a *state.Assignment, t model.EventType) {
 	priority := a.Priority
-	d.Emit(t, coordination.EventData{
+	d.Emit(t, model.EventData{
 		Group: a.Group, InstanceID: a.Target, AssignmentID: a.ID, Subscriptions: a.Subscriptions,
 		SourceInstanceID: a.Source, Priority: &priority,
 	})
@@ -78,7 +78,7 @@ func emitAssignment(d *state.Draft, a *state.Assignment, t coordination.EventTyp
 
 // completeAssignments ends the assignments of a peer that serves all that it was asked to.
 func (*Rules) completeAssignments(d *state.Draft, p *state.Peer) {
-	if p.Status != coordination.StatusHealthy {
+	if p.Status != model.StatusHealthy {
 		return
 	}
 	for _, id := range slices.Collect(d.Assignments.For(p.Group, p.ID)) {
@@ -88,7 +88,7 @@ func (*Rules) completeAssignments(d *state.Draft, p *state.Peer) {
 		}
 		a := d.Assignments.Get(id)
 		if !slices.ContainsFunc(a.Subscriptions, func(s string) bool { return !slices.Contains(p.Serves, s) }) {
-			endAssignment(d, a, coordination.AssignmentCovered, coordination.EventAssignmentAcknowledged)
+			endAssignment(d, a, model.AssignmentCovered, model.EventAssignmentAcknowledged)
 		}
 	}
 }
@@ -105,14 +105,14 @@ func (*Rules) expirePlanned(d *state.Draft, name string, p *state.Peer) {
 			d.Move(name, nil) // the rest is for the next entry
 			return
 		}
-		if a := d.Assignments.Get(id); a.Source == coordination.PlanSource {
-			endAssignment(d, a, coordination.AssignmentExpired, coordination.EventAssignmentExpired)
+		if a := d.Assignments.Get(id); a.Source == model.PlanSource {
+			endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
 		}
 	}
 }
 
 func (*Rules) expireAssignments(d *state.Draft) {
 	for a := d.Assignments.Expired(d.Now); a != nil && !d.Full(); a = d.Assignments.Expired(d.Now) {
-		endAssignment(d, a, coordination.AssignmentExpired, coordination.EventAssignmentExpired)
+		endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -47,11 +47,11 @@ func TestByteBudgetBoundsJournalQueueAndLog(t *testing.T) {
 	w := sending(t, map[string][]string{"e": {"*"}})
 	w.rules.Sending.Queue, w.rules.Sending.Log = 1000, 1000
 	const size = 50 << 10
-	large := coordination.EventData{Reason: strings.Repeat("x", size)}
+	large := model.EventData{Reason: strings.Repeat("x", size)}
 	for range 400 {
 		w.draft.Open(w.now)
 		w.rules.ForgetEvents(&w.draft, 1000)
-		w.draft.Emit(coordination.EventPeerJoined, large)
+		w.draft.Emit(model.EventPeerJoined, large)
 		w.draft.Close()
 	}
 	assert.InDelta(t, 4<<20, w.draft.Events.Bytes(), 2*size)
@@ -84,13 +84,13 @@ func TestClaimAssignAndAdmitNameTheirLimits(t *testing.T) {
 	w.beats(0, "a", 0)
 	var refusals []string
 	refused := func(_ any, err error) {
-		if errors.Is(err, coordination.ErrLimit) {
+		if errors.Is(err, model.ErrLimit) {
 			refusals = append(refusals, err.Error())
 		}
 	}
 	for _, sub := range numbered("s", 1001) {
 		refused(w.claims("a", sub))
-		refused(w.rules.Assign(&w.draft, &coordination.Assignment{Group: "g", TargetInstanceID: "b"}))
+		refused(w.rules.Assign(&w.draft, &model.Assignment{Group: "g", TargetInstanceID: "b"}))
 	}
 	w.rules.MaxPeers = 1
 	refused(nil, w.rules.admit(&w.draft, "g"))
@@ -124,6 +124,6 @@ func TestAssignVacantSkipsWhatWasClaimedSinceTheChoice(t *testing.T) {
 	choices := w.choose(0)
 	_, err := w.claims("c", "s")
 	require.NoError(t, err)
-	_ = w.entry(func(d *state.Draft) error { w.rules.AssignVacant(d, coordination.DefaultGroup, choices); return nil })
+	_ = w.entry(func(d *state.Draft) error { w.rules.AssignVacant(d, model.DefaultGroup, choices); return nil })
 	assert.Equal(t, []string{"u"}, w.emitted[0].Data.Subscriptions)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -15,34 +15,34 @@ func (r *Rules) maxOpen() int { return max(r.MaxSubscriptions, 1000) }
 // Claim gives a subscription to one peer, with a token above all earlier ones. created is false when the peer
 // has it already.
 func (r *Rules) Claim(
-	d *state.Draft, k coordination.SubscriptionKey, id string,
+	d *state.Draft, k model.SubscriptionKey, id string,
 ) (claim *state.Claim, created bool, err error) {
 	on := state.Name(k.Group, k.Subscription)
 	old, claimant := d.Claims.Get(on), r.peer(d, state.Name(k.Group, id))
 	switch {
 	case claimant != nil && claimant.Gone():
-		return nil, false, fmt.Errorf("%w: %s is %s, and only who is healthy can", coordination.ErrClaimantUnfit, id,
+		return nil, false, fmt.Errorf("%w: %s is %s, and only who is healthy can", model.ErrClaimantUnfit, id,
 			claimant.Status)
 	case old.Active() && old.Holder == id:
 		return old, false, nil
 	case old.Active():
-		return nil, false, &coordination.HeldError{Reason: coordination.ErrClaimHeld, Holder: old.Holder}
+		return nil, false, &model.HeldError{Reason: model.ErrClaimHeld, Holder: old.Holder}
 	}
 	if by := servers(d, k.Group, k.Subscription, ""); len(by) > 0 {
-		return nil, false, &coordination.HeldError{Reason: coordination.ErrServed, Holder: by[0]}
+		return nil, false, &model.HeldError{Reason: model.ErrServed, Holder: by[0]}
 	}
 	orphan := unresolved(d, k)
-	if orphan != nil && orphan.Episode.Find(k.Subscription).State == coordination.OrphanHeld {
-		return nil, false, &coordination.HeldError{
-			Reason: coordination.ErrHeld, RetryAfter: max(orphan.Episode.HeldUntil.Sub(d.Now), time.Second),
+	if orphan != nil && orphan.Episode.Find(k.Subscription).State == model.OrphanHeld {
+		return nil, false, &model.HeldError{
+			Reason: model.ErrHeld, RetryAfter: max(orphan.Episode.HeldUntil.Sub(d.Now), time.Second),
 		}
 	}
 	if d.Claims.CountHeldBy(k.Group, id) >= r.maxOpen() {
 		return nil, false, fmt.Errorf("%w: %s has %d active claims; it must serve or release some first",
-			coordination.ErrLimit, id, r.maxOpen())
+			model.ErrLimit, id, r.maxOpen())
 	}
 	c := &state.Claim{
-		Group: k.Group, Subscription: k.Subscription, Holder: id, Token: d.Number, State: coordination.ClaimActive,
+		Group: k.Group, Subscription: k.Subscription, Holder: id, Token: d.Number, State: model.ClaimActive,
 		ClaimedAt: d.Now.UTC(), Ready: ready(d, k),
 	}
 	if old != nil {
@@ -52,7 +52,7 @@ func (r *Rules) Claim(
 	if claimant == nil {
 		c.Until = d.Now.Add(r.Timeout(k.Group)).UTC()
 	}
-	data := coordination.EventData{
+	data := model.EventData{
 		Group: k.Group, Claimant: id, Subscriptions: []string{k.Subscription}, Uncovered: []string{k.Subscription},
 		ClaimID: c.ID, FencingToken: c.Token,
 	}
@@ -65,7 +65,7 @@ func (r *Rules) Claim(
 		data.Intent, data.Deadline = a.Intent, optional(a.Deadline)
 	}
 	d.PutClaim(c)
-	d.Emit(coordination.EventOrphanClaimed, data)
+	d.Emit(model.EventOrphanClaimed, data)
 	return c, true, nil
 }
 
@@ -77,9 +77,9 @@ func later(a, b time.Time) time.Time {
 }
 
 // ready: everybody who left the subscription behind is surely gone.
-func ready(d *state.Draft, k coordination.SubscriptionKey) bool {
-	return d.Peers.LastToLeave(k.Group, k.Subscription, coordination.StatusDraining) == nil &&
-		d.Peers.LastToLeave(k.Group, k.Subscription, coordination.StatusTerminated) == nil
+func ready(d *state.Draft, k model.SubscriptionKey) bool {
+	return d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining) == nil &&
+		d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated) == nil
 }
 
 // NotBefore estimates when a claim turns ready; the zero time where it is, or nobody knows.
@@ -87,13 +87,13 @@ func (r *Rules) NotBefore(s *state.State, c *state.Claim) (at time.Time) {
 	if c.Ready || !c.Active() {
 		return at
 	}
-	if p := s.Peers.LastToLeave(c.Group, c.Subscription, coordination.StatusTerminated); p != nil {
+	if p := s.Peers.LastToLeave(c.Group, c.Subscription, model.StatusTerminated); p != nil {
 		if p.Overdue {
 			return at
 		}
 		at = p.Since.Add(r.Timeout(p.Group))
 	}
-	if p := s.Peers.LastToLeave(c.Group, c.Subscription, coordination.StatusDraining); p != nil {
+	if p := s.Peers.LastToLeave(c.Group, c.Subscription, model.StatusDraining); p != nil {
 		at = later(at, p.Drain.Deadline)
 	}
 	return at
@@ -104,21 +104,21 @@ func (r *Rules) Release(d *state.Draft, name, id string) (*state.Claim, error) {
 	c := d.Claims.Get(name)
 	switch {
 	case c == nil || c.ID != id:
-		return nil, coordination.ErrNotFound
-	case c.State == coordination.ClaimReleased:
+		return nil, model.ErrNotFound
+	case c.State == model.ClaimReleased:
 		return c, nil
 	case !c.Active():
-		return nil, coordination.ErrEnded
+		return nil, model.ErrEnded
 	}
 	if holder := d.Peers.Get(state.Name(c.Group, c.Holder)); holder != nil && c.OrphanID == "" {
 		p := *holder
 		drop(d, &p, []string{c.Subscription}, d.Now.Add(r.Timeout(c.Group)))
 		d.PutPeer(&p)
 	}
-	return endClaim(d, c, coordination.ClaimReleased), nil
+	return endClaim(d, c, model.ClaimReleased), nil
 }
 
-func endClaim(d *state.Draft, c *state.Claim, how coordination.ClaimState) *state.Claim {
+func endClaim(d *state.Draft, c *state.Claim, how model.ClaimState) *state.Claim {
 	ended := *c
 	ended.State, ended.EndedAt, ended.Ready, ended.Until = how, d.Now.UTC(), false, time.Time{}
 	d.PutClaim(&ended)
@@ -138,15 +138,15 @@ func (r *Rules) settleClaims(d *state.Draft) {
 }
 
 func (*Rules) settleClaim(d *state.Draft, c *state.Claim) {
-	k := coordination.SubscriptionKey{Group: c.Group, Subscription: c.Subscription}
+	k := model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription}
 	holder := d.Peers.Get(state.Name(c.Group, c.Holder))
 	switch {
 	case holder != nil && holder.Gone(), holder == nil && c.Until.IsZero(): // it left, or was removed
 		expireClaim(d, c)
 	case serves(holder, c.Subscription):
-		endClaim(d, c, coordination.ClaimDone)
+		endClaim(d, c, model.ClaimDone)
 	case d.Peers.Served(c.Group, c.Subscription, ""), c.OrphanID != "" && unresolved(d, k) == nil:
-		endClaim(d, c, coordination.ClaimRevoked)
+		endClaim(d, c, model.ClaimRevoked)
 	case holder != nil && !c.Until.IsZero(), !c.Ready && ready(d, k):
 		next := *c
 		next.Ready = c.Ready || ready(d, k)
@@ -162,13 +162,13 @@ func (*Rules) settleClaim(d *state.Draft, c *state.Claim) {
 
 // serves reports whether a peer serves a subscription as a healthy one.
 func serves(p *state.Peer, subscription string) bool {
-	return p != nil && p.Status == coordination.StatusHealthy && slices.Contains(p.Serves, subscription)
+	return p != nil && p.Status == model.StatusHealthy && slices.Contains(p.Serves, subscription)
 }
 
 // unresolved is who left a subscription behind that nobody took over; nil for nobody.
-func unresolved(d *state.Draft, k coordination.SubscriptionKey) *state.Peer {
+func unresolved(d *state.Draft, k model.SubscriptionKey) *state.Peer {
 	p := d.Peers.LeftBy(k.Group, k.Subscription)
-	if p == nil || p.Episode.Find(k.Subscription).State == coordination.OrphanResolved {
+	if p == nil || p.Episode.Find(k.Subscription).State == model.OrphanResolved {
 		return nil
 	}
 	return p
@@ -177,14 +177,14 @@ func unresolved(d *state.Draft, k coordination.SubscriptionKey) *state.Peer {
 // expireClaim ends a claim whose holder is gone. Survivors that follow events saw orphan.claimed last, so it emits
 // orphan.detected again.
 func expireClaim(d *state.Draft, c *state.Claim) {
-	endClaim(d, c, coordination.ClaimExpired)
-	p := unresolved(d, coordination.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
+	endClaim(d, c, model.ClaimExpired)
+	p := unresolved(d, model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
 	if p == nil {
 		return
 	}
 	o := p.Episode.Find(c.Subscription)
-	if o.State == coordination.OrphanOpen && (o.ID == c.OrphanID || o.OpenedAt.Before(d.Now)) {
-		d.Emit(coordination.EventOrphanDetected, orphanData(d, p, []string{c.Subscription}))
+	if o.State == model.OrphanOpen && (o.ID == c.OrphanID || o.OpenedAt.Before(d.Now)) {
+		d.Emit(model.EventOrphanDetected, orphanData(d, p, []string{c.Subscription}))
 	}
 }
 
@@ -192,16 +192,16 @@ func expireClaim(d *state.Draft, c *state.Claim) {
 // holder is recorded as stale if it leaves one.
 func (r *Rules) expireClaims(d *state.Draft) {
 	for c := d.Claims.Unheard(d.Now); c != nil && !d.Full(); c = d.Claims.Unheard(d.Now) {
-		p := &state.Peer{Group: c.Group, ID: c.Holder, FirstSeen: c.ClaimedAt, Status: coordination.StatusUnknown}
+		p := &state.Peer{Group: c.Group, ID: c.Holder, FirstSeen: c.ClaimedAt, Status: model.StatusUnknown}
 		if c.OrphanID == "" && d.Peers.Get(p.Name()) == nil && r.admit(d, c.Group) == nil {
-			r.leave(d, p, coordination.StatusStale, coordination.EventPeerStale)
+			r.leave(d, p, model.StatusStale, model.EventPeerStale)
 		}
 		expireClaim(d, c)
 	}
 }
 
 // claimant is who claimed a subscription and serves it now; "" for nobody.
-func claimant(d *state.Draft, k coordination.SubscriptionKey) string {
+func claimant(d *state.Draft, k model.SubscriptionKey) string {
 	c := d.Claims.Get(state.Name(k.Group, k.Subscription))
 	if c.Active() && serves(d.Peers.Get(state.Name(k.Group, c.Holder)), k.Subscription) {
 		return c.Holder

@@ -1,7 +1,7 @@
 package rules
 
 import (
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -24,7 +24,7 @@ func (r *Rules) followConflicts(d *state.Draft, group string, subs []string) {
 		case c != nil && len(by) < 2:
 			d.EndConflict(name)
 			if c.Announced {
-				d.Emit(coordination.EventSubscriptionConflictResolved, coordination.EventData{
+				d.Emit(model.EventSubscriptionConflictResolved, model.EventData{
 					Group: group, Subscription: sub, Peers: by,
 				})
 			}
@@ -38,7 +38,7 @@ func (*Rules) announceConflicts(d *state.Draft) {
 		announced := *c
 		announced.Announced = true
 		d.PutConflict(&announced)
-		d.Emit(coordination.EventSubscriptionConflict, coordination.EventData{
+		d.Emit(model.EventSubscriptionConflict, model.EventData{
 			Group: c.Group, Subscription: c.Subscription, Peers: servers(d, c.Group, c.Subscription, ""),
 		})
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -34,38 +34,38 @@ func (c *Clock) skew() time.Duration {
 
 // Shutdown takes a notification in. What belongs to the past is recognised in the sender's own clock, before any shift.
 func (r *Rules) Shutdown(
-	d *state.Draft, n *coordination.Shutdown, lives bool, clock Clock,
-) (coordination.Outcome, error) {
+	d *state.Draft, n *model.Shutdown, lives bool, clock Clock,
+) (model.Outcome, error) {
 	old := r.peer(d, state.Name(n.Group, n.InstanceID))
 	if old == nil {
 		if err := r.admit(d, n.Group); err != nil {
 			return "", err
 		}
 		old = &state.Peer{
-			Group: n.Group, ID: n.InstanceID, FirstSeen: d.Now, Status: coordination.StatusUnknown,
+			Group: n.Group, ID: n.InstanceID, FirstSeen: d.Now, Status: model.StatusUnknown,
 			Reported: n.Subscriptions,
 		}
 	}
 	if isRepeat(old, n) {
-		return coordination.OutcomeAccepted, nil
+		return model.OutcomeAccepted, nil
 	}
 	p := *old
 	drain := newDrain(d, &p, n, clock)
 	if r.isPast(&p, n, drain, lives, clock) {
-		return coordination.OutcomeIgnoredStale, nil
+		return model.OutcomeIgnoredStale, nil
 	}
 	drain.Deadline = deadline(d, n, drain, clock).UTC()
 	// Without an incarnation, a notification right after a start may be the previous process's.
 	drain.Unconfirmed = n.OnBehalf || n.Incarnation == "" && d.Now.Sub(p.StartedAt) < r.Timeout(p.Group)
 	finished := finishes(&p, n, drain)
-	outcome := coordination.OutcomeMerged
+	outcome := model.OutcomeMerged
 	switch live := p.Drain; {
 	case live != nil && sameProcess(live, drain) && (n.Finished || r.overtaken(d, &p, n)):
 		drain = closing(live, drain)
-	case live != nil && sameProcess(live, drain) && p.Status == coordination.StatusDraining:
+	case live != nil && sameProcess(live, drain) && p.Status == model.StatusDraining:
 		drain = merged(live, drain)
 	default:
-		outcome = coordination.OutcomeAccepted
+		outcome = model.OutcomeAccepted
 		p.Drains++
 	}
 	p.Heard = later(p.Heard, clock.Heard.UTC())
@@ -87,24 +87,24 @@ func (r *Rules) Shutdown(
 	}
 	// A heartbeat from before the notification may lack what the peer has begun since, so it hands nothing over.
 	p.Quiet, p.Overdue, p.HandsOver = !drain.FinishedAt.IsZero(), false, false
-	if outcome == coordination.OutcomeMerged { // that it drains was told
+	if outcome == model.OutcomeMerged { // that it drains was told
 		r.reviseEpisode(d, &p, p.Serves)
 	} else {
-		r.leave(d, &p, coordination.StatusDraining, coordination.EventPeerDraining)
+		r.leave(d, &p, model.StatusDraining, model.EventPeerDraining)
 	}
 	r.endDrain(d, p.Name())
 	return outcome, nil
 }
 
 // isRepeat: the notification is sent again because its answer was lost.
-func isRepeat(p *state.Peer, n *coordination.Shutdown) bool {
+func isRepeat(p *state.Peer, n *model.Shutdown) bool {
 	return !n.ReceivedAt.IsZero() &&
 		slices.ContainsFunc([]*state.Drain{p.Drain, p.Undone}, func(known *state.Drain) bool {
 			return known != nil && known.ReceivedAt.Equal(n.ReceivedAt)
 		})
 }
 
-func newDrain(d *state.Draft, p *state.Peer, n *coordination.Shutdown, clock Clock) *state.Drain {
+func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock Clock) *state.Drain {
 	drain := &state.Drain{
 		Intent: n.Intent, InitiatedAt: n.InitiatedAt, ExpectedCompletionAt: n.ExpectedCompletionAt,
 		ReceivedAt: d.Now.UTC(), InFlightCount: n.InFlightCount, Metadata: n.Metadata, Incarnation: n.Incarnation,
@@ -126,7 +126,7 @@ func newDrain(d *state.Draft, p *state.Peer, n *coordination.Shutdown, clock Clo
 
 // isPast: a notification that came before, one of a superseded incarnation, or one whose window ended more than one
 // timeout before the peer's newest heartbeat was sent.
-func (r *Rules) isPast(p *state.Peer, n *coordination.Shutdown, drain *state.Drain, lives bool, clock Clock) bool {
+func (r *Rules) isPast(p *state.Peer, n *model.Shutdown, drain *state.Drain, lives bool, clock Clock) bool {
 	if superseded(p, n.Incarnation, n.InitiatedAt, lives) || predates(p, n, clock) {
 		return true
 	}
@@ -152,7 +152,7 @@ func sameProcess(a, b *state.Drain) bool {
 }
 
 // deadline is the window's end in our clock.
-func deadline(d *state.Draft, n *coordination.Shutdown, drain *state.Drain, clock Clock) time.Time {
+func deadline(d *state.Draft, n *model.Shutdown, drain *state.Drain, clock Clock) time.Time {
 	switch {
 	case n.Finished:
 		return d.Now
@@ -187,21 +187,21 @@ func (r *Rules) Cancel(d *state.Draft, name string) error {
 	old := r.peer(d, name)
 	switch {
 	case old == nil:
-		return coordination.NotFound("peer", strings.Join(state.Parts(name), "/"))
-	case old.Status == coordination.StatusTerminated:
-		return coordination.ErrPeerTerminated
-	case old.Status != coordination.StatusDraining:
-		return coordination.ErrNotDraining
+		return model.NotFound("peer", strings.Join(state.Parts(name), "/"))
+	case old.Status == model.StatusTerminated:
+		return model.ErrPeerTerminated
+	case old.Status != model.StatusDraining:
+		return model.ErrNotDraining
 	}
 	p := *old
 	p.Undone, p.Drain = p.Drain, nil
-	r.comeBack(d, &p, coordination.EventPeerRecovered)
+	r.comeBack(d, &p, model.EventPeerRecovered)
 	return nil
 }
 
 // peer is one as it is now: a drain whose time is up is over, though nobody concluded it yet.
 func (r *Rules) peer(d *state.Draft, name string) *state.Peer {
-	if p := d.Peers.Get(name); p == nil || p.Status != coordination.StatusDraining {
+	if p := d.Peers.Get(name); p == nil || p.Status != model.StatusDraining {
 		return p
 	}
 	r.endDrain(d, name)
@@ -218,28 +218,28 @@ func (r *Rules) expireDrains(d *state.Draft) {
 // endDrain ends a drain if its time is up, or its process said that nothing is left.
 func (r *Rules) endDrain(d *state.Draft, name string) {
 	old := d.Peers.Get(name)
-	if old.Status != coordination.StatusDraining || old.Drain.FinishedAt.IsZero() && d.Now.Before(old.Drain.Deadline) {
+	if old.Status != model.StatusDraining || old.Drain.FinishedAt.IsZero() && d.Now.Before(old.Drain.Deadline) {
 		return
 	}
 	p := *old
 	p.Quiet = !p.Drain.FinishedAt.IsZero()
-	r.leave(d, &p, coordination.StatusTerminated, coordination.EventPeerTerminated)
+	r.leave(d, &p, model.StatusTerminated, model.EventPeerTerminated)
 }
 
-func busy(hb *coordination.Heartbeat) bool { return finishing(hb) || len(hb.Subscriptions) > 0 }
+func busy(hb *model.Heartbeat) bool { return finishing(hb) || len(hb.Subscriptions) > 0 }
 
-func finishing(hb *coordination.Heartbeat) bool { return hb.InFlightCount > 0 || len(hb.Pending) > 0 }
+func finishing(hb *model.Heartbeat) bool { return hb.InFlightCount > 0 || len(hb.Pending) > 0 }
 
 // idle: the heartbeat says that nothing is left. Only keys that are present count.
-func idle(hb *coordination.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptions && !busy(hb) }
+func idle(hb *model.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptions && !busy(hb) }
 
 // inTransit is how long after "finished" earlier heartbeats may still arrive. Work in a later one is probably that of
 // the next process, so new claims wait until the peer rejoins or is silent.
 const inTransit = time.Second
 
 // drainOn takes in a heartbeat of a peer that leaves, or left.
-func (r *Rules) drainOn(d *state.Draft, old, p *state.Peer, hb *coordination.Heartbeat, seen *Seen) {
-	over := p.Status == coordination.StatusTerminated
+func (r *Rules) drainOn(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat, seen *Seen) {
+	over := p.Status == model.StatusTerminated
 	if seen.Newest && idle(hb) && (over || seen.Worked) && p.Drain.FinishedAt.IsZero() {
 		drain := *p.Drain
 		drain.FinishedAt = d.Now.UTC()
@@ -279,17 +279,17 @@ func putChanged(d *state.Draft, old, p *state.Peer) {
 }
 
 // isAnother: a heartbeat is of another process than the one that said that it leaves.
-func isAnother(drain *state.Drain, hb *coordination.Heartbeat) bool {
+func isAnother(drain *state.Drain, hb *model.Heartbeat) bool {
 	return hb.Incarnation != "" && hb.Incarnation != drain.Incarnation
 }
 
 // rejoins reports whether a heartbeat ends a drain: another process sends it, there is work again a while after the
 // drain finished, or the process has outlived its announcement. An incarnation may span restarts, as a pod's UID does.
-func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *coordination.Heartbeat, seen *Seen) bool {
+func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen *Seen) bool {
 	if isAnother(p.Drain, hb) {
 		return true
 	}
-	if p.Status != coordination.StatusTerminated {
+	if p.Status != model.StatusTerminated {
 		return false
 	}
 	third := r.Timeout(p.Group) / 3

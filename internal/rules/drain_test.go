@@ -7,15 +7,15 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestWhoOnlyEverSaidThatItLeavesLeavesWhatItNamed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
-	w.announce(&coordination.Shutdown{
-		Group: coordination.DefaultGroup, InstanceID: "a", Intent: coordination.IntentGraceful, HasDrainTimeout: true,
+	w.announce(&model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: "a", Intent: model.IntentGraceful, HasDrainTimeout: true,
 		DrainTimeout: time.Minute, Subscriptions: []string{"s"}, HasSubscriptions: true,
 	})
 	require.NoError(t, w.entry(func(d *state.Draft) error { return w.rules.Cancel(d, w.peer("a").Name()) }))
@@ -30,9 +30,9 @@ func TestADrainEndsWithTheWorkAndAPeerThatWorksOnIsOverdue(t *testing.T) {
 	w.beats(0, "a", 3, "s")
 	w.leaves(time.Second, "a", time.Minute)
 	w.beats(2*time.Second, "a", 1, "s")
-	assert.Equal(t, coordination.StatusDraining, w.peer("a").Status)
+	assert.Equal(t, model.StatusDraining, w.peer("a").Status)
 	w.beats(3*time.Second, "a", 0)
-	assert.Equal(t, coordination.StatusTerminated, w.peer("a").Status)
+	assert.Equal(t, model.StatusTerminated, w.peer("a").Status)
 	assert.True(t, w.peer("a").Quiet, "nobody needs to wait for it")
 
 	w.beats(0, "b", 3, "u")
@@ -53,18 +53,18 @@ func TestWorkUnderAnIDThatWasDoneIsThatOfTheNextProcess(t *testing.T) {
 	w.leaves(time.Second, "a", time.Minute)
 	w.beats(2*time.Second, "a", 0)
 	w.beats(3*time.Second, "a", 3, "s")
-	assert.Equal(t, coordination.StatusTerminated, w.peer("a").Status, "it was under way when the last word was sent")
+	assert.Equal(t, model.StatusTerminated, w.peer("a").Status, "it was under way when the last word was sent")
 	assert.False(t, w.mayBegin("s"), "or it is the next process")
 	w.beats(2*time.Second+timeout/3, "a", 3, "s")
-	assert.Equal(t, coordination.StatusHealthy, w.peer("a").Status)
+	assert.Equal(t, model.StatusHealthy, w.peer("a").Status)
 }
 
 // Many a worker never says how much is in flight, but what it is still stopping.
 func TestWhoServesOnPastItsDeadlineIsOverdueAndNobodyKnowsWhenItIsGone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
-	hb := coordination.Heartbeat{
-		Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: "one", Subscriptions: []string{"s"},
+	hb := model.Heartbeat{
+		Group: model.DefaultGroup, InstanceID: "a", Incarnation: "one", Subscriptions: []string{"s"},
 		HasSubscriptions: true, Pending: []string{"s"}, HasPending: true,
 	}
 	w.beat(&hb)
@@ -87,15 +87,15 @@ func TestACancelledDrainIsForgottenAndOneThatIsOverCannotBe(t *testing.T) {
 	w := newWorld(t, start, timeout)
 	cancel := func(id string) error {
 		return w.entry(func(d *state.Draft) error {
-			return w.rules.Cancel(d, state.Name(coordination.DefaultGroup, id))
+			return w.rules.Cancel(d, state.Name(model.DefaultGroup, id))
 		})
 	}
-	require.ErrorIs(t, cancel("a"), coordination.ErrNotFound)
+	require.ErrorIs(t, cancel("a"), model.ErrNotFound)
 	w.beats(0, "a", 1, "s")
-	require.ErrorIs(t, cancel("a"), coordination.ErrNotDraining)
+	require.ErrorIs(t, cancel("a"), model.ErrNotDraining)
 	w.leaves(0, "a", time.Second)
 	require.NoError(t, cancel("a"))
 	assert.Equal(t, []string{"peer.recovered a", "orphan.resolved a recovered [s]"}, w.says())
 	w.leaves(0, "a", 0)
-	require.ErrorIs(t, cancel("a"), coordination.ErrPeerTerminated)
+	require.ErrorIs(t, cancel("a"), model.ErrPeerTerminated)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -14,7 +14,7 @@ import (
 type dropRoom struct{ names, bytes int }
 
 func roomIn(p *state.Peer) *dropRoom {
-	limits := coordination.DefaultLimits()
+	limits := model.DefaultLimits()
 	room := &dropRoom{limits.Subscriptions, limits.SubscriptionsBytes}
 	for _, drop := range p.Drops {
 		room.take(drop.Subscription)
@@ -99,7 +99,7 @@ func (*Rules) openDrops(d *state.Draft) {
 		subs := forgetDrops(&p, func(drop state.Drop) bool { return !drop.Due.IsZero() && !d.Now.Before(drop.Due) })
 		subs = slices.DeleteFunc(subs, func(sub string) bool {
 			return d.Peers.Served(p.Group, sub, "") ||
-				unresolved(d, coordination.SubscriptionKey{Group: p.Group, Subscription: sub}) != nil
+				unresolved(d, model.SubscriptionKey{Group: p.Group, Subscription: sub}) != nil
 		})
 		if len(subs) > 0 {
 			orphanDropped(d, &p, subs)
@@ -112,16 +112,16 @@ func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 	if p.Episode == nil {
 		p.Episodes++
 		p.Episode = &state.Episode{
-			Number: p.Episodes, Cause: coordination.CauseDropped, OpenedAt: d.Now.UTC(), Heard: p.Heard,
+			Number: p.Episodes, Cause: model.CauseDropped, OpenedAt: d.Now.UTC(), Heard: p.Heard,
 		}
 	}
 	p.Episode = clone(p.Episode)
 	for _, sub := range subs {
 		putOrphan(p.Episode, &state.Orphan{
-			ID: d.ID("orp"), Subscription: sub, State: coordination.OrphanOpen, OpenedAt: d.Now.UTC(), Dropped: true,
+			ID: d.ID("orp"), Subscription: sub, State: model.OrphanOpen, OpenedAt: d.Now.UTC(), Dropped: true,
 		})
 	}
-	d.Emit(coordination.EventOrphanDetected, orphanData(d, p, subs))
+	d.Emit(model.EventOrphanDetected, orphanData(d, p, subs))
 }
 
 // keepDropped reduces the episode of a healthy peer to the unresolved orphans that it does not serve. The others go
@@ -131,8 +131,8 @@ func keepDropped(d *state.Draft, p *state.Peer) bool {
 		return false
 	}
 	serves, room := state.Set(p.Serves), roomIn(&state.Peer{Drops: p.Drops})
-	resolve(d, p, coordination.ResolvedRecovered, "", func(o *state.Orphan) bool { return serves[o.Subscription] })
-	resolve(d, p, coordination.ResolvedDismissed, "", func(o *state.Orphan) bool {
+	resolve(d, p, model.ResolvedRecovered, "", func(o *state.Orphan) bool { return serves[o.Subscription] })
+	resolve(d, p, model.ResolvedDismissed, "", func(o *state.Orphan) bool {
 		if !room.take(o.Subscription) {
 			o.Reason = "the peer has too many dropped subscriptions"
 		}
@@ -140,12 +140,12 @@ func keepDropped(d *state.Draft, p *state.Peer) bool {
 	})
 	past := *p.Episode
 	kept := &state.Episode{
-		Number: past.Number, Cause: coordination.CauseDropped, OpenedAt: past.OpenedAt, Heard: past.Heard,
+		Number: past.Number, Cause: model.CauseDropped, OpenedAt: past.OpenedAt, Heard: past.Heard,
 		HeldUntil: past.HeldUntil,
 	}
 	past.Orphans = nil
 	for _, o := range p.Episode.Orphans {
-		if o.State == coordination.OrphanResolved {
+		if o.State == model.OrphanResolved {
 			past.Orphans = append(past.Orphans, o)
 		} else {
 			o.Dropped = true

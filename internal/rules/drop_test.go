@@ -8,14 +8,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // causes are those of the open orphans, by "peer subscription".
-func (w *world) causes() map[string]coordination.Status {
-	all := map[string]coordination.Status{}
-	isOpen := func(o state.Left) bool { return o.State == coordination.OrphanOpen }
+func (w *world) causes() map[string]model.Status {
+	all := map[string]model.Status{}
+	isOpen := func(o state.Left) bool { return o.State == model.OrphanOpen }
 	for _, o := range w.draft.Orphans("", isOpen).From("") {
 		all[o.InstanceID+" "+o.Subscription] = o.Episode.CauseOf(o.Orphan)
 	}
@@ -68,7 +68,7 @@ func TestADroppedOrphanEndsLikeAnyOther(t *testing.T) {
 	w.beats(0, "a", 1, "kept", "back", "taken", "dismissed", "open")
 	w.beats(0, "a", 1, "kept")
 	w.beats(timeout, "a", 1, "kept")
-	assert.Equal(t, coordination.CauseDropped, w.emitted[0].Data.Cause)
+	assert.Equal(t, model.CauseDropped, w.emitted[0].Data.Cause)
 	w.beats(timeout, "a", 1, "kept", "back")
 	assert.Equal(t, []string{"orphan.resolved a recovered [back]"}, w.says())
 	w.beats(timeout, "b", 1, "taken")
@@ -80,7 +80,7 @@ func TestADroppedOrphanEndsLikeAnyOther(t *testing.T) {
 
 	w.leaves(timeout+1, "a", time.Minute)
 	assert.Equal(t, []string{"peer.draining a", "orphan.detected a [kept back]"}, w.says())
-	assert.Equal(t, map[string]coordination.Status{"a kept": "draining", "a back": "draining", "a open": "dropped"},
+	assert.Equal(t, map[string]model.Status{"a kept": "draining", "a back": "draining", "a open": "dropped"},
 		w.causes())
 	assert.True(t, w.mayBegin("open"), "the drain does not run it")
 }
@@ -94,7 +94,7 @@ func TestARestartWithAShorterListKeepsTheOtherOrphansAndTheirClaims(t *testing.T
 	next.Incarnation = "two"
 	w.beat(next)
 	assert.Equal(t, []string{"peer.rejoined a", "orphan.resolved a recovered [s]"}, w.says())
-	assert.Equal(t, map[string]coordination.Status{"a u": "dropped"}, w.causes())
+	assert.Equal(t, map[string]model.Status{"a u": "dropped"}, w.causes())
 	assert.True(t, w.claimOn("u").Ready)
 }
 
@@ -117,7 +117,7 @@ func TestAClaimThatIsNeverBegunIsDropped(t *testing.T) {
 		require.True(t, w.mayBegin("s"))
 		then(w)
 		assert.Contains(t, w.says(), "orphan.detected b [s]", name)
-		assert.Equal(t, map[string]coordination.Status{"b s": "dropped"}, w.causes(), name)
+		assert.Equal(t, map[string]model.Status{"b s": "dropped"}, w.causes(), name)
 	}
 }
 
@@ -125,7 +125,7 @@ func TestExpireClaimAnnouncesItsOrphanAgain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")
-	w.notify(coordination.Shutdown{Finished: true})
+	w.notify(model.Shutdown{Finished: true})
 	require.True(t, w.mayBegin("s"))
 	w.leaves(time.Second, "b", time.Minute)
 	assert.Equal(t, []string{"peer.draining b", "orphan.detected a [s]"}, w.says())
@@ -136,7 +136,7 @@ func TestANotificationWithAnEmptyListDropsNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "retired")
-	w.notify(coordination.Shutdown{HasSubscriptions: true})
+	w.notify(model.Shutdown{HasSubscriptions: true})
 	w.status(2*timeout, "a")
 	assert.Empty(t, w.causes())
 	assert.Empty(t, w.status(2*w.rules.PeerRetention, "a"), "the peer is forgotten")
@@ -144,7 +144,7 @@ func TestANotificationWithAnEmptyListDropsNothing(t *testing.T) {
 
 func TestDropsOfAPeerThatKeepsRenamingFitIntoAnEntry(t *testing.T) {
 	t.Parallel()
-	w, rnd, limits := newWorld(t, start, timeout), rand.New(rand.NewPCG(1, 0)), coordination.DefaultLimits()
+	w, rnd, limits := newWorld(t, start, timeout), rand.New(rand.NewPCG(1, 0)), model.DefaultLimits()
 	for round := range 4 {
 		subs := make([]string, limits.Subscriptions)
 		for i := range subs {
@@ -155,7 +155,7 @@ func TestDropsOfAPeerThatKeepsRenamingFitIntoAnEntry(t *testing.T) {
 		w.tick()
 	}
 	assert.Len(t, w.causes(), limits.Subscriptions)
-	w.notify(coordination.Shutdown{Finished: true})
+	w.notify(model.Shutdown{Finished: true})
 	assert.Less(t, w.size, state.MostBytes)
 }
 
@@ -165,7 +165,7 @@ func TestADrainHoldsBackWhatWasJustDroppedLeftOutOrStarting(t *testing.T) {
 	hb.Pending, hb.HasPending = []string{"starting"}, true
 	w.beat(heartbeatOf(1, "s", "left out", "dropped"))
 	w.beat(hb)
-	w.notify(coordination.Shutdown{DrainTimeout: time.Hour, Subscriptions: []string{"s"}, HasSubscriptions: true})
+	w.notify(model.Shutdown{DrainTimeout: time.Hour, Subscriptions: []string{"s"}, HasSubscriptions: true})
 	check := func(ready bool) {
 		for _, sub := range []string{"left out", "dropped", "starting"} {
 			assert.Equal(t, ready, w.mayBegin(sub), sub)
@@ -175,6 +175,6 @@ func TestADrainHoldsBackWhatWasJustDroppedLeftOutOrStarting(t *testing.T) {
 	w.beats(timeout, "b", 0)
 	assert.Len(t, w.causes(), 3)
 	check(false)
-	w.notify(coordination.Shutdown{Finished: true})
+	w.notify(model.Shutdown{Finished: true})
 	check(true)
 }

@@ -5,30 +5,30 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // leave moves a peer on to a status in which it serves no more, tells of it, and writes down what it leaves behind.
-func (r *Rules) leave(d *state.Draft, p *state.Peer, as coordination.Status, event coordination.EventType) {
+func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event model.EventType) {
 	from := p.Status
 	p.Status, p.Since = as, d.Now.UTC()
 	emitStatus(d, event, p, from)
-	if as != coordination.StatusDraining {
+	if as != model.StatusDraining {
 		endStuck(d, p, nil)
 	}
 	a := &state.Episode{Number: p.Episodes + 1, OpenedAt: p.Since}
 	if p.Episode != nil {
 		a = clone(p.Episode)
 	}
-	if a.Cause == coordination.CauseDropped { // its orphans move into the episode that begins now
+	if a.Cause == model.CauseDropped { // its orphans move into the episode that begins now
 		a.Number, a.Cause, a.OpenedAt = p.Episodes+1, "", p.Since
 	}
 	a.HeldUntil = time.Time{}
-	if as == coordination.StatusStale {
+	if as == model.StatusStale {
 		a.HeldUntil = r.hold(d, p)
 	}
-	escalates := as == coordination.StatusTerminated && a.Cause != "" && a.Cause != as
+	escalates := as == model.StatusTerminated && a.Cause != "" && a.Cause != as
 	a.Cause, a.Heard = as, p.Heard
 	if p.Drain != nil {
 		a.Intent, a.Deadline = p.Drain.Intent, p.Drain.Deadline
@@ -38,17 +38,17 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as coordination.Status, eve
 	dropClaimed(d, p, later(d.Now, a.HeldUntil))
 	if !held(d, p) { // those of a stale peer that announced itself after all
 		for o := range a.Open() {
-			if o.State == coordination.OrphanHeld {
-				found, o.State, o.Dropped = true, coordination.OrphanOpen, false
+			if o.State == model.OrphanHeld {
+				found, o.State, o.Dropped = true, model.OrphanOpen, false
 			}
 		}
 	}
 	d.PutPeer(p)
-	open := subscriptions(a, coordination.OrphanOpen)
+	open := subscriptions(a, model.OrphanOpen)
 	if found {
-		d.Emit(coordination.EventOrphanDetected, orphanData(d, p, subscriptions(a, "")))
+		d.Emit(model.EventOrphanDetected, orphanData(d, p, subscriptions(a, "")))
 	} else if escalates && len(open) > 0 {
-		d.Emit(coordination.EventOrphanEscalated, orphanData(d, p, open))
+		d.Emit(model.EventOrphanEscalated, orphanData(d, p, open))
 	}
 }
 
@@ -59,7 +59,7 @@ func (r *Rules) reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	found := r.orphan(d, p, subs)
 	d.PutPeer(p)
 	if found {
-		d.Emit(coordination.EventOrphanDetected, orphanData(d, p, subscriptions(p.Episode, "")))
+		d.Emit(model.EventOrphanDetected, orphanData(d, p, subscriptions(p.Episode, "")))
 	}
 }
 
@@ -67,19 +67,19 @@ func (r *Rules) reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 // one is uncovered.
 func (*Rules) orphan(d *state.Draft, p *state.Peer, subs []string) (found bool) {
 	for _, sub := range subs {
-		if o := p.Episode.Find(sub); o != nil && (!o.Dropped || o.State != coordination.OrphanResolved) {
+		if o := p.Episode.Find(sub); o != nil && (!o.Dropped || o.State != model.OrphanResolved) {
 			o.Dropped = false
 			continue
 		}
 		o := state.Orphan{
-			ID: d.ID("orp"), Subscription: sub, State: coordination.OrphanOpen, OpenedAt: d.Now.UTC(),
+			ID: d.ID("orp"), Subscription: sub, State: model.OrphanOpen, OpenedAt: d.Now.UTC(),
 		}
 		switch {
 		case d.Peers.Served(p.Group, sub, p.Name()):
-			o.State, o.Resolution, o.ResolvedAt = coordination.OrphanResolved, coordination.ResolvedTakenOver,
+			o.State, o.Resolution, o.ResolvedAt = model.OrphanResolved, model.ResolvedTakenOver,
 				o.OpenedAt
 		case held(d, p):
-			o.State = coordination.OrphanHeld
+			o.State = model.OrphanHeld
 		default:
 			found = true
 		}
@@ -104,7 +104,7 @@ func clone(a *state.Episode) *state.Episode {
 }
 
 // subscriptions lists those of an episode whose orphans are in a state, "" for any, and have the episode's cause.
-func subscriptions(a *state.Episode, in coordination.OrphanState) (subs []string) {
+func subscriptions(a *state.Episode, in model.OrphanState) (subs []string) {
 	for i := range a.Orphans {
 		if o := &a.Orphans[i]; a.CauseOf(o) == a.Cause && (in == "" || o.State == in) {
 			subs = append(subs, a.Orphans[i].Subscription)
@@ -114,9 +114,9 @@ func subscriptions(a *state.Episode, in coordination.OrphanState) (subs []string
 }
 
 // orphanData describes some subscriptions of a peer's episode.
-func orphanData(d *state.Draft, p *state.Peer, subs []string) coordination.EventData {
-	data := coordination.EventData{
-		Group: p.Group, InstanceID: p.ID, Cause: coordination.CauseDropped, Subscriptions: subs, Uncovered: []string{},
+func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
+	data := model.EventData{
+		Group: p.Group, InstanceID: p.ID, Cause: model.CauseDropped, Subscriptions: subs, Uncovered: []string{},
 		Intent: p.Episode.Intent, Deadline: optional(p.Episode.Deadline), LastSeen: optional(p.Episode.Heard),
 	}
 	most, room := max(1, maxNamedInAll/max(1, len(subs))), maxNamedBytes
@@ -126,7 +126,7 @@ func orphanData(d *state.Draft, p *state.Peer, subs []string) coordination.Event
 			data.Cause = p.Episode.Cause
 		}
 		data.OrphanIDs = append(data.OrphanIDs, o.ID)
-		if o.State != coordination.OrphanResolved {
+		if o.State != model.OrphanResolved {
 			data.Uncovered = append(data.Uncovered, sub)
 		} else if by := servers(d, p.Group, sub, p.Name()); len(by) > 0 && room > 0 {
 			if data.CoveredBy == nil {
@@ -160,22 +160,22 @@ func servers(d *state.Draft, group, sub, but string) (ids []string) {
 }
 
 // comeBack makes a peer healthy: it serves what it reports, and those orphans are its own again.
-func (r *Rules) comeBack(d *state.Draft, p *state.Peer, event coordination.EventType) {
+func (r *Rules) comeBack(d *state.Draft, p *state.Peer, event model.EventType) {
 	from := p.Status
-	p.Status, p.Since, p.Serves = coordination.StatusHealthy, d.Now.UTC(), serving(p)
+	p.Status, p.Since, p.Serves = model.StatusHealthy, d.Now.UTC(), serving(p)
 	p.Quiet, p.Overdue, p.HandsOver = false, false, false
 	emitStatus(d, event, p, from)
 	r.rankReplaced(d, p, nil)
 	forgetDrops(p, func(drop state.Drop) bool { return drop.Due.IsZero() })
 	keepDropped(d, p)
-	if from == coordination.StatusStale {
+	if from == model.StatusStale {
 		countReturn(d, p)
 	}
 	d.PutPeer(p)
 }
 
 // closeEpisode resolves what is open, and ends the episode.
-func (*Rules) closeEpisode(d *state.Draft, p *state.Peer, how coordination.Resolution) {
+func (*Rules) closeEpisode(d *state.Draft, p *state.Peer, how model.Resolution) {
 	if p.Episode == nil {
 		return
 	}
@@ -189,16 +189,16 @@ func (*Rules) closeEpisode(d *state.Draft, p *state.Peer, how coordination.Resol
 // resolve ends some open orphans of a peer's episode together, and tells of them at once. It reports whether
 // there were any.
 func resolve(
-	d *state.Draft, p *state.Peer, how coordination.Resolution, claimant string, which func(*state.Orphan) bool,
+	d *state.Draft, p *state.Peer, how model.Resolution, claimant string, which func(*state.Orphan) bool,
 ) bool {
 	var subs, emitted []string
 	a := clone(p.Episode)
 	for o := range a.Open() {
 		if which(o) {
-			if o.State == coordination.OrphanOpen { // nobody was told of what is held
+			if o.State == model.OrphanOpen { // nobody was told of what is held
 				emitted = append(emitted, o.Subscription)
 			}
-			o.State, o.Resolution, o.ResolvedAt = coordination.OrphanResolved, how, d.Now.UTC()
+			o.State, o.Resolution, o.ResolvedAt = model.OrphanResolved, how, d.Now.UTC()
 			subs = append(subs, o.Subscription)
 		}
 	}
@@ -211,7 +211,7 @@ func resolve(
 	}
 	data := orphanData(d, p, emitted)
 	data.Resolution, data.Claimant = how, claimant
-	d.Emit(coordination.EventOrphanResolved, data)
+	d.Emit(model.EventOrphanResolved, data)
 	return true
 }
 
@@ -219,17 +219,17 @@ func resolve(
 func (*Rules) Dismiss(d *state.Draft, name, id, reason string) error {
 	old := d.Peers.Get(name)
 	if old == nil || old.Episode == nil {
-		return coordination.ErrNotFound
+		return model.ErrNotFound
 	}
 	p := *old
-	if !resolve(d, &p, coordination.ResolvedDismissed, "", func(o *state.Orphan) bool {
+	if !resolve(d, &p, model.ResolvedDismissed, "", func(o *state.Orphan) bool {
 		if o.ID != id {
 			return false
 		}
 		o.Reason = reason
 		return true
 	}) {
-		return coordination.ErrEnded
+		return model.ErrEnded
 	}
 	d.PutPeer(&p)
 	return nil
@@ -260,12 +260,12 @@ func (*Rules) takeOver(d *state.Draft, p *state.Peer) (taken bool) {
 	by := map[string]string{}
 	for o := range p.Episode.Open() {
 		if d.Peers.Served(p.Group, o.Subscription, p.Name()) {
-			by[o.Subscription] = claimant(d, coordination.SubscriptionKey{Group: p.Group, Subscription: o.Subscription})
+			by[o.Subscription] = claimant(d, model.SubscriptionKey{Group: p.Group, Subscription: o.Subscription})
 		}
 	}
 	claimants := slices.Compact(slices.Sorted(maps.Values(by)))
 	for _, who := range claimants {
-		taken = resolve(d, p, coordination.ResolvedTakenOver, who, func(o *state.Orphan) bool {
+		taken = resolve(d, p, model.ResolvedTakenOver, who, func(o *state.Orphan) bool {
 			claimed, is := by[o.Subscription]
 			return is && claimed == who
 		}) || taken

@@ -3,13 +3,13 @@ package rules
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // finishes reports whether a notification proves that the peer runs nothing any more.
-func finishes(p *state.Peer, n *coordination.Shutdown, drain *state.Drain) bool {
-	if !p.Quiet && p.Status != coordination.StatusStale && p.Incarnation != "" && drain.Incarnation != p.Incarnation {
+func finishes(p *state.Peer, n *model.Shutdown, drain *state.Drain) bool {
+	if !p.Quiet && p.Status != model.StatusStale && p.Incarnation != "" && drain.Incarnation != p.Incarnation {
 		return false // it says nothing about the process that the heartbeats came from
 	}
 	if drain.Unconfirmed && !p.Gone() && len(p.Earlier) > 0 {
@@ -29,7 +29,7 @@ func markFinished(d *state.Draft, p *state.Peer) {
 
 // overtaken reports whether a notification comes from a process that has finished already. It must not begin a second
 // drain, for which the next owner would wait.
-func (r *Rules) overtaken(d *state.Draft, p *state.Peer, n *coordination.Shutdown) bool {
+func (r *Rules) overtaken(d *state.Draft, p *state.Peer, n *model.Shutdown) bool {
 	done := p.Drain.FinishedAt
 	return !done.IsZero() && len(p.Reported) == 0 && (n.Incarnation != "" || d.Now.Sub(done) < r.Timeout(p.Group))
 }
@@ -45,7 +45,7 @@ func closing(live, last *state.Drain) *state.Drain {
 }
 
 // predates reports whether a notification without an incarnation was sent before the peer's process started.
-func predates(p *state.Peer, n *coordination.Shutdown, clock Clock) bool {
+func predates(p *state.Peer, n *model.Shutdown, clock Clock) bool {
 	sent := n.ReceivedAt
 	if !n.InitiatedAt.IsZero() {
 		sent = n.InitiatedAt.Add(clock.Offset)

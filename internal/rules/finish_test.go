@@ -8,20 +8,20 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // heartbeatOf is one of the process "one" of the peer a.
-func heartbeatOf(inFlight int64, subs ...string) *coordination.Heartbeat {
-	return &coordination.Heartbeat{
-		Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: "one", Subscriptions: subs,
+func heartbeatOf(inFlight int64, subs ...string) *model.Heartbeat {
+	return &model.Heartbeat{
+		Group: model.DefaultGroup, InstanceID: "a", Incarnation: "one", Subscriptions: subs,
 		HasSubscriptions: true, InFlightCount: inFlight, HasInFlight: true,
 	}
 }
 
 // notify sends a notification of the peer a.
-func (w *world) notify(n coordination.Shutdown) coordination.Outcome {
-	n.Group, n.InstanceID, n.Intent = coordination.DefaultGroup, "a", coordination.IntentGraceful
+func (w *world) notify(n model.Shutdown) model.Outcome {
+	n.Group, n.InstanceID, n.Intent = model.DefaultGroup, "a", model.IntentGraceful
 	n.HasDrainTimeout = true
 	return w.announce(&n)
 }
@@ -38,13 +38,13 @@ func TestFinishedHandsOverWhateverCameBeforeOrAfter(t *testing.T) {
 	calls := map[string]func(*world){
 		"nothing": func(*world) {},
 		"window": func(w *world) {
-			w.notify(coordination.Shutdown{DrainTimeout: time.Minute, InitiatedAt: start})
+			w.notify(model.Shutdown{DrainTimeout: time.Minute, InitiatedAt: start})
 		},
-		"no window":     func(w *world) { w.notify(coordination.Shutdown{}) },
-		"empty list":    func(w *world) { w.notify(coordination.Shutdown{HasSubscriptions: true}) },
+		"no window":     func(w *world) { w.notify(model.Shutdown{}) },
+		"empty list":    func(w *world) { w.notify(model.Shutdown{HasSubscriptions: true}) },
 		"idle":          func(w *world) { w.beat(heartbeatOf(0)) },
 		"busy":          func(w *world) { w.beat(heartbeatOf(1, "s")) },
-		"finished, too": func(w *world) { w.notify(coordination.Shutdown{Finished: true, HasSubscriptions: true}) },
+		"finished, too": func(w *world) { w.notify(model.Shutdown{Finished: true, HasSubscriptions: true}) },
 	}
 	for a, first := range calls {
 		for b, second := range calls {
@@ -53,10 +53,10 @@ func TestFinishedHandsOverWhateverCameBeforeOrAfter(t *testing.T) {
 				w.beat(heartbeatOf(1, "s"))
 				first(w)
 				second(w)
-				w.notify(coordination.Shutdown{Finished: true, InitiatedAt: start})
+				w.notify(model.Shutdown{Finished: true, InitiatedAt: start})
 				late(w)
-				require.Equal(t, coordination.StatusTerminated, w.peer("a").Status, order)
-				require.Equal(t, 1, w.orphans(coordination.OrphanOpen), order)
+				require.Equal(t, model.StatusTerminated, w.peer("a").Status, order)
+				require.Equal(t, 1, w.orphans(model.OrphanOpen), order)
 				require.True(t, w.mayBegin("s"), order)
 			}
 		}
@@ -67,9 +67,9 @@ func TestFinishedOfAnotherProcessHandsNothingOver(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beat(heartbeatOf(1, "s"))
-	w.notify(coordination.Shutdown{Finished: true, Incarnation: "zero"})
+	w.notify(model.Shutdown{Finished: true, Incarnation: "zero"})
 	assert.False(t, w.mayBegin("s"))
-	assert.Equal(t, coordination.OutcomeRejoined, w.beat(heartbeatOf(1, "s")))
+	assert.Equal(t, model.OutcomeRejoined, w.beat(heartbeatOf(1, "s")))
 }
 
 func TestAnEmptyHeartbeatAndNoWindowCountAsFinished(t *testing.T) {
@@ -77,8 +77,8 @@ func TestAnEmptyHeartbeatAndNoWindowCountAsFinished(t *testing.T) {
 	w := newWorld(t, start, timeout)
 	w.beat(heartbeatOf(1, "s"))
 	w.beat(heartbeatOf(0))
-	w.notify(coordination.Shutdown{Subscriptions: []string{"s"}, HasSubscriptions: true})
-	assert.Equal(t, 1, w.orphans(coordination.OrphanOpen))
+	w.notify(model.Shutdown{Subscriptions: []string{"s"}, HasSubscriptions: true})
+	assert.Equal(t, 1, w.orphans(model.OrphanOpen))
 	assert.True(t, w.mayBegin("s"))
 }
 
@@ -107,17 +107,17 @@ func TestPendingHandsOverOneSubscriptionAtATime(t *testing.T) {
 func TestRejoinsAfterAnAnnouncementThatTheProcessOutlives(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		notification coordination.Shutdown
+		notification model.Shutdown
 		age          time.Duration
 		inFlight     int64
 		rejoins      bool
 	}{
-		"idle":                       {coordination.Shutdown{Incarnation: "one"}, 0, 0, true},
-		"restarted in its pod":       {coordination.Shutdown{Incarnation: "one", Finished: true}, 0, 1, true},
-		"maintenance cancelled":      {coordination.Shutdown{Incarnation: "one", OnBehalf: true}, 0, 1, true},
-		"predecessor's, unnamed":     {coordination.Shutdown{}, timeout - 1, 1, true},
-		"still finishing":            {coordination.Shutdown{Incarnation: "one"}, 0, 1, false},
-		"still finishing, by a hook": {coordination.Shutdown{}, timeout, 1, false},
+		"idle":                       {model.Shutdown{Incarnation: "one"}, 0, 0, true},
+		"restarted in its pod":       {model.Shutdown{Incarnation: "one", Finished: true}, 0, 1, true},
+		"maintenance cancelled":      {model.Shutdown{Incarnation: "one", OnBehalf: true}, 0, 1, true},
+		"predecessor's, unnamed":     {model.Shutdown{}, timeout - 1, 1, true},
+		"still finishing":            {model.Shutdown{Incarnation: "one"}, 0, 1, false},
+		"still finishing, by a hook": {model.Shutdown{}, timeout, 1, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -127,12 +127,12 @@ func TestRejoinsAfterAnAnnouncementThatTheProcessOutlives(t *testing.T) {
 				w.notify(c.notification)
 				w.beat(heartbeatOf(c.inFlight, "s"))
 				w.at(w.now.Add(at))
-				if w.beat(heartbeatOf(c.inFlight, "s")) != coordination.OutcomeRejoined {
+				if w.beat(heartbeatOf(c.inFlight, "s")) != model.OutcomeRejoined {
 					assert.True(t, c.rejoins || w.peer("a").Overdue)
 					return false
 				}
 				_, err := w.claims("b", "s")
-				require.ErrorIs(t, err, coordination.ErrServed)
+				require.ErrorIs(t, err, model.ErrServed)
 				return true
 			})
 		})
@@ -142,32 +142,32 @@ func TestRejoinsAfterAnAnnouncementThatTheProcessOutlives(t *testing.T) {
 func TestANotificationThatPredatesTheProcessIsIgnored(t *testing.T) {
 	t.Parallel()
 	const restart = 1500 * time.Millisecond
-	want := [3]coordination.Outcome{
-		coordination.OutcomeIgnoredStale, coordination.OutcomeAccepted, coordination.OutcomeAccepted,
+	want := [3]model.Outcome{
+		model.OutcomeIgnoredStale, model.OutcomeAccepted, model.OutcomeAccepted,
 	}
 	for _, skew := range []time.Duration{0, time.Hour, -time.Hour} {
-		around(t, restart, want, func(w *world, sent time.Duration) coordination.Outcome {
+		around(t, restart, want, func(w *world, sent time.Duration) model.Outcome {
 			hb := heartbeatOf(1, "s")
 			w.beat(hb)
 			w.at(start.Add(restart))
 			hb.Incarnation, hb.Timestamp = "two", w.now.Add(skew)
 			w.beat(hb)
 			w.at(start.Add(2 * restart))
-			return w.notify(coordination.Shutdown{Finished: true, InitiatedAt: start.Add(sent + skew)})
+			return w.notify(model.Shutdown{Finished: true, InitiatedAt: start.Add(sent + skew)})
 		})
 	}
 }
 
 func TestRejoinsWithoutWork(t *testing.T) {
 	t.Parallel()
-	for after, n := range map[time.Duration]coordination.Shutdown{
+	for after, n := range map[time.Duration]model.Shutdown{
 		timeout: {Incarnation: "one", Finished: true}, timeout / 3: {Incarnation: "one", OnBehalf: true},
 	} {
 		around(t, after, [3]bool{false, true, true}, func(w *world, at time.Duration) bool {
 			w.beat(heartbeatOf(0))
 			w.notify(n)
 			w.at(start.Add(at))
-			return w.beat(heartbeatOf(0)) == coordination.OutcomeRejoined
+			return w.beat(heartbeatOf(0)) == model.OutcomeRejoined
 		})
 	}
 }
@@ -176,7 +176,7 @@ func TestWorkAfterFinishedHoldsNewClaimsBack(t *testing.T) {
 	t.Parallel()
 	around(t, inTransit, [3]bool{true, false, false}, func(w *world, at time.Duration) bool {
 		w.beat(heartbeatOf(1, "s"))
-		w.notify(coordination.Shutdown{Finished: true})
+		w.notify(model.Shutdown{Finished: true})
 		w.at(start.Add(at))
 		w.beat(heartbeatOf(1, "s"))
 		return w.mayBegin("s")
@@ -189,6 +189,6 @@ func TestFinishedWithoutIncarnationHandsNothingOverRightAfterARestart(t *testing
 	w.beat(hb)
 	hb.Incarnation = "two"
 	w.beat(hb)
-	w.notify(coordination.Shutdown{Finished: true})
+	w.notify(model.Shutdown{Finished: true})
 	assert.False(t, w.mayBegin("s"))
 }

@@ -4,22 +4,22 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // countReturn counts a return from staleness. Three within ten minutes are flapping.
 func countReturn(d *state.Draft, p *state.Peer) {
 	p.Swings = append(slices.Clone(p.Swings), d.Now.UTC())
-	if n := len(p.Swings); n > coordination.FlappingSwings {
-		p.Swings = p.Swings[n-coordination.FlappingSwings:]
+	if n := len(p.Swings); n > model.FlappingSwings {
+		p.Swings = p.Swings[n-model.FlappingSwings:]
 	}
-	if p.Flapping || len(p.Swings) < coordination.FlappingSwings ||
-		d.Now.Sub(p.Swings[0]) > coordination.FlappingWindow {
+	if p.Flapping || len(p.Swings) < model.FlappingSwings ||
+		d.Now.Sub(p.Swings[0]) > model.FlappingWindow {
 		return
 	}
 	p.Flapping, p.Holds = true, 0
-	d.Emit(coordination.EventPeerFlapping, coordination.EventData{
+	d.Emit(model.EventPeerFlapping, model.EventData{
 		Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation, Swings: len(p.Swings),
 	})
 }
@@ -34,7 +34,7 @@ func (r *Rules) hold(d *state.Draft, p *state.Peer) (until time.Time) {
 	if !p.Flapping {
 		return until
 	}
-	times := min(coordination.FlappingHoldMost, 1<<min(p.Holds, 8))
+	times := min(model.FlappingHoldMost, 1<<min(p.Holds, 8))
 	p.Holds++
 	return later(until, d.Now.Add(time.Duration(times)*r.Timeout(p.Group)).UTC())
 }
@@ -45,7 +45,7 @@ func (*Rules) endFlapping(d *state.Draft) {
 		p := *old
 		p.Flapping, p.Swings, p.Holds = false, nil, 0
 		d.PutPeer(&p)
-		d.Emit(coordination.EventPeerFlappingEnded, coordination.EventData{
+		d.Emit(model.EventPeerFlappingEnded, model.EventData{
 			Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation,
 		})
 	}

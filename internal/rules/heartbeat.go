@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -23,17 +23,17 @@ type Seen struct {
 }
 
 // Known reports whether a heartbeat brings nothing that lasts, so that presence alone has to hear of it.
-func Known(p *state.Peer, hb *coordination.Heartbeat) bool {
+func Known(p *state.Peer, hb *model.Heartbeat) bool {
 	if p == nil || p.Stuck != nil ||
-		p.Status != coordination.StatusHealthy &&
-			(p.Status != coordination.StatusDraining || !busy(hb) || isAnother(p.Drain, hb)) {
+		p.Status != model.StatusHealthy &&
+			(p.Status != model.StatusDraining || !busy(hb) || isAnother(p.Drain, hb)) {
 		return false
 	}
 	return (hb.Incarnation == "" || hb.Incarnation == p.Incarnation) && slices.Equal(p.Reported, hb.Subscriptions) &&
 		maps.Equal(p.Labels, hb.Labels) && slices.Equal(p.Pending, hb.Pending) && p.HandsOver == handsOver(p, hb)
 }
 
-func handsOver(p *state.Peer, hb *coordination.Heartbeat) bool {
+func handsOver(p *state.Peer, hb *model.Heartbeat) bool {
 	return p.Drain != nil && hb.HasPending && hb.HasSubscriptions
 }
 
@@ -49,8 +49,8 @@ func serving(p *state.Peer) []string {
 // Heartbeat takes in one that brings something new; lives: somebody was heard under its id within the timeout.
 // ErrLimit: there is no room for a new peer.
 func (r *Rules) Heartbeat(
-	d *state.Draft, hb *coordination.Heartbeat, lives bool, seen Seen,
-) (coordination.Outcome, error) {
+	d *state.Draft, hb *model.Heartbeat, lives bool, seen Seen,
+) (model.Outcome, error) {
 	old := r.peer(d, state.Name(hb.Group, hb.InstanceID))
 	if old == nil {
 		if err := r.admit(d, hb.Group); err != nil {
@@ -58,14 +58,14 @@ func (r *Rules) Heartbeat(
 		}
 		p := &state.Peer{Group: hb.Group, ID: hb.InstanceID, FirstSeen: d.Now}
 		r.report(d, p, hb, true)
-		r.comeBack(d, p, coordination.EventPeerJoined)
-		return coordination.OutcomeAccepted, nil
+		r.comeBack(d, p, model.EventPeerJoined)
+		return model.OutcomeAccepted, nil
 	}
 	if superseded(old, hb.Incarnation, hb.Timestamp, lives) {
 		if lives {
 			r.noteIDConflict(d, old, hb)
 		}
-		return coordination.OutcomeIgnoredStale, nil
+		return model.OutcomeIgnoredStale, nil
 	}
 	p := *old
 	restarted := hb.Incarnation != "" && p.Incarnation != "" && hb.Incarnation != p.Incarnation
@@ -78,22 +78,22 @@ func (r *Rules) Heartbeat(
 	if seen.Newest {
 		endStuck(d, &p, hb)
 	}
-	outcome := coordination.OutcomeAccepted
+	outcome := model.OutcomeAccepted
 	if !seen.Newest {
-		outcome = coordination.OutcomeIgnoredOlder
+		outcome = model.OutcomeIgnoredOlder
 	}
 	switch {
-	case p.Drain == nil && p.Status == coordination.StatusHealthy:
+	case p.Drain == nil && p.Status == model.StatusHealthy:
 		p.Serves = serving(&p)
 		r.rankReplaced(d, &p, old.Serves)
 		r.dropUnreported(d, old, &p)
 		d.PutPeer(&p)
 	case p.Drain == nil:
-		r.comeBack(d, &p, coordination.EventPeerRecovered)
+		r.comeBack(d, &p, model.EventPeerRecovered)
 	case seen.Newest && r.rejoins(d, &p, hb, &seen):
 		p.Undone, p.Drain, p.Overdue = p.Drain, nil, false
-		r.comeBack(d, &p, coordination.EventPeerRejoined)
-		outcome = coordination.OutcomeRejoined
+		r.comeBack(d, &p, model.EventPeerRejoined)
+		outcome = model.OutcomeRejoined
 	default:
 		r.drainOn(d, old, &p, hb, &seen)
 	}
@@ -101,7 +101,7 @@ func (r *Rules) Heartbeat(
 }
 
 // report takes what a heartbeat says of its sender.
-func (*Rules) report(d *state.Draft, p *state.Peer, hb *coordination.Heartbeat, newest bool) {
+func (*Rules) report(d *state.Draft, p *state.Peer, hb *model.Heartbeat, newest bool) {
 	p.Heard = d.Now.UTC()
 	if p.Incarnation == "" && hb.Incarnation != "" {
 		p.Incarnation, p.StartedAt = hb.Incarnation, p.Heard
@@ -121,7 +121,7 @@ func superseded(p *state.Peer, incarnation string, sent time.Time, lives bool) b
 	if !Earlier(p, incarnation) {
 		return false
 	}
-	return lives && p.Status != coordination.StatusTerminated || !sent.IsZero() && !sent.After(p.Began)
+	return lives && p.Status != model.StatusTerminated || !sent.IsZero() && !sent.After(p.Began)
 }
 
 // Earlier reports whether an incarnation was followed by another one. What it sends says nothing about whether
@@ -133,7 +133,7 @@ func Earlier(p *state.Peer, incarnation string) bool {
 // noteIDConflict takes down that an earlier process is heard while the present one lives. One heartbeat may have been
 // under way when the process was restarted; one that was sent after that, or a second one, shows two processes under
 // one id.
-func (r *Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *coordination.Heartbeat) {
+func (r *Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartbeat) {
 	p, now := *old, d.Now.UTC()
 	again := HasIDConflict(old, now, r.Timeout(p.Group))
 	late := hb.Timestamp.IsZero() || !p.Began.IsZero() && hb.Timestamp.After(p.Began)
@@ -141,7 +141,7 @@ func (r *Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *coordination
 	p.IDConflict = &state.IDConflict{Incarnation: hb.Incarnation, Heard: now, Confirmed: confirmed || late || again}
 	d.PutPeer(&p)
 	if p.IDConflict.Confirmed && !confirmed {
-		d.Emit(coordination.EventPeerIDConflict, coordination.EventData{
+		d.Emit(model.EventPeerIDConflict, model.EventData{
 			Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation,
 			Incarnations: []string{hb.Incarnation, p.Incarnation},
 		})
@@ -169,11 +169,11 @@ func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	old := d.Peers.Get(name)
 	switch {
 	case old == nil:
-	case old.Status == coordination.StatusHealthy:
+	case old.Status == model.StatusHealthy:
 		p := *old
 		p.Heard = later(p.Heard, since.UTC())
-		r.leave(d, &p, coordination.StatusStale, coordination.EventPeerStale)
-	case old.Status == coordination.StatusTerminated && !old.Quiet:
+		r.leave(d, &p, model.StatusStale, model.EventPeerStale)
+	case old.Status == model.StatusTerminated && !old.Quiet:
 		p := *old
 		p.Quiet, p.Overdue = true, false
 		d.PutPeer(&p)
@@ -188,8 +188,8 @@ func (r *Rules) Remove(d *state.Draft, name, reason string) bool {
 	}
 	p := *old
 	endStuck(d, &p, nil)
-	r.closeEpisode(d, &p, coordination.ResolvedRemoved)
-	d.Emit(coordination.EventPeerRemoved, coordination.EventData{
+	r.closeEpisode(d, &p, model.ResolvedRemoved)
+	d.Emit(model.EventPeerRemoved, model.EventData{
 		Group: p.Group, InstanceID: p.ID, PreviousStatus: p.Status, Reason: reason,
 	})
 	d.ForgetPeer(name)

@@ -1,7 +1,7 @@
 package rules
 
 import (
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -18,7 +18,7 @@ func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 			rank = p.Yields[sub]
 		} else if by := owner(&d.State, p.Group, sub, p.ID); by != nil && replaced(d, p, by, sub) {
 			rank = by.Yields[sub] + 1
-		} else if o := p.Episode.Find(sub); o != nil && o.Resolution == coordination.ResolvedTakenOver &&
+		} else if o := p.Episode.Find(sub); o != nil && o.Resolution == model.ResolvedTakenOver &&
 			stillDraining(&d.State, p, sub) != "" {
 			rank = 1
 		}
@@ -52,7 +52,7 @@ func owner(s *state.State, group, sub, but string) (best *state.Peer) {
 
 // stillDraining is the id of another peer that may still run a subscription in its drain; "" for none.
 func stillDraining(s *state.State, p *state.Peer, sub string) string {
-	if by := s.Peers.LastToLeave(p.Group, sub, coordination.StatusDraining); by != nil && by.ID != p.ID {
+	if by := s.Peers.LastToLeave(p.Group, sub, model.StatusDraining); by != nil && by.ID != p.ID {
 		return by.ID
 	}
 	return ""
@@ -60,7 +60,7 @@ func stillDraining(s *state.State, p *state.Peer, sub string) string {
 
 // tokenOf is the fencing token that a peer may work with by a claim; 0 for none.
 func tokenOf(c *state.Claim, id string) uint64 {
-	if c == nil || c.Holder != id || !c.Ready && c.State != coordination.ClaimDone {
+	if c == nil || c.Holder != id || !c.Ready && c.State != model.ClaimDone {
 		return 0
 	}
 	return c.Token
@@ -68,7 +68,7 @@ func tokenOf(c *state.Claim, id string) uint64 {
 
 // Lost lists the subscriptions of a heartbeat that belong to another process now. It takes constant time for a healthy
 // peer that was not replaced.
-func (r *Rules) Lost(s *state.State, p *state.Peer, hb *coordination.Heartbeat) (lost []coordination.Loss) {
+func (r *Rules) Lost(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost []model.Loss) {
 	earlier := Earlier(p, hb.Incarnation)
 	if p == nil || !earlier && !p.Gone() && len(p.Yields) == 0 || r.Shared(p.Group) {
 		return nil
@@ -86,8 +86,8 @@ func (r *Rules) Lost(s *state.State, p *state.Peer, hb *coordination.Heartbeat) 
 		token := tokenOf(c, holder)
 		switch {
 		case holder == "":
-		case earlier, p.Yields[sub] > 0, p.Status == coordination.StatusTerminated, p.Gone() && token > 0:
-			lost = append(lost, coordination.Loss{Subscription: sub, Holder: holder, FencingToken: token})
+		case earlier, p.Yields[sub] > 0, p.Status == model.StatusTerminated, p.Gone() && token > 0:
+			lost = append(lost, model.Loss{Subscription: sub, Holder: holder, FencingToken: token})
 		}
 	}
 	return lost

@@ -6,11 +6,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // lost sends a heartbeat of the process "one" of a peer, and returns what the answer names as lost.
-func (w *world) lost(id string, subs ...string) []coordination.Loss {
+func (w *world) lost(id string, subs ...string) []model.Loss {
 	hb := heartbeatOf(1, subs...)
 	hb.InstanceID = id
 	w.beat(hb)
@@ -30,7 +30,7 @@ func TestLostNamesWhatWasTakenOverUntilItIsNoLongerReported(t *testing.T) {
 	t.Parallel()
 	w := paused(t)
 	require.True(t, w.mayBegin("s"))
-	want := []coordination.Loss{{Subscription: "s", Holder: "b", FencingToken: w.claimOn("s").Token}}
+	want := []model.Loss{{Subscription: "s", Holder: "b", FencingToken: w.claimOn("s").Token}}
 	for range 2 {
 		assert.Empty(t, w.lost("b", "s"))
 		assert.Equal(t, want, w.lost("a", "s", "u"))
@@ -44,10 +44,10 @@ func TestLostHasOneLoserWhenBothArePausedInTurn(t *testing.T) {
 	t.Parallel()
 	w := paused(t)
 	w.lost("b", "s")
-	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "b"}}, w.lost("a", "s"))
+	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "b"}}, w.lost("a", "s"))
 	w.at(w.now.Add(timeout + 1))
 	assert.Empty(t, w.lost("a", "s"), "b is stale")
-	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "a"}}, w.lost("b", "s"))
+	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "a"}}, w.lost("b", "s"))
 	assert.Empty(t, w.lost("a", "s"))
 }
 
@@ -56,7 +56,7 @@ func TestLostStopsAClaimantThatReportsAfterTheOwnerIsBack(t *testing.T) {
 	w := paused(t)
 	require.True(t, w.mayBegin("s"))
 	assert.Empty(t, w.lost("a", "s"))
-	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "a"}}, w.lost("b", "s"))
+	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "a"}}, w.lost("b", "s"))
 }
 
 func TestLostReachesAProcessThatWasReplacedUnderItsIDOrInItsDrain(t *testing.T) {
@@ -64,7 +64,7 @@ func TestLostReachesAProcessThatWasReplacedUnderItsIDOrInItsDrain(t *testing.T) 
 	w, next := paused(t), heartbeatOf(1, "s")
 	next.Incarnation = "two"
 	w.beat(next)
-	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "a"}}, w.lost("a", "s"))
+	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "a"}}, w.lost("a", "s"))
 
 	w = paused(t)
 	require.True(t, w.mayBegin("s"))
@@ -87,7 +87,7 @@ func TestLostNamesAHolderThatIsDraining(t *testing.T) {
 	w := paused(t)
 	w.lost("c", "s")
 	w.leaves(timeout+1, "c", timeout)
-	assert.Equal(t, []coordination.Loss{{Subscription: "s", Holder: "c"}}, w.lost("a", "s", "u"))
+	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "c"}}, w.lost("a", "s", "u"))
 	assert.Empty(t, w.lost("c", "s"))
 	w.lost("a", "u")
 	assert.Equal(t, []string{"orphan.detected a [s]"}, w.says())

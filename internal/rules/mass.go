@@ -1,7 +1,7 @@
 package rules
 
 import (
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -14,7 +14,7 @@ const minMass = 4
 func (r *Rules) DetectMassStaleness(d *state.Draft, group string, names []string) {
 	silent := 0
 	for _, name := range names {
-		if p := d.Peers.Get(name); p != nil && p.Status == coordination.StatusHealthy {
+		if p := d.Peers.Get(name); p != nil && p.Status == model.StatusHealthy {
 			silent++
 		}
 	}
@@ -30,19 +30,19 @@ func (r *Rules) DetectMassStaleness(d *state.Draft, group string, names []string
 	if old != nil {
 		w = *old
 	}
-	w.Peers = d.Peers.CountIn(group, coordination.StatusHealthy) + w.Stale
+	w.Peers = d.Peers.CountIn(group, model.StatusHealthy) + w.Stale
 	w.Stale += silent
 	if w.Peers >= minMass && 2*w.Stale >= w.Peers {
 		w.Until, w.HeldUntil = end, end
-		emitMassStaleness(d, &w, coordination.EventGroupMassStaleness)
+		emitMassStaleness(d, &w, model.EventGroupMassStaleness)
 	}
 	if w.Peers >= minMass {
 		d.PutStaleGroup(&w)
 	}
 }
 
-func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t coordination.EventType) {
-	d.Emit(t, coordination.EventData{
+func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t model.EventType) {
+	d.Emit(t, model.EventData{
 		Group: w.Group, StaleCount: w.Stale, PeerCount: w.Peers, HeldUntil: optional(w.HeldUntil),
 	})
 }
@@ -51,7 +51,7 @@ func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t coordination.Event
 func (r *Rules) endMassStaleness(d *state.Draft) {
 	for w := d.StaleGroups.Over(d.Now); w != nil && !d.Full(); w = d.StaleGroups.Over(d.Now) {
 		if !w.HeldUntil.IsZero() {
-			emitMassStaleness(d, w, coordination.EventGroupMassStalenessEnded)
+			emitMassStaleness(d, w, model.EventGroupMassStalenessEnded)
 		}
 		d.ForgetStaleGroup(w.Group)
 	}
@@ -66,11 +66,11 @@ func (*Rules) openHeld(d *state.Draft) {
 		p := *old
 		p.Episode = clone(p.Episode)
 		for o := range p.Episode.Open() {
-			if o.State == coordination.OrphanHeld { // the event must name it, so it gets the episode's cause
-				o.State, o.Dropped = coordination.OrphanOpen, !p.Gone()
+			if o.State == model.OrphanHeld { // the event must name it, so it gets the episode's cause
+				o.State, o.Dropped = model.OrphanOpen, !p.Gone()
 			}
 		}
 		d.PutPeer(&p)
-		d.Emit(coordination.EventOrphanDetected, orphanData(d, &p, subscriptions(p.Episode, "")))
+		d.Emit(model.EventOrphanDetected, orphanData(d, &p, subscriptions(p.Episode, "")))
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -27,7 +27,7 @@ func group(t *testing.T, peers, living int) *world {
 	return w
 }
 
-func (w *world) orphans(in coordination.OrphanState) (n int) {
+func (w *world) orphans(in model.OrphanState) (n int) {
 	for _, p := range w.draft.Peers.All() {
 		for o := range p.Episode.Open() {
 			if o.State == in {
@@ -42,21 +42,21 @@ func TestHalfOfAGroupOfFourOrMoreThatFallsSilentIsAMass(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ peers, living, held int }{{3, 0, 0}, {4, 2, 2}, {5, 3, 0}, {10, 5, 5}, {10, 0, 10}} {
 		w := group(t, c.peers, c.living)
-		assert.Equal(t, c.held, w.orphans(coordination.OrphanHeld), "%+v", c)
-		assert.Equal(t, c.peers-c.living, w.draft.Peers.Count(coordination.StatusStale), "statuses show the truth")
+		assert.Equal(t, c.held, w.orphans(model.OrphanHeld), "%+v", c)
+		assert.Equal(t, c.peers-c.living, w.draft.Peers.Count(model.StatusStale), "statuses show the truth")
 		if c.held == 0 {
 			continue
 		}
 		w.beats(timeout+2, "late", 0)
 		_, err := w.claims("late", fmt.Sprint("s", c.peers-1))
-		require.ErrorIs(t, err, coordination.ErrHeld)
+		require.ErrorIs(t, err, model.ErrHeld)
 		for i := range c.living {
 			w.beats(timeout+time.Second, fmt.Sprint("w", i), 1, fmt.Sprint("s", i))
 		}
 		w.beats(2*timeout, "late", 0)
-		assert.Equal(t, c.held, w.orphans(coordination.OrphanHeld))
+		assert.Equal(t, c.held, w.orphans(model.OrphanHeld))
 		w.status(2*timeout+1, "")
-		assert.Zero(t, w.orphans(coordination.OrphanHeld), "one timeout later")
+		assert.Zero(t, w.orphans(model.OrphanHeld), "one timeout later")
 		assert.Contains(t, w.says(), "group.mass_staleness_ended ")
 	}
 }
@@ -95,9 +95,9 @@ func TestWhatAFlappingPeerLeavesIsHeldTwiceAsLongEachTime(t *testing.T) {
 		assert.Equal(t, held, w.peer("a").Episode.HeldUntil.Sub(w.peer("a").Since))
 		w.beats(at, "a", 1, "s")
 	}
-	w.status(at+coordination.FlappingWindow-1, "a")
+	w.status(at+model.FlappingWindow-1, "a")
 	assert.True(t, w.peer("a").Flapping)
-	w.status(at+coordination.FlappingWindow, "a")
+	w.status(at+model.FlappingWindow, "a")
 	assert.False(t, w.peer("a").Flapping)
 }
 
@@ -105,8 +105,8 @@ func TestAPeerWithoutProgressIsStuckUntilItMovesOrLeaves(t *testing.T) {
 	t.Parallel()
 	runs := func(w *world, incarnation string, after time.Duration, progress, inFlight int64) {
 		w.at(start.Add(after))
-		w.beat(&coordination.Heartbeat{
-			Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: incarnation, InFlightCount: inFlight,
+		w.beat(&model.Heartbeat{
+			Group: model.DefaultGroup, InstanceID: "a", Incarnation: incarnation, InFlightCount: inFlight,
 			Progress: progress, HasProgress: true,
 		})
 	}
@@ -147,16 +147,16 @@ func TestWhoIsGoneForGoodIsForgottenAndMakesRoom(t *testing.T) {
 	w.beats(0, "idle", 0)
 	enter := func(group, id string) error {
 		return w.entry(func(d *state.Draft) error {
-			hb := coordination.Heartbeat{Group: group, InstanceID: id}
+			hb := model.Heartbeat{Group: group, InstanceID: id}
 			_, err := w.rules.Heartbeat(d, &hb, false, Seen{Newest: true})
 			return err
 		})
 	}
-	require.ErrorIs(t, enter(coordination.DefaultGroup, "one more"), coordination.ErrLimit)
+	require.ErrorIs(t, enter(model.DefaultGroup, "one more"), model.ErrLimit)
 	require.NoError(t, enter("other", "a"))
-	require.ErrorIs(t, enter("other", "b"), coordination.ErrLimit)
+	require.ErrorIs(t, enter("other", "b"), model.ErrLimit)
 	w.status(timeout+1, "")
-	require.NoError(t, enter(coordination.DefaultGroup, "one more"), "who is gone and left nothing open makes room")
+	require.NoError(t, enter(model.DefaultGroup, "one more"), "who is gone and left nothing open makes room")
 	assert.Nil(t, w.peer("idle"))
 	w.status(timeout+1+time.Hour, "")
 	assert.NotNil(t, w.draft.Peers.Get(state.Name("other", "a")))
@@ -189,7 +189,7 @@ func TestAHeldOrphanOpensAfterTheHoldIfItsPeerComesBackWithoutIt(t *testing.T) {
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")
 	w.beats(at+timeout+3*time.Second, "a", 1)
-	assert.Equal(t, 1, w.orphans(coordination.OrphanHeld))
+	assert.Equal(t, 1, w.orphans(model.OrphanHeld))
 	w.beats(at+2*timeout+time.Second, "a", 1)
 	assert.Equal(t, []string{"orphan.detected a [s]"}, w.says())
 }
@@ -200,7 +200,7 @@ func TestAFewThatFallSilentAreNoMassOfAGroupThatGrew(t *testing.T) {
 	for i := range 4 {
 		w.beats(time.Duration(i)*time.Second, fmt.Sprint("w", i), 1)
 	}
-	assert.Equal(t, coordination.StatusStale, w.status(timeout+1, "w0"))
+	assert.Equal(t, model.StatusStale, w.status(timeout+1, "w0"))
 	for i := range 10 {
 		w.beats(timeout+2, fmt.Sprint("x", i), 1)
 	}

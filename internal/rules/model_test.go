@@ -10,13 +10,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // modelPeer is a peer as somebody would explain it on a whiteboard.
 type modelPeer struct {
-	status coordination.Status
+	status model.Status
 	// serves is what it does, or did when it left; reported is what its newest heartbeat named.
 	serves, reported []string
 	heard            time.Time
@@ -25,10 +25,10 @@ type modelPeer struct {
 	idle             bool // its last word was that nothing is left
 }
 
-func (p *modelPeer) gone() bool { return p.status != coordination.StatusHealthy }
+func (p *modelPeer) gone() bool { return p.status != model.StatusHealthy }
 
-// model looks at everything again after each step, where the rules follow what changed.
-type model struct {
+// naive looks at everything again after each step, where the rules follow what changed.
+type naive struct {
 	peers map[string]*modelPeer
 	// claims are the subscriptions that somebody claimed, tokens the largest one for each.
 	claims map[string]*state.Claim
@@ -38,20 +38,20 @@ type model struct {
 }
 
 // pass lets time decide.
-func (m *model) pass(now time.Time) {
+func (m *naive) pass(now time.Time) {
 	for _, p := range m.peers {
 		switch {
-		case p.status == coordination.StatusDraining && !now.Before(p.deadline):
-			p.status = coordination.StatusTerminated
-		case p.status == coordination.StatusHealthy && now.Sub(p.heard) > timeout:
-			p.status = coordination.StatusStale
+		case p.status == model.StatusDraining && !now.Before(p.deadline):
+			p.status = model.StatusTerminated
+		case p.status == model.StatusHealthy && now.Sub(p.heard) > timeout:
+			p.status = model.StatusStale
 		}
 	}
 	for sub, c := range m.claims {
 		holder := m.peers[c.Holder]
 		if holder == nil && now.Sub(c.ClaimedAt) >= timeout || holder != nil && holder.gone() || m.served(sub) {
 			if holder == nil && c.OrphanID == "" && now.Sub(c.ClaimedAt) >= timeout {
-				m.peers[c.Holder] = &modelPeer{status: coordination.StatusStale}
+				m.peers[c.Holder] = &modelPeer{status: model.StatusStale}
 				m.pass(now) // for its other claims
 			}
 			delete(m.claims, sub)
@@ -59,7 +59,7 @@ func (m *model) pass(now time.Time) {
 	}
 }
 
-func (m *model) served(sub string) bool {
+func (m *naive) served(sub string) bool {
 	for _, p := range m.peers {
 		for _, serves := range p.serves {
 			if serves == sub && !p.gone() {
@@ -70,37 +70,37 @@ func (m *model) served(sub string) bool {
 	return false
 }
 
-func (m *model) beat(id string, now time.Time, subs []string) {
+func (m *naive) beat(id string, now time.Time, subs []string) {
 	p := m.peers[id]
 	if p == nil {
-		p = &modelPeer{status: coordination.StatusHealthy}
+		p = &modelPeer{status: model.StatusHealthy}
 		m.peers[id] = p
 	}
 	p.heard, p.worked, p.idle, p.reported = now, true, false, subs
-	if p.status == coordination.StatusStale || p.status == coordination.StatusHealthy {
+	if p.status == model.StatusStale || p.status == model.StatusHealthy {
 		p.comeBack()
 	}
 }
 
-func (m *model) leave(id string, deadline time.Time) {
+func (m *naive) leave(id string, deadline time.Time) {
 	if m.peers[id] == nil {
 		m.peers[id] = &modelPeer{}
 	}
-	m.peers[id].status, m.peers[id].deadline = coordination.StatusDraining, deadline
+	m.peers[id].status, m.peers[id].deadline = model.StatusDraining, deadline
 }
 
-func (p *modelPeer) comeBack() { p.status, p.serves = coordination.StatusHealthy, p.reported }
+func (p *modelPeer) comeBack() { p.status, p.serves = model.StatusHealthy, p.reported }
 
 // claim is what a claimant is told.
-func (m *model) claim(sub, id string) error {
+func (m *naive) claim(sub, id string) error {
 	p, c := m.peers[id], m.claims[sub]
 	switch {
 	case p != nil && p.gone():
-		return coordination.ErrClaimantUnfit
+		return model.ErrClaimantUnfit
 	case c != nil && c.Holder != id:
-		return coordination.ErrClaimHeld
+		return model.ErrClaimHeld
 	case c == nil && m.served(sub):
-		return coordination.ErrServed
+		return model.ErrServed
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 	for seed := range uint64(20) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		w := newWorld(t, start, timeout)
-		m := model{peers: map[string]*modelPeer{}, claims: map[string]*state.Claim{}, tokens: map[string]uint64{}}
+		m := naive{peers: map[string]*modelPeer{}, claims: map[string]*state.Claim{}, tokens: map[string]uint64{}}
 		m.owed = map[string]time.Time{}
 		for step := range 200 {
 			w.at(w.now.Add(time.Duration(rnd.IntN(6)) * time.Second))
@@ -127,15 +127,15 @@ func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 	}
 }
 
-func (m *model) step(w *world, rnd *rand.Rand) {
+func (m *naive) step(w *world, rnd *rand.Rand) {
 	id, sub := fmt.Sprint("w", rnd.IntN(3)), fmt.Sprint("s", rnd.IntN(4))
-	name, p := state.Name(coordination.DefaultGroup, id), m.peers[id]
+	name, p := state.Name(model.DefaultGroup, id), m.peers[id]
 	beat := func() {
 		subs := []string{sub, sub + "+"}[:1+rnd.IntN(2)]
 		left := w.peer(id)
 		w.beats(w.now.Sub(start), id, 1, subs...)
 		m.beat(id, w.now, subs)
-		if p != nil && p.status == coordination.StatusTerminated && !left.Drain.FinishedAt.IsZero() &&
+		if p != nil && p.status == model.StatusTerminated && !left.Drain.FinishedAt.IsZero() &&
 			w.now.Sub(left.Drain.FinishedAt) >= timeout/3 {
 			p.comeBack() // it was done: this is its next process
 		}
@@ -153,14 +153,14 @@ func (m *model) step(w *world, rnd *rand.Rand) {
 		}
 	case n < 65 && p != nil && p.gone(): // it has finished
 		w.beats(w.now.Sub(start), id, 0)
-		if p.heard, p.idle, p.reported = w.now, true, nil; p.status == coordination.StatusDraining && p.worked {
-			p.status = coordination.StatusTerminated
-		} else if p.status == coordination.StatusStale {
+		if p.heard, p.idle, p.reported = w.now, true, nil; p.status == model.StatusDraining && p.worked {
+			p.status = model.StatusTerminated
+		} else if p.status == model.StatusStale {
 			p.comeBack()
 		}
 	case n < 70:
 		err := w.entry(func(d *state.Draft) error { return w.rules.Cancel(d, name) })
-		require.Equal(w.t, p != nil && p.status == coordination.StatusDraining, err == nil)
+		require.Equal(w.t, p != nil && p.status == model.StatusDraining, err == nil)
 		if err == nil {
 			p.heard = w.now // it has a full timeout to be heard
 			p.comeBack()
@@ -191,17 +191,17 @@ func (m *model) step(w *world, rnd *rand.Rand) {
 	}
 }
 
-func (m *model) tryClaim(w *world, sub, id string) {
+func (m *naive) tryClaim(w *world, sub, id string) {
 	var c *state.Claim
 	var created bool
 	err := w.entry(func(d *state.Draft) (err error) {
 		c, created, err = w.rules.Claim(d,
-			coordination.SubscriptionKey{Group: coordination.DefaultGroup, Subscription: sub}, id)
+			model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub}, id)
 		return err
 	})
-	var held *coordination.HeldError
+	var held *model.HeldError
 	if errors.As(err, &held) {
-		if err = held.Reason; errors.Is(err, coordination.ErrHeld) { // who left it flaps
+		if err = held.Reason; errors.Is(err, model.ErrHeld) { // who left it flaps
 			require.False(w.t, m.served(sub))
 			return
 		}
@@ -216,7 +216,7 @@ func (m *model) tryClaim(w *world, sub, id string) {
 }
 
 // compare holds what is recorded against the model.
-func (m *model) compare(w *world, when string) {
+func (m *naive) compare(w *world, when string) {
 	w.t.Helper()
 	require.Equal(w.t, len(m.peers), w.draft.Peers.Len(), when)
 	open := map[string]bool{}
@@ -238,7 +238,7 @@ func (m *model) compare(w *world, when string) {
 			} else if owed && w.now.Sub(since) >= timeout && !heldDrop(w, sub) {
 				require.True(w.t, open[sub], "%s: %s is lost", when, sub)
 			}
-			c, is := m.claims[sub], w.draft.Claims.Get(state.Name(coordination.DefaultGroup, sub))
+			c, is := m.claims[sub], w.draft.Claims.Get(state.Name(model.DefaultGroup, sub))
 			require.Equal(w.t, c != nil, is.Active(), "%s: %s is claimed", when, sub)
 			if c != nil && is.Ready && !c.Ready {
 				m.ready(w, sub, when)
@@ -261,12 +261,12 @@ func heldDrop(w *world, sub string) bool {
 }
 
 // ready demands that nobody works on what a holder may begin with.
-func (m *model) ready(w *world, sub, when string) {
+func (m *naive) ready(w *world, sub, when string) {
 	for id, p := range m.peers {
 		for _, serves := range p.serves {
 			if serves == sub &&
-				(p.status == coordination.StatusDraining ||
-					p.status == coordination.StatusTerminated && !p.idle && w.now.Sub(p.heard) <= timeout) {
+				(p.status == model.StatusDraining ||
+					p.status == model.StatusTerminated && !p.idle && w.now.Sub(p.heard) <= timeout) {
 				require.Fail(w.t, "not ready", "%s: %s works on %s", when, id, sub)
 			}
 		}

@@ -8,13 +8,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // eventSchema is what docs/events.md says of each type's keys.
 type eventSchema struct {
-	Types map[coordination.EventType]struct {
+	Types map[model.EventType]struct {
 		Required   []string       `json:"required"`
 		Properties map[string]any `json:"properties"`
 	} `json:"$defs"`

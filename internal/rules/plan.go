@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -35,7 +35,7 @@ func (r *Rules) Awaited(s *state.State, now time.Time, group, subscription strin
 
 // vacant reports whether a plan may give a subscription away: the orphan is its newest open one, and nobody claims it
 // or was assigned it.
-func (r *Rules) vacant(s *state.State, now time.Time, group string, v *coordination.Vacancy) bool {
+func (r *Rules) vacant(s *state.State, now time.Time, group string, v *model.Vacancy) bool {
 	return s.Peers.OpenOrphan(group, v.Subscription, v.OrphanID) &&
 		!s.Claims.Get(state.Name(group, v.Subscription)).Active() && r.Awaited(s, now, group, v.Subscription) == nil
 }
@@ -44,9 +44,9 @@ func (r *Rules) vacant(s *state.State, now time.Time, group string, v *coordinat
 // others. Beyond maxPlanned of them it is an upper bound, so that the cost does not grow with the orphans.
 func (r *Rules) vacancies(
 	s *state.State, now time.Time, group string, after time.Duration,
-) (found []coordination.Vacancy, omitted int) {
+) (found []model.Vacancy, omitted int) {
 	open := s.OldestOrphans(group, func(o state.Left) bool {
-		return o.State == coordination.OrphanOpen && !s.IsClaimed(o)
+		return o.State == model.OrphanOpen && !s.IsClaimed(o)
 	})
 	unseen := open.Len
 	for _, o := range open.From("") {
@@ -57,7 +57,7 @@ func (r *Rules) vacancies(
 			return found, omitted + unseen
 		}
 		unseen--
-		v := coordination.Vacancy{Subscription: o.Subscription, OrphanID: o.ID, OpenedAt: o.OpenedAt}
+		v := model.Vacancy{Subscription: o.Subscription, OrphanID: o.ID, OpenedAt: o.OpenedAt}
 		if o.Dropped {
 			v.DroppedBy = o.InstanceID
 		}
@@ -76,13 +76,13 @@ func (r *Rules) vacancies(
 }
 
 func canTakeOver(s *state.State, p *state.Peer) bool {
-	return p != nil && p.Status == coordination.StatusHealthy && p.Stuck == nil &&
-		s.Directives.Get(state.Name(p.Group, p.ID, string(coordination.DirectiveDrain))) == nil
+	return p != nil && p.Status == model.StatusHealthy && p.Stuck == nil &&
+		s.Directives.Get(state.Name(p.Group, p.ID, string(model.DirectiveDrain))) == nil
 }
 
 // Candidates lists who may take work over in a group, in the order of their ids: healthy, neither stuck nor
 // asked to drain.
-func Candidates(s *state.State, group string) (able []coordination.Candidate) {
+func Candidates(s *state.State, group string) (able []model.Candidate) {
 	for _, p := range s.Peers.All(group) {
 		if !canTakeOver(s, p) {
 			continue
@@ -95,19 +95,19 @@ func Candidates(s *state.State, group string) (able []coordination.Candidate) {
 				}
 			}
 		}
-		able = append(able, coordination.Candidate{InstanceID: p.ID, Subscriptions: n})
+		able = append(able, model.Candidate{InstanceID: p.ID, Subscriptions: n})
 	}
 	return able
 }
 
 // Propose chooses who takes over what nobody serves in a group. It compares every candidate, so it reads a view and
 // does not run in the writer.
-func (r *Rules) Propose(s *state.State, now time.Time, group string, by coordination.Strategy) *state.Plan {
+func (r *Rules) Propose(s *state.State, now time.Time, group string, by model.Strategy) *state.Plan {
 	vacant, omitted := r.vacancies(s, now, group, 0)
 	able := Candidates(s, group)
 	return &state.Plan{
-		Group: group, Strategy: by, Basis: coordination.Basis(by, able), Omitted: omitted,
-		Choices: coordination.Distribute(by, vacant, able),
+		Group: group, Strategy: by, Basis: model.Basis(by, able), Omitted: omitted,
+		Choices: model.Distribute(by, vacant, able),
 	}
 }
 
@@ -125,7 +125,7 @@ func CurrentBasis(s *state.State, id string) string {
 	if p == nil {
 		return ""
 	}
-	return coordination.Basis(p.Strategy, Candidates(s, p.Group))
+	return model.Basis(p.Strategy, Candidates(s, p.Group))
 }
 
 // Apply turns a plan into assignments, if what it rests on is still so; doing so again changes nothing. They are made
@@ -134,7 +134,7 @@ func (r *Rules) Apply(d *state.Draft, id, currentBasis string) (*state.Plan, err
 	old := d.Plans.Get(id)
 	switch {
 	case old == nil:
-		return nil, coordination.ErrNotFound
+		return nil, model.ErrNotFound
 	case !old.AppliedAt.IsZero():
 		return old, nil
 	}
@@ -153,15 +153,15 @@ func (r *Rules) Apply(d *state.Draft, id, currentBasis string) (*state.Plan, err
 // stillHolds looks at what a plan rests on.
 func (r *Rules) stillHolds(d *state.Draft, p *state.Plan, currentBasis string) error {
 	if !d.Now.Before(p.ExpiresAt) {
-		return &coordination.ChangedError{What: "it could be applied until " + p.ExpiresAt.Format(time.RFC3339)}
+		return &model.ChangedError{What: "it could be applied until " + p.ExpiresAt.Format(time.RFC3339)}
 	}
 	for i := range p.Choices {
 		if what := r.obstacle(d, p.Group, &p.Choices[i]); what != "" {
-			return &coordination.ChangedError{What: what}
+			return &model.ChangedError{What: what}
 		}
 	}
 	if currentBasis != p.Basis {
-		return &coordination.ChangedError{What: "other peers came, left, or serve more or less than before"}
+		return &model.ChangedError{What: "other peers came, left, or serve more or less than before"}
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ type target struct {
 }
 
 // targets are the choices by who is chosen, in their order.
-func targets(choices []coordination.Choice) (all []target) {
+func targets(choices []model.Choice) (all []target) {
 	for _, c := range choices {
 		i := slices.IndexFunc(all, func(t target) bool { return t.id == c.TargetInstanceID })
 		if i < 0 {
@@ -189,9 +189,9 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 	for old := d.Plans.ToAssign(); old != nil && !d.Full(); old = d.Plans.ToAssign() {
 		p := *old
 		for _, to := range targets(p.Choices)[p.Assigned:] {
-			r.assign(d, p.AssignmentIDs[p.Assigned], &coordination.Assignment{
+			r.assign(d, p.AssignmentIDs[p.Assigned], &model.Assignment{
 				Group: p.Group, TargetInstanceID: to.id, Subscriptions: to.subs,
-				SourceInstanceID: coordination.PlanSource,
+				SourceInstanceID: model.PlanSource,
 				AssignedAt:       p.AppliedAt,
 			})
 			if p.Assigned++; d.Full() {
@@ -203,7 +203,7 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 }
 
 // obstacle says why a choice cannot be assigned any more; "" if it can.
-func (r *Rules) obstacle(d *state.Draft, group string, c *coordination.Choice) string {
+func (r *Rules) obstacle(d *state.Draft, group string, c *model.Choice) string {
 	switch {
 	case !r.vacant(&d.State, d.Now, group, &c.Vacancy):
 		return fmt.Sprintf("subscription %q is served, claimed, assigned or orphaned anew", c.Subscription)
@@ -215,27 +215,27 @@ func (r *Rules) obstacle(d *state.Draft, group string, c *coordination.Choice) s
 
 // ChooseVacant chooses targets for what nobody took over for so long. Like Propose it reads a view.
 func (r *Rules) ChooseVacant(
-	s *state.State, now time.Time, group string, by coordination.Strategy, after time.Duration,
-) []coordination.Choice {
-	if s.Peers.CountIn(group, coordination.StatusHealthy) == 0 {
+	s *state.State, now time.Time, group string, by model.Strategy, after time.Duration,
+) []model.Choice {
+	if s.Peers.CountIn(group, model.StatusHealthy) == 0 {
 		return nil
 	}
 	vacant, _ := r.vacancies(s, now, group, after)
 	if len(vacant) == 0 {
 		return nil
 	}
-	return coordination.Distribute(by, vacant, Candidates(s, group))
+	return model.Distribute(by, vacant, Candidates(s, group))
 }
 
 // AssignVacant assigns the choices that still hold, as far as the entry has room.
-func (r *Rules) AssignVacant(d *state.Draft, group string, choices []coordination.Choice) {
-	choices = slices.DeleteFunc(choices, func(c coordination.Choice) bool { return r.obstacle(d, group, &c) != "" })
+func (r *Rules) AssignVacant(d *state.Draft, group string, choices []model.Choice) {
+	choices = slices.DeleteFunc(choices, func(c model.Choice) bool { return r.obstacle(d, group, &c) != "" })
 	for _, to := range targets(choices) {
 		if d.Full() {
 			return
 		}
-		r.assign(d, d.ID("asg"), &coordination.Assignment{
-			Group: group, TargetInstanceID: to.id, Subscriptions: to.subs, SourceInstanceID: coordination.PlanSource,
+		r.assign(d, d.ID("asg"), &model.Assignment{
+			Group: group, TargetInstanceID: to.id, Subscriptions: to.subs, SourceInstanceID: model.PlanSource,
 			AssignedAt: d.Now.UTC(),
 		})
 	}

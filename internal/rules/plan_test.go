@@ -8,22 +8,22 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func (w *world) plan() (p *state.Plan) {
 	w.t.Helper()
 	require.NoError(w.t, w.entry(func(d *state.Draft) error {
-		p = w.rules.Plan(d, w.rules.Propose(&d.State, d.Now, coordination.DefaultGroup,
-			coordination.StrategyLeastLoaded))
+		p = w.rules.Plan(d, w.rules.Propose(&d.State, d.Now, model.DefaultGroup,
+			model.StrategyLeastLoaded))
 		return nil
 	}))
 	return p
 }
 
-func (w *world) choose(after time.Duration) []coordination.Choice {
-	return w.rules.ChooseVacant(&w.draft.State, w.now, coordination.DefaultGroup, coordination.StrategyLeastLoaded,
+func (w *world) choose(after time.Duration) []model.Choice {
+	return w.rules.ChooseVacant(&w.draft.State, w.now, model.DefaultGroup, model.StrategyLeastLoaded,
 		after)
 }
 
@@ -89,7 +89,7 @@ func TestAPlanIsAppliedOnlyWhileWhatItRestsOnIsSo(t *testing.T) {
 		require.Len(t, p.Choices, 1)
 		change(w)
 		_, err := w.apply(p.ID)
-		require.ErrorIs(t, err, coordination.ErrPlanChanged)
+		require.ErrorIs(t, err, model.ErrPlanChanged)
 		assert.ErrorContains(t, err, what)
 	}
 }
@@ -103,7 +103,7 @@ func TestWhatNobodyTakesOverIsAssignedAfterAWhile(t *testing.T) {
 	look := func(after time.Duration) int {
 		w.at(start.Add(after))
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			w.rules.AssignVacant(d, coordination.DefaultGroup, w.choose(10*time.Second))
+			w.rules.AssignVacant(d, model.DefaultGroup, w.choose(10*time.Second))
 			return nil
 		}))
 		return w.draft.Assignments.Len()
@@ -122,11 +122,11 @@ func TestAPlanGivesNothingToAStuckPeerNorToOneThatIsToDrain(t *testing.T) {
 	require.NoError(t, w.entry(func(d *state.Draft) error {
 		w.rules.MarkStuck(d, w.peer("stuck").Name(), 1, 1, start)
 		_, _, err := w.rules.Ask(d,
-			coordination.DirectiveKey{PeerKey: w.peer("asked").Key(), Type: coordination.DirectiveDrain}, "")
+			model.DirectiveKey{PeerKey: w.peer("asked").Key(), Type: model.DirectiveDrain}, "")
 		return err
 	}))
-	assert.Equal(t, []coordination.Candidate{{InstanceID: "able"}},
-		Candidates(&w.draft.State, coordination.DefaultGroup))
+	assert.Equal(t, []model.Candidate{{InstanceID: "able"}},
+		Candidates(&w.draft.State, model.DefaultGroup))
 }
 
 func TestAssignVacantChoosesAgainWhenTheTargetLeavesOrNeverBegins(t *testing.T) {
@@ -134,7 +134,7 @@ func TestAssignVacantChoosesAgainWhenTheTargetLeavesOrNeverBegins(t *testing.T) 
 	w := newWorld(t, start, timeout)
 	assign := func() []string {
 		_ = w.entry(func(d *state.Draft) error {
-			w.rules.AssignVacant(d, coordination.DefaultGroup, w.choose(0))
+			w.rules.AssignVacant(d, model.DefaultGroup, w.choose(0))
 			return nil
 		})
 		return w.says()
@@ -159,14 +159,14 @@ func TestAssignVacantChoosesAgainWhenTheTargetLeavesOrNeverBegins(t *testing.T) 
 
 func TestPlanPrefersAnyPeerToTheOneThatDroppedTheSubscription(t *testing.T) {
 	t.Parallel()
-	for _, strategy := range coordination.Strategies() {
+	for _, strategy := range model.Strategies() {
 		w := newWorld(t, start, timeout)
 		w.beats(0, "a", 1, "s")
 		w.beats(0, "a", 1)
 		for _, id := range []string{"a", "b"} {
 			w.beats(timeout, id, 1, "of "+id)
 			_ = w.entry(func(d *state.Draft) error {
-				p := w.rules.Propose(&d.State, d.Now, coordination.DefaultGroup, strategy)
+				p := w.rules.Propose(&d.State, d.Now, model.DefaultGroup, strategy)
 				assert.Equal(t, id, p.Choices[0].TargetInstanceID)
 				return nil
 			})

@@ -3,7 +3,7 @@ package rules
 import (
 	"fmt"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -52,7 +52,7 @@ func (r *Rules) admit(d *state.Draft, group string) error {
 	}
 	p := d.Peers.LongestGone(of)
 	if p == nil {
-		return fmt.Errorf("%w: --%s is %d, and every peer is alive or has open orphans", coordination.ErrLimit,
+		return fmt.Errorf("%w: --%s is %d, and every peer is alive or has open orphans", model.ErrLimit,
 			setting, most)
 	}
 	r.Remove(d, p.Name(), "limit")

@@ -3,13 +3,13 @@ package rules
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Rules are those of one service, by its settings.
 type Rules struct {
-	coordination.Config
+	model.Config
 
 	// AssignmentTTL and DirectiveTTL are how long an assignment and a directive wait for their peer.
 	AssignmentTTL, DirectiveTTL time.Duration
@@ -18,7 +18,7 @@ type Rules struct {
 	MaxSubscriptions int
 }
 
-func (r *Rules) settings(group string) *coordination.GroupSettings {
+func (r *Rules) settings(group string) *model.GroupSettings {
 	if s, ok := r.Groups[group]; ok {
 		return &s
 	}
@@ -66,8 +66,8 @@ func (r *Rules) follow(d *state.Draft) {
 }
 
 // emitStatus emits an event about a peer itself, as it is from now on.
-func emitStatus(d *state.Draft, t coordination.EventType, p *state.Peer, from coordination.Status) {
-	data := coordination.EventData{
+func emitStatus(d *state.Draft, t model.EventType, p *state.Peer, from model.Status) {
+	data := model.EventData{
 		Group: p.Group, InstanceID: p.ID, Status: p.Status, PreviousStatus: from, Incarnation: p.Incarnation,
 		Subscriptions: p.Serves, LastSeen: optional(p.Heard),
 	}

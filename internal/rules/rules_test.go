@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -17,11 +17,11 @@ const timeout = 15 * time.Second
 var start = time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
 
 // beats sends a plain heartbeat at an instant after the start.
-func (w *world) beats(after time.Duration, id string, inFlight int64, subs ...string) coordination.Outcome {
+func (w *world) beats(after time.Duration, id string, inFlight int64, subs ...string) model.Outcome {
 	w.t.Helper()
 	w.at(start.Add(after))
-	return w.beat(&coordination.Heartbeat{
-		Group: coordination.DefaultGroup, InstanceID: id, Subscriptions: subs, HasSubscriptions: true,
+	return w.beat(&model.Heartbeat{
+		Group: model.DefaultGroup, InstanceID: id, Subscriptions: subs, HasSubscriptions: true,
 		InFlightCount: inFlight, HasInFlight: true,
 	})
 }
@@ -29,13 +29,13 @@ func (w *world) beats(after time.Duration, id string, inFlight int64, subs ...st
 func (w *world) leaves(after time.Duration, id string, within time.Duration) {
 	w.t.Helper()
 	w.at(start.Add(after))
-	w.announce(&coordination.Shutdown{
-		Group: coordination.DefaultGroup, InstanceID: id, Intent: coordination.IntentGraceful, DrainTimeout: within,
+	w.announce(&model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: id, Intent: model.IntentGraceful, DrainTimeout: within,
 		HasDrainTimeout: true,
 	})
 }
 
-func (w *world) status(after time.Duration, id string) coordination.Status {
+func (w *world) status(after time.Duration, id string) model.Status {
 	w.t.Helper()
 	w.at(start.Add(after))
 	w.tick()
@@ -69,18 +69,18 @@ func around[T any](t *testing.T, deadline time.Duration, want [3]T, answer func(
 
 func TestStaleIsStrictlyOlderThanTheTimeout(t *testing.T) {
 	t.Parallel()
-	around(t, timeout, [3]coordination.Status{
-		coordination.StatusHealthy, coordination.StatusHealthy, coordination.StatusStale,
+	around(t, timeout, [3]model.Status{
+		model.StatusHealthy, model.StatusHealthy, model.StatusStale,
 	},
-		func(w *world, at time.Duration) coordination.Status { w.beats(0, "a", 0); return w.status(at, "a") })
+		func(w *world, at time.Duration) model.Status { w.beats(0, "a", 0); return w.status(at, "a") })
 }
 
 func TestADrainEndsAtItsDeadline(t *testing.T) {
 	t.Parallel()
-	around(t, 5*time.Second, [3]coordination.Status{
-		coordination.StatusDraining, coordination.StatusTerminated, coordination.StatusTerminated,
+	around(t, 5*time.Second, [3]model.Status{
+		model.StatusDraining, model.StatusTerminated, model.StatusTerminated,
 	},
-		func(w *world, at time.Duration) coordination.Status {
+		func(w *world, at time.Duration) model.Status {
 			w.beats(0, "a", 1, "s")
 			w.leaves(0, "a", 5*time.Second)
 			return w.status(at, "a")
@@ -96,7 +96,7 @@ func TestWhatAPeerLeavesIsTakenOverOrItsOwnOnceItIsBack(t *testing.T) {
 	assert.Equal(t, []string{"peer.draining a", "orphan.detected a [s u]"}, w.says())
 	w.beats(2*time.Second, "b", 1, "s")
 	assert.Equal(t, []string{"peer.joined b", "orphan.resolved a taken_over [s]"}, w.says())
-	assert.Equal(t, coordination.StatusTerminated, w.status(11*time.Second, "a"))
+	assert.Equal(t, model.StatusTerminated, w.status(11*time.Second, "a"))
 	assert.Equal(t, []string{"peer.terminated a", "orphan.escalated a [u]"}, w.says())
 	w.at(start.Add(12 * time.Second))
 	w.beats(12*time.Second, "a", 0, "s", "u")
@@ -131,22 +131,22 @@ func TestAnOrphanIsDismissedOnce(t *testing.T) {
 	require.NoError(t, dismiss())
 	assert.Equal(t, []string{"orphan.resolved a dismissed [s]"}, w.says())
 	assert.Equal(t, "by hand", w.peer("a").Episode.Find("s").Reason)
-	require.ErrorIs(t, dismiss(), coordination.ErrEnded)
+	require.ErrorIs(t, dismiss(), model.ErrEnded)
 }
 
 func TestAnEarlierIncarnationIsIgnoredWhileThePresentOneLives(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
-	send := func(after time.Duration, incarnation string) coordination.Outcome {
+	send := func(after time.Duration, incarnation string) model.Outcome {
 		w.at(start.Add(after))
-		return w.beat(&coordination.Heartbeat{
-			Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: incarnation,
+		return w.beat(&model.Heartbeat{
+			Group: model.DefaultGroup, InstanceID: "a", Incarnation: incarnation,
 		})
 	}
 	send(0, "7")
 	send(time.Second, "8")
-	assert.Equal(t, coordination.OutcomeIgnoredStale, send(2*time.Second, "7"))
-	assert.Equal(t, coordination.OutcomeAccepted, send(30*time.Second, "7"), "process numbers come again")
+	assert.Equal(t, model.OutcomeIgnoredStale, send(2*time.Second, "7"))
+	assert.Equal(t, model.OutcomeAccepted, send(30*time.Second, "7"), "process numbers come again")
 	assert.Equal(t, "7", w.peer("a").Incarnation)
 }
 
@@ -157,7 +157,7 @@ func TestANewTermConcludesWhatTheLastOneHadNoRoomFor(t *testing.T) {
 	w.leaves(0, "a", time.Minute)
 	w.draft.Open(w.now) // an entry that was full before it came to conclusions
 	w.draft.PutPeer(&state.Peer{
-		Group: coordination.DefaultGroup, ID: "b", Status: coordination.StatusHealthy, Serves: []string{"s"},
+		Group: model.DefaultGroup, ID: "b", Status: model.StatusHealthy, Serves: []string{"s"},
 		Reported: []string{"s"},
 	})
 	next := state.Draft{State: *w.draft.View()}
@@ -172,8 +172,8 @@ func TestANewTermConcludesWhatTheLastOneHadNoRoomFor(t *testing.T) {
 // A mass event is many entries, none of them larger than a store takes.
 func TestAnEventStaysSmallHoweverManyCoverForAPeer(t *testing.T) {
 	t.Parallel()
-	limits := coordination.DefaultLimits()
-	leave := func(idBytes, subscriptionBytes int) (w *world, emitted coordination.EventData) {
+	limits := model.DefaultLimits()
+	leave := func(idBytes, subscriptionBytes int) (w *world, emitted model.EventData) {
 		w = newWorld(t, start, timeout)
 		shared := make([]string, limits.Subscriptions-1)
 		for i := range shared {
@@ -209,12 +209,12 @@ func TestALimitThatWasLoweredIsNotMadeUpForAtOnce(t *testing.T) {
 
 func TestTwoProcessesUnderOneIDAreToldOnceWhileBothAreHeard(t *testing.T) {
 	t.Parallel()
-	sends := func(w *world, at time.Duration, incarnation string, lives bool) (coordination.Outcome, []string) {
+	sends := func(w *world, at time.Duration, incarnation string, lives bool) (model.Outcome, []string) {
 		w.at(start.Add(at))
-		hb := &coordination.Heartbeat{
-			Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: incarnation, Timestamp: w.now,
+		hb := &model.Heartbeat{
+			Group: model.DefaultGroup, InstanceID: "a", Incarnation: incarnation, Timestamp: w.now,
 		}
-		var outcome coordination.Outcome
+		var outcome model.Outcome
 		require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
 			outcome, err = w.rules.Heartbeat(d, hb, lives, Seen{Newest: true})
 			return err
@@ -225,14 +225,14 @@ func TestTwoProcessesUnderOneIDAreToldOnceWhileBothAreHeard(t *testing.T) {
 	sends(w, 0, "one", false)
 	sends(w, 0, "two", true)
 	outcome, emitted := sends(w, time.Second, "one", true)
-	assert.Equal(t, coordination.OutcomeIgnoredStale, outcome)
+	assert.Equal(t, model.OutcomeIgnoredStale, outcome)
 	assert.Equal(t, []string{"peer.id_conflict a"}, emitted)
 	_, emitted = sends(w, time.Hour, "one", true)
 	assert.Empty(t, emitted, "it lasts")
 	_, emitted = sends(w, 2*time.Hour+1, "one", true)
 	assert.Contains(t, emitted, "peer.id_conflict a", "it was over, and began again")
 	outcome, _ = sends(w, 3*time.Hour, "one", false)
-	assert.Equal(t, coordination.OutcomeAccepted, outcome, "the other one is silent: this is the peer")
+	assert.Equal(t, model.OutcomeAccepted, outcome, "the other one is silent: this is the peer")
 	assert.Nil(t, w.peer("a").IDConflict)
 }
 
@@ -248,6 +248,6 @@ func TestARemovalEndsTheLifeThatWasAndNoOther(t *testing.T) {
 	assert.Nil(t, w.peer("a"))
 	assert.Equal(t, []string{"orphan.resolved a removed [s]", "peer.removed a"}, w.says())
 	w.leaves(time.Second, "a", time.Hour) // what is announced afterwards counts
-	assert.Equal(t, coordination.StatusDraining, w.peer("a").Status)
+	assert.Equal(t, model.StatusDraining, w.peer("a").Status)
 	assert.Equal(t, start.Add(time.Second), w.peer("a").FirstSeen)
 }

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/glob"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // silencing is the silence that an event falls under, the oldest one; nil for none.
-func silencing(d *state.Draft, e *coordination.Event) *state.Silence {
+func silencing(d *state.Draft, e *model.Event) *state.Silence {
 	for _, s := range d.Silences.All() {
 		if d.Now.Before(s.End()) && silences(s, e) {
 			return s
@@ -22,7 +22,7 @@ func silencing(d *state.Draft, e *coordination.Event) *state.Silence {
 
 // silences reports whether an event is about what a silence names. What is about no peer of any group, such as
 // leader.changed, is never silenced. A pattern fits what an event does not name only if it fits the empty text.
-func silences(s *state.Silence, e *coordination.Event) bool {
+func silences(s *state.Silence, e *model.Event) bool {
 	if e.Data.Group == "" || s.Group != "" && s.Group != e.Data.Group ||
 		s.InstanceID != "" && !glob.MatchPlain(s.InstanceID, e.Data.InstanceID) {
 		return false
@@ -37,13 +37,13 @@ func silences(s *state.Silence, e *coordination.Event) bool {
 
 // withhold counts what a silence keeps from being sent, and remembers orphans that may still be open when it is over.
 func withhold(
-	d *state.Draft, s *state.Silence, e *coordination.Event, text json.RawMessage, place string, endpoints int,
+	d *state.Draft, s *state.Silence, e *model.Event, text json.RawMessage, place string, endpoints int,
 ) {
 	counted := *s
 	counted.Silenced += endpoints
 	d.Silenced += endpoints
 	d.PutSilence(&counted)
-	if e.Type != coordination.EventOrphanDetected {
+	if e.Type != model.EventOrphanDetected {
 		return
 	}
 	w := &state.Withheld{
@@ -104,7 +104,7 @@ func (r *Rules) endSilences(d *state.Draft) {
 // release sends one event, as far as the entry has room; the endpoints that are left are for the next.
 func (*Rules) release(d *state.Draft, w *state.Withheld) {
 	d.ForgetWithheld(w)
-	var e coordination.Event
+	var e model.Event
 	if err := json.Unmarshal(w.Event, &e); err != nil {
 		panic(err) // Emit wrote it
 	}

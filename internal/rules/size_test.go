@@ -10,14 +10,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestTheLargestPeersFitIntoTheirEntries(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
-	limits := coordination.DefaultLimits()
+	limits := model.DefaultLimits()
 	subs := make([]string, limits.Subscriptions)
 	for i := range subs {
 		subs[i] = fmt.Sprintf("%0*d", limits.SubscriptionsBytes/limits.Subscriptions, i*7919)
@@ -26,7 +26,7 @@ func TestTheLargestPeersFitIntoTheirEntries(t *testing.T) {
 		w.beats(0, fmt.Sprint("w", i), 1, subs...)
 	}
 	w.at(start.Add(timeout + 1))
-	for w.draft.Peers.Count(coordination.StatusStale) < 5 {
+	for w.draft.Peers.Count(model.StatusStale) < 5 {
 		w.draft.Open(w.now)
 		for name := range w.presence.Silent() {
 			w.rules.ExpirePeer(&w.draft, name, w.now)
@@ -56,11 +56,11 @@ func noise(rnd *rand.Rand, bytes int) string {
 // is over and all events are one command, behind as many others as an entry takes.
 func TestTheLargestCommandFitsBehindTheOthersOfItsEntry(t *testing.T) {
 	t.Parallel()
-	rnd, limits := rand.New(rand.NewPCG(1, 0)), coordination.DefaultLimits()
+	rnd, limits := rand.New(rand.NewPCG(1, 0)), model.DefaultLimits()
 	w := newWorld(t, start, timeout)
-	largest := func(incarnation string) *coordination.Heartbeat {
-		hb := &coordination.Heartbeat{
-			Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: incarnation, InFlightCount: 1,
+	largest := func(incarnation string) *model.Heartbeat {
+		hb := &model.Heartbeat{
+			Group: model.DefaultGroup, InstanceID: "a", Incarnation: incarnation, InFlightCount: 1,
 			Labels: map[string]string{},
 		}
 		for range limits.Subscriptions {
@@ -74,21 +74,21 @@ func TestTheLargestCommandFitsBehindTheOthersOfItsEntry(t *testing.T) {
 	w.beat(largest("one"))
 	metadata, err := json.Marshal(map[string]string{"": noise(rnd, limits.MetadataBytes*9/10)})
 	require.NoError(t, err)
-	w.announce(&coordination.Shutdown{
-		Group: coordination.DefaultGroup, InstanceID: "a", Incarnation: "one", Intent: coordination.IntentGraceful,
+	w.announce(&model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: "a", Incarnation: "one", Intent: model.IntentGraceful,
 		DrainTimeout: time.Second, HasDrainTimeout: true, Metadata: metadata,
 	})
 	w.at(start.Add(2 * time.Second))
 	require.NoError(t, w.entry(func(d *state.Draft) error {
 		for i := 0; !d.HalfFull(); i++ {
-			_, err := w.rules.Heartbeat(d, &coordination.Heartbeat{
-				Group: coordination.DefaultGroup, InstanceID: fmt.Sprint("b", i),
+			_, err := w.rules.Heartbeat(d, &model.Heartbeat{
+				Group: model.DefaultGroup, InstanceID: fmt.Sprint("b", i),
 				Subscriptions: []string{noise(rnd, 200)},
 			}, false, Seen{Newest: true})
 			require.NoError(t, err)
 		}
 		outcome, err := w.rules.Heartbeat(d, largest("two"), false, Seen{Newest: true})
-		require.Equal(t, coordination.OutcomeRejoined, outcome)
+		require.Equal(t, model.OutcomeRejoined, outcome)
 		return err
 	}))
 	assert.Less(t, w.size, state.MostBytes)

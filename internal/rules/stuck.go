@@ -3,7 +3,7 @@ package rules
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -11,13 +11,13 @@ import (
 func (*Rules) MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time.Time) {
 	old := d.Peers.Get(name)
 	if old == nil || old.Stuck != nil ||
-		old.Status != coordination.StatusHealthy && old.Status != coordination.StatusDraining {
+		old.Status != model.StatusHealthy && old.Status != model.StatusDraining {
 		return
 	}
 	p := *old
 	p.Stuck = &state.Stuck{Progress: progress, Since: since.UTC()}
 	d.PutPeer(&p)
-	d.Emit(coordination.EventPeerStuck, coordination.EventData{
+	d.Emit(model.EventPeerStuck, model.EventData{
 		Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation, Progress: &progress,
 		InFlightCount: &inFlight, ProgressAt: optional(since),
 	})
@@ -25,15 +25,15 @@ func (*Rules) MarkStuck(d *state.Draft, name string, progress, inFlight int64, s
 
 // endStuck ends it: there was progress, the work ended, or nothing is known of it any more. hb is nil where
 // nobody was heard.
-func endStuck(d *state.Draft, p *state.Peer, hb *coordination.Heartbeat) {
+func endStuck(d *state.Draft, p *state.Peer, hb *model.Heartbeat) {
 	if p.Stuck == nil || hb != nil && hb.HasProgress && hb.InFlightCount > 0 && hb.Progress == p.Stuck.Progress {
 		return
 	}
 	p.Stuck = nil
-	data := coordination.EventData{Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation}
+	data := model.EventData{Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation}
 	if hb != nil && hb.HasProgress {
 		progress, inFlight := hb.Progress, hb.InFlightCount
 		data.Progress, data.InFlightCount = &progress, &inFlight
 	}
-	d.Emit(coordination.EventPeerStuckEnded, data)
+	d.Emit(model.EventPeerStuckEnded, data)
 }

@@ -7,12 +7,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func on(sub string) coordination.SubscriptionKey {
-	return coordination.SubscriptionKey{Group: coordination.DefaultGroup, Subscription: sub}
+func on(sub string) model.SubscriptionKey {
+	return model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub}
 }
 
 func (w *world) claims(id, sub string) (c *state.Claim, err error) {
@@ -25,7 +25,7 @@ func (w *world) claims(id, sub string) (c *state.Claim, err error) {
 }
 
 func (w *world) claimOn(sub string) *state.Claim {
-	return w.draft.Claims.Get(state.Name(coordination.DefaultGroup, sub))
+	return w.draft.Claims.Get(state.Name(model.DefaultGroup, sub))
 }
 
 func TestOneSurvivorTakesOverAndMayBeginWhenTheOldOwnerIsGone(t *testing.T) {
@@ -35,9 +35,9 @@ func TestOneSurvivorTakesOverAndMayBeginWhenTheOldOwnerIsGone(t *testing.T) {
 	w.beats(0, "new", 0)
 	w.beats(0, "late", 0)
 	_, err := w.claims("new", "s")
-	var held *coordination.HeldError
+	var held *model.HeldError
 	require.ErrorAs(t, err, &held)
-	require.ErrorIs(t, err, coordination.ErrServed)
+	require.ErrorIs(t, err, model.ErrServed)
 	assert.Equal(t, "old", held.Holder)
 
 	w.leaves(0, "old", 10*time.Second)
@@ -50,14 +50,14 @@ func TestOneSurvivorTakesOverAndMayBeginWhenTheOldOwnerIsGone(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, first.Token, again.Token)
 	_, err = w.claims("late", "s")
-	require.ErrorIs(t, err, coordination.ErrClaimHeld)
+	require.ErrorIs(t, err, model.ErrClaimHeld)
 	_, err = w.claims("old", "s")
-	require.ErrorIs(t, err, coordination.ErrClaimantUnfit)
+	require.ErrorIs(t, err, model.ErrClaimantUnfit)
 
 	w.beats(5*time.Second, "old", 0) // nothing is left
 	assert.True(t, w.claimOn("s").Ready)
 	w.beats(6*time.Second, "new", 1, "s")
-	assert.Equal(t, coordination.ClaimDone, w.claimOn("s").State)
+	assert.Equal(t, model.ClaimDone, w.claimOn("s").State)
 	assert.Equal(t, []string{"orphan.resolved old taken_over [s]"}, w.says())
 	assert.Equal(t, "new", w.emitted[0].Data.Claimant)
 }
@@ -68,8 +68,8 @@ func TestAClaimIsReadyWhenItsOldOwnerIsGoneWhateverThatOneSaidLast(t *testing.T)
 	w.beats(0, "old", 1, "s")
 	w.status(timeout+1, "old")
 	w.at(start.Add(16 * time.Second))
-	w.announce(&coordination.Shutdown{
-		Group: coordination.DefaultGroup, InstanceID: "old", Intent: coordination.IntentGraceful,
+	w.announce(&model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: "old", Intent: model.IntentGraceful,
 		DrainTimeout: time.Minute, HasDrainTimeout: true, Subscriptions: []string{"u"}, HasSubscriptions: true,
 	})
 	c, err := w.claims("new", "s")
@@ -84,13 +84,13 @@ func TestWhatAFlappingPeerLeftIsClaimedAfterItsHoldOrOnceAnotherOneLeavesIt(t *t
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")
 	_, err := w.claims("new", "s")
-	var held *coordination.HeldError
+	var held *model.HeldError
 	require.ErrorAs(t, err, &held)
-	require.ErrorIs(t, err, coordination.ErrHeld)
+	require.ErrorIs(t, err, model.ErrHeld)
 	assert.Equal(t, timeout, held.RetryAfter)
 	w.at(w.now.Add(time.Second))
-	w.announce(&coordination.Shutdown{
-		Group: coordination.DefaultGroup, InstanceID: "b", Intent: coordination.IntentGraceful,
+	w.announce(&model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: "b", Intent: model.IntentGraceful,
 		Subscriptions: []string{"s"}, HasSubscriptions: true,
 	})
 	_, err = w.claims("new", "s")
@@ -99,10 +99,10 @@ func TestWhatAFlappingPeerLeftIsClaimedAfterItsHoldOrOnceAnotherOneLeavesIt(t *t
 
 func TestAClaimEndsWithItsHolderWithWhatItIsForAndWithSomebodyElsesWork(t *testing.T) {
 	t.Parallel()
-	for how, test := range map[coordination.ClaimState]func(w *world){
-		coordination.ClaimExpired: func(w *world) { w.leaves(time.Second, "new", time.Minute) },
-		coordination.ClaimRevoked: func(w *world) { w.beats(time.Second, "other", 1, "s") },
-		coordination.ClaimReleased: func(w *world) {
+	for how, test := range map[model.ClaimState]func(w *world){
+		model.ClaimExpired: func(w *world) { w.leaves(time.Second, "new", time.Minute) },
+		model.ClaimRevoked: func(w *world) { w.beats(time.Second, "other", 1, "s") },
+		model.ClaimReleased: func(w *world) {
 			c := w.claimOn("s")
 			for range 2 {
 				require.NoError(w.t, w.entry(func(d *state.Draft) error {
@@ -120,7 +120,7 @@ func TestAClaimEndsWithItsHolderWithWhatItIsForAndWithSomebodyElsesWork(t *testi
 		require.NoError(t, err)
 		test(w)
 		assert.Equal(t, how, w.claimOn("s").State)
-		if how == coordination.ClaimRevoked {
+		if how == model.ClaimRevoked {
 			continue
 		}
 		w.beats(time.Second, "next", 0)
@@ -135,7 +135,7 @@ func TestAClaimEndsWithItsHolderWithWhatItIsForAndWithSomebodyElsesWork(t *testi
 	_, err := w.claims("new", "s")
 	require.NoError(t, err)
 	require.NoError(t, w.entry(func(d *state.Draft) error { return w.rules.Cancel(d, w.peer("old").Name()) }))
-	assert.Equal(t, coordination.ClaimRevoked, w.claimOn("s").State, "the old owner is back")
+	assert.Equal(t, model.ClaimRevoked, w.claimOn("s").State, "the old owner is back")
 }
 
 func TestAClaimEndsWhenItsHolderIsRemoved(t *testing.T) {
@@ -145,18 +145,18 @@ func TestAClaimEndsWhenItsHolderIsRemoved(t *testing.T) {
 	_, err := w.claims("holder", "s")
 	require.NoError(t, err)
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		w.rules.Remove(d, state.Name(coordination.DefaultGroup, "holder"), "removed")
+		w.rules.Remove(d, state.Name(model.DefaultGroup, "holder"), "removed")
 		return nil
 	}))
-	assert.Equal(t, coordination.ClaimExpired, w.claimOn("s").State)
+	assert.Equal(t, model.ClaimExpired, w.claimOn("s").State)
 }
 
 func TestAHolderOfWhomNobodyHeardHasOneTimeout(t *testing.T) {
 	t.Parallel()
-	around(t, timeout, [3]coordination.ClaimState{
-		coordination.ClaimActive, coordination.ClaimExpired, coordination.ClaimExpired,
+	around(t, timeout, [3]model.ClaimState{
+		model.ClaimActive, model.ClaimExpired, model.ClaimExpired,
 	},
-		func(w *world, at time.Duration) coordination.ClaimState {
+		func(w *world, at time.Duration) model.ClaimState {
 			_, err := w.claims("unknown", "s")
 			require.NoError(t, err)
 			w.status(at, "unknown")
@@ -170,8 +170,8 @@ func TestAnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
 	w.beats(0, "a", 0)
 	assign := func() (id string) {
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			id = w.rules.assign(d, d.ID("asg"), &coordination.Assignment{
-				Group: coordination.DefaultGroup, TargetInstanceID: "a", Subscriptions: []string{"s"},
+			id = w.rules.assign(d, d.ID("asg"), &model.Assignment{
+				Group: model.DefaultGroup, TargetInstanceID: "a", Subscriptions: []string{"s"},
 			}).ID
 			return nil
 		}))
@@ -185,7 +185,7 @@ func TestAnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
 	assert.Equal(t, []string{"assignment.delivered a"}, w.says())
 	w.beats(time.Second, "a", 1, "s")
 	assert.Equal(t, []string{"assignment.acknowledged a"}, w.says())
-	assert.Equal(t, coordination.AssignmentCovered, w.draft.Assignments.Get(first).State)
+	assert.Equal(t, model.AssignmentCovered, w.draft.Assignments.Get(first).State)
 	w.beats(time.Second, "a", 0)
 	second, third := assign(), assign()
 	acknowledge := func(id string) error {
@@ -194,16 +194,16 @@ func TestAnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
 	require.NoError(t, acknowledge(second))
 	require.NoError(t, acknowledge(second))
 	w.status(time.Minute+time.Second, "a")
-	assert.Equal(t, coordination.AssignmentExpired, w.draft.Assignments.Get(third).State)
-	require.ErrorIs(t, acknowledge(third), coordination.ErrEnded)
-	require.ErrorIs(t, acknowledge("unknown"), coordination.ErrNotFound)
+	assert.Equal(t, model.AssignmentExpired, w.draft.Assignments.Get(third).State)
+	require.ErrorIs(t, acknowledge(third), model.ErrEnded)
+	require.ErrorIs(t, acknowledge("unknown"), model.ErrNotFound)
 }
 
 func TestADirectiveEndsWhenItIsFollowedTakenBackOrOver(t *testing.T) {
 	t.Parallel()
-	k := coordination.DirectiveKey{
-		PeerKey: coordination.PeerKey{Group: coordination.DefaultGroup, InstanceID: "a"},
-		Type:    coordination.DirectiveDrain,
+	k := model.DirectiveKey{
+		PeerKey: model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"},
+		Type:    model.DirectiveDrain,
 	}
 	ask := func(w *world) (created bool, err error) {
 		err = w.entry(func(d *state.Draft) (refused error) {
@@ -221,7 +221,7 @@ func TestADirectiveEndsWhenItIsFollowedTakenBackOrOver(t *testing.T) {
 	} {
 		w := newWorld(t, start, time.Hour)
 		_, err := ask(w)
-		require.ErrorIs(t, err, coordination.ErrNotFound)
+		require.ErrorIs(t, err, model.ErrNotFound)
 		w.beats(0, "a", 0)
 		for _, want := range []bool{true, false} {
 			created, err := ask(w)
@@ -250,7 +250,7 @@ func TestTwoThatServeTheSameForLongerThanATimeoutAreAConflict(t *testing.T) {
 			w.beats(10*time.Second, id, 1, "s")
 		}
 		w.status(at, "a")
-		return w.draft.Conflicts.In(coordination.DefaultGroup)
+		return w.draft.Conflicts.In(model.DefaultGroup)
 	})
 	w := newWorld(t, start, timeout)
 	w.rules.Default.Shared = true
@@ -275,7 +275,7 @@ func TestAnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.rules.MaxElections = 1
-	k := coordination.ElectionKey{Group: "g", Name: "report"}
+	k := model.ElectionKey{Group: "g", Name: "report"}
 	acquire := func(identity string) (e *state.Election, won bool) {
 		require.NoError(t, w.entry(func(d *state.Draft) (err error) {
 			e, won, err = w.rules.Acquire(d, k, identity, time.Minute)
@@ -289,12 +289,12 @@ func TestAnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
 			return err
 		})
 	}
-	require.ErrorIs(t, resign("a", 1), coordination.ErrNotFound)
+	require.ErrorIs(t, resign("a", 1), model.ErrNotFound)
 	first, won := acquire("a")
 	assert.True(t, won)
 	_, won = acquire("b")
 	assert.False(t, won)
-	var other *coordination.NotHolderError
+	var other *model.NotHolderError
 	require.ErrorAs(t, resign("b", first.Epoch), &other)
 	assert.Equal(t, "a", other.Holder())
 	require.NoError(t, resign("a", first.Epoch))
@@ -306,9 +306,9 @@ func TestAnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
 		w.rules.ExpireElection(d, state.Name("g", "report"), start)
 		return nil
 	}))
-	require.ErrorIs(t, resign("b", second.Epoch), coordination.ErrNotHolder)
+	require.ErrorIs(t, resign("b", second.Epoch), model.ErrNotHolder)
 	require.ErrorIs(t, w.entry(func(d *state.Draft) error {
-		_, _, err := w.rules.Acquire(d, coordination.ElectionKey{Group: "g", Name: "more"}, "a", time.Minute)
+		_, _, err := w.rules.Acquire(d, model.ElectionKey{Group: "g", Name: "more"}, "a", time.Minute)
 		return err
-	}), coordination.ErrLimit)
+	}), model.ErrLimit)
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -23,15 +23,15 @@ type world struct {
 	presence *presence.Presence
 	draft    state.Draft
 	now      time.Time
-	emitted  []coordination.Event // by the newest entry
-	size     int                  // of the newest entry, in bytes
+	emitted  []model.Event // by the newest entry
+	size     int           // of the newest entry, in bytes
 }
 
 func newWorld(t testing.TB, start time.Time, timeout time.Duration) *world {
 	t.Helper()
 	w := &world{
 		t: t, rules: &Rules{
-			Config: coordination.DefaultConfig(), AssignmentTTL: time.Minute, DirectiveTTL: time.Minute,
+			Config: model.DefaultConfig(), AssignmentTTL: time.Minute, DirectiveTTL: time.Minute,
 		},
 		now: start,
 	}
@@ -57,7 +57,7 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 	err := w.draft.Try(change)
 	w.rules.Conclude(&w.draft)
 	silent := slices.Collect(w.presence.Silent())
-	w.rules.DetectMassStaleness(&w.draft, coordination.DefaultGroup, silent)
+	w.rules.DetectMassStaleness(&w.draft, model.DefaultGroup, silent)
 	for _, name := range silent {
 		w.rules.ExpirePeer(&w.draft, name, w.presence.Heard(name))
 	}
@@ -68,14 +68,14 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 	}
 	if emitted := w.draft.Events.Get(state.EventName(w.draft.Number)); emitted != nil && len(w.draft.Emitted()) > 0 {
 		for _, e := range emitted.Events {
-			var event coordination.Event
+			var event model.Event
 			require.NoError(w.t, json.Unmarshal(e.JSON, &event))
 			w.checkPayload(&e)
 			w.emitted = append(w.emitted, event)
 		}
 	}
 	for name, p := range w.draft.Peers.All() {
-		if p.Status == coordination.StatusHealthy || p.Status == coordination.StatusTerminated && !p.Quiet {
+		if p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.Quiet {
 			w.presence.Expect(name, w.rules.Timeout(p.Group))
 		}
 	}
@@ -84,15 +84,15 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 
 func (w *world) tick() { _ = w.entry(func(*state.Draft) error { return nil }) }
 
-func (w *world) beat(hb *coordination.Heartbeat) coordination.Outcome {
+func (w *world) beat(hb *model.Heartbeat) model.Outcome {
 	w.t.Helper()
 	name, timeout := state.Name(hb.Group, hb.InstanceID), w.rules.Timeout(hb.Group)
 	lives, _ := w.presence.Clock(name, timeout)
 	seen, _, waited := w.presence.Hear(w.now, name, hb, timeout, false)
 	if waited {
-		return coordination.OutcomeIgnoredStale
+		return model.OutcomeIgnoredStale
 	}
-	var outcome coordination.Outcome
+	var outcome model.Outcome
 	require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
 		outcome, err = w.rules.Heartbeat(d, hb, lives, Seen(seen))
 		return err
@@ -100,9 +100,9 @@ func (w *world) beat(hb *coordination.Heartbeat) coordination.Outcome {
 	return outcome
 }
 
-func (w *world) announce(n *coordination.Shutdown) coordination.Outcome {
+func (w *world) announce(n *model.Shutdown) model.Outcome {
 	w.t.Helper()
-	var outcome coordination.Outcome
+	var outcome model.Outcome
 	lives, clock := w.presence.Clock(state.Name(n.Group, n.InstanceID), w.rules.Timeout(n.Group))
 	require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
 		outcome, err = w.rules.Shutdown(d, n, lives, Clock(clock))
@@ -112,7 +112,7 @@ func (w *world) announce(n *coordination.Shutdown) coordination.Outcome {
 }
 
 func (w *world) peer(id string) *state.Peer {
-	return w.draft.Peers.Get(state.Name(coordination.DefaultGroup, id))
+	return w.draft.Peers.Get(state.Name(model.DefaultGroup, id))
 }
 
 // scenario is one recorded run of the original coordinator.
@@ -135,12 +135,12 @@ type scenario struct {
 
 // seedState is all that the original coordinator shows of itself.
 type seedState struct {
-	Status        map[string]coordination.Status `json:"status"`
-	Subscriptions map[string][]string            `json:"subscriptions"`
-	Orphaned      map[string][]string            `json:"orphaned"`
-	Healthy       int                            `json:"healthy_peer_count"`
-	Draining      []string                       `json:"draining"`
-	TimeRemaining map[string]float64             `json:"time_remaining_seconds"`
+	Status        map[string]model.Status `json:"status"`
+	Subscriptions map[string][]string     `json:"subscriptions"`
+	Orphaned      map[string][]string     `json:"orphaned"`
+	Healthy       int                     `json:"healthy_peer_count"`
+	Draining      []string                `json:"draining"`
+	TimeRemaining map[string]float64      `json:"time_remaining_seconds"`
 }
 
 // step feeds one input, and reports whether it removed a peer.
@@ -148,14 +148,14 @@ func (w *world) step(self, op, id string, message json.RawMessage) (removed bool
 	w.t.Helper()
 	switch op {
 	case "heartbeat":
-		hb, err := coordination.DecodeHeartbeat(message)
+		hb, err := model.DecodeHeartbeat(message)
 		require.NoError(w.t, err)
 		if hb.InstanceID != self {
 			w.beat(&hb)
 			return false
 		}
 	case "shutdown":
-		n, err := coordination.DecodeShutdown(message)
+		n, err := model.DecodeShutdown(message)
 		require.NoError(w.t, err)
 		if n.InstanceID != self {
 			w.tick() // what fell due before
@@ -166,10 +166,10 @@ func (w *world) step(self, op, id string, message json.RawMessage) (removed bool
 		}
 	case "remove":
 		_ = w.entry(func(d *state.Draft) error {
-			removed = w.rules.Remove(d, state.Name(coordination.DefaultGroup, id), "removed")
+			removed = w.rules.Remove(d, state.Name(model.DefaultGroup, id), "removed")
 			return nil
 		})
-		w.presence.Leave(state.Name(coordination.DefaultGroup, id))
+		w.presence.Leave(state.Name(model.DefaultGroup, id))
 		return removed
 	}
 	w.tick()
@@ -179,7 +179,7 @@ func (w *world) step(self, op, id string, message json.RawMessage) (removed bool
 // seen reads the world the way the recorder read the original.
 func (w *world) seen(ids []string) seedState {
 	s := seedState{
-		Status: map[string]coordination.Status{}, Subscriptions: map[string][]string{}, Orphaned: map[string][]string{},
+		Status: map[string]model.Status{}, Subscriptions: map[string][]string{}, Orphaned: map[string][]string{},
 		Draining: []string{}, TimeRemaining: map[string]float64{},
 	}
 	for _, id := range ids {
@@ -191,10 +191,10 @@ func (w *world) seen(ids []string) seedState {
 		if p.Gone() && len(p.Serves) > 0 {
 			s.Orphaned[id] = p.Serves
 		}
-		if p.Status == coordination.StatusHealthy {
+		if p.Status == model.StatusHealthy {
 			s.Healthy++
 		}
-		if p.Status == coordination.StatusDraining {
+		if p.Status == model.StatusDraining {
 			s.Draining = append(s.Draining, id)
 		}
 		if p.Drain != nil {
@@ -229,7 +229,7 @@ func TestTheOriginalsRecordedBehaviour(t *testing.T) {
 
 func (sc *scenario) run(t *testing.T) {
 	t.Helper()
-	t0, err := coordination.ParseTimestamp(sc.T0)
+	t0, err := model.ParseTimestamp(sc.T0)
 	require.NoError(t, err)
 	w := newWorld(t, t0, time.Duration(sc.Timeout*float64(time.Second)))
 	timedOut := map[string]bool{}
@@ -241,13 +241,13 @@ func (sc *scenario) run(t *testing.T) {
 		var draining, want []string
 		for _, e := range w.emitted {
 			switch e.Type {
-			case coordination.EventPeerDraining:
+			case model.EventPeerDraining:
 				draining = append(draining, e.Data.InstanceID)
 				delete(timedOut, e.Data.InstanceID)
-			case coordination.EventPeerStale:
+			case model.EventPeerStale:
 				require.False(t, timedOut[e.Data.InstanceID], "step %d: told twice", i)
 				timedOut[e.Data.InstanceID] = true
-			case coordination.EventPeerRecovered, coordination.EventPeerRejoined, coordination.EventPeerRemoved:
+			case model.EventPeerRecovered, model.EventPeerRejoined, model.EventPeerRemoved:
 				delete(timedOut, e.Data.InstanceID)
 			}
 		}

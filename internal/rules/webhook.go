@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -31,7 +31,7 @@ const (
 )
 
 // Recipients says to which endpoints an event is to be sent, as filters and silences stand now.
-func (r *Rules) Recipients(d *state.Draft, e *coordination.Event, text json.RawMessage, place string) (to []string) {
+func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, place string) (to []string) {
 	for id, w := range d.Webhooks.All() {
 		if wants(w, e) {
 			to = append(to, id)
@@ -64,12 +64,12 @@ func Waiting(s *state.State, webhook string) int {
 }
 
 // wants reports whether an endpoint asked for an event. Events of no group fit whatever the groups are.
-func wants(w *state.Webhook, e *coordination.Event) bool {
+func wants(w *state.Webhook, e *model.Event) bool {
 	if !w.Enabled || w.Deleted || len(w.Groups) > 0 && e.Data.Group != "" && !slices.Contains(w.Groups, e.Data.Group) {
 		return false
 	}
 	return slices.ContainsFunc(w.EventTypes, func(pattern string) bool {
-		return coordination.MatchEventType(pattern, e.Type)
+		return model.MatchEventType(pattern, e.Type)
 	})
 }
 
@@ -81,7 +81,7 @@ func DeliveryID(event, webhook string) string {
 
 // NewDelivery is an event that is to be sent to an endpoint at once.
 func NewDelivery(
-	now time.Time, webhook string, e *coordination.Event, text json.RawMessage, place string,
+	now time.Time, webhook string, e *model.Event, text json.RawMessage, place string,
 ) *state.Delivery {
 	return &state.Delivery{
 		ID: DeliveryID(e.ID, webhook), WebhookID: webhook, At: place, EventID: e.ID, EventType: e.Type,
@@ -163,7 +163,7 @@ func attempted(d *state.Draft, s *Sent) *state.Delivery {
 // FirstDelivery is an event that an endpoint is to be sent for the first time.
 func FirstDelivery(s *state.State, webhook, place string) *state.Delivery {
 	emitted := s.Event(place)
-	e := coordination.Event{ID: emitted.ID, Type: emitted.Type, Timestamp: emitted.Timestamp}
+	e := model.Event{ID: emitted.ID, Type: emitted.Type, Timestamp: emitted.Timestamp}
 	return NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, place)
 }
 
@@ -222,7 +222,7 @@ func (s *Sending) quiet() time.Duration {
 func (*Rules) disable(d *state.Draft, w *state.Webhook, reason string) {
 	w.Enabled, w.DisabledReason, w.DisabledAt, w.UpdatedAt = false, reason, d.Now.UTC(), d.Now.UTC()
 	d.PutWebhook(w)
-	d.Emit(coordination.EventWebhookDisabled, coordination.EventData{
+	d.Emit(model.EventWebhookDisabled, model.EventData{
 		WebhookID: w.ID, URL: PublicURL(w.URL), Reason: reason,
 	})
 }

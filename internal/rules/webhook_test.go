@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -31,7 +31,7 @@ func sending(t *testing.T, types map[string][]string) *world {
 }
 
 // due are the types of the events that an endpoint is yet to be sent for the first time.
-func (w *world) due(webhook string) (types []coordination.EventType) {
+func (w *world) due(webhook string) (types []model.EventType) {
 	for place := range w.draft.Dues.For(webhook) {
 		types = append(types, w.draft.Event(place).Type)
 	}
@@ -61,14 +61,14 @@ func TestAnEventGoesToThoseWhoAskedForItWhenItHappened(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"orphans": {"orphan.*"}, "joins": {"peer.joined"}, "all": {"*"}})
 	w.beats(0, "a", 1, "s")
-	assert.Equal(t, []coordination.EventType{coordination.EventPeerJoined}, w.due("joins"))
+	assert.Equal(t, []model.EventType{model.EventPeerJoined}, w.due("joins"))
 	assert.Equal(t, w.due("joins"), w.due("all"))
 	assert.Empty(t, w.due("orphans"))
 	w.leaves(0, "a", time.Hour)
-	assert.Equal(t, []coordination.EventType{coordination.EventOrphanDetected}, w.due("orphans"))
+	assert.Equal(t, []model.EventType{model.EventOrphanDetected}, w.due("orphans"))
 
 	one := w.tries("joins", true, false)
-	assert.Equal(t, coordination.EventPeerJoined, one.EventType)
+	assert.Equal(t, model.EventPeerJoined, one.EventType)
 	assert.JSONEq(t, string(w.draft.Event(one.At).JSON), string(one.Event))
 	assert.Empty(t, w.due("joins"))
 	assert.Len(t, w.due("all"), 3, "nobody else's are touched")
@@ -154,7 +154,7 @@ func TestASilenceHoldsBackWhatItIsAboutAndOpenOrphansAreToldAfterwards(t *testin
 		w.leaves(0, id, time.Hour)
 	}
 	w.beats(0, "new", 1, "work-of-old-1") // takes one over
-	assert.Equal(t, []coordination.EventType{coordination.EventPeerJoined}, w.due("e"))
+	assert.Equal(t, []model.EventType{model.EventPeerJoined}, w.due("e"))
 	assert.Equal(t, 5, w.draft.Silences.Get("s").Silenced)
 
 	w.status(time.Minute, "new")
@@ -169,13 +169,13 @@ func TestASilenceHoldsBackWhatItIsAboutAndOpenOrphansAreToldAfterwards(t *testin
 
 func TestASilenceMatchesWhatFitsAllItNames(t *testing.T) {
 	t.Parallel()
-	event := func(group, id string, subs ...string) *coordination.Event {
-		return &coordination.Event{Data: coordination.EventData{Group: group, InstanceID: id, Subscriptions: subs}}
+	event := func(group, id string, subs ...string) *model.Event {
+		return &model.Event{Data: model.EventData{Group: group, InstanceID: id, Subscriptions: subs}}
 	}
 	for _, c := range []struct {
 		what    string
 		unheard state.Silence
-		event   *coordination.Event
+		event   *model.Event
 		matches bool
 	}{
 		{"the group", state.Silence{Group: "orders"}, event("orders", "w"), true},
@@ -195,22 +195,22 @@ func TestASilenceMatchesWhatFitsAllItNames(t *testing.T) {
 
 func TestAnEndpointGetsTheTypesAndGroupsThatItAskedFor(t *testing.T) {
 	t.Parallel()
-	event := func(typ coordination.EventType, group string) *coordination.Event {
-		return &coordination.Event{Type: typ, Data: coordination.EventData{Group: group}}
+	event := func(typ model.EventType, group string) *model.Event {
+		return &model.Event{Type: typ, Data: model.EventData{Group: group}}
 	}
 	for _, c := range []struct {
 		patterns, groups []string
-		event            *coordination.Event
+		event            *model.Event
 		want             bool
 	}{
-		{[]string{"orphan.*"}, nil, event(coordination.EventOrphanDetected, "a"), true},
-		{[]string{"orphan.*"}, nil, event(coordination.EventPeerStale, "a"), false},
-		{[]string{"orphan.detected"}, nil, event(coordination.EventOrphanResolved, "a"), false},
-		{[]string{"peer.*", "orphan.resolved"}, nil, event(coordination.EventOrphanResolved, "a"), true},
-		{[]string{"*"}, nil, event(coordination.EventLeaderChanged, ""), true},
-		{[]string{"*"}, []string{"a"}, event(coordination.EventPeerStale, "b"), false},
-		{[]string{"*"}, []string{"a", "b"}, event(coordination.EventPeerStale, "b"), true},
-		{[]string{"*"}, []string{"a"}, event(coordination.EventLeaderChanged, ""), true},
+		{[]string{"orphan.*"}, nil, event(model.EventOrphanDetected, "a"), true},
+		{[]string{"orphan.*"}, nil, event(model.EventPeerStale, "a"), false},
+		{[]string{"orphan.detected"}, nil, event(model.EventOrphanResolved, "a"), false},
+		{[]string{"peer.*", "orphan.resolved"}, nil, event(model.EventOrphanResolved, "a"), true},
+		{[]string{"*"}, nil, event(model.EventLeaderChanged, ""), true},
+		{[]string{"*"}, []string{"a"}, event(model.EventPeerStale, "b"), false},
+		{[]string{"*"}, []string{"a", "b"}, event(model.EventPeerStale, "b"), true},
+		{[]string{"*"}, []string{"a"}, event(model.EventLeaderChanged, ""), true},
 	} {
 		w := &state.Webhook{Enabled: true, EventTypes: c.patterns, Groups: c.groups}
 		assert.Equal(t, c.want, wants(w, c.event), "%v %v %s/%s", c.patterns, c.groups, c.event.Type,

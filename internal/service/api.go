@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Leader says who leads.
@@ -24,7 +24,7 @@ const MaxGroups = 200
 // GroupSummary counts one group.
 type GroupSummary struct {
 	Group string
-	Peers map[coordination.Status]int
+	Peers map[model.Status]int
 	// Due and Overdue count terminated peers that may still work.
 	Due, Overdue int
 	// Stuck and Flapping count peers by what is said of them beside their status.
@@ -43,7 +43,7 @@ type GroupSummary struct {
 type Summary struct {
 	Now          time.Time
 	Groups       []GroupSummary
-	Peers        map[coordination.Status]int
+	Peers        map[model.Status]int
 	TotalPeers   int
 	Due, Overdue int
 	Stuck        int
@@ -71,18 +71,18 @@ type Conflict struct {
 // Coordinator is what the entrances and the pages call.
 // Every error is one of the sentinels of coordination or of this package, wrapped.
 type Coordinator interface {
-	Heartbeat(ctx context.Context, hb coordination.Heartbeat) (HeartbeatReply, error)
-	HeartbeatBatch(ctx context.Context, hbs []coordination.Heartbeat) []BatchItem
-	Shutdown(ctx context.Context, n coordination.Shutdown) (ShutdownReply, error)
+	Heartbeat(ctx context.Context, hb model.Heartbeat) (HeartbeatReply, error)
+	HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat) []BatchItem
+	Shutdown(ctx context.Context, n model.Shutdown) (ShutdownReply, error)
 	// DrainNode is Shutdown for the peers of a node.
 	DrainNode(ctx context.Context, n NodeNotice) (NodeDrain, error)
-	CancelDrain(ctx context.Context, key coordination.PeerKey) (Peer, error)
-	RemovePeer(ctx context.Context, key coordination.PeerKey) error
+	CancelDrain(ctx context.Context, key model.PeerKey) (Peer, error)
+	RemovePeer(ctx context.Context, key model.PeerKey) error
 	// RequestDrain asks a peer to drain, in its heartbeat replies; created is false when it is asked already.
-	RequestDrain(ctx context.Context, key coordination.PeerKey, reason string) (d Directive, created bool, err error)
-	WithdrawDrain(ctx context.Context, key coordination.PeerKey) error
+	RequestDrain(ctx context.Context, key model.PeerKey, reason string) (d Directive, created bool, err error)
+	WithdrawDrain(ctx context.Context, key model.PeerKey) error
 
-	Peer(key coordination.PeerKey) (Peer, error)
+	Peer(key model.PeerKey) (Peer, error)
 	Peers(q PeerQuery) (List[Peer], error)
 	// OrphanedSubscriptions is the original protocol's map for one group: every draining, terminated or stale peer,
 	// covered or not.
@@ -92,13 +92,13 @@ type Coordinator interface {
 	// them; others counts the peers beyond.
 	LabelCounts(group, label string, limit int) (counts []LabelCount, others int)
 
-	Subscription(key coordination.SubscriptionKey) (Subscription, error)
+	Subscription(key model.SubscriptionKey) (Subscription, error)
 	Subscriptions(q SubscriptionQuery) (List[Subscription], error)
 
 	Orphan(id string) (Orphan, error)
 	Orphans(q OrphanQuery) (List[Orphan], error)
 	// PeerOrphans reads what a peer that is gone left behind, resolved or not, the unresolved first; Total counts all.
-	PeerOrphans(key coordination.PeerKey, limit int) List[Orphan]
+	PeerOrphans(key model.PeerKey, limit int) List[Orphan]
 	// AwaitOrphans is Orphans that waits, where there are none, until there are or ctx ends.
 	AwaitOrphans(ctx context.Context, q OrphanQuery) (List[Orphan], error)
 	DismissOrphan(ctx context.Context, id, reason string) (Orphan, error)
@@ -111,7 +111,7 @@ type Coordinator interface {
 	AwaitClaims(ctx context.Context, q ClaimQuery) (List[Claim], error)
 	ReleaseClaim(ctx context.Context, id string) (Claim, error)
 
-	Assign(ctx context.Context, a coordination.Assignment) (Assignment, error)
+	Assign(ctx context.Context, a model.Assignment) (Assignment, error)
 	AssignmentByID(id string) (Assignment, error)
 	Assignments(q AssignmentQuery) (List[Assignment], error)
 	AcknowledgeAssignment(ctx context.Context, id string) (Assignment, error)
@@ -125,13 +125,13 @@ type Coordinator interface {
 	// AcquireElection makes one attempt; whether it won is whether it leads afterwards.
 	AcquireElection(ctx context.Context, r AcquireRequest) (e Election, won bool, err error)
 	// ElectionOf is the election that a call is about.
-	ElectionOf(t Term) coordination.ElectionKey
+	ElectionOf(t Term) model.ElectionKey
 	RenewElection(ctx context.Context, t Term) (Election, error)
 	ReleaseElection(ctx context.Context, t Term) (Election, error)
-	Election(k coordination.ElectionKey) (Election, error)
+	Election(k model.ElectionKey) (Election, error)
 	// AwaitElection is Election that waits until its version is another than known, or than at the beginning when that
 	// is ""; when ctx ends it answers what there is.
-	AwaitElection(ctx context.Context, k coordination.ElectionKey, known string) (Election, error)
+	AwaitElection(ctx context.Context, k model.ElectionKey, known string) (Election, error)
 	Elections(q ElectionQuery) (List[Election], error)
 
 	Leader() Leader

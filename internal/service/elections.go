@@ -3,14 +3,14 @@ package service
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Election is one election of workers.
 type Election struct {
 	Group string
 	Name  string
-	State coordination.ElectionState
+	State model.ElectionState
 	// Leader holds it now, "" for nobody.
 	Leader string
 	// Epoch is the number of the newest term; it only grows.
@@ -52,7 +52,7 @@ type ElectionQuery struct {
 	Group string
 	// Identity keeps those that it holds.
 	Identity string
-	State    []coordination.ElectionState
+	State    []model.ElectionState
 	// ByState orders by the position in State first.
 	ByState bool
 }

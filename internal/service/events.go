@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Position is a place in the journal: the number of an entry, then the event's index in it. The zero Position is before
@@ -39,7 +39,7 @@ func ParsePosition(text string) (Position, error) {
 // JournalEntry is one event with its place.
 type JournalEntry struct {
 	Position
-	Event coordination.Event
+	Event model.Event
 	// Raw is the event's JSON exactly as stored.
 	Raw []byte
 }
@@ -58,7 +58,7 @@ type EventQuery struct {
 }
 
 // Matches reports whether an event of a type and about a peer passes the filter.
-func (q *EventQuery) Matches(t coordination.EventType, group, instanceID string) bool {
+func (q *EventQuery) Matches(t model.EventType, group, instanceID string) bool {
 	if q.Group != "" && group != q.Group {
 		return false
 	}
@@ -72,12 +72,12 @@ func (q *EventQuery) Matches(t coordination.EventType, group, instanceID string)
 }
 
 // MatchesType reports whether a type passes the filter.
-func (q *EventQuery) MatchesType(t coordination.EventType) bool {
+func (q *EventQuery) MatchesType(t model.EventType) bool {
 	if len(q.Types) == 0 {
 		return true
 	}
 	for _, p := range q.Types {
-		if coordination.MatchEventType(p, t) {
+		if model.MatchEventType(p, t) {
 			return true
 		}
 	}

@@ -3,20 +3,20 @@ package service
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Metrics is told what happens. Implementations are safe for concurrent use and return at once:
 // Heartbeat stands in the hot path.
 type Metrics interface {
-	Heartbeat(outcome coordination.Outcome, entrance coordination.Entrance)
-	Shutdown(outcome coordination.Outcome)
+	Heartbeat(outcome model.Outcome, entrance model.Entrance)
+	Shutdown(outcome model.Outcome)
 	// Claim counts claim requests by result: granted, repeated, refused.
 	Claim(result string)
 	// Acquire counts requests to acquire an election, by result: won, renewed, lost, refused.
 	Acquire(result string)
 	// Event counts events by type.
-	Event(t coordination.EventType)
+	Event(t model.EventType)
 	// Commit measures one answer of the store.
 	Commit(d time.Duration, err error)
 	// Dropped counts what was given up at a limit or a fault, by reason.
@@ -40,13 +40,13 @@ func NoMetrics() Metrics { return noMetrics{} }
 
 type noMetrics struct{}
 
-func (noMetrics) Heartbeat(coordination.Outcome, coordination.Entrance) {}
-func (noMetrics) Shutdown(coordination.Outcome)                         {}
-func (noMetrics) Claim(string)                                          {}
-func (noMetrics) Acquire(string)                                        {}
-func (noMetrics) Event(coordination.EventType)                          {}
-func (noMetrics) Commit(time.Duration, error)                           {}
-func (noMetrics) Dropped(string, int)                                   {}
-func (noMetrics) Paused(time.Duration)                                  {}
-func (noMetrics) Silenced(int)                                          {}
-func (noMetrics) Refused(int)                                           {}
+func (noMetrics) Heartbeat(model.Outcome, model.Entrance) {}
+func (noMetrics) Shutdown(model.Outcome)                  {}
+func (noMetrics) Claim(string)                            {}
+func (noMetrics) Acquire(string)                          {}
+func (noMetrics) Event(model.EventType)                   {}
+func (noMetrics) Commit(time.Duration, error)             {}
+func (noMetrics) Dropped(string, int)                     {}
+func (noMetrics) Paused(time.Duration)                    {}
+func (noMetrics) Silenced(int)                            {}
+func (noMetrics) Refused(int)                             {}

@@ -3,7 +3,7 @@ package service
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // NodeNotice is a cluster's word that one of its nodes will be taken away.
@@ -11,7 +11,7 @@ type NodeNotice struct {
 	// Node is its name; Group narrows its peers, empty: all groups.
 	Node, Group string
 	// Intent is why they leave; empty: they need not.
-	Intent coordination.Intent
+	Intent model.Intent
 	// Window is what is left, at most the longest drain that is configured.
 	Window time.Duration
 	// Kind, EventID and InstanceID are shown in the metadata.

@@ -3,13 +3,13 @@ package service
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // HeartbeatReply is what a worker learns from its heartbeat.
 type HeartbeatReply struct {
-	Status           coordination.Status
-	Outcome          coordination.Outcome
+	Status           model.Status
+	Outcome          model.Outcome
 	ReceivedAt       time.Time
 	HeartbeatTimeout time.Duration
 	// NextHeartbeat is a third of the timeout, jittered.
@@ -21,7 +21,7 @@ type HeartbeatReply struct {
 	Assignments []Assignment
 	Directives  []Directive
 	// Lost is what the heartbeat reported although another process has taken it over.
-	Lost []coordination.Loss
+	Lost []model.Loss
 }
 
 // Directive is an operator's request to a worker, handed out in its heartbeat replies.
@@ -43,8 +43,8 @@ type BatchItem struct {
 // ShutdownReply is what a worker learns from its shutdown notification.
 type ShutdownReply struct {
 	Notification  ShutdownView
-	Status        coordination.Status
-	Outcome       coordination.Outcome
+	Status        model.Status
+	Outcome       model.Outcome
 	TimeRemaining time.Duration
 }
 
@@ -64,7 +64,7 @@ type HeartbeatView struct {
 type ShutdownView struct {
 	Group                string
 	InstanceID           string
-	Intent               coordination.Intent
+	Intent               model.Intent
 	InitiatedAt          time.Time
 	ExpectedCompletionAt time.Time
 	// Deadline is ExpectedCompletionAt in the service's clock: shifted by a known skew.
@@ -83,7 +83,7 @@ type ShutdownView struct {
 type Peer struct {
 	Group      string
 	InstanceID string
-	Status     coordination.Status
+	Status     model.Status
 	Overdue    bool
 	// Due: its deadline has passed, and neither a heartbeat nor a timeout has shown yet whether it still works.
 	Due bool
@@ -126,7 +126,7 @@ type Peer struct {
 type PeerQuery struct {
 	Page
 	Group        string
-	Status       []coordination.Status
+	Status       []model.Status
 	Subscription string
 	// Q matches a substring of the instance id, case-insensitively.
 	Q      string
@@ -151,7 +151,7 @@ type LabelCount struct {
 	Value string
 	// Without: these are the peers that do not have the label.
 	Without bool
-	Peers   map[coordination.Status]int
+	Peers   map[model.Status]int
 	Total   int
 	Overdue int
 	// Orphaned counts peers with open orphans.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Errors that every part knows.
@@ -70,11 +70,11 @@ type EpochSource func(ctx context.Context, identity string, fence Fence) (uint64
 // Receiver takes what a bus delivers; the coordinator is one.
 type Receiver interface {
 	// ReceiveHeartbeat applies a heartbeat that a worker published.
-	ReceiveHeartbeat(ctx context.Context, hb coordination.Heartbeat) error
+	ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error
 	// ReceiveShutdown commits a shutdown notification; the message may be acknowledged only after nil.
-	ReceiveShutdown(ctx context.Context, n coordination.Shutdown) error
+	ReceiveShutdown(ctx context.Context, n model.Shutdown) error
 	// ReceiveAssignment hears of an assignment that somebody published on the reserved topic.
-	ReceiveAssignment(ctx context.Context, a coordination.Assignment) error
+	ReceiveAssignment(ctx context.Context, a model.Assignment) error
 	// BusUp and BusDown tell that consuming (re)started or stopped.
 	BusUp()
 	BusDown(reason error)
@@ -85,9 +85,9 @@ type Receiver interface {
 type Bus interface {
 	// PublishHeartbeat tells whoever listens of a heartbeat that came in over HTTP. It never waits: what cannot be sent
 	// at once is dropped, for the next one comes soon.
-	PublishHeartbeat(ctx context.Context, hb coordination.Heartbeat)
-	PublishShutdown(ctx context.Context, n coordination.Shutdown) error
-	PublishAssignment(ctx context.Context, a coordination.Assignment) error
+	PublishHeartbeat(ctx context.Context, hb model.Heartbeat)
+	PublishShutdown(ctx context.Context, n model.Shutdown) error
+	PublishAssignment(ctx context.Context, a model.Assignment) error
 	// Run consumes into r until ctx ends; it redials for ever.
 	Run(ctx context.Context, r Receiver) error
 	Health() PartHealth
@@ -97,13 +97,13 @@ type Bus interface {
 type NoBus struct{ Since time.Time }
 
 // PublishHeartbeat implements Bus.
-func (NoBus) PublishHeartbeat(context.Context, coordination.Heartbeat) {}
+func (NoBus) PublishHeartbeat(context.Context, model.Heartbeat) {}
 
 // PublishShutdown implements Bus.
-func (NoBus) PublishShutdown(context.Context, coordination.Shutdown) error { return nil }
+func (NoBus) PublishShutdown(context.Context, model.Shutdown) error { return nil }
 
 // PublishAssignment implements Bus.
-func (NoBus) PublishAssignment(context.Context, coordination.Assignment) error { return nil }
+func (NoBus) PublishAssignment(context.Context, model.Assignment) error { return nil }
 
 // Run implements Bus.
 func (NoBus) Run(ctx context.Context, _ Receiver) error {

@@ -7,7 +7,7 @@ import (
 
 // Silences are times in which deliveries are not made, for planned maintenance.
 //
-// Errors: coordination.ErrNotFound, *coordination.InvalidError, coordination.ErrLimit, ErrUnavailable.
+// Errors: model.ErrNotFound, *model.InvalidError, model.ErrLimit, ErrUnavailable.
 type Silences interface {
 	// CreateSilence is durable, and in effect for every event that is committed after it returned.
 	CreateSilence(ctx context.Context, req SilenceCreate) (Silence, error)

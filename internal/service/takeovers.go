@@ -5,7 +5,7 @@ import (
 	"hash/fnv"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Orphan is one subscription of one peer's episode.
@@ -16,10 +16,10 @@ type Orphan struct {
 	// InstanceID is the peer that left.
 	InstanceID string
 	Episode    uint64
-	Cause      coordination.Status
-	Intent     coordination.Intent
-	State      coordination.OrphanState
-	Resolution coordination.Resolution
+	Cause      model.Status
+	Intent     model.Intent
+	State      model.OrphanState
+	Resolution model.Resolution
 	OpenedAt   time.Time
 	ResolvedAt time.Time
 	// Deadline is the drain deadline, zero for a stale peer.
@@ -41,8 +41,8 @@ type Orphan struct {
 type OrphanQuery struct {
 	Page
 	Group        string
-	State        []coordination.OrphanState
-	Cause        coordination.Status
+	State        []model.OrphanState
+	Cause        model.Status
 	Subscription string
 	InstanceID   string
 	// Q matches a substring of the subscription, case-insensitively.
@@ -78,7 +78,7 @@ type Claim struct {
 	InstanceID   string
 	// FencingToken is larger than every earlier one for this subscription.
 	FencingToken uint64
-	State        coordination.ClaimState
+	State        model.ClaimState
 	// Ready: the holder may start now.
 	Ready bool
 	// NotBefore is an estimate of when it turns ready; zero when it may start now or nothing is known.
@@ -103,7 +103,7 @@ type ClaimQuery struct {
 	Group        string
 	InstanceID   string
 	Subscription string
-	State        []coordination.ClaimState
+	State        []model.ClaimState
 }
 
 // Assignment addresses subscriptions to one target.
@@ -115,7 +115,7 @@ type Assignment struct {
 	SourceInstanceID string
 	AssignedAt       time.Time
 	Priority         int64
-	State            coordination.AssignmentState
+	State            model.AssignmentState
 	ExpiresAt        time.Time
 	DeliveredAt      time.Time
 	EndedAt          time.Time
@@ -126,5 +126,5 @@ type AssignmentQuery struct {
 	Page
 	Group            string
 	TargetInstanceID string
-	State            []coordination.AssignmentState
+	State            []model.AssignmentState
 }

@@ -13,8 +13,8 @@ var ErrWebhookDisabled = errors.New("webhook is disabled")
 // Webhooks is what the API and the dashboard call to manage webhook endpoints and to read their delivery log. A nil
 // error on Create, Patch, Delete, Test, RotateSecret and Retry means the change is durable.
 //
-// Errors: coordination.ErrNotFound (no such webhook or delivery), *coordination.InvalidError (field pointers into the
-// request, or /limit, /cursor, /status … for query parameters), coordination.ErrLimit, ErrWebhookDisabled,
+// Errors: model.ErrNotFound (no such webhook or delivery), *model.InvalidError (field pointers into the
+// request, or /limit, /cursor, /status … for query parameters), model.ErrLimit, ErrWebhookDisabled,
 // ErrUnavailable.
 type Webhooks interface {
 	Silences

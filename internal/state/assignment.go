@@ -4,27 +4,27 @@ import (
 	"iter"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Assignment addresses subscriptions to one peer.
 type Assignment struct {
-	ID            string                       `json:"id"`
-	Group         string                       `json:"group"`
-	Target        string                       `json:"target"`
-	Subscriptions []string                     `json:"subscriptions"`
-	Source        string                       `json:"source,omitempty"`
-	AssignedAt    time.Time                    `json:"assigned_at"`
-	Priority      int64                        `json:"priority"`
-	State         coordination.AssignmentState `json:"state"`
-	ExpiresAt     time.Time                    `json:"expires_at"`
-	DeliveredAt   time.Time                    `json:"delivered_at,omitzero"`
-	EndedAt       time.Time                    `json:"ended_at,omitzero"`
+	ID            string                `json:"id"`
+	Group         string                `json:"group"`
+	Target        string                `json:"target"`
+	Subscriptions []string              `json:"subscriptions"`
+	Source        string                `json:"source,omitempty"`
+	AssignedAt    time.Time             `json:"assigned_at"`
+	Priority      int64                 `json:"priority"`
+	State         model.AssignmentState `json:"state"`
+	ExpiresAt     time.Time             `json:"expires_at"`
+	DeliveredAt   time.Time             `json:"delivered_at,omitzero"`
+	EndedAt       time.Time             `json:"ended_at,omitzero"`
 }
 
 // Open reports whether the target may yet take it.
 func (a *Assignment) Open() bool {
-	return a.State == coordination.AssignmentPending || a.State == coordination.AssignmentDelivered
+	return a.State == model.AssignmentPending || a.State == model.AssignmentDelivered
 }
 
 // Assignments are those that are remembered, by id.
@@ -61,7 +61,7 @@ func newAssignments() Assignments {
 		}
 	})
 	t.by(func(a *Assignment, list func(key ...string)) { // assignmentsBySubscription
-		if a.Open() || a.State == coordination.AssignmentAcknowledged {
+		if a.Open() || a.State == model.AssignmentAcknowledged {
 			for _, sub := range a.Subscriptions {
 				list(a.Group, sub)
 			}
@@ -77,7 +77,7 @@ func newAssignments() Assignments {
 }
 
 // Newest lists the assignments of a scope in some states (none for all), newest first.
-func (t *Assignments) Newest(scope Scope, states ...coordination.AssignmentState) List[*Assignment] {
+func (t *Assignments) Newest(scope Scope, states ...model.AssignmentState) List[*Assignment] {
 	return inStates(t.span(assignmentsByPlace, string(scope)), states, t.byPlace)
 }
 
@@ -115,7 +115,7 @@ func (t *Assignments) Expired(now time.Time) *Assignment {
 // PutAssignment writes an assignment's record.
 func (d *Draft) PutAssignment(a *Assignment) {
 	put(d, &d.Assignments.Table, a.ID, a)
-	if a.State == coordination.AssignmentPending {
+	if a.State == model.AssignmentPending {
 		d.assigned = append(d.assigned, a)
 	}
 }

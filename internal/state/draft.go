@@ -8,7 +8,7 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // What one entry holds. Stores take at least MostRecords and MostBytes. Conclusions are drawn until an entry is full,
@@ -33,7 +33,7 @@ type Draft struct {
 	// Cause is the trace that the change at hand belongs to, as a traceparent; "": none.
 	Cause string
 	// Recipients says to which endpoints an event is to be sent; nil: to none.
-	Recipients func(d *Draft, e *coordination.Event, text json.RawMessage, place string) []string
+	Recipients func(d *Draft, e *model.Event, text json.RawMessage, place string) []string
 }
 
 // pending is what the entry is made of so far.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestSentUpdatesOnePairAndStoresTheRest(t *testing.T) {
@@ -18,10 +18,10 @@ func TestSentUpdatesOnePairAndStoresTheRest(t *testing.T) {
 		endpoints = append(endpoints, fmt.Sprint("wh_", i))
 	}
 	d := &Draft{State: New()}
-	d.Recipients = func(*Draft, *coordination.Event, json.RawMessage, string) []string { return endpoints }
+	d.Recipients = func(*Draft, *model.Event, json.RawMessage, string) []string { return endpoints }
 	d.Open(time.Time{})
 	for range 30 {
-		d.Emit(coordination.EventPeerJoined, coordination.EventData{})
+		d.Emit(model.EventPeerJoined, model.EventData{})
 	}
 	d.Close()
 	d.Open(time.Time{})

@@ -3,18 +3,18 @@ package state
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Election is the newest term of one election of workers.
 type Election struct {
-	Group      string                     `json:"group"`
-	Name       string                     `json:"name"`
-	Identity   string                     `json:"identity"`
-	Epoch      uint64                     `json:"epoch"`
-	State      coordination.ElectionState `json:"state"`
-	TTL        time.Duration              `json:"ttl_ns"`
-	AcquiredAt time.Time                  `json:"acquired_at"`
+	Group      string              `json:"group"`
+	Name       string              `json:"name"`
+	Identity   string              `json:"identity"`
+	Epoch      uint64              `json:"epoch"`
+	State      model.ElectionState `json:"state"`
+	TTL        time.Duration       `json:"ttl_ns"`
+	AcquiredAt time.Time           `json:"acquired_at"`
 	// RenewedAt is when the lease was last extended, once it is over: until then only memory knows.
 	RenewedAt time.Time `json:"renewed_at,omitzero"`
 	EndedAt   time.Time `json:"ended_at,omitzero"`
@@ -23,12 +23,12 @@ type Election struct {
 }
 
 // Key names the election.
-func (e *Election) Key() coordination.ElectionKey {
-	return coordination.ElectionKey{Group: e.Group, Name: e.Name}
+func (e *Election) Key() model.ElectionKey {
+	return model.ElectionKey{Group: e.Group, Name: e.Name}
 }
 
 // Held reports whether somebody leads.
-func (e *Election) Held() bool { return e != nil && e.State == coordination.ElectionHeld }
+func (e *Election) Held() bool { return e != nil && e.State == model.ElectionHeld }
 
 // Elections are all there ever were, by group and name: their epochs must only grow.
 type Elections struct{ Table[Election] }
@@ -43,10 +43,10 @@ func newElections() Elections {
 }
 
 // Count counts the elections in a state.
-func (t *Elections) Count(s coordination.ElectionState) int { return t.span(0, "", string(s)).count() }
+func (t *Elections) Count(s model.ElectionState) int { return t.span(0, "", string(s)).count() }
 
 // Select lists the elections of a group ("" for all) in some states (none for all), by name.
-func (t *Elections) Select(group string, states ...coordination.ElectionState) List[*Election] {
+func (t *Elections) Select(group string, states ...model.ElectionState) List[*Election] {
 	return inStates(t.span(0, group), states, t.byName)
 }
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // EntryEvents are the events of one entry: stored with it, so that none says what did not happen, and none comes twice.
@@ -19,11 +19,11 @@ type Event struct {
 	JSON json.RawMessage `json:"event"`
 
 	// What events are asked for by follows from that.
-	ID         string                 `json:"-"`
-	Type       coordination.EventType `json:"-"`
-	Group      string                 `json:"-"`
-	InstanceID string                 `json:"-"`
-	Timestamp  time.Time              `json:"-"`
+	ID         string          `json:"-"`
+	Type       model.EventType `json:"-"`
+	Group      string          `json:"-"`
+	InstanceID string          `json:"-"`
+	Timestamp  time.Time       `json:"-"`
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -35,9 +35,9 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	var said struct {
-		ID        string                 `json:"id"`
-		Type      coordination.EventType `json:"type"`
-		Timestamp time.Time              `json:"timestamp"`
+		ID        string          `json:"id"`
+		Type      model.EventType `json:"type"`
+		Timestamp time.Time       `json:"timestamp"`
 		Data      struct {
 			Group      string `json:"group"`
 			InstanceID string `json:"instance_id"`
@@ -91,9 +91,9 @@ func EventNumber(name string) uint64 {
 }
 
 // Emit adds an event to the entry. Its id is the entry's number and its place there.
-func (d *Draft) Emit(t coordination.EventType, data coordination.EventData) {
+func (d *Draft) Emit(t model.EventType, data model.EventData) {
 	data.Epoch = d.Epoch
-	e := coordination.Event{
+	e := model.Event{
 		ID: fmt.Sprintf("evt_%d_%d", d.Number, len(d.emitted)), Type: t, Data: data, Traceparent: d.Cause,
 		Timestamp: d.Now.UTC().Truncate(time.Microsecond), // as in its JSON, which the next leader reads
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // filterKeys lists each event by group, instance id and type. "" is any group, or any id.
@@ -29,10 +29,10 @@ type EventSelection struct {
 }
 
 // Select filters by group and instance id ("" for any), and by the types that keep accepts.
-func (e *Events) Select(group, id string, keep func(coordination.EventType) bool) EventSelection {
+func (e *Events) Select(group, id string, keep func(model.EventType) bool) EventSelection {
 	s := EventSelection{table: e}
 	for t, in := range e.span(0, group, id).branches() {
-		if keep(coordination.EventType(t)) {
+		if keep(model.EventType(t)) {
 			s.Len += e.counted(countFiltered, group, id, t)
 			s.types = append(s.types, in)
 		}

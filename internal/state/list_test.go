@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // collect reads a list, and checks its length, its order, and that it resumes at every place.
@@ -35,7 +35,7 @@ func changePeerOrClaim(t *rapid.T, d *Draft) {
 	case "claim":
 		d.PutClaim(&Claim{
 			Group: group, Subscription: pick(t, "x", "y"), ID: d.ID("clm"), Holder: id,
-			State: pick(t, coordination.ClaimActive, coordination.ClaimDone),
+			State: pick(t, model.ClaimActive, model.ClaimDone),
 		})
 	case "forget":
 		if d.Peers.Get(Name(group, id)) != nil {
@@ -43,7 +43,7 @@ func changePeerOrClaim(t *rapid.T, d *Draft) {
 		}
 	default:
 		p := &Peer{
-			Group: group, ID: id, Status: pick(t, coordination.Statuses()...), Drain: &Drain{}, Episode: &Episode{},
+			Group: group, ID: id, Status: pick(t, model.Statuses()...), Drain: &Drain{}, Episode: &Episode{},
 			Quiet: pick(t, false, true), Serves: pick(t, []string{"x"}, []string{"y"}, []string{"y", "x"}, nil),
 		}
 		for i, sub := range p.Serves {
@@ -51,9 +51,9 @@ func changePeerOrClaim(t *rapid.T, d *Draft) {
 			if old := d.Peers.Get(p.Name()); old != nil && slices.Equal(old.Serves, p.Serves) {
 				o = old.Episode.Orphans[i]
 			}
-			o.State = pick(t, coordination.OrphanOpen, coordination.OrphanHeld, coordination.OrphanResolved)
-			if o.Resolution = ""; o.State == coordination.OrphanResolved {
-				o.Resolution = pick(t, coordination.ResolvedDismissed, coordination.ResolvedTakenOver)
+			o.State = pick(t, model.OrphanOpen, model.OrphanHeld, model.OrphanResolved)
+			if o.Resolution = ""; o.State == model.OrphanResolved {
+				o.Resolution = pick(t, model.ResolvedDismissed, model.ResolvedTakenOver)
 			}
 			p.Episode.Orphans = append(p.Episode.Orphans, o)
 		}
@@ -107,7 +107,7 @@ func TestListsAgreeWithAScanOfTheRecords(t *testing.T) {
 			assert.Equal(t, gone, collect(t, d.Peers.Select(group, "", "", (*Peer).Gone), (*Peer).Name))
 			assert.ElementsMatch(t, gone, collect(t, d.Peers.MostUrgent(group, (*Peer).Gone), (*Peer).Name))
 			assert.Equal(t, Set(subs), Set(collect(t, d.Peers.Subscriptions(group),
-				func(k coordination.SubscriptionKey) string { return k.Group + k.Subscription })))
+				func(k model.SubscriptionKey) string { return k.Group + k.Subscription })))
 		}
 	})
 }

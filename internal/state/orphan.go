@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Left is an orphan with who left it behind, and when.
@@ -52,20 +52,20 @@ func (o Left) Running() bool { return o.Peer != nil && o.Peer.Leaving() && !o.Dr
 
 // IsClaimed reports whether an unresolved orphan has an active claim.
 func (s *State) IsClaimed(o Left) bool {
-	return o.State != coordination.OrphanResolved && s.Claims.Get(Name(o.Group, o.Subscription)).Active()
+	return o.State != model.OrphanResolved && s.Claims.Get(Name(o.Group, o.Subscription)).Active()
 }
 
 // orphanClass is what the orphans of one branch of the index have in common, apart from being claimed.
 type orphanClass struct {
-	state                    coordination.OrphanState
-	cause                    coordination.Status
+	state                    model.OrphanState
+	cause                    model.Status
 	past, running, dismissed bool
 }
 
 func (o Left) class() orphanClass {
 	return orphanClass{
 		o.State, o.Episode.CauseOf(o.Orphan), o.Peer == nil, o.Running(),
-		o.Resolution == coordination.ResolvedDismissed,
+		o.Resolution == model.ResolvedDismissed,
 	}
 }
 
@@ -124,7 +124,7 @@ func (s *State) indexClaim(name string, old, c *Claim) {
 	for p := range s.Peers.leftBy(group, sub) {
 		i := p.Episode.index(sub)
 		o := p.origin().at(i)
-		if o.State == coordination.OrphanResolved { // as are all that follow
+		if o.State == model.OrphanResolved { // as are all that follow
 			return
 		}
 		o.keys(p.Name(), i, old.Active(), s.orphans.Delete)

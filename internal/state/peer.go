@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Peer is one process of a group, with how it leaves and what it left behind.
@@ -16,9 +16,9 @@ type Peer struct {
 	Group string `json:"group"`
 	ID    string `json:"id"`
 	// FirstSeen begins this life; who was removed and comes again begins another.
-	FirstSeen time.Time           `json:"first_seen"`
-	Status    coordination.Status `json:"status"`
-	Since     time.Time           `json:"since"`
+	FirstSeen time.Time    `json:"first_seen"`
+	Status    model.Status `json:"status"`
+	Since     time.Time    `json:"since"`
 	// Heard is when a heartbeat last changed the record; zero for a peer that only announced its shutdown.
 	Heard time.Time `json:"heard,omitzero"`
 
@@ -86,8 +86,8 @@ type IDConflict struct {
 
 // Drain is a shutdown notification.
 type Drain struct {
-	Intent      coordination.Intent `json:"intent"`
-	InitiatedAt time.Time           `json:"initiated_at"`
+	Intent      model.Intent `json:"intent"`
+	InitiatedAt time.Time    `json:"initiated_at"`
 	// ExpectedCompletionAt is in the sender's clock, Deadline in ours.
 	ExpectedCompletionAt time.Time       `json:"expected_completion_at"`
 	Deadline             time.Time       `json:"deadline"`
@@ -112,13 +112,13 @@ type Stuck struct {
 // Episode is one stay outside of healthy, with every subscription that was left behind. A healthy peer has one
 // while subscriptions that it dropped are orphans.
 type Episode struct {
-	Number   uint64              `json:"number"`
-	Cause    coordination.Status `json:"cause"`
-	OpenedAt time.Time           `json:"opened_at"`
+	Number   uint64       `json:"number"`
+	Cause    model.Status `json:"cause"`
+	OpenedAt time.Time    `json:"opened_at"`
 	// Intent and Deadline are those of the drain that the peer left by, Heard is when it last was.
-	Intent   coordination.Intent `json:"intent,omitempty"`
-	Deadline time.Time           `json:"deadline,omitzero"`
-	Heard    time.Time           `json:"heard,omitzero"`
+	Intent   model.Intent `json:"intent,omitempty"`
+	Deadline time.Time    `json:"deadline,omitzero"`
+	Heard    time.Time    `json:"heard,omitzero"`
 	// HeldUntil is until when nobody is told of it: the peer flaps, or half of its group fell silent at once.
 	HeldUntil time.Time `json:"held_until,omitzero"`
 	Orphans   []Orphan  `json:"orphans,omitempty"`
@@ -126,21 +126,21 @@ type Episode struct {
 
 // Orphan is one subscription that was left behind.
 type Orphan struct {
-	ID           string                   `json:"id"`
-	Subscription string                   `json:"subscription"`
-	Resolution   coordination.Resolution  `json:"resolution,omitempty"`
-	OpenedAt     time.Time                `json:"opened_at"`
-	ResolvedAt   time.Time                `json:"resolved_at,omitzero"`
-	State        coordination.OrphanState `json:"state"`
-	Reason       string                   `json:"reason,omitempty"`
+	ID           string            `json:"id"`
+	Subscription string            `json:"subscription"`
+	Resolution   model.Resolution  `json:"resolution,omitempty"`
+	OpenedAt     time.Time         `json:"opened_at"`
+	ResolvedAt   time.Time         `json:"resolved_at,omitzero"`
+	State        model.OrphanState `json:"state"`
+	Reason       string            `json:"reason,omitempty"`
 	// Dropped: its cause is dropped, whatever the episode's is.
 	Dropped bool `json:"dropped,omitempty"`
 }
 
 // CauseOf is the cause of one of the episode's orphans.
-func (a *Episode) CauseOf(o *Orphan) coordination.Status {
+func (a *Episode) CauseOf(o *Orphan) model.Status {
 	if o.Dropped {
-		return coordination.CauseDropped
+		return model.CauseDropped
 	}
 	return a.Cause
 }
@@ -149,23 +149,23 @@ func (a *Episode) CauseOf(o *Orphan) coordination.Status {
 func (p *Peer) Name() string { return Name(p.Group, p.ID) }
 
 // Key names the peer.
-func (p *Peer) Key() coordination.PeerKey {
-	return coordination.PeerKey{Group: p.Group, InstanceID: p.ID}
+func (p *Peer) Key() model.PeerKey {
+	return model.PeerKey{Group: p.Group, InstanceID: p.ID}
 }
 
 // Gone reports whether the peer will not serve, or no longer serves.
 func (p *Peer) Gone() bool {
-	return p.Status == coordination.StatusDraining || p.Status == coordination.StatusTerminated ||
-		p.Status == coordination.StatusStale
+	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated ||
+		p.Status == model.StatusStale
 }
 
 // Leaving reports whether the peer announced its shutdown and may still be working, before or after its deadline.
 func (p *Peer) Leaving() bool {
-	return p.Status == coordination.StatusDraining || p.Status == coordination.StatusTerminated && !p.Quiet
+	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated && !p.Quiet
 }
 
 // Due reports whether the peer's deadline has passed, and it is not known yet whether it still works.
-func (p *Peer) Due() bool { return p.Status == coordination.StatusTerminated && !p.Quiet && !p.Overdue }
+func (p *Peer) Due() bool { return p.Status == model.StatusTerminated && !p.Quiet && !p.Overdue }
 
 // HasOrphans reports whether any of the peer's orphans is unresolved.
 func (p *Peer) HasOrphans() bool { return p.Episode != nil && !p.Episode.over() }
@@ -177,7 +177,7 @@ func (a *Episode) Open() iter.Seq[*Orphan] {
 			return
 		}
 		for i := range a.Orphans {
-			if a.Orphans[i].State != coordination.OrphanResolved && !yield(&a.Orphans[i]) {
+			if a.Orphans[i].State != model.OrphanResolved && !yield(&a.Orphans[i]) {
 				return
 			}
 		}
@@ -194,8 +194,8 @@ func (a *Episode) over() bool {
 
 // rank orders what several peers left of one subscription; see LeftBy.
 func (o *Orphan) rank() string {
-	state := slices.Index([]coordination.OrphanState{
-		coordination.OrphanOpen, coordination.OrphanHeld, coordination.OrphanResolved,
+	state := slices.Index([]model.OrphanState{
+		model.OrphanOpen, model.OrphanHeld, model.OrphanResolved,
 	}, o.State)
 	return strconv.Itoa(state) + Place(o.ID)
 }
@@ -337,7 +337,7 @@ func (d *Draft) touch(name string, old, p *Peer) {
 
 // served is what the peer serves now.
 func (p *Peer) served() []string {
-	if p == nil || p.Status != coordination.StatusHealthy {
+	if p == nil || p.Status != model.StatusHealthy {
 		return nil
 	}
 	return p.Serves

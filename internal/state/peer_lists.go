@@ -4,7 +4,7 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // class is what the peers of one branch of an index have in common.
@@ -58,9 +58,9 @@ func (p *Peer) Urgency() (rank, since string) {
 		return "0", dueKey(p.Episode.OpenedAt)
 	case p.Stuck != nil:
 		return "2", ""
-	case p.Status == coordination.StatusStale:
+	case p.Status == model.StatusStale:
 		return "3", ""
-	case p.Status == coordination.StatusTerminated:
+	case p.Status == model.StatusTerminated:
 		return "5", ""
 	}
 	return "4", ""
@@ -103,10 +103,10 @@ func (t *Peers) FormerlyServing(group, subscription string) List[*Peer] {
 }
 
 // Subscriptions lists what the peers of a group ("" for all) serve, or did when they left.
-func (t *Peers) Subscriptions(group string) List[coordination.SubscriptionKey] {
+func (t *Peers) Subscriptions(group string) List[model.SubscriptionKey] {
 	all := t.countedKeys(countSubscriptions)
-	return listOf(all.inGroup(group), func(name string) (string, coordination.SubscriptionKey) {
+	return listOf(all.inGroup(group), func(name string) (string, model.SubscriptionKey) {
 		in, sub, _ := strings.Cut(name, sep)
-		return name, coordination.SubscriptionKey{Group: in, Subscription: sub}
+		return name, model.SubscriptionKey{Group: in, Subscription: sub}
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Peers are the peers by group and id.
@@ -47,11 +47,11 @@ func newPeers() Peers {
 		}
 	})
 	t.by(func(p *Peer, list func(key ...string)) { // byLeaving: see LastToLeave
-		if p.Status == coordination.StatusStale || p.Quiet || p.Drain == nil {
+		if p.Status == model.StatusStale || p.Quiet || p.Drain == nil {
 			return
 		}
 		end := p.Drain.Deadline
-		if p.Status == coordination.StatusTerminated {
+		if p.Status == model.StatusTerminated {
 			end = p.Since
 		}
 		for _, sub := range p.mayRun() {
@@ -59,7 +59,7 @@ func newPeers() Peers {
 		}
 	})
 	t.by(func(p *Peer, list func(key ...string)) { // byDeadline
-		if p.Status == coordination.StatusDraining {
+		if p.Status == model.StatusDraining {
 			list(dueKey(p.Drain.Deadline))
 		}
 	})
@@ -67,14 +67,14 @@ func newPeers() Peers {
 		if !p.nextDrop().IsZero() {
 			return
 		}
-		if p.Episode == nil && p.Gone() || p.Episode.over() && (p.Status == coordination.StatusStale || p.Quiet) {
+		if p.Episode == nil && p.Gone() || p.Episode.over() && (p.Status == model.StatusStale || p.Quiet) {
 			list("", dueKey(p.Since))
 			list(p.Group, dueKey(p.Since))
 		}
 	})
 	t.by(func(p *Peer, list func(key ...string)) { // byHeld
 		for o := range p.Episode.Open() {
-			if o.State == coordination.OrphanHeld {
+			if o.State == model.OrphanHeld {
 				list(dueKey(p.Episode.HeldUntil))
 				return
 			}
@@ -82,7 +82,7 @@ func newPeers() Peers {
 	})
 	t.by(func(p *Peer, list func(key ...string)) { // byFlapping
 		if p.Flapping {
-			list(dueKey(p.Swings[len(p.Swings)-1].Add(coordination.FlappingWindow)))
+			list(dueKey(p.Swings[len(p.Swings)-1].Add(model.FlappingWindow)))
 		}
 	})
 	t.by((*Peer).classKeys)                        // byClass
@@ -122,7 +122,7 @@ func newPeers() Peers {
 
 func (p *Peer) servedKeys(list func(key ...string)) {
 	as := serving
-	if p.Status != coordination.StatusHealthy {
+	if p.Status != model.StatusHealthy {
 		as = served
 	}
 	for _, sub := range p.Serves {
@@ -211,8 +211,8 @@ func (t *Peers) LeftBy(group, subscription string) *Peer {
 // OpenOrphan reports whether id is the newest open orphan of a subscription, and none is held.
 func (t *Peers) OpenOrphan(group, subscription, id string) bool {
 	left := t.span(byLeft, subscription, group)
-	open := (&Orphan{ID: id, State: coordination.OrphanOpen}).rank()
-	held := (&Orphan{State: coordination.OrphanHeld}).rank()
+	open := (&Orphan{ID: id, State: model.OrphanOpen}).rank()
+	held := (&Orphan{State: model.OrphanHeld}).rank()
 	newest, _ := left.first("")
 	next, _ := left.first(held)
 	return strings.HasPrefix(newest, open+sep) && !strings.HasPrefix(next, held)
@@ -232,7 +232,7 @@ func (t *Peers) leftBy(group, subscription string) iter.Seq[*Peer] {
 
 // LastToLeave is, of those in a status that left a subscription behind and may still work on it, who has the latest
 // deadline, or passed it last; nil for nobody.
-func (t *Peers) LastToLeave(group, subscription string, as coordination.Status) *Peer {
+func (t *Peers) LastToLeave(group, subscription string, as model.Status) *Peer {
 	return first(&t.Table, byLeaving, group, subscription, string(as))
 }
 
@@ -260,9 +260,9 @@ func (t *Peers) NoLongerFlapping(now time.Time) *Peer { return due(&t.Table, byF
 func (t *Peers) In(group string) int { return t.counted(countStatuses, group, "") }
 
 // CountIn counts the peers with a status in a group, Count those of all.
-func (t *Peers) CountIn(group string, s coordination.Status) int {
+func (t *Peers) CountIn(group string, s model.Status) int {
 	return t.counted(countStatuses, group, string(s))
 }
 
 // Count counts the peers with a status.
-func (t *Peers) Count(s coordination.Status) int { return t.CountIn("", s) }
+func (t *Peers) Count(s model.Status) int { return t.CountIn("", s) }

@@ -5,15 +5,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Plan is a distribution of what nobody serves over who could.
 type Plan struct {
-	ID       string                `json:"id"`
-	Group    string                `json:"group"`
-	Strategy coordination.Strategy `json:"strategy"`
-	Choices  []coordination.Choice `json:"choices"`
+	ID       string         `json:"id"`
+	Group    string         `json:"group"`
+	Strategy model.Strategy `json:"strategy"`
+	Choices  []model.Choice `json:"choices"`
 	// Omitted counts the subscriptions beyond what one plan takes.
 	Omitted   int       `json:"omitted,omitempty"`
 	CreatedAt time.Time `json:"created_at"`

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Silence is a time in which events of some peers are not sent.
@@ -85,7 +85,7 @@ func (w *Withheld) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, (*stored)(w)); err != nil {
 		return err
 	}
-	var e coordination.Event
+	var e model.Event
 	err := json.Unmarshal(w.Event, &e)
 	w.Peer, w.Orphans = Name(e.Data.Group, e.Data.InstanceID), e.Data.OrphanIDs
 	return err

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // sample is a record with something to be found and counted by.
@@ -61,8 +61,8 @@ func TestIndexesAndCountsFollowFromTheRecords(t *testing.T) {
 				_ = d.Try(func(*Draft) error {
 					put1()
 					put1()
-					d.Emit(coordination.EventAssignmentCreated, coordination.EventData{})
-					d.PutAssignment(&Assignment{ID: "a", State: coordination.AssignmentPending})
+					d.Emit(model.EventAssignmentCreated, model.EventData{})
+					d.PutAssignment(&Assignment{ID: "a", State: model.AssignmentPending})
 					d.Silenced++
 					return errors.New("refused")
 				})
@@ -131,10 +131,10 @@ func TestWhatIsStoredIsLoaded(t *testing.T) {
 	}
 	for _, subs := range [][]string{{"one"}, many} {
 		d.Open(time.Unix(1_700_000_000, 0))
-		d.Emit(coordination.EventPeerJoined, coordination.EventData{
+		d.Emit(model.EventPeerJoined, model.EventData{
 			Group: "orders", InstanceID: "w1", Subscriptions: subs,
 		})
-		d.Emit(coordination.EventPeerStale, coordination.EventData{Group: "orders", InstanceID: "w2"})
+		d.Emit(model.EventPeerStale, model.EventData{Group: "orders", InstanceID: "w2"})
 		maps.Copy(stored, d.Close())
 	}
 	loaded := New()
@@ -153,7 +153,7 @@ func TestTheOldestEventsGoFirst(t *testing.T) {
 	d := Draft{State: New()}
 	for range 10 {
 		d.Open(time.Unix(0, 0))
-		d.Emit(coordination.EventPeerJoined, coordination.EventData{})
+		d.Emit(model.EventPeerJoined, model.EventData{})
 		if d.Events.Count() > 3 {
 			d.ForgetOldestEvents()
 		}
@@ -182,9 +182,9 @@ func TestOrphansAreListedNewestFirstWhereverTheyAreKept(t *testing.T) {
 	episode := func(resolved bool) *Episode {
 		a := &Episode{}
 		for range 2 {
-			o := Orphan{ID: d.ID("orp"), State: coordination.OrphanOpen}
+			o := Orphan{ID: d.ID("orp"), State: model.OrphanOpen}
 			if resolved {
-				o.State = coordination.OrphanResolved
+				o.State = model.OrphanResolved
 			}
 			a.Orphans = append(a.Orphans, o)
 		}
@@ -199,7 +199,7 @@ func TestOrphansAreListedNewestFirstWhereverTheyAreKept(t *testing.T) {
 		}
 		d.Close()
 	}
-	ids := func(from string, states ...coordination.OrphanState) (ids []string) {
+	ids := func(from string, states ...model.OrphanState) (ids []string) {
 		for _, o := range d.Orphans("", func(o Left) bool { return slices.Contains(states, o.State) }).From(from) {
 			ids = append(ids, o.ID)
 			found, is := d.Orphan(o.ID)
@@ -209,11 +209,11 @@ func TestOrphansAreListedNewestFirstWhereverTheyAreKept(t *testing.T) {
 		return ids
 	}
 	assert.Equal(t, []string{"orp_12_1", "orp_12_2", "orp_8_1", "orp_8_2", "orp_4_1", "orp_4_2"},
-		ids("", coordination.OrphanOpen))
-	all := ids("", coordination.OrphanOpen, coordination.OrphanResolved)
+		ids("", model.OrphanOpen))
+	all := ids("", model.OrphanOpen, model.OrphanResolved)
 	assert.Len(t, all, 24)
 	assert.Equal(t, []string{"orp_12_1", "orp_12_2", "orp_11_1"}, all[:3])
-	assert.Equal(t, []string{"orp_1_1", "orp_1_2"}, ids(Place("orp_1_1"), coordination.OrphanResolved))
+	assert.Equal(t, []string{"orp_1_1", "orp_1_2"}, ids(Place("orp_1_1"), model.OrphanResolved))
 	for _, unknown := range []string{"", "orp_13_1", "orp_1_3", "orp_1", "orp_x_y", "orp_-1_1"} {
 		_, is := d.Orphan(unknown)
 		assert.False(t, is, unknown)
@@ -224,7 +224,7 @@ func TestAPeerIsLookedAtOnceHoweverMuchItLeft(t *testing.T) {
 	t.Parallel()
 	d := Draft{State: New()}
 	d.Open(time.Time{})
-	p := Peer{Group: "g", ID: "a", Status: coordination.StatusStale, Episode: new(Episode)}
+	p := Peer{Group: "g", ID: "a", Status: model.StatusStale, Episode: new(Episode)}
 	for i := range 10 {
 		on := strconv.Itoa(i)
 		p.Episode.Orphans = append(p.Episode.Orphans, Orphan{ID: "orp_1_" + on, Subscription: on})

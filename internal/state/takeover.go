@@ -5,17 +5,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Claim is the newest right of one peer to take one subscription over.
 type Claim struct {
-	Group        string                  `json:"group"`
-	Subscription string                  `json:"subscription"`
-	ID           string                  `json:"id"`
-	Holder       string                  `json:"holder"`
-	Token        uint64                  `json:"token"`
-	State        coordination.ClaimState `json:"state"`
+	Group        string           `json:"group"`
+	Subscription string           `json:"subscription"`
+	ID           string           `json:"id"`
+	Holder       string           `json:"holder"`
+	Token        uint64           `json:"token"`
+	State        model.ClaimState `json:"state"`
 	// Ready: whoever had the subscription is surely gone.
 	Ready     bool      `json:"ready,omitempty"`
 	ClaimedAt time.Time `json:"claimed_at"`
@@ -32,7 +32,7 @@ type Claim struct {
 func (c *Claim) Name() string { return Name(c.Group, c.Subscription) }
 
 // Active reports whether nobody else can have the subscription.
-func (c *Claim) Active() bool { return c != nil && c.State == coordination.ClaimActive }
+func (c *Claim) Active() bool { return c != nil && c.State == model.ClaimActive }
 
 // Claims are the newest claims by group and subscription.
 type Claims struct{ Table[Claim] }
@@ -85,7 +85,7 @@ func (t *Claims) HeldBy(group, id string) iter.Seq[string] { return t.listed(byH
 func (t *Claims) CountHeldBy(group, id string) int { return t.span(byHolder, group, id).count() }
 
 // Newest lists the claims of a scope in some states (none for all), newest first.
-func (t *Claims) Newest(scope Scope, states ...coordination.ClaimState) List[*Claim] {
+func (t *Claims) Newest(scope Scope, states ...model.ClaimState) List[*Claim] {
 	return inStates(t.span(claimsByPlace, string(scope)), states, t.byPlace)
 }
 
@@ -147,12 +147,12 @@ func (d *Draft) PutClaim(c *Claim) {
 
 // Directive is what an operator asks of a peer.
 type Directive struct {
-	Group       string                     `json:"group"`
-	ID          string                     `json:"id"`
-	Type        coordination.DirectiveType `json:"type"`
-	RequestedAt time.Time                  `json:"requested_at"`
-	ExpiresAt   time.Time                  `json:"expires_at"`
-	Reason      string                     `json:"reason,omitempty"`
+	Group       string              `json:"group"`
+	ID          string              `json:"id"`
+	Type        model.DirectiveType `json:"type"`
+	RequestedAt time.Time           `json:"requested_at"`
+	ExpiresAt   time.Time           `json:"expires_at"`
+	Reason      string              `json:"reason,omitempty"`
 	// Incarnation is the process that is asked; another one is not.
 	Incarnation string `json:"incarnation,omitempty"`
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // UnservedOrphans lists the orphans of a group ("" for all) for which IsUnserved holds, by subscription.
@@ -19,13 +19,13 @@ func (s *State) UnservedOrphans(group string) List[Left] {
 
 // IsUnserved reports whether a dismissed orphan is the latest of a subscription that no peer works on.
 func (s *State) IsUnserved(o Left) bool {
-	return o.Resolution == coordination.ResolvedDismissed && o.Peer != nil && !o.Running() &&
+	return o.Resolution == model.ResolvedDismissed && o.Peer != nil && !o.Running() &&
 		s.Peers.LeftBy(o.Group, o.Subscription) == o.Peer && !s.Peers.Served(o.Group, o.Subscription, "")
 }
 
 func (p *Peer) hasDismissed() bool {
 	return p != nil && p.Episode != nil && slices.ContainsFunc(p.Episode.Orphans, func(o Orphan) bool {
-		return o.Resolution == coordination.ResolvedDismissed
+		return o.Resolution == model.ResolvedDismissed
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Webhook is an endpoint that asked for events. Secrets are stored as they are: signing needs them.
@@ -63,11 +63,11 @@ type Delivery struct {
 	ID        string `json:"id"`
 	WebhookID string `json:"webhook_id"`
 	// At is the event's place in the journal; "" for a test.
-	At             string                 `json:"at,omitempty"`
-	EventID        string                 `json:"event_id"`
-	EventType      coordination.EventType `json:"event_type"`
-	EventTimestamp time.Time              `json:"event_timestamp"`
-	CreatedAt      time.Time              `json:"created_at"`
+	At             string          `json:"at,omitempty"`
+	EventID        string          `json:"event_id"`
+	EventType      model.EventType `json:"event_type"`
+	EventTimestamp time.Time       `json:"event_timestamp"`
+	CreatedAt      time.Time       `json:"created_at"`
 	// Dead says why it was given up, FinishedAt when it was over.
 	Dead          string    `json:"dead,omitempty"`
 	NextAttemptAt time.Time `json:"next_attempt_at,omitzero"`

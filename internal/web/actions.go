@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -194,7 +194,7 @@ func (s *site) log(r *http.Request, f *form, outcome string, objects int) {
 
 // failAction tells in plain words why an action was not done: on its own page where there is one, and what to do.
 func (s *site) failAction(w http.ResponseWriter, r *http.Request, f *form, q *question, err error) {
-	var invalid *coordination.InvalidError
+	var invalid *model.InvalidError
 	if q == nil || errors.As(err, &invalid) && q.page.Fields == nil {
 		s.failWith(w, r, err)
 		return

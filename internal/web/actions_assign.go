@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -52,7 +52,7 @@ func (s *site) askAssign(_ *http.Request, f *form) (*question, error) {
 			words(", "+peerLoad(suggested)+". Nothing is chosen for you."))
 	}
 	switch {
-	case o.State == coordination.OrphanResolved:
+	case o.State == model.OrphanResolved:
 		q.already = alreadySo(short(o.Subscription)+" is "+resolution(o.Resolution)+" already", "")
 	case len(peers) == 0:
 		q.page.Blocked = "No healthy peer is in this group; there is nobody to assign it to. Start one, then come back."
@@ -75,7 +75,7 @@ func assignConsequences(o *service.Orphan) []views.Sentence {
 	if o.Claim != nil {
 		list = append(list, say(named(o.Claim.InstanceID),
 			words(" holds the claim on it. Two peers may work at once if both take it.")))
-	} else if o.Cause == coordination.StatusDraining || o.Due || o.Overdue {
+	} else if o.Cause == model.StatusDraining || o.Due || o.Overdue {
 		list = append(list, say(named(o.InstanceID),
 			words(" is still draining and may be at work on it. A worker that wants to be sure claims it first.")))
 	}
@@ -86,7 +86,7 @@ func assignConsequences(o *service.Orphan) []views.Sentence {
 func (s *site) candidates(group string) ([]service.Peer, error) {
 	var all []service.Peer
 	q := service.PeerQuery{
-		Group: group, Status: []coordination.Status{coordination.StatusHealthy}, Page: service.Page{Limit: listLimit},
+		Group: group, Status: []model.Status{model.StatusHealthy}, Page: service.Page{Limit: listLimit},
 	}
 	for len(all) < candidatesRead {
 		list, err := s.Service.Peers(q)
@@ -159,9 +159,9 @@ func targetField(peers []service.Peer) views.Field {
 // leftBesides are the other subscriptions that the orphan's peer left and nobody claims or was assigned.
 func (s *site) leftBesides(o *service.Orphan) []string {
 	var names []string
-	left := s.Service.PeerOrphans(coordination.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)
+	left := s.Service.PeerOrphans(model.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)
 	for i := range left.Items {
-		if x := &left.Items[i]; x.ID != o.ID && x.State == coordination.OrphanOpen && x.Claim == nil &&
+		if x := &left.Items[i]; x.ID != o.ID && x.State == model.OrphanOpen && x.Claim == nil &&
 			x.Assignment == nil {
 			names = append(names, x.Subscription)
 		}
@@ -171,17 +171,17 @@ func (s *site) leftBesides(o *service.Orphan) []string {
 
 // assign makes the assignment, unless the same one is open. One at a time, so that a form that is sent twice makes one.
 func (s *site) assign(ctx context.Context, o *service.Orphan, target string, subs []string) (outcome, error) {
-	p, err := s.Service.Peer(coordination.PeerKey{Group: o.Group, InstanceID: target})
+	p, err := s.Service.Peer(model.PeerKey{Group: o.Group, InstanceID: target})
 	switch {
 	case target == "":
-		return outcome{}, &coordination.InvalidError{
-			Fields: []coordination.FieldError{{Pointer: "/peer", Detail: "must be chosen"}},
+		return outcome{}, &model.InvalidError{
+			Fields: []model.FieldError{{Pointer: "/peer", Detail: "must be chosen"}},
 		}
 	case err != nil:
 		return outcome{}, missing(err, "The chosen peer is gone", "Choose another one.")
-	case p.Status != coordination.StatusHealthy:
-		return outcome{}, &coordination.InvalidError{
-			Fields: []coordination.FieldError{
+	case p.Status != model.StatusHealthy:
+		return outcome{}, &model.InvalidError{
+			Fields: []model.FieldError{
 				{Pointer: "/peer", Detail: "is " + string(p.Status) + " meanwhile; choose another one"},
 			},
 		}
@@ -190,7 +190,7 @@ func (s *site) assign(ctx context.Context, o *service.Orphan, target string, sub
 	defer s.assigning.Unlock()
 	list, err := s.Service.Assignments(service.AssignmentQuery{
 		Group: o.Group, TargetInstanceID: target, Page: service.Page{Limit: listLimit},
-		State: []coordination.AssignmentState{coordination.AssignmentPending, coordination.AssignmentDelivered},
+		State: []model.AssignmentState{model.AssignmentPending, model.AssignmentDelivered},
 	})
 	if err != nil {
 		return outcome{}, err
@@ -202,7 +202,7 @@ func (s *site) assign(ctx context.Context, o *service.Orphan, target string, sub
 			return outcome{result: done(short(target) + " is asked already to take " + work(subs))}, nil
 		}
 	}
-	_, err = s.Service.Assign(ctx, coordination.Assignment{
+	_, err = s.Service.Assign(ctx, model.Assignment{
 		Group: o.Group, TargetInstanceID: target, Subscriptions: subs, SourceInstanceID: o.InstanceID,
 	})
 	return outcome{result: done(short(target) + " is asked to take " + work(subs)), objects: 1}, err

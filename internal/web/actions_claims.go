@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -36,7 +36,7 @@ func (s *site) askRelease(_ *http.Request, f *form) (*question, error) {
 	if c.Ready {
 		q.page.Warning = say(named(c.InstanceID), words(" may have started without reporting it. This does not stop it."))
 	}
-	if c.State != coordination.ClaimActive {
+	if c.State != model.ClaimActive {
 		q.already = alreadySo("The claim on "+short(c.Subscription)+" has ended already", "")
 	}
 	q.do = func(ctx context.Context) (outcome, error) {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -20,7 +20,7 @@ func (s *site) askDrain(_ *http.Request, f *form) (*question, error) {
 		return nil, err
 	}
 	if len(c.list) == 0 {
-		return nil, missing(coordination.ErrNotFound, "No such peer",
+		return nil, missing(model.ErrNotFound, "No such peer",
 			"It was never heard, or it was forgotten meanwhile.")
 	}
 	q := &question{seen: c.seen(drainState), typed: c.typed()}
@@ -38,11 +38,11 @@ func (s *site) askDrain(_ *http.Request, f *form) (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		return s.eachPeer(ctx, &c, deed{
 			one: "is asked to drain", many: "asked to drain", same: "asked already",
-			do: func(ctx context.Context, k coordination.PeerKey) (changed bool, err error) {
+			do: func(ctx context.Context, k model.PeerKey) (changed bool, err error) {
 				_, created, err := s.Service.RequestDrain(ctx, k, f.values.Get(paramReason))
 				return created, err
 			},
-			harmless:     []error{coordination.ErrLeaving, coordination.ErrNotFound},
+			harmless:     []error{model.ErrLeaving, model.ErrNotFound},
 			harmlessText: "leaving already, or gone",
 		})
 	}
@@ -53,13 +53,13 @@ func (s *site) askDrain(_ *http.Request, f *form) (*question, error) {
 func (s *site) emptiedGroups(c *chosenPeers) (warning views.Sentence) {
 	peers, subs := map[string]int{}, map[string][]string{}
 	for i := range c.list {
-		if p := &c.list[i]; p.Status == coordination.StatusHealthy {
+		if p := &c.list[i]; p.Status == model.StatusHealthy {
 			peers[p.Group]++
 			subs[p.Group] = append(subs[p.Group], p.Subscriptions...)
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(peers)) {
-		if peers[group] < scopeOf(s.Service.Glance(group), group).peers[coordination.StatusHealthy] {
+		if peers[group] < scopeOf(s.Service.Glance(group), group).peers[model.StatusHealthy] {
 			continue
 		}
 		n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
@@ -80,7 +80,7 @@ func drainState(p *service.Peer) []string {
 // drainObstacle says why one peer cannot, or need not, be asked.
 func drainObstacle(now time.Time, p *service.Peer) (already *views.Result, blocked string) {
 	switch {
-	case p.Shutdown != nil && p.Status == coordination.StatusDraining:
+	case p.Shutdown != nil && p.Status == model.StatusDraining:
 		return alreadySo(short(p.InstanceID)+" is draining",
 			"it announced its shutdown; there is nothing to ask of it"), ""
 	case p.Shutdown != nil:
@@ -111,9 +111,9 @@ func (s *site) drainConsequences(c *chosenPeers) []views.Sentence {
 		return list
 	}
 	switch p.Status {
-	case coordination.StatusStale, coordination.StatusUnknown:
+	case model.StatusStale, model.StatusUnknown:
 		list[0] = say(words("It is not heard now: it is told only if it beats again."))
-	case coordination.StatusHealthy, coordination.StatusDraining, coordination.StatusTerminated:
+	case model.StatusHealthy, model.StatusDraining, model.StatusTerminated:
 	}
 	return list
 }
@@ -141,7 +141,7 @@ func (s *site) askWithdraw(_ *http.Request, f *form) (*question, error) {
 		q.already = alreadySo(short(p.InstanceID)+" is not asked to drain", "")
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		err := s.Service.WithdrawDrain(ctx, coordination.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
+		err := s.Service.WithdrawDrain(ctx, model.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
 		return outcome{result: done(short(p.InstanceID) + " is no longer asked to drain"), objects: 1}, err
 	}
 	return q, nil
@@ -167,8 +167,8 @@ func (s *site) askCancelDrain(_ *http.Request, f *form) (*question, error) {
 	case p.Shutdown == nil:
 		q.already = alreadySo(short(p.InstanceID)+" is not draining", "")
 		q.seen = digest("none")
-	case p.Status == coordination.StatusTerminated:
-		_, q.page.Blocked = inWords(coordination.ErrPeerTerminated)
+	case p.Status == model.StatusTerminated:
+		_, q.page.Blocked = inWords(model.ErrPeerTerminated)
 	default:
 		q.seen = digest(p.Group, p.InstanceID, p.Shutdown.ReceivedAt.String(), p.Shutdown.Deadline.String())
 		q.page.Facts = append(q.page.Facts, views.Fact{
@@ -176,7 +176,7 @@ func (s *site) askCancelDrain(_ *http.Request, f *form) (*question, error) {
 		})
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		_, err := s.Service.CancelDrain(ctx, coordination.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
+		_, err := s.Service.CancelDrain(ctx, model.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
 		return outcome{result: done("The drain of " + short(p.InstanceID) + " is cancelled"), objects: 1}, err
 	}
 	return q, nil

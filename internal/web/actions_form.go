@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -92,7 +92,7 @@ func (f *form) onceToken() string {
 }
 
 func invalidForm(detail string) error {
-	return &coordination.InvalidError{Fields: []coordination.FieldError{{Pointer: "/form", Detail: detail}}}
+	return &model.InvalidError{Fields: []model.FieldError{{Pointer: "/form", Detail: detail}}}
 }
 
 // carriedNames are the fields that name what an action is about, in the order in which forms have them.
@@ -134,21 +134,21 @@ func localPath(path string) string {
 // peerValue names a peer in a form: group and id, whatever characters they hold.
 func peerValue(group, id string) string { return url.PathEscape(group) + "/" + url.PathEscape(id) }
 
-func peerOf(value string) (coordination.PeerKey, bool) {
+func peerOf(value string) (model.PeerKey, bool) {
 	group, id, found := strings.Cut(value, "/")
 	g, wrongGroup := url.PathUnescape(group)
 	i, wrongID := url.PathUnescape(id)
-	return coordination.PeerKey{Group: g, InstanceID: i}, found && wrongGroup == nil && wrongID == nil
+	return model.PeerKey{Group: g, InstanceID: i}, found && wrongGroup == nil && wrongID == nil
 }
 
 // peers are those that a form names, each once.
-func (f *form) peers() ([]coordination.PeerKey, error) {
-	var keys []coordination.PeerKey
+func (f *form) peers() ([]model.PeerKey, error) {
+	var keys []model.PeerKey
 	for _, value := range f.values[paramPeer] {
 		k, ok := peerOf(value)
 		if !ok {
-			return nil, &coordination.InvalidError{
-				Fields: []coordination.FieldError{
+			return nil, &model.InvalidError{
+				Fields: []model.FieldError{
 					{Pointer: "/" + paramPeer, Detail: "is not a peer's name as the pages write it"},
 				},
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -31,7 +31,7 @@ func TestAFormThatIsSentTwiceDoesItOnce(t *testing.T) {
 		},
 		"/actions/forget?peer=shipping%2Fshipping-poller-d": func(s *stage) { s.peers = s.peers[:12] },
 		"/actions/dismiss?orphan=o3": func(s *stage) {
-			s.orphans[2].State, s.orphans[2].Resolution = coordination.OrphanResolved, coordination.ResolvedDismissed
+			s.orphans[2].State, s.orphans[2].Resolution = model.OrphanResolved, model.ResolvedDismissed
 		},
 		"/actions/cancel-drain?peer=orders%2Forders-worker-7d9f4-9bbrt": func(s *stage) { s.peers[1].Shutdown = nil },
 	} {
@@ -64,7 +64,7 @@ func TestALargeNumberMustBeTyped(t *testing.T) {
 func TestABulkActionThatIsTooLargeIsRefused(t *testing.T) {
 	s := newStage()
 	for i := range maxBulk + 1 {
-		s.peers = append(s.peers, peer("g", decimal(uint64(i)), coordination.StatusHealthy, 0))
+		s.peers = append(s.peers, peer("g", decimal(uint64(i)), model.StatusHealthy, 0))
 	}
 	w := get(t, site1(t, s.settle()), "/actions/drain?all=1")
 	assert.Equal(t, http.StatusUnprocessableEntity, w.Code)

@@ -3,7 +3,7 @@ package web
 import (
 	"net/url"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -17,7 +17,7 @@ func (s *site) peerActions(v view, p *service.Peer) []views.ActionLink {
 	who := func() url.Values { return one(paramPeer, peerValue(p.Group, p.InstanceID)) }
 	var list []views.ActionLink
 	switch {
-	case p.Status == coordination.StatusDraining:
+	case p.Status == model.StatusDraining:
 		list = s.link("Cancel the drain", "cancel-drain", v, who(), false)
 	case p.Shutdown != nil:
 	case len(p.Directives) > 0:
@@ -64,7 +64,7 @@ func (s *site) peerBulk(v view, total int) *views.Bulk {
 }
 
 func (s *site) orphanBulk(v view, total int) *views.Bulk {
-	if v.state == string(coordination.OrphanResolved) {
+	if v.state == string(model.OrphanResolved) {
 		return nil
 	}
 	return s.bulk("bulk-orphans", v, total, views.ActionLink{Label: "Dismiss", Href: "dismiss", Danger: true})

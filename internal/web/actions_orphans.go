@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -30,11 +30,11 @@ func (s *site) chooseOrphans(f *form) (chosenOrphans, error) {
 	for _, id := range ids {
 		o, err := s.Service.Orphan(id)
 		switch {
-		case errors.Is(err, coordination.ErrNotFound):
+		case errors.Is(err, model.ErrNotFound):
 			c.over++
 		case err != nil:
 			return c, err
-		case o.State == coordination.OrphanResolved && !c.one:
+		case o.State == model.OrphanResolved && !c.one:
 			c.over++
 		default:
 			c.list = append(c.list, o)
@@ -51,7 +51,7 @@ func (s *site) allOrphans(f *form) (chosenOrphans, error) {
 	}
 	q := v.orphanQuery()
 	q.Page = service.Page{Limit: listLimit}
-	if v.state == "all" || v.state == string(coordination.OrphanResolved) {
+	if v.state == "all" || v.state == string(model.OrphanResolved) {
 		q.State = unresolved()
 	}
 	list, err := s.Service.Orphans(q)
@@ -153,7 +153,7 @@ func (s *site) askDismiss(r *http.Request, f *form) (*question, error) {
 		},
 	}
 	s.fillOrphans(&q.page, f, &c)
-	if o := c.single(); o != nil && o.State == coordination.OrphanResolved {
+	if o := c.single(); o != nil && o.State == model.OrphanResolved {
 		q.already = alreadySo(short(o.Subscription)+" is "+resolution(o.Resolution)+" already", "")
 	}
 	q.do = func(ctx context.Context) (outcome, error) { return s.dismiss(ctx, &c, f.values.Get(paramReason)) }
@@ -192,7 +192,7 @@ func (s *site) dismiss(ctx context.Context, c *chosenOrphans, reason string) (ou
 	t := tally{noun: [2]string{"orphan", "orphans"}, done: "dismissed", harmless: "resolved meanwhile"}
 	t.each(len(c.list), func(i int) {
 		_, err := s.Service.DismissOrphan(ctx, c.list[i].ID, reason)
-		harmless := errors.Is(err, coordination.ErrEnded) || errors.Is(err, coordination.ErrNotFound)
+		harmless := errors.Is(err, model.ErrEnded) || errors.Is(err, model.ErrNotFound)
 		t.add(c.list[i].Subscription, err == nil, harmless, err)
 	})
 	return t.outcome()

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -41,7 +41,7 @@ func (s *site) choosePeers(f *form) (chosenPeers, error) {
 		switch {
 		case err == nil:
 			c.list = append(c.list, p)
-		case errors.Is(err, coordination.ErrNotFound):
+		case errors.Is(err, model.ErrNotFound):
 			c.gone++
 		default:
 			return c, err
@@ -164,7 +164,7 @@ func (s *site) askForget(r *http.Request, f *form) (*question, error) {
 	}
 	if len(c.list) == 0 {
 		if r.Method != http.MethodPost {
-			return nil, missing(coordination.ErrNotFound, "No such peer",
+			return nil, missing(model.ErrNotFound, "No such peer",
 				"It was never heard, or it was forgotten meanwhile.")
 		}
 		return &question{already: alreadySo("Forgotten already", "")}, nil
@@ -186,10 +186,10 @@ func (s *site) askForget(r *http.Request, f *form) (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		return s.eachPeer(ctx, &c, deed{
 			one: "is forgotten", many: "forgotten",
-			do: func(ctx context.Context, k coordination.PeerKey) (bool, error) {
+			do: func(ctx context.Context, k model.PeerKey) (bool, error) {
 				return true, s.Service.RemovePeer(ctx, k)
 			},
-			harmless: []error{coordination.ErrNotFound}, harmlessText: "gone already",
+			harmless: []error{model.ErrNotFound}, harmlessText: "gone already",
 		})
 	}
 	return q, nil
@@ -198,7 +198,7 @@ func (s *site) askForget(r *http.Request, f *form) (*question, error) {
 func (c *chosenPeers) alive() int {
 	n := 0
 	for i := range c.list {
-		if st := c.list[i].Status; st == coordination.StatusHealthy || st == coordination.StatusDraining {
+		if st := c.list[i].Status; st == model.StatusHealthy || st == model.StatusDraining {
 			n++
 		}
 	}
@@ -234,7 +234,7 @@ func forgetWarning(c *chosenPeers, alive int) views.Sentence {
 // deed is what a bulk action does to each peer, in the words of its result.
 type deed struct {
 	one, many, same string
-	do              func(ctx context.Context, k coordination.PeerKey) (changed bool, err error)
+	do              func(ctx context.Context, k model.PeerKey) (changed bool, err error)
 	// harmless are errors of a peer that needs nothing done any more.
 	harmless     []error
 	harmlessText string
@@ -243,7 +243,7 @@ type deed struct {
 // eachPeer does it to all of them. A single one's error is the action's; of several, each stands for itself.
 func (s *site) eachPeer(ctx context.Context, c *chosenPeers, d deed) (outcome, error) {
 	if p := c.single(); p != nil {
-		changed, err := d.do(ctx, coordination.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
+		changed, err := d.do(ctx, model.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
 		if err != nil {
 			return outcome{}, err
 		}
@@ -255,7 +255,7 @@ func (s *site) eachPeer(ctx context.Context, c *chosenPeers, d deed) (outcome, e
 	t := tally{noun: [2]string{"peer", "peers"}, done: d.many, same: d.same, harmless: d.harmlessText}
 	t.each(len(c.list), func(i int) {
 		p := &c.list[i]
-		changed, err := d.do(ctx, coordination.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
+		changed, err := d.do(ctx, model.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
 		harmless := err != nil && slices.ContainsFunc(d.harmless, func(e error) bool { return errors.Is(err, e) })
 		t.add(p.InstanceID, changed, harmless, err)
 	})

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -190,11 +190,11 @@ func TestWhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
 		},
 		"somebody joined": {
 			rollout, "/actions/drain?all=1&group=orders",
-			func(s *stage) { s.peers = append(s.peers, peer("orders", "newcomer", coordination.StatusHealthy, 0)) },
+			func(s *stage) { s.peers = append(s.peers, peer("orders", "newcomer", model.StatusHealthy, 0)) },
 		},
 		"it came back": {
 			rollout, "/actions/forget?peer=shipping%2Fshipping-poller-d",
-			func(s *stage) { s.peers[12].Status = coordination.StatusHealthy },
+			func(s *stage) { s.peers[12].Status = model.StatusHealthy },
 		},
 		"another drain": {
 			rollout, "/actions/cancel-drain?peer=orders%2Forders-worker-7d9f4-9bbrt",
@@ -243,8 +243,8 @@ func TestWhatFailsIsToldInPlainWords(t *testing.T) {
 		text   string
 	}{
 		"store away": {service.ErrUnavailable, 503, "The store that must keep it is away"},
-		"too late":   {coordination.ErrPeerTerminated, 409, "Its drain is over"},
-		"gone":       {coordination.ErrNotFound, 404, "It is gone"},
+		"too late":   {model.ErrPeerTerminated, 409, "Its drain is over"},
+		"gone":       {model.ErrNotFound, 404, "It is gone"},
 		"a secret":   {assert.AnError, 500, "The service failed; its log says why."},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -268,7 +268,7 @@ func TestWhatFailsIsToldInPlainWords(t *testing.T) {
 	t.Run("some of many", func(t *testing.T) {
 		s := crowded()
 		s.deeds.fail("forget orders-worker-03", service.ErrUnavailable)
-		s.deeds.fail("forget orders-worker-04", coordination.ErrNotFound)
+		s.deeds.fail("forget orders-worker-04", model.ErrNotFound)
 		h := site1(t, s)
 		said := resultOf(t, h, do(t, h, "/actions/forget?all=1", "typed", "25"))
 		assert.Contains(t, said, "23 peers forgotten 1 gone already; 1 failed, the first orders-worker-03: The store")

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -71,8 +71,8 @@ func (s *site) askRotate(r *http.Request, f *form) (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		overlap, err := time.ParseDuration(f.values.Get(paramOverlap))
 		if err != nil {
-			return outcome{}, &coordination.InvalidError{
-				Fields: []coordination.FieldError{{Pointer: "/overlap", Detail: "must be chosen"}},
+			return outcome{}, &model.InvalidError{
+				Fields: []model.FieldError{{Pointer: "/overlap", Detail: "must be chosen"}},
 			}
 		}
 		rotated, err := s.Webhooks.RotateSecret(ctx, w.ID, service.RotateSecret{Overlap: &overlap})

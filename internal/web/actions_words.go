@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -21,7 +21,7 @@ func (e *refusal) Error() string { return e.title + ": " + e.text }
 
 // inWords says why something was not done and what to do about it. Nothing of the service's inside is told.
 func inWords(err error) (status int, text string) {
-	var wrong *coordination.InvalidError
+	var wrong *model.InvalidError
 	var gone *missingError
 	switch {
 	case errors.As(err, &wrong):
@@ -32,24 +32,24 @@ func inWords(err error) (status int, text string) {
 		return http.StatusUnprocessableEntity, strings.Join(parts, "; ") + "."
 	case errors.As(err, &gone):
 		return http.StatusNotFound, gone.title + ". " + gone.text
-	case errors.Is(err, coordination.ErrNotFound):
+	case errors.Is(err, model.ErrNotFound):
 		return http.StatusNotFound,
 			"It is gone: forgotten, deleted or replaced by somebody else meanwhile. Go back to see what is there."
-	case errors.Is(err, coordination.ErrLeaving):
+	case errors.Is(err, model.ErrLeaving):
 		return http.StatusConflict, "It has announced its shutdown already; there is nothing to ask of it."
-	case errors.Is(err, coordination.ErrNotDraining):
+	case errors.Is(err, model.ErrNotDraining):
 		return http.StatusConflict,
 			"It is not draining any more: the drain was cancelled, or the peer came back. Nothing is left to do."
-	case errors.Is(err, coordination.ErrPeerTerminated):
+	case errors.Is(err, model.ErrPeerTerminated):
 		return http.StatusConflict,
 			"Its drain is over, and a terminated peer cannot be brought back. Start the worker again, or forget the peer."
-	case errors.Is(err, coordination.ErrPlanChanged):
+	case errors.Is(err, model.ErrPlanChanged):
 		return http.StatusConflict, capital(err.Error()) + ". Nothing was assigned. Go back, and make another plan."
-	case errors.Is(err, coordination.ErrEnded):
+	case errors.Is(err, model.ErrEnded):
 		return http.StatusConflict, "It has ended already. Nothing is left to do."
 	case errors.Is(err, service.ErrWebhookDisabled):
 		return http.StatusConflict, "The webhook is disabled. Enable it first; what waits is delivered then."
-	case errors.Is(err, coordination.ErrLimit):
+	case errors.Is(err, model.ErrLimit):
 		return http.StatusTooManyRequests,
 			"A limit of the service is reached. Wait until something has been worked off, then try again."
 	case errors.Is(err, service.ErrUnavailable), errors.Is(err, service.ErrGap):

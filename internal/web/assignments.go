@@ -7,7 +7,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -60,7 +60,7 @@ func (s *site) assignmentsPage(r *http.Request, v view, sum service.Summary, tit
 func (s *site) takeoverEvents(v view, sum service.Summary) (views.EventList, error) {
 	return s.events(v, sum, eventsOf{
 		types: []string{
-			"assignment.*", string(coordination.EventOrphanClaimed), string(coordination.EventOrphanResolved),
+			"assignment.*", string(model.EventOrphanClaimed), string(model.EventOrphanResolved),
 		},
 	})
 }
@@ -68,7 +68,7 @@ func (s *site) takeoverEvents(v view, sum service.Summary) (views.EventList, err
 func (s *site) assignmentTable(v view, sum service.Summary) (views.AssignmentTable, error) {
 	q := service.AssignmentQuery{Page: service.Page{Limit: takeoversPerPage, Cursor: v.cursor}, Group: v.group}
 	if !v.showAll {
-		q.State = []coordination.AssignmentState{coordination.AssignmentPending, coordination.AssignmentDelivered}
+		q.State = []model.AssignmentState{model.AssignmentPending, model.AssignmentDelivered}
 	}
 	list, err := s.Service.Assignments(q)
 	if err != nil {
@@ -116,7 +116,7 @@ func (s *site) assignmentRow(v view, now time.Time, a *service.Assignment) views
 	if more := len(a.Subscriptions) - len(row.Subs); more > 0 {
 		row.SubsMore = "+" + strconv.Itoa(more)
 	}
-	if row.Planned = a.SourceInstanceID == coordination.PlanSource; a.SourceInstanceID != "" && !row.Planned {
+	if row.Planned = a.SourceInstanceID == model.PlanSource; a.SourceInstanceID != "" && !row.Planned {
 		row.Source = &views.Link{Label: a.SourceInstanceID, Href: s.peerURL(v, a.Group, a.SourceInstanceID)}
 	}
 	if a.Priority != 0 {
@@ -137,17 +137,17 @@ func deadline(now, t time.Time) views.Instant {
 	return i
 }
 
-func assignmentStatus(st coordination.AssignmentState) views.Status {
+func assignmentStatus(st model.AssignmentState) views.Status {
 	switch st {
-	case coordination.AssignmentPending:
+	case model.AssignmentPending:
 		return views.Status{Key: "stale", Label: "Pending"}
-	case coordination.AssignmentDelivered:
+	case model.AssignmentDelivered:
 		return views.Status{Key: "draining", Label: "Delivered"}
-	case coordination.AssignmentAcknowledged:
+	case model.AssignmentAcknowledged:
 		return views.Status{Key: "healthy", Label: "Acknowledged"}
-	case coordination.AssignmentCovered:
+	case model.AssignmentCovered:
 		return views.Status{Key: "healthy", Label: "Covered"}
-	case coordination.AssignmentExpired:
+	case model.AssignmentExpired:
 		return views.Status{Key: "terminated", Label: "Expired"}
 	}
 	return views.Status{Key: "unknown", Label: string(st)}
@@ -156,7 +156,7 @@ func assignmentStatus(st coordination.AssignmentState) views.Status {
 func (s *site) claimTable(v view, sum service.Summary) (views.ClaimTable, error) {
 	q := service.ClaimQuery{Page: service.Page{Limit: takeoversPerPage, Cursor: v.claimsCursor}, Group: v.group}
 	if !v.showAll {
-		q.State = []coordination.ClaimState{coordination.ClaimActive}
+		q.State = []model.ClaimState{model.ClaimActive}
 	}
 	list, err := s.Service.Claims(q)
 	if err != nil {
@@ -189,10 +189,10 @@ func (s *site) claimRow(v view, now time.Time, c *service.Claim) views.ClaimRow 
 	if row.Start = start(now, c); row.Start.Since != nil {
 		row.Status = views.Status{Key: "stale", Label: "Not started"}
 	}
-	if c.State == coordination.ClaimActive {
+	if c.State == model.ClaimActive {
 		row.Actions = s.releaseLink(v, c)
 	}
-	if c.State == coordination.ClaimActive && !c.Ready {
+	if c.State == model.ClaimActive && !c.Ready {
 		row.NotBefore, row.Waits = optional(clockOf(now, c.NotBefore), c.NotBefore), c.NotBefore.IsZero()
 	}
 	return row
@@ -200,18 +200,18 @@ func (s *site) claimRow(v view, now time.Time, c *service.Claim) views.ClaimRow 
 
 func claimStatus(c *service.Claim) views.Status {
 	switch c.State {
-	case coordination.ClaimActive:
+	case model.ClaimActive:
 		if c.Ready {
 			return views.Status{Key: "healthy", Label: "Ready"}
 		}
 		return views.Status{Key: "stale", Label: "Waiting"}
-	case coordination.ClaimDone:
+	case model.ClaimDone:
 		return views.Status{Key: "healthy", Label: "Done"}
-	case coordination.ClaimReleased:
+	case model.ClaimReleased:
 		return views.Status{Key: "terminated", Label: "Released"}
-	case coordination.ClaimExpired:
+	case model.ClaimExpired:
 		return views.Status{Key: "terminated", Label: "Expired"}
-	case coordination.ClaimRevoked:
+	case model.ClaimRevoked:
 		return views.Status{Key: "terminated", Label: "Revoked"}
 	}
 	return views.Status{Key: "unknown", Label: string(c.State)}

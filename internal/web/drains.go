@@ -6,7 +6,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -50,7 +50,7 @@ func (s *site) drains(r *http.Request, v view) (templ.Component, error) {
 // drainsDone is what became of those that were on the page a moment ago.
 func (s *site) drainsDone(v view, sum service.Summary) (views.EventList, error) {
 	return s.events(v, sum, eventsOf{
-		types: []string{string(coordination.EventPeerTerminated), string(coordination.EventPeerRejoined)},
+		types: []string{string(model.EventPeerTerminated), string(model.EventPeerRejoined)},
 		title: "Deadlines and returns",
 	})
 }
@@ -94,14 +94,14 @@ func (s *site) drainRow(v view, sum service.Summary, p *service.Peer) views.Drai
 		Href: s.peerURL(v, p.Group, p.InstanceID), Status: peerStatus(p), Version: p.Labels["version"],
 		LastSeen: optional(ageOf(sum.Now, p.LastSeen), p.LastSeen),
 	}
-	if p.Status == coordination.StatusDraining {
+	if p.Status == model.StatusDraining {
 		row.Actions = s.link("Cancel", "cancel-drain", v, one(paramPeer, peerValue(p.Group, p.InstanceID)), false)
 	}
 	if d := drain(sum.Now, p); d != nil {
 		row.Drain = *d
 		row.InFlight = inFlightLeft(p)
 	}
-	left := s.Service.PeerOrphans(coordination.PeerKey{Group: p.Group, InstanceID: p.InstanceID}, workShown)
+	left := s.Service.PeerOrphans(model.PeerKey{Group: p.Group, InstanceID: p.InstanceID}, workShown)
 	for i := range left.Items {
 		row.Work = append(row.Work, s.orphanRow(v, sum.Now, &left.Items[i]))
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -38,9 +38,9 @@ func (s *site) elections(r *http.Request, v view) (templ.Component, error) {
 
 func (s *site) electionTable(v view, sum service.Summary) (views.ElectionTable, error) {
 	q := service.ElectionQuery{Page: service.Page{Limit: electionsPerPage, Cursor: v.cursor}, Group: v.group}
-	q.State, q.ByState = []coordination.ElectionState{coordination.ElectionExpired, coordination.ElectionHeld}, true
+	q.State, q.ByState = []model.ElectionState{model.ElectionExpired, model.ElectionHeld}, true
 	if v.showAll {
-		q.State = append(q.State, coordination.ElectionReleased)
+		q.State = append(q.State, model.ElectionReleased)
 	}
 	list, err := s.Service.Elections(q)
 	if err != nil {
@@ -74,7 +74,7 @@ func electionRow(now time.Time, e *service.Election) views.ElectionRow {
 		Holder: e.Leader, Epoch: decimal(e.Epoch),
 		Acquired: ageOf(now, e.AcquiredAt), Ended: optional(ageOf(now, e.EndedAt), e.EndedAt),
 	}
-	if e.State == coordination.ElectionHeld {
+	if e.State == model.ElectionHeld {
 		// To the second: what is left is measured a moment after now, and an unchanged lease must make an
 		// unchanged page.
 		end := now.Add(e.Remaining).Round(time.Second)
@@ -83,13 +83,13 @@ func electionRow(now time.Time, e *service.Election) views.ElectionRow {
 	return row
 }
 
-func electionStatus(st coordination.ElectionState) views.Status {
+func electionStatus(st model.ElectionState) views.Status {
 	switch st {
-	case coordination.ElectionHeld:
+	case model.ElectionHeld:
 		return views.Status{Key: "healthy", Label: "Held"}
-	case coordination.ElectionReleased:
+	case model.ElectionReleased:
 		return views.Status{Key: "terminated", Label: "Released"}
-	case coordination.ElectionExpired:
+	case model.ElectionExpired:
 		return views.Status{Key: "overdue", Label: "Expired"}
 	}
 	return views.Status{Key: "unknown", Label: string(st)}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -43,7 +43,7 @@ func (s *site) events(v view, sum service.Summary, of eventsOf) (views.EventList
 			ID: elementID("e", e.ID), Type: string(e.Type), Tone: tone(e.Type), At: clockOf(sum.Now, e.Timestamp),
 			Group: e.Data.Group, Text: eventText(e),
 		}
-		if e.Type == coordination.EventPeerTerminated && s.stillLeaving(e) {
+		if e.Type == model.EventPeerTerminated && s.stillLeaving(e) {
 			row.Tone, row.Text = "stale", "deadline passed, may still be working"
 		}
 		if e.Data.InstanceID != "" && e.Data.InstanceID != of.instance {
@@ -60,25 +60,25 @@ func (s *site) events(v view, sum service.Summary, of eventsOf) (views.EventList
 }
 
 // stillLeaving reports whether the drain that an event is about goes on past its deadline.
-func (s *site) stillLeaving(e *coordination.Event) bool {
-	p, err := s.Service.Peer(coordination.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
+func (s *site) stillLeaving(e *model.Event) bool {
+	p, err := s.Service.Peer(model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
 	return err == nil && (p.Due || p.Overdue) && p.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
 }
 
 // tone is the colour of an event's line.
-func tone(t coordination.EventType) string {
+func tone(t model.EventType) string {
 	switch t {
-	case coordination.EventPeerJoined, coordination.EventPeerRecovered, coordination.EventPeerRejoined,
-		coordination.EventOrphanResolved, coordination.EventPeerStuckEnded, coordination.EventPeerFlappingEnded:
+	case model.EventPeerJoined, model.EventPeerRecovered, model.EventPeerRejoined,
+		model.EventOrphanResolved, model.EventPeerStuckEnded, model.EventPeerFlappingEnded:
 		return "healthy"
-	case coordination.EventPeerDraining, coordination.EventPeerDrainRequested:
+	case model.EventPeerDraining, model.EventPeerDrainRequested:
 		return "draining"
-	case coordination.EventPeerStale, coordination.EventGroupMassStaleness, coordination.EventPeerIDConflict,
-		coordination.EventSubscriptionConflict, coordination.EventPeerStuck, coordination.EventPeerFlapping:
+	case model.EventPeerStale, model.EventGroupMassStaleness, model.EventPeerIDConflict,
+		model.EventSubscriptionConflict, model.EventPeerStuck, model.EventPeerFlapping:
 		return "stale"
-	case coordination.EventPeerTerminated, coordination.EventPeerRemoved:
+	case model.EventPeerTerminated, model.EventPeerRemoved:
 		return "terminated"
-	case coordination.EventOrphanDetected, coordination.EventOrphanEscalated, coordination.EventWebhookDisabled:
+	case model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled:
 		return "orphan"
 	default:
 		return ""
@@ -88,35 +88,35 @@ func tone(t coordination.EventType) string {
 const namesInEvent = 2
 
 // eventText says in a few words what the type alone does not.
-func eventText(e *coordination.Event) string {
+func eventText(e *model.Event) string {
 	d := &e.Data
 	switch e.Type {
-	case coordination.EventPeerDraining:
+	case model.EventPeerDraining:
 		return joined(intent(d.Intent), inFlightText(d.InFlightCount))
-	case coordination.EventPeerIDConflict:
+	case model.EventPeerIDConflict:
 		return "incarnations " + some(d.Incarnations, namesInEvent)
-	case coordination.EventOrphanDetected, coordination.EventOrphanEscalated:
+	case model.EventOrphanDetected, model.EventOrphanEscalated:
 		return joined(some(d.Uncovered, namesInEvent), string(d.Cause))
-	case coordination.EventOrphanClaimed:
+	case model.EventOrphanClaimed:
 		return joined(some(d.Subscriptions, namesInEvent), prefixed("by ", d.Claimant))
-	case coordination.EventOrphanResolved:
+	case model.EventOrphanResolved:
 		return joined(some(d.Subscriptions, namesInEvent), resolution(d.Resolution)+prefixed(" by ", d.Claimant))
-	case coordination.EventSubscriptionConflict, coordination.EventSubscriptionConflictResolved:
+	case model.EventSubscriptionConflict, model.EventSubscriptionConflictResolved:
 		return joined(d.Subscription, prefixed("by ", some(d.Peers, namesInEvent)))
-	case coordination.EventGroupMassStaleness, coordination.EventGroupMassStalenessEnded:
+	case model.EventGroupMassStaleness, model.EventGroupMassStalenessEnded:
 		return strconv.Itoa(d.StaleCount) + " of " + strconv.Itoa(d.PeerCount) + " peers"
-	case coordination.EventLeaderChanged:
+	case model.EventLeaderChanged:
 		return joined(d.Identity, "epoch "+decimal(d.Epoch))
-	case coordination.EventPeerStuck, coordination.EventPeerStuckEnded:
+	case model.EventPeerStuck, model.EventPeerStuckEnded:
 		return joined(inFlightText(d.InFlightCount), progressText(d.Progress))
-	case coordination.EventPeerFlapping:
+	case model.EventPeerFlapping:
 		return counted(d.Swings, "swing", "swings")
-	case coordination.EventPeerDrainRequested, coordination.EventPeerDrainRequestEnded:
+	case model.EventPeerDrainRequested, model.EventPeerDrainRequestEnded:
 		return d.Reason
-	case coordination.EventWebhookDisabled:
+	case model.EventWebhookDisabled:
 		return joined(d.URL, d.Reason)
-	case coordination.EventPeerJoined, coordination.EventAssignmentCreated, coordination.EventAssignmentDelivered,
-		coordination.EventAssignmentAcknowledged, coordination.EventAssignmentExpired:
+	case model.EventPeerJoined, model.EventAssignmentCreated, model.EventAssignmentDelivered,
+		model.EventAssignmentAcknowledged, model.EventAssignmentExpired:
 		return some(d.Subscriptions, namesInEvent)
 	default:
 		return ""

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -47,14 +47,14 @@ func (d *deeds) fail(what string, err error) {
 }
 
 func (s *stage) RequestDrain(
-	_ context.Context, k coordination.PeerKey, reason string,
+	_ context.Context, k model.PeerKey, reason string,
 ) (service.Directive, bool, error) {
 	p, err := s.Peer(k)
 	if err != nil {
 		return service.Directive{}, false, err
 	}
 	if p.Shutdown != nil {
-		return service.Directive{}, false, coordination.ErrLeaving
+		return service.Directive{}, false, model.ErrLeaving
 	}
 	if len(p.Directives) > 0 {
 		return p.Directives[0], false, nil
@@ -62,15 +62,15 @@ func (s *stage) RequestDrain(
 	return service.Directive{Type: "drain", Reason: reason}, true, s.deeds.do("drain", k.InstanceID+" "+reason)
 }
 
-func (s *stage) WithdrawDrain(_ context.Context, k coordination.PeerKey) error {
+func (s *stage) WithdrawDrain(_ context.Context, k model.PeerKey) error {
 	return s.deeds.do("withdraw", k.InstanceID)
 }
 
-func (s *stage) CancelDrain(_ context.Context, k coordination.PeerKey) (service.Peer, error) {
+func (s *stage) CancelDrain(_ context.Context, k model.PeerKey) (service.Peer, error) {
 	return service.Peer{}, s.deeds.do("cancel", k.InstanceID)
 }
 
-func (s *stage) RemovePeer(_ context.Context, k coordination.PeerKey) error {
+func (s *stage) RemovePeer(_ context.Context, k model.PeerKey) error {
 	return s.deeds.do("forget", k.InstanceID)
 }
 
@@ -80,18 +80,18 @@ func (s *stage) Orphan(id string) (service.Orphan, error) {
 			return o, nil
 		}
 	}
-	return service.Orphan{}, fmt.Errorf("orphan: %w", coordination.ErrNotFound)
+	return service.Orphan{}, fmt.Errorf("orphan: %w", model.ErrNotFound)
 }
 
 func (s *stage) DismissOrphan(_ context.Context, id, reason string) (service.Orphan, error) {
 	return service.Orphan{}, s.deeds.do("dismiss", id+" "+reason)
 }
 
-func (s *stage) Assign(_ context.Context, a coordination.Assignment) (service.Assignment, error) {
+func (s *stage) Assign(_ context.Context, a model.Assignment) (service.Assignment, error) {
 	err := s.deeds.do("assign", fmt.Sprint(a.TargetInstanceID, " ", a.Subscriptions, " from ", a.SourceInstanceID))
 	s.asked = append(s.asked, service.Assignment{
 		Group: a.Group, TargetInstanceID: a.TargetInstanceID, Subscriptions: a.Subscriptions,
-		State: coordination.AssignmentPending,
+		State: model.AssignmentPending,
 	})
 	return service.Assignment{}, err
 }
@@ -135,8 +135,8 @@ func (h *hooks) Patch(_ context.Context, id string, req service.WebhookPatch) (s
 
 func (h *hooks) CreateSilence(_ context.Context, req service.SilenceCreate) (service.Silence, error) {
 	if req.Group+req.InstanceID+req.Subscription == "" {
-		return service.Silence{}, &coordination.InvalidError{
-			Fields: []coordination.FieldError{{Pointer: "/group", Detail: "is left out"}},
+		return service.Silence{}, &model.InvalidError{
+			Fields: []model.FieldError{{Pointer: "/group", Detail: "is left out"}},
 		}
 	}
 	made := service.Silence{
@@ -174,16 +174,16 @@ func requested() *stage {
 func crowded() *stage {
 	s := newStage()
 	for i := range 24 {
-		p := peer("orders", fmt.Sprintf("orders-worker-%02d", i), coordination.StatusStale, time.Minute,
+		p := peer("orders", fmt.Sprintf("orders-worker-%02d", i), model.StatusStale, time.Minute,
 			fmt.Sprintf("orders.part-%02d", i))
 		p.OpenOrphans = 1
 		s.peers = append(s.peers, p)
 		s.orphans = append(s.orphans, service.Orphan{
 			ID: fmt.Sprintf("orp_%02d", i), Group: "orders", Subscription: p.Subscriptions[0], InstanceID: p.InstanceID,
-			Cause: coordination.StatusStale, State: coordination.OrphanOpen, OpenedAt: ago(45 * time.Second),
+			Cause: model.StatusStale, State: model.OrphanOpen, OpenedAt: ago(45 * time.Second),
 		})
 	}
-	s.peers = append(s.peers, peer("orders", "orders-worker-alive", coordination.StatusHealthy, time.Second,
+	s.peers = append(s.peers, peer("orders", "orders-worker-alive", model.StatusHealthy, time.Second,
 		"orders.alive"))
 	return s.settle()
 }

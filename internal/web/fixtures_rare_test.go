@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -25,7 +25,7 @@ func hung() *stage {
 	}
 	for i := range s.orphans {
 		if s.orphans[i].InstanceID == "billing-consumer-1" {
-			s.orphans[i].State, s.orphans[i].HeldUntil, s.orphans[i].Claim = coordination.OrphanHeld,
+			s.orphans[i].State, s.orphans[i].HeldUntil, s.orphans[i].Claim = model.OrphanHeld,
 				now.Add(24*time.Second), nil
 		}
 	}
@@ -33,9 +33,9 @@ func hung() *stage {
 	s.events = append([]service.JournalEntry{
 		{
 			Position: service.Position{Revision: 102},
-			Event: coordination.Event{
-				ID: "evt_stuck", Type: coordination.EventPeerStuck, Timestamp: ago(72 * time.Second),
-				Data: coordination.EventData{
+			Event: model.Event{
+				ID: "evt_stuck", Type: model.EventPeerStuck, Timestamp: ago(72 * time.Second),
+				Data: model.EventData{
 					Group: "orders", InstanceID: "orders-worker-85c6d-kf8ww", InFlightCount: &three,
 					Progress: &progress,
 				},
@@ -43,9 +43,9 @@ func hung() *stage {
 		},
 		{
 			Position: service.Position{Revision: 101},
-			Event: coordination.Event{
-				ID: "evt_flapping", Type: coordination.EventPeerFlapping, Timestamp: ago(2 * time.Minute),
-				Data: coordination.EventData{Group: "billing", InstanceID: "billing-consumer-1", Swings: 3},
+			Event: model.Event{
+				ID: "evt_flapping", Type: model.EventPeerFlapping, Timestamp: ago(2 * time.Minute),
+				Data: model.EventData{Group: "billing", InstanceID: "billing-consumer-1", Swings: 3},
 			},
 		},
 	}, s.events...)
@@ -59,9 +59,9 @@ func hung() *stage {
 // planned has plans in every state.
 func planned() *stage {
 	s := takeovers()
-	choice := func(sub, target, reason string) coordination.Choice {
-		return coordination.Choice{
-			Vacancy: coordination.Vacancy{
+	choice := func(sub, target, reason string) model.Choice {
+		return model.Choice{
+			Vacancy: model.Vacancy{
 				Subscription: sub, OrphanID: "o_" + sub, OpenedAt: ago(42 * time.Second),
 			},
 			TargetInstanceID: target, Reason: reason,
@@ -69,9 +69,9 @@ func planned() *stage {
 	}
 	s.plans = []service.Plan{
 		{
-			ID: "pln_new", Group: "orders", Strategy: coordination.StrategyLeastLoaded,
+			ID: "pln_new", Group: "orders", Strategy: model.StrategyLeastLoaded,
 			CreatedAt: ago(20 * time.Second),
-			ExpiresAt: now.Add(15 * time.Minute), Omitted: 12, Choices: []coordination.Choice{
+			ExpiresAt: now.Add(15 * time.Minute), Omitted: 12, Choices: []model.Choice{
 				choice("orders.audit", "orders-worker-85c6d-4mmzz",
 					"it serves 4 subscriptions, the next, orders-worker-85c6d-kf8ww, serves 4"),
 				choice("orders.invoices", "orders-worker-85c6d-kf8ww",
@@ -81,27 +81,27 @@ func planned() *stage {
 			},
 		},
 		{
-			ID: "pln_done", Group: "billing", Strategy: coordination.StrategySticky, CreatedAt: ago(4 * time.Minute),
+			ID: "pln_done", Group: "billing", Strategy: model.StrategySticky, CreatedAt: ago(4 * time.Minute),
 			AppliedAt: ago(3 * time.Minute), ExpiresAt: now.Add(11 * time.Minute), AssignmentIDs: []string{"asg_1"},
-			Choices: []coordination.Choice{
+			Choices: []model.Choice{
 				choice("billing.dunning", "billing-consumer-3", "it had the subscription last"),
 			},
 		},
 		{
-			ID: "pln_old", Group: "orders", Strategy: coordination.StrategyRendezvous, CreatedAt: ago(20 * time.Minute),
-			ExpiresAt: ago(5 * time.Minute), Choices: []coordination.Choice{
+			ID: "pln_old", Group: "orders", Strategy: model.StrategyRendezvous, CreatedAt: ago(20 * time.Minute),
+			ExpiresAt: ago(5 * time.Minute), Choices: []model.Choice{
 				choice("orders.mail", "orders-worker-85c6d-4mmzz",
 					"its hash with the subscription is the highest; orders-worker-85c6d-q7t2c would be next"),
 			},
 		},
 		{
-			ID: "pln_empty", Group: "shipping", Strategy: coordination.StrategyLeastLoaded,
+			ID: "pln_empty", Group: "shipping", Strategy: model.StrategyLeastLoaded,
 			CreatedAt: ago(25 * time.Minute), ExpiresAt: ago(10 * time.Minute),
 		},
 		{
-			ID: "pln_<b>", Group: "<b>g</b>", Strategy: coordination.StrategyLeastLoaded,
+			ID: "pln_<b>", Group: "<b>g</b>", Strategy: model.StrategyLeastLoaded,
 			CreatedAt: ago(25 * time.Minute),
-			ExpiresAt: now.Add(time.Minute), Choices: []coordination.Choice{
+			ExpiresAt: now.Add(time.Minute), Choices: []model.Choice{
 				choice("\"><img src=x>", "<i>", "<script>alert(1)</script>"),
 			},
 		},
@@ -114,21 +114,21 @@ func elected() *stage {
 	s := rollout()
 	s.terms = []service.Election{
 		{
-			Group: "billing", Name: "nightly-close", State: coordination.ElectionHeld, Leader: "billing-consumer-2",
+			Group: "billing", Name: "nightly-close", State: model.ElectionHeld, Leader: "billing-consumer-2",
 			Epoch: 4, TTL: 30 * time.Second, Remaining: 21 * time.Second, AcquiredAt: ago(3 * time.Hour),
 			RenewedAt: ago(9 * time.Second),
 		},
 		{
-			Group: "orders", Name: "compactor", State: coordination.ElectionHeld, Leader: "orders-worker-85c6d-4mmzz",
+			Group: "orders", Name: "compactor", State: model.ElectionHeld, Leader: "orders-worker-85c6d-4mmzz",
 			Epoch: 1207, TTL: 10 * time.Second, Remaining: 800 * time.Millisecond, AcquiredAt: ago(42 * time.Second),
 			RenewedAt: ago(9200 * time.Millisecond),
 		},
 		{
-			Group: "orders", Name: "reindex", State: coordination.ElectionReleased, Epoch: 12, TTL: time.Minute,
+			Group: "orders", Name: "reindex", State: model.ElectionReleased, Epoch: 12, TTL: time.Minute,
 			AcquiredAt: ago(2 * time.Hour), RenewedAt: ago(90 * time.Minute), EndedAt: ago(time.Hour),
 		},
 		{
-			Group: "shipping", Name: "rates", State: coordination.ElectionExpired, Epoch: 2, TTL: 15 * time.Second,
+			Group: "shipping", Name: "rates", State: model.ElectionExpired, Epoch: 2, TTL: 15 * time.Second,
 			AcquiredAt: ago(20 * time.Minute), RenewedAt: ago(5 * time.Minute), EndedAt: ago(285 * time.Second),
 		},
 	}
@@ -154,7 +154,7 @@ func troubled() *stage {
 	}
 	for i := range s.orphans {
 		if s.orphans[i].Group == "billing" {
-			s.orphans[i].State, s.orphans[i].HeldUntil, s.orphans[i].Claim = coordination.OrphanHeld,
+			s.orphans[i].State, s.orphans[i].HeldUntil, s.orphans[i].Claim = model.OrphanHeld,
 				now.Add(14*time.Second), nil
 		}
 	}
@@ -191,7 +191,7 @@ func replicated() *stage {
 			SeenAt: ago(2 * time.Second), Leading: true, Self: true, Parts: s.summary.Parts,
 		},
 		{
-			Identity: "coordsvc-1", URL: "https://coordsvc-1.internal/coordination/", Version: "1.2.3",
+			Identity: "coordsvc-1", URL: "https://coordsvc-1.internal/model/", Version: "1.2.3",
 			StartedAt: ago(30 * time.Hour), SeenAt: ago(time.Second), Parts: s.summary.Parts,
 		},
 		{
@@ -213,7 +213,7 @@ func replicated() *stage {
 func manyGroups() *stage {
 	s := newStage()
 	for i := range service.MaxGroups + 1 {
-		s.peers = append(s.peers, peer(fmt.Sprintf("group-%d", i), "worker", coordination.StatusHealthy, time.Second))
+		s.peers = append(s.peers, peer(fmt.Sprintf("group-%d", i), "worker", model.StatusHealthy, time.Second))
 	}
 	return s.settle()
 }
@@ -251,23 +251,23 @@ func hostile() *stage {
 		`../../etc/passwd`, `..`, `a/b?c=d#e&f`, `{{7*7}}${7*7}`, "\u202eevil\u202c", strings.Repeat("w", 255),
 		`</bdi></td></table>`,
 	} {
-		p := peer("<b>g</b>", id, coordination.StatusHealthy, time.Second, `<i>sub</i>`, `"quoted"`)
+		p := peer("<b>g</b>", id, model.StatusHealthy, time.Second, `<i>sub</i>`, `"quoted"`)
 		p.Labels = map[string]string{"version": `<u>v</u>`, `"><script>`: `</dd><script>alert(5)</script>`}
 		p.Incarnation = `<script>`
 		s.peers = append(s.peers, p)
 	}
 	s.terms = []service.Election{
 		{
-			Name: `</table><script>alert(7)</script>`, State: coordination.ElectionHeld,
+			Name: `</table><script>alert(7)</script>`, State: model.ElectionHeld,
 			Leader: "\u202e<img src=x>" + strings.Repeat("w", 200), Epoch: 1 << 63, Remaining: time.Hour,
 			AcquiredAt: ago(time.Minute),
 		},
 	}
-	s.peers[0] = shutdown(s.peers[0], coordination.IntentGraceful, time.Minute, 1)
+	s.peers[0] = shutdown(s.peers[0], model.IntentGraceful, time.Minute, 1)
 	s.peers[0].Shutdown.Metadata = []byte(`{"</code><script>alert(6)</script>":"&lt;"}`)
 	s.orphans = []service.Orphan{{
 		ID: `"><script>`, Group: "<b>g</b>", Subscription: `<i>sub</i>`, InstanceID: s.peers[0].InstanceID,
-		Cause: coordination.StatusDraining, State: coordination.OrphanOpen, OpenedAt: ago(time.Second),
+		Cause: model.StatusDraining, State: model.OrphanOpen, OpenedAt: ago(time.Second),
 		CoveredBy: []string{`<s>x</s>`},
 	}}
 	s.asked = []service.Assignment{{
@@ -278,14 +278,14 @@ func hostile() *stage {
 	s.claimed = []service.Claim{
 		{
 			ID: "<>", Group: "<b>g</b>", Subscription: `<i>sub</i>`, InstanceID: `<script>alert(1)</script>`,
-			State: coordination.ClaimActive, ClaimedAt: ago(time.Second),
+			State: model.ClaimActive, ClaimedAt: ago(time.Second),
 		},
 	}
-	s.events = []service.JournalEntry{{Event: coordination.Event{
-		ID: "<>", Type: coordination.EventOrphanDetected, Timestamp: ago(time.Second),
-		Data: coordination.EventData{
+	s.events = []service.JournalEntry{{Event: model.Event{
+		ID: "<>", Type: model.EventOrphanDetected, Timestamp: ago(time.Second),
+		Data: model.EventData{
 			Group: "<b>g</b>", InstanceID: s.peers[0].InstanceID, Uncovered: []string{`<i>sub</i>`},
-			Cause: coordination.StatusDraining,
+			Cause: model.StatusDraining,
 		},
 	}}}
 	return s.settle()

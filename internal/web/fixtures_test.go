@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -22,7 +22,7 @@ func (s *stage) settle() *stage {
 	group := func(name string) *service.GroupSummary {
 		if groups[name] == nil {
 			groups[name] = &service.GroupSummary{
-				Group: name, Peers: map[coordination.Status]int{}, HeartbeatTimeout: 15 * time.Second,
+				Group: name, Peers: map[model.Status]int{}, HeartbeatTimeout: 15 * time.Second,
 			}
 			order = append(order, name)
 		}
@@ -30,11 +30,11 @@ func (s *stage) settle() *stage {
 	}
 	for _, g := range s.summary.Groups {
 		kept := g
-		kept.Peers = map[coordination.Status]int{}
+		kept.Peers = map[model.Status]int{}
 		groups[g.Group] = &kept
 		order = append(order, g.Group)
 	}
-	s.summary.Peers = map[coordination.Status]int{}
+	s.summary.Peers = map[model.Status]int{}
 	for _, p := range s.peers {
 		group(p.Group).Peers[p.Status]++
 		s.summary.Peers[p.Status]++
@@ -53,7 +53,7 @@ func (s *stage) settle() *stage {
 		}
 	}
 	for _, o := range s.orphans {
-		if o.State != coordination.OrphanResolved {
+		if o.State != model.OrphanResolved {
 			group(o.Group).OpenOrphans++
 			s.summary.OpenOrphans++
 			if o.Claim != nil {
@@ -96,7 +96,7 @@ func beats(n int, mean time.Duration, seed int) []time.Duration {
 	return list
 }
 
-func peer(group, id string, status coordination.Status, seen time.Duration, subs ...string) service.Peer {
+func peer(group, id string, status model.Status, seen time.Duration, subs ...string) service.Peer {
 	return service.Peer{
 		Group: group, InstanceID: id, Status: status, LastSeen: ago(seen), FirstSeen: ago(3 * time.Hour),
 		Subscriptions: subs, Labels: map[string]string{"version": "2.14.1", "zone": "eu-west-1a"},
@@ -107,7 +107,7 @@ func peer(group, id string, status coordination.Status, seen time.Duration, subs
 	}
 }
 
-func shutdown(p service.Peer, i coordination.Intent, left time.Duration, inFlight int64) service.Peer {
+func shutdown(p service.Peer, i model.Intent, left time.Duration, inFlight int64) service.Peer {
 	p.Shutdown = &service.ShutdownView{
 		Group: p.Group, InstanceID: p.InstanceID, Intent: i, InitiatedAt: ago(20 * time.Second),
 		ReceivedAt: ago(20 * time.Second), ExpectedCompletionAt: now.Add(left), Deadline: now.Add(left),
@@ -120,40 +120,40 @@ func shutdown(p service.Peer, i coordination.Intent, left time.Duration, inFligh
 // rollout is a fleet in the middle of a deployment: every status is there.
 func rollout() *stage {
 	s := newStage()
-	a := peer("orders", "orders-worker-7d9f4-2xkqp", coordination.StatusTerminated, 41*time.Second, "orders.projection",
+	a := peer("orders", "orders-worker-7d9f4-2xkqp", model.StatusTerminated, 41*time.Second, "orders.projection",
 		"orders.invoices")
-	a = shutdown(a, coordination.IntentGraceful, -12*time.Second, 4)
+	a = shutdown(a, model.IntentGraceful, -12*time.Second, 4)
 	a.Overdue, a.OverdueSince, a.OpenOrphans, a.LastSeen = true, ago(12*time.Second), 2, ago(time.Second)
-	b := shutdown(peer("orders", "orders-worker-7d9f4-9bbrt", coordination.StatusDraining, 2*time.Second,
+	b := shutdown(peer("orders", "orders-worker-7d9f4-9bbrt", model.StatusDraining, 2*time.Second,
 		"orders.search", "orders.mail", "orders.audit"),
-		coordination.IntentPreemption, 23*time.Second, 12)
+		model.IntentPreemption, 23*time.Second, 12)
 	b.OpenOrphans = 1
-	c := shutdown(peer("billing", "billing-consumer-0", coordination.StatusDraining, 3*time.Second, "billing.ledger"),
-		coordination.IntentMaintenance, 4*time.Minute+8*time.Second, 2)
-	d := peer("billing", "billing-consumer-1", coordination.StatusStale, 37*time.Second, "billing.dunning")
+	c := shutdown(peer("billing", "billing-consumer-0", model.StatusDraining, 3*time.Second, "billing.ledger"),
+		model.IntentMaintenance, 4*time.Minute+8*time.Second, 2)
+	d := peer("billing", "billing-consumer-1", model.StatusStale, 37*time.Second, "billing.dunning")
 	d.OpenOrphans = 1
 	d.Intervals = append(d.Intervals[:30], 9*time.Second, 16*time.Second)
-	e := peer("shipping", "shipping-poller-a", coordination.StatusStale, 21*time.Second, "shipping.labels")
+	e := peer("shipping", "shipping-poller-a", model.StatusStale, 21*time.Second, "shipping.labels")
 	s.peers = []service.Peer{a, b, c, d, e}
 	for i, id := range []string{"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww", "orders-worker-85c6d-q7t2c"} {
-		p := peer("orders", id, coordination.StatusHealthy, time.Duration(i+1)*time.Second, "orders.projection",
+		p := peer("orders", id, model.StatusHealthy, time.Duration(i+1)*time.Second, "orders.projection",
 			"orders.search", "orders.mail", "orders.audit")
 		p.Labels["version"] = "2.15.0"
 		p.LastHeartbeat.LoadFactor = 0.31 + 0.29*float64(i)
 		s.peers = append(s.peers, p)
 	}
 	for i, id := range []string{"billing-consumer-2", "billing-consumer-3", "shipping-poller-b", "shipping-poller-c"} {
-		p := peer(strings.Split(id, "-")[0], id, coordination.StatusHealthy, time.Duration(i+1)*time.Second,
+		p := peer(strings.Split(id, "-")[0], id, model.StatusHealthy, time.Duration(i+1)*time.Second,
 			strings.Split(id, "-")[0]+".feed-"+id[len(id)-1:])
 		p.LastHeartbeat.IsLeader = i == 0
 		s.peers = append(s.peers, p)
 	}
 	skew := time.Hour
 	s.peers[len(s.peers)-1].ClockSkew = &skew
-	gone := shutdown(peer("shipping", "shipping-poller-d", coordination.StatusTerminated, 12*time.Minute,
-		"shipping.rates"), coordination.IntentGraceful, -11*time.Minute, 0)
+	gone := shutdown(peer("shipping", "shipping-poller-d", model.StatusTerminated, 12*time.Minute,
+		"shipping.rates"), model.IntentGraceful, -11*time.Minute, 0)
 	fresh := service.Peer{
-		Group: "shipping", InstanceID: "shipping-poller-e", Status: coordination.StatusHealthy,
+		Group: "shipping", InstanceID: "shipping-poller-e", Status: model.StatusHealthy,
 		FirstSeen: ago(time.Second),
 	}
 	s.peers = append(s.peers, gone, fresh)
@@ -169,23 +169,23 @@ func draining() *stage {
 	s.peers[1].Shutdown.InFlightCount = 40
 	for i, o := range []service.Orphan{
 		{
-			Subscription: "orders.mail", State: coordination.OrphanResolved, Resolution: coordination.ResolvedTakenOver,
+			Subscription: "orders.mail", State: model.OrphanResolved, Resolution: model.ResolvedTakenOver,
 			ResolvedAt: at, CoveredBy: []string{
 				"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww", "orders-worker-85c6d-q7t2c",
 			},
 		},
 		{
-			Subscription: "orders.search", State: coordination.OrphanResolved,
-			Resolution: coordination.ResolvedDismissed, ResolvedAt: at,
+			Subscription: "orders.search", State: model.OrphanResolved,
+			Resolution: model.ResolvedDismissed, ResolvedAt: at,
 		},
-		{Subscription: "orders.export.nightly", State: coordination.OrphanOpen},
-		{Subscription: "orders.export.hourly", State: coordination.OrphanHeld, HeldUntil: now.Add(14 * time.Second)},
-		{Subscription: "orders.refunds", State: coordination.OrphanOpen},
-		{Subscription: "orders.stock", State: coordination.OrphanOpen},
-		{Subscription: "orders.archive", State: coordination.OrphanOpen},
+		{Subscription: "orders.export.nightly", State: model.OrphanOpen},
+		{Subscription: "orders.export.hourly", State: model.OrphanHeld, HeldUntil: now.Add(14 * time.Second)},
+		{Subscription: "orders.refunds", State: model.OrphanOpen},
+		{Subscription: "orders.stock", State: model.OrphanOpen},
+		{Subscription: "orders.archive", State: model.OrphanOpen},
 	} {
 		o.ID, o.Group, o.InstanceID, o.Cause, o.OpenedAt = fmt.Sprintf("w%d", i), "orders", peer,
-			coordination.StatusDraining, at
+			model.StatusDraining, at
 		s.orphans = append(s.orphans, o)
 	}
 	return s
@@ -198,34 +198,34 @@ func takeovers() *stage {
 		{
 			ID: "asg_1", Group: "billing", TargetInstanceID: "billing-consumer-3",
 			SourceInstanceID: "billing-consumer-1", Subscriptions: []string{"billing.dunning"}, Priority: 5,
-			State: coordination.AssignmentPending, AssignedAt: ago(4 * time.Second),
+			State: model.AssignmentPending, AssignedAt: ago(4 * time.Second),
 			ExpiresAt: now.Add(56 * time.Second),
 		},
 		{
 			ID: "asg_2", Group: "orders", TargetInstanceID: "orders-worker-85c6d-4mmzz",
 			Subscriptions: []string{"orders.audit", "orders.search", "orders.mail", "orders.export", "orders.refunds"},
-			State:         coordination.AssignmentDelivered, AssignedAt: ago(30 * time.Second),
+			State:         model.AssignmentDelivered, AssignedAt: ago(30 * time.Second),
 			DeliveredAt: ago(25 * time.Second), ExpiresAt: now.Add(5 * time.Minute),
 		},
 		{
 			ID: "asg_3", Group: "orders", TargetInstanceID: "orders-worker-85c6d-kf8ww",
-			Subscriptions: []string{"orders.stock"}, State: coordination.AssignmentAcknowledged,
+			Subscriptions: []string{"orders.stock"}, State: model.AssignmentAcknowledged,
 			AssignedAt: ago(9 * time.Minute), EndedAt: ago(8 * time.Minute),
 		},
 		{
 			ID: "asg_4", Group: "orders", TargetInstanceID: "orders-worker-85c6d-kf8ww",
-			Subscriptions: []string{"orders.archive"}, State: coordination.AssignmentCovered,
+			Subscriptions: []string{"orders.archive"}, State: model.AssignmentCovered,
 			AssignedAt: ago(19 * time.Minute), EndedAt: ago(18 * time.Minute),
 		},
 		{
 			ID: "asg_5", Group: "shipping", TargetInstanceID: "gone-before-it-came",
-			Subscriptions: []string{"shipping.rates"}, State: coordination.AssignmentExpired,
+			Subscriptions: []string{"shipping.rates"}, State: model.AssignmentExpired,
 			AssignedAt: ago(2 * time.Hour), EndedAt: ago(time.Hour),
 		},
 	}
-	states := []coordination.ClaimState{
-		coordination.ClaimActive, coordination.ClaimActive, coordination.ClaimActive, coordination.ClaimDone,
-		coordination.ClaimReleased, coordination.ClaimExpired, coordination.ClaimRevoked,
+	states := []model.ClaimState{
+		model.ClaimActive, model.ClaimActive, model.ClaimActive, model.ClaimDone,
+		model.ClaimReleased, model.ClaimExpired, model.ClaimRevoked,
 	}
 	for i, st := range states {
 		c := service.Claim{
@@ -236,7 +236,7 @@ func takeovers() *stage {
 		if i == 0 {
 			c.NotBefore = now.Add(23 * time.Second)
 		}
-		if st != coordination.ClaimActive {
+		if st != model.ClaimActive {
 			c.EndedAt = c.ClaimedAt.Add(20 * time.Second)
 		}
 		s.claimed = append(s.claimed, c)
@@ -246,46 +246,46 @@ func takeovers() *stage {
 
 func rolloutOrphans() []service.Orphan {
 	ready := &service.Claim{
-		ID: "c1", InstanceID: "orders-worker-85c6d-kf8ww", FencingToken: 41, State: coordination.ClaimActive,
+		ID: "c1", InstanceID: "orders-worker-85c6d-kf8ww", FencingToken: 41, State: model.ClaimActive,
 		Ready: true,
 	}
 	waiting := &service.Claim{
-		ID: "c2", InstanceID: "orders-worker-85c6d-4mmzz", FencingToken: 42, State: coordination.ClaimActive,
+		ID: "c2", InstanceID: "orders-worker-85c6d-4mmzz", FencingToken: 42, State: model.ClaimActive,
 		NotBefore: now.Add(23 * time.Second),
 	}
 	owner := &service.Claim{
-		ID: "c3", InstanceID: "billing-consumer-2", FencingToken: 9, State: coordination.ClaimActive,
+		ID: "c3", InstanceID: "billing-consumer-2", FencingToken: 9, State: model.ClaimActive,
 	}
 	return []service.Orphan{
 		{
 			ID: "o1", Group: "orders", Subscription: "orders.invoices", InstanceID: "orders-worker-7d9f4-2xkqp",
-			Cause: coordination.StatusTerminated, State: coordination.OrphanOpen, OpenedAt: ago(42 * time.Second),
+			Cause: model.StatusTerminated, State: model.OrphanOpen, OpenedAt: ago(42 * time.Second),
 			Deadline: ago(12 * time.Second), Claim: ready,
 		},
 		{
 			ID: "o2", Group: "orders", Subscription: "orders.projection", InstanceID: "orders-worker-7d9f4-2xkqp",
-			Cause: coordination.StatusTerminated, State: coordination.OrphanOpen, OpenedAt: ago(42 * time.Second),
+			Cause: model.StatusTerminated, State: model.OrphanOpen, OpenedAt: ago(42 * time.Second),
 			CoveredBy: []string{"orders-worker-85c6d-4mmzz"},
 		},
 		{
 			ID: "o3", Group: "orders", Subscription: "orders.audit", InstanceID: "orders-worker-7d9f4-9bbrt",
-			Cause: coordination.StatusDraining, State: coordination.OrphanOpen, OpenedAt: ago(7 * time.Second),
+			Cause: model.StatusDraining, State: model.OrphanOpen, OpenedAt: ago(7 * time.Second),
 			Deadline: now.Add(23 * time.Second), Claim: waiting,
 		},
 		{
 			ID: "o4", Group: "billing", Subscription: "billing.dunning", InstanceID: "billing-consumer-1",
-			Cause: coordination.StatusStale, State: coordination.OrphanOpen, OpenedAt: ago(22 * time.Second),
+			Cause: model.StatusStale, State: model.OrphanOpen, OpenedAt: ago(22 * time.Second),
 			Claim: owner,
 		},
 		{
 			ID: "o5", Group: "billing", Subscription: "billing.ledger", InstanceID: "billing-consumer-0",
-			Cause: coordination.StatusDraining, State: coordination.OrphanOpen, OpenedAt: ago(20 * time.Second),
+			Cause: model.StatusDraining, State: model.OrphanOpen, OpenedAt: ago(20 * time.Second),
 			Deadline: now.Add(4*time.Minute + 8*time.Second),
 		},
 		{
 			ID: "o6", Group: "shipping", Subscription: "shipping.rates", InstanceID: "shipping-poller-d",
-			Cause: coordination.StatusTerminated, State: coordination.OrphanResolved,
-			Resolution: coordination.ResolvedTakenOver, OpenedAt: ago(12 * time.Minute),
+			Cause: model.StatusTerminated, State: model.OrphanResolved,
+			Resolution: model.ResolvedTakenOver, OpenedAt: ago(12 * time.Minute),
 			ResolvedAt: ago(10 * time.Minute), CoveredBy: []string{"shipping-poller-b"},
 		},
 	}
@@ -293,89 +293,89 @@ func rolloutOrphans() []service.Orphan {
 
 func rolloutEvents() []service.JournalEntry {
 	three := int64(3)
-	list := []coordination.Event{
+	list := []model.Event{
 		{
-			Type: coordination.EventOrphanClaimed,
-			Data: coordination.EventData{
+			Type: model.EventOrphanClaimed,
+			Data: model.EventData{
 				Group: "orders", InstanceID: "orders-worker-7d9f4-9bbrt", Subscriptions: []string{"orders.audit"},
 				Claimant: "orders-worker-85c6d-4mmzz",
 			},
 		},
 		{
-			Type: coordination.EventOrphanDetected,
-			Data: coordination.EventData{
-				Group: "orders", InstanceID: "orders-worker-7d9f4-9bbrt", Cause: coordination.StatusDraining,
+			Type: model.EventOrphanDetected,
+			Data: model.EventData{
+				Group: "orders", InstanceID: "orders-worker-7d9f4-9bbrt", Cause: model.StatusDraining,
 				Uncovered: []string{"orders.audit"},
 			},
 		},
 		{
-			Type: coordination.EventPeerDraining,
-			Data: coordination.EventData{
-				Group: "orders", InstanceID: "orders-worker-7d9f4-9bbrt", Intent: coordination.IntentPreemption,
+			Type: model.EventPeerDraining,
+			Data: model.EventData{
+				Group: "orders", InstanceID: "orders-worker-7d9f4-9bbrt", Intent: model.IntentPreemption,
 				InFlightCount: &three,
 			},
 		},
 		{
-			Type: coordination.EventPeerTerminated,
-			Data: coordination.EventData{Group: "orders", InstanceID: "orders-worker-7d9f4-2xkqp"},
+			Type: model.EventPeerTerminated,
+			Data: model.EventData{Group: "orders", InstanceID: "orders-worker-7d9f4-2xkqp"},
 		},
 		{
-			Type: coordination.EventOrphanDetected,
-			Data: coordination.EventData{
-				Group: "billing", InstanceID: "billing-consumer-1", Cause: coordination.StatusStale,
+			Type: model.EventOrphanDetected,
+			Data: model.EventData{
+				Group: "billing", InstanceID: "billing-consumer-1", Cause: model.StatusStale,
 				Uncovered: []string{"billing.dunning", "billing.a", "billing.b"},
 			},
 		},
 		{
-			Type: coordination.EventPeerStale,
-			Data: coordination.EventData{Group: "billing", InstanceID: "billing-consumer-1"},
+			Type: model.EventPeerStale,
+			Data: model.EventData{Group: "billing", InstanceID: "billing-consumer-1"},
 		},
 		{
-			Type: coordination.EventPeerRejoined,
-			Data: coordination.EventData{Group: "orders", InstanceID: "orders-worker-85c6d-q7t2c"},
+			Type: model.EventPeerRejoined,
+			Data: model.EventData{Group: "orders", InstanceID: "orders-worker-85c6d-q7t2c"},
 		},
 		{
-			Type: coordination.EventOrphanResolved,
-			Data: coordination.EventData{
+			Type: model.EventOrphanResolved,
+			Data: model.EventData{
 				Group: "shipping", InstanceID: "shipping-poller-d", Subscriptions: []string{"shipping.rates"},
-				Resolution: coordination.ResolvedTakenOver, Claimant: "shipping-poller-b",
+				Resolution: model.ResolvedTakenOver, Claimant: "shipping-poller-b",
 			},
 		},
 		{
-			Type: coordination.EventPeerJoined,
-			Data: coordination.EventData{Group: "shipping", InstanceID: "shipping-poller-e"},
+			Type: model.EventPeerJoined,
+			Data: model.EventData{Group: "shipping", InstanceID: "shipping-poller-e"},
 		},
-		{Type: coordination.EventLeaderChanged, Data: coordination.EventData{Identity: "coordsvc-0", Epoch: 7}},
+		{Type: model.EventLeaderChanged, Data: model.EventData{Identity: "coordsvc-0", Epoch: 7}},
 		{
-			Type: coordination.EventAssignmentCreated,
-			Data: coordination.EventData{
+			Type: model.EventAssignmentCreated,
+			Data: model.EventData{
 				Group: "billing", InstanceID: "billing-consumer-3", Subscriptions: []string{"billing.dunning"},
 			},
 		},
 		{
-			Type: coordination.EventSubscriptionConflict,
-			Data: coordination.EventData{
+			Type: model.EventSubscriptionConflict,
+			Data: model.EventData{
 				Group: "billing", Subscription: "billing.feed-2",
 				Peers: []string{"billing-consumer-2", "billing-consumer-3"},
 			},
 		},
 		{
-			Type: coordination.EventWebhookDisabled,
-			Data: coordination.EventData{URL: "https://hooks.example/x", Reason: "the endpoint answered 410"},
+			Type: model.EventWebhookDisabled,
+			Data: model.EventData{URL: "https://hooks.example/x", Reason: "the endpoint answered 410"},
 		},
 		{
-			Type: coordination.EventPeerIDConflict,
-			Data: coordination.EventData{
+			Type: model.EventPeerIDConflict,
+			Data: model.EventData{
 				Group: "orders", InstanceID: "orders-worker-85c6d-q7t2c", Incarnations: []string{"a", "b"},
 			},
 		},
 		{
-			Type: coordination.EventGroupMassStaleness,
-			Data: coordination.EventData{Group: "billing", StaleCount: 6, PeerCount: 8},
+			Type: model.EventGroupMassStaleness,
+			Data: model.EventData{Group: "billing", StaleCount: 6, PeerCount: 8},
 		},
 		{
-			Type: coordination.EventPeerRemoved,
-			Data: coordination.EventData{Group: "billing", InstanceID: "older-than-the-page"},
+			Type: model.EventPeerRemoved,
+			Data: model.EventData{Group: "billing", InstanceID: "older-than-the-page"},
 		},
 	}
 	entries := make([]service.JournalEntry, len(list))

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -38,7 +38,7 @@ func (h *hooks) Get(_ context.Context, id string) (service.Webhook, error) {
 			return w, nil
 		}
 	}
-	return service.Webhook{}, fmt.Errorf("webhook %s: %w", id, coordination.ErrNotFound)
+	return service.Webhook{}, fmt.Errorf("webhook %s: %w", id, model.ErrNotFound)
 }
 
 func (h *hooks) Deliveries(
@@ -60,7 +60,7 @@ func (h *hooks) Delivery(_ context.Context, id string) (service.Delivery, error)
 			return d, nil
 		}
 	}
-	return service.Delivery{}, fmt.Errorf("delivery %s: %w", id, coordination.ErrNotFound)
+	return service.Delivery{}, fmt.Errorf("delivery %s: %w", id, model.ErrNotFound)
 }
 
 func (h *hooks) ActiveSilences() []service.Silence {
@@ -73,7 +73,7 @@ func (h *hooks) Silence(_ context.Context, id string) (service.Silence, error) {
 			return s, nil
 		}
 	}
-	return service.Silence{}, fmt.Errorf("silence %s: %w", id, coordination.ErrNotFound)
+	return service.Silence{}, fmt.Errorf("silence %s: %w", id, model.ErrNotFound)
 }
 
 // silencing has two silences, one of them about a hostile name.

@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/standalone"
@@ -43,8 +43,8 @@ func withFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
 				return f.TakeEpoch(ctx, id, fence)
 			}, slog.New(slog.DiscardHandler))
 		f.Coordinator = coordinator.New(coordinator.Options{
-			Store: store, Elector: elector, Rules: rules.Rules{Config: coordination.DefaultConfig()},
-			Limits: coordination.DefaultLimits(),
+			Store: store, Elector: elector, Rules: rules.Rules{Config: model.DefaultConfig()},
+			Limits: model.DefaultLimits(),
 		})
 		f.must(elector.TryAcquire(t.Context(), 0))
 		go func() { _ = f.Lead(t.Context()); _ = store.Close() }()
@@ -62,7 +62,7 @@ func (f *fleet) must(_ any, err error) {
 // beat is a heartbeat with ten messages in flight.
 func (f *fleet) beat(id string, subs ...string) {
 	f.t.Helper()
-	f.must(f.Heartbeat(f.t.Context(), coordination.Heartbeat{
+	f.must(f.Heartbeat(f.t.Context(), model.Heartbeat{
 		InstanceID: id, Incarnation: "1", Subscriptions: subs, InFlightCount: 10, HasInFlight: true,
 	}))
 }
@@ -70,8 +70,8 @@ func (f *fleet) beat(id string, subs ...string) {
 func (f *fleet) drain(id string, within time.Duration) {
 	f.t.Helper()
 	f.beat(id, "work-"+id)
-	f.must(f.Shutdown(f.t.Context(), coordination.Shutdown{
-		InstanceID: id, Incarnation: "1", Intent: coordination.IntentGraceful, DrainTimeout: within,
+	f.must(f.Shutdown(f.t.Context(), model.Shutdown{
+		InstanceID: id, Incarnation: "1", Intent: model.IntentGraceful, DrainTimeout: within,
 		HasDrainTimeout: true,
 	}))
 }
@@ -81,7 +81,7 @@ func (f *fleet) crash(id string) string {
 	f.t.Helper()
 	f.beat(id, "work-"+id)
 	<-time.After(16 * time.Second)
-	return f.PeerOrphans(coordination.PeerKey{Group: coordination.DefaultGroup, InstanceID: id}, 1).Items[0].ID
+	return f.PeerOrphans(model.PeerKey{Group: model.DefaultGroup, InstanceID: id}, 1).Items[0].ID
 }
 
 // reads is the text of a page.

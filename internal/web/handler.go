@@ -15,7 +15,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -182,7 +182,7 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 
 // failWith maps an error of the service to its page.
 func (s *site) failWith(w http.ResponseWriter, r *http.Request, err error) {
-	var invalid *coordination.InvalidError
+	var invalid *model.InvalidError
 	var gone *missingError
 	var no *refusal
 	switch {
@@ -209,7 +209,7 @@ func (e *missingError) Error() string { return e.title }
 
 // missing puts words in the place of a bare not-found; other errors stay as they are.
 func missing(err error, title, text string) error {
-	if errors.Is(err, coordination.ErrNotFound) {
+	if errors.Is(err, model.ErrNotFound) {
 		return &missingError{title, text}
 	}
 	return err

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -100,7 +100,7 @@ func flagOptions() []option {
 func typeOptions() []option {
 	list := []option{{"", "All events"}}
 	family := ""
-	for _, t := range coordination.EventTypes() {
+	for _, t := range model.EventTypes() {
 		name, _, _ := strings.Cut(string(t), ".")
 		if name != family {
 			family = name
@@ -112,12 +112,12 @@ func typeOptions() []option {
 }
 
 // wrongNarrowing names the parameters that have a value which their page does not know.
-func (v *view) wrongNarrowing() []coordination.FieldError {
+func (v *view) wrongNarrowing() []model.FieldError {
 	states := deliveryStateOptions()
 	if v.route == "/orphans" {
 		states = orphanStateOptions()
 	}
-	var wrong []coordination.FieldError
+	var wrong []model.FieldError
 	for _, p := range []struct {
 		name, value string
 		options     []option
@@ -130,13 +130,13 @@ func (v *view) wrongNarrowing() []coordination.FieldError {
 		{paramFlag, v.flag, flagOptions()},
 	} {
 		if !slices.ContainsFunc(p.options, func(o option) bool { return o.value == p.value }) {
-			wrong = append(wrong, coordination.FieldError{
+			wrong = append(wrong, model.FieldError{
 				Pointer: "/" + p.name, Detail: "must be " + alternatives(p.options),
 			})
 		}
 	}
 	if v.label != "" && !strings.Contains(v.label, "=") {
-		wrong = append(wrong, coordination.FieldError{Pointer: "/" + paramLabel, Detail: "must be name=value"})
+		wrong = append(wrong, model.FieldError{Pointer: "/" + paramLabel, Detail: "must be name=value"})
 	}
 	return wrong
 }
@@ -187,7 +187,7 @@ func (v view) peerQuery() service.PeerQuery {
 	}
 	q.Stuck, q.Flapping = v.flag == flagStuck, v.flag == flagFlapping
 	if v.status != "" {
-		q.Status = []coordination.Status{v.status}
+		q.Status = []model.Status{v.status}
 	}
 	if name, value, found := strings.Cut(v.label, "="); found {
 		q.Labels = map[string]string{name: value}
@@ -211,14 +211,14 @@ func (v view) peerQuery() service.PeerQuery {
 func (v view) orphanQuery() service.OrphanQuery {
 	q := service.OrphanQuery{
 		Page: service.Page{Limit: orphansListed, Cursor: v.cursor}, Group: v.group, Q: v.q, InstanceID: v.instance,
-		Cause: coordination.Status(v.cause), Claimable: v.claim == "no", Claimed: v.claim == "yes", MostUrgent: true,
+		Cause: model.Status(v.cause), Claimable: v.claim == "no", Claimed: v.claim == "yes", MostUrgent: true,
 	}
 	switch v.state {
 	case "":
 		q.State = unresolved()
 	case "all":
 	default:
-		q.State = []coordination.OrphanState{coordination.OrphanState(v.state)}
+		q.State = []model.OrphanState{model.OrphanState(v.state)}
 	}
 	return q
 }

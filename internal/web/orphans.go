@@ -3,7 +3,7 @@ package web
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -41,8 +41,8 @@ func (s *site) orphans(v view, sum service.Summary, instance string) (views.Orph
 	return l, nil
 }
 
-func unresolved() []coordination.OrphanState {
-	return []coordination.OrphanState{coordination.OrphanOpen, coordination.OrphanHeld}
+func unresolved() []model.OrphanState {
+	return []model.OrphanState{model.OrphanOpen, model.OrphanHeld}
 }
 
 func (s *site) countOrphans(q service.OrphanQuery) int {
@@ -80,7 +80,7 @@ func (s *site) orphanRow(v view, now time.Time, o *service.Orphan) views.OrphanR
 		Cause: leavingStatus(o.Cause, o.Due, o.Overdue), Opened: ageOf(now, o.OpenedAt), Claim: s.claim(v, now, o),
 		Intent: intent(o.Intent), Reason: o.DismissReason, CoveredBy: some(o.CoveredBy, subscriptionsNamed),
 	}
-	if (o.Cause == coordination.StatusDraining || o.Overdue) && !o.Deadline.IsZero() {
+	if (o.Cause == model.StatusDraining || o.Overdue) && !o.Deadline.IsZero() {
 		r.Deadline = countdown(now, o.Deadline, o.Overdue)
 	}
 	if a := o.Assignment; a != nil {
@@ -90,27 +90,27 @@ func (s *site) orphanRow(v view, now time.Time, o *service.Orphan) views.OrphanR
 		}
 	}
 	switch o.State {
-	case coordination.OrphanResolved:
+	case model.OrphanResolved:
 		r.State = views.Status{Key: "healthy", Label: "Resolved"}
 		r.Resolution = resolution(o.Resolution)
 		r.Resolved = optional(ageOf(now, o.ResolvedAt), o.ResolvedAt)
-	case coordination.OrphanHeld:
+	case model.OrphanHeld:
 		r.State = views.Status{Key: "stale", Label: "Held"}
 		r.Held = optional(clockOf(now, o.HeldUntil), o.HeldUntil)
-	case coordination.OrphanOpen:
+	case model.OrphanOpen:
 		r.State = views.Status{Key: "orphan", Label: "Open"}
-		if r.Cause.Key == string(coordination.StatusDraining) { // its peer still does the work
+		if r.Cause.Key == string(model.StatusDraining) { // its peer still does the work
 			r.State.Key = r.Cause.Key
 		}
 	}
-	if o.State != coordination.OrphanResolved {
+	if o.State != model.OrphanResolved {
 		r.Pick, r.Actions = s.orphanActions(v, o)
 	}
 	return r
 }
 
-func resolution(r coordination.Resolution) string {
-	if r == coordination.ResolvedTakenOver {
+func resolution(r model.Resolution) string {
+	if r == model.ResolvedTakenOver {
 		return "taken over"
 	}
 	return string(r)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/login"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -53,7 +53,7 @@ func (s *site) overview(r *http.Request, v view) (templ.Component, error) {
 }
 
 func unknownPart(part string) error {
-	return &coordination.InvalidError{Fields: []coordination.FieldError{
+	return &model.InvalidError{Fields: []model.FieldError{
 		{Pointer: "/" + paramPart, Detail: "this page has no part " + part},
 	}}
 }
@@ -79,7 +79,7 @@ func (s *site) overviewModel(r *http.Request, v view, sum service.Summary) (view
 
 // scope is what the counts cover: one group, or all. Peers that may still work are not among the terminated.
 type scope struct {
-	peers                   map[coordination.Status]int
+	peers                   map[model.Status]int
 	total, overdue, orphans int
 	stuck, flapping, claims int
 }
@@ -94,12 +94,12 @@ func scopeOf(sum service.Summary, group string) scope {
 	} else if i := slices.IndexFunc(sum.Groups, func(g service.GroupSummary) bool { return g.Group == group }); i >= 0 {
 		g = sum.Groups[i]
 	}
-	c := scope{map[coordination.Status]int{}, 0, g.Overdue, g.OpenOrphans, g.Stuck, g.Flapping, g.OpenClaims}
+	c := scope{map[model.Status]int{}, 0, g.Overdue, g.OpenOrphans, g.Stuck, g.Flapping, g.OpenClaims}
 	for status, n := range g.Peers {
 		c.peers[status], c.total = n, c.total+n
 	}
-	c.peers[coordination.StatusDraining] += g.Due
-	c.peers[coordination.StatusTerminated] -= g.Due + g.Overdue
+	c.peers[model.StatusDraining] += g.Due
+	c.peers[model.StatusTerminated] -= g.Due + g.Overdue
 	return c
 }
 
@@ -110,7 +110,7 @@ func (s *site) glance(v view, sum service.Summary, title string) views.Glance {
 		Summary: summaryText(c), Banners: s.banners(sum, v.group),
 	}
 	all := view{route: v.route, group: v.group, localTime: v.localTime}
-	ended := c.peers[coordination.StatusTerminated]
+	ended := c.peers[model.StatusTerminated]
 	g.Tiles = append(g.Tiles, tile("all", "Peers", c.total-ended, s.url(all), v.status == "" && v.flag == ""))
 	if ended > 0 {
 		g.Tiles[0].Note = "+" + grouped(ended) + " ended"
@@ -147,27 +147,27 @@ func tile(key, label string, n int, href string, active bool) views.Tile {
 // summaryText is for a reader who hears the page.
 func summaryText(c scope) string {
 	text := counted(c.total, "peer", "peers") + ": " +
-		grouped(c.peers[coordination.StatusHealthy]) + " healthy, " +
-		grouped(c.peers[coordination.StatusDraining]) + " draining, " +
-		grouped(c.peers[coordination.StatusStale]) + " stale. "
+		grouped(c.peers[model.StatusHealthy]) + " healthy, " +
+		grouped(c.peers[model.StatusDraining]) + " draining, " +
+		grouped(c.peers[model.StatusStale]) + " stale. "
 	if c.stuck+c.flapping > 0 {
 		text += grouped(c.stuck) + " stuck, " + grouped(c.flapping) + " flapping. "
 	}
 	return text + counted(c.orphans, "open orphan", "open orphans") + "."
 }
 
-func statusLabel(st coordination.Status) string {
+func statusLabel(st model.Status) string {
 	switch st {
-	case coordination.StatusHealthy:
+	case model.StatusHealthy:
 		return "Healthy"
-	case coordination.StatusDraining:
+	case model.StatusDraining:
 		return "Draining"
-	case coordination.StatusStale:
+	case model.StatusStale:
 		return "Stale"
-	case coordination.StatusTerminated:
+	case model.StatusTerminated:
 		return "Terminated"
-	case coordination.StatusUnknown: // no peer has it
-	case coordination.CauseDropped:
+	case model.StatusUnknown: // no peer has it
+	case model.CauseDropped:
 		return "Dropped"
 	}
 	return string(st)

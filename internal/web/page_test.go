@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -258,11 +258,11 @@ func TestOptionsAreChecked(t *testing.T) {
 }
 
 func TestADrainReadsAsWhatItIs(t *testing.T) {
-	draining := shutdown(peer("g", "p", coordination.StatusDraining, time.Second), coordination.IntentHealthFailure,
+	draining := shutdown(peer("g", "p", model.StatusDraining, time.Second), model.IntentHealthFailure,
 		30*time.Second, 4)
-	over := shutdown(peer("g", "p", coordination.StatusTerminated, time.Second), coordination.IntentGraceful,
+	over := shutdown(peer("g", "p", model.StatusTerminated, time.Second), model.IntentGraceful,
 		-time.Minute, 0)
-	early := shutdown(peer("g", "p", coordination.StatusTerminated, time.Second), coordination.IntentGraceful,
+	early := shutdown(peer("g", "p", model.StatusTerminated, time.Second), model.IntentGraceful,
 		time.Minute, 0)
 	overdue := over
 	overdue.Overdue, overdue.OverdueSince = true, ago(time.Minute)

@@ -11,16 +11,16 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
 // peer is the page of one peer; the group of the address is the default one unless it says otherwise.
 func (s *site) peer(r *http.Request, v view, id string) (templ.Component, error) {
-	key := coordination.PeerKey{Group: v.group, InstanceID: id}
+	key := model.PeerKey{Group: v.group, InstanceID: id}
 	if key.Group == "" {
-		key.Group = coordination.DefaultGroup
+		key.Group = model.DefaultGroup
 	}
 	p, err := s.Service.Peer(key)
 	if err != nil {

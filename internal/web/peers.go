@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -74,31 +74,31 @@ func (s *site) peerRow(v view, sum service.Summary, p *service.Peer) views.PeerR
 	if p.OpenOrphans > 0 {
 		row.Orphans = counted(p.OpenOrphans, "orphan", "orphans")
 	}
-	if p.LastHeartbeat != nil && p.Status != coordination.StatusTerminated {
+	if p.LastHeartbeat != nil && p.Status != model.StatusTerminated {
 		row.Load = load(p.LastHeartbeat.LoadFactor)
 	}
 	return row
 }
 
 func peerStatus(p *service.Peer) views.Status {
-	if p.Stuck && p.Status == coordination.StatusHealthy {
+	if p.Stuck && p.Status == model.StatusHealthy {
 		return views.Status{Key: flagStuck, Label: "Stuck"}
 	}
 	return leavingStatus(p.Status, p.Due, p.Overdue)
 }
 
 // leavingStatus does not call a peer terminated that may still work.
-func leavingStatus(st coordination.Status, due, overdue bool) views.Status {
+func leavingStatus(st model.Status, due, overdue bool) views.Status {
 	switch {
 	case overdue:
 		return views.Status{Key: flagOverdue, Label: "Overdue"}
 	case due:
-		return views.Status{Key: string(coordination.StatusDraining), Label: "Due"}
+		return views.Status{Key: string(model.StatusDraining), Label: "Due"}
 	}
 	return status(st)
 }
 
-func status(st coordination.Status) views.Status {
+func status(st model.Status) views.Status {
 	return views.Status{Key: string(st), Label: statusLabel(st)}
 }
 
@@ -110,7 +110,7 @@ func flags(p *service.Peer) []views.Flag {
 		}
 	}
 	note(p.LastHeartbeat != nil && p.LastHeartbeat.IsLeader, "leader", false)
-	note(p.Stuck && p.Status != coordination.StatusHealthy, "stuck", true)
+	note(p.Stuck && p.Status != model.StatusHealthy, "stuck", true)
 	note(p.Flapping, "flapping", true)
 	note(p.IDConflict, "id conflict", true)
 	if p.ClockSkew != nil && p.ClockSkew.Abs() > skewShown {
@@ -132,7 +132,7 @@ func drain(now time.Time, p *service.Peer) *views.Drain {
 	switch {
 	case n == nil:
 		return nil
-	case p.Status == coordination.StatusTerminated && !p.Overdue && !p.Due:
+	case p.Status == model.StatusTerminated && !p.Overdue && !p.Due:
 		ended := n.FinishedAt
 		if ended.IsZero() { // a late worker worked until its last heartbeat
 			ended = slices.MaxFunc([]time.Time{n.Deadline, p.LastSeen}, time.Time.Compare)
@@ -152,8 +152,8 @@ func inFlight(p *service.Peer) int64 {
 	return p.Shutdown.InFlightCount
 }
 
-func intent(i coordination.Intent) string {
-	if i == coordination.IntentHealthFailure {
+func intent(i model.Intent) string {
+	if i == model.IntentHealthFailure {
 		return "health failure"
 	}
 	return string(i)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -95,12 +95,12 @@ func planFacts(now time.Time, p *service.Plan) []views.Fact {
 	return list
 }
 
-func strategyText(st coordination.Strategy) string {
+func strategyText(st model.Strategy) string {
 	switch st {
-	case coordination.StrategyLeastLoaded:
+	case model.StrategyLeastLoaded:
 		return "least loaded"
-	case coordination.StrategyRendezvous:
-	case coordination.StrategySticky:
+	case model.StrategyRendezvous:
+	case model.StrategySticky:
 	}
 	return string(st)
 }
@@ -165,7 +165,7 @@ func (s *site) askPlan(_ *http.Request, f *form) (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		p, err := s.Service.MakePlan(ctx, service.PlanRequest{
-			Group: f.values.Get(paramIn), Strategy: coordination.Strategy(f.values.Get(paramStrategy)),
+			Group: f.values.Get(paramIn), Strategy: model.Strategy(f.values.Get(paramStrategy)),
 		})
 		if err != nil {
 			return outcome{}, err
@@ -199,15 +199,15 @@ func strategyField() views.Field {
 		Name: paramStrategy, Kind: views.FieldSelect, Label: "Strategy", Required: true,
 		Choices: []views.Choice{
 			{
-				Value: string(coordination.StrategyLeastLoaded), Selected: true,
+				Value: string(model.StrategyLeastLoaded), Selected: true,
 				Label: "Least loaded: to whoever serves the fewest",
 			},
 			{
-				Value: string(coordination.StrategySticky),
+				Value: string(model.StrategySticky),
 				Label: "Sticky: to whoever claimed it last, else to the least loaded",
 			},
 			{
-				Value: string(coordination.StrategyRendezvous),
+				Value: string(model.StrategyRendezvous),
 				Label: "Rendezvous: by hash, so that few move when peers come and go",
 			},
 		},

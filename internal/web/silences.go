@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -119,13 +119,13 @@ func (s *site) askSilence(_ *http.Request, f *form) (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		length, err := time.ParseDuration(f.values.Get(paramFor))
 		if err != nil {
-			return outcome{}, &coordination.InvalidError{
-				Fields: []coordination.FieldError{{Pointer: "/for", Detail: "must be chosen"}},
+			return outcome{}, &model.InvalidError{
+				Fields: []model.FieldError{{Pointer: "/for", Detail: "must be chosen"}},
 			}
 		}
 		if f.values.Get(paramIn)+f.values.Get(paramPeers)+f.values.Get(paramSubs) == "" {
-			return outcome{}, &coordination.InvalidError{
-				Fields: []coordination.FieldError{{Pointer: "/group", Detail: "or peers or subscriptions must be set"}},
+			return outcome{}, &model.InvalidError{
+				Fields: []model.FieldError{{Pointer: "/group", Detail: "or peers or subscriptions must be set"}},
 			}
 		}
 		made, err := s.Webhooks.CreateSilence(ctx, service.SilenceCreate{

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -44,7 +44,7 @@ func (s *stage) Summary() service.Summary {
 
 func (s *stage) Glance(string) service.Summary { return s.Summary() }
 
-func (s *stage) Peer(key coordination.PeerKey) (service.Peer, error) {
+func (s *stage) Peer(key model.PeerKey) (service.Peer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.peers {
@@ -52,7 +52,7 @@ func (s *stage) Peer(key coordination.PeerKey) (service.Peer, error) {
 			return s.withTimeout(p), nil
 		}
 	}
-	return service.Peer{}, fmt.Errorf("peer: %w", coordination.ErrNotFound)
+	return service.Peer{}, fmt.Errorf("peer: %w", model.ErrNotFound)
 }
 
 func (s *stage) Peers(q service.PeerQuery) (service.List[service.Peer], error) {
@@ -61,7 +61,7 @@ func (s *stage) Peers(q service.PeerQuery) (service.List[service.Peer], error) {
 	var l service.List[service.Peer]
 	for _, p := range s.peers {
 		if (q.Group == "" || q.Group == p.Group) && (len(q.Status) == 0 || slices.Contains(q.Status, p.Status)) &&
-			(!q.Leaving || p.Overdue || p.Status == coordination.StatusDraining) &&
+			(!q.Leaving || p.Overdue || p.Status == model.StatusDraining) &&
 			(!q.Overdue || p.Overdue) && (!q.Stuck || p.Stuck) && (!q.Flapping || p.Flapping) &&
 			labelled(&p, q.Labels) && strings.Contains(strings.ToLower(p.InstanceID), strings.ToLower(q.Q)) {
 			l.Items = append(l.Items, s.withTimeout(p))
@@ -109,10 +109,10 @@ func compareBy(q *service.PeerQuery, a, b *service.Peer) int {
 }
 
 func urgency(p *service.Peer) int {
-	stale := p.Status == coordination.StatusStale
+	stale := p.Status == model.StatusStale
 	return slices.Index([]bool{
-		stale && p.OpenOrphans > 0, p.Overdue, p.Status == coordination.StatusDraining, p.Stuck, stale,
-		p.Status != coordination.StatusTerminated, true,
+		stale && p.OpenOrphans > 0, p.Overdue, p.Status == model.StatusDraining, p.Stuck, stale,
+		p.Status != model.StatusTerminated, true,
 	}, true)
 }
 
@@ -135,7 +135,7 @@ func (s *stage) LabelCounts(group, label string, limit int) (counts []service.La
 			i = len(counts)
 			at[value] = i
 			counts = append(counts, service.LabelCount{
-				Value: value, Without: !found, Peers: map[coordination.Status]int{},
+				Value: value, Without: !found, Peers: map[model.Status]int{},
 			})
 		}
 		c := &counts[i]
@@ -160,8 +160,8 @@ func paged[T any](s *stage, cursor string, l service.List[T]) (service.List[T], 
 	case cursor == "page2":
 		l.Items = l.Items[min(s.pageSize, len(l.Items)):]
 	case cursor != "":
-		return service.List[T]{}, &coordination.InvalidError{
-			Fields: []coordination.FieldError{{Pointer: "/cursor", Detail: "is not one of this list"}},
+		return service.List[T]{}, &model.InvalidError{
+			Fields: []model.FieldError{{Pointer: "/cursor", Detail: "is not one of this list"}},
 		}
 	case s.pageSize > 0 && len(l.Items) > s.pageSize:
 		l.Items, l.NextCursor = l.Items[:s.pageSize], "page2"
@@ -174,8 +174,8 @@ func (s *stage) Orphans(q service.OrphanQuery) (service.List[service.Orphan], er
 	for _, o := range s.orphans {
 		if (q.Group == "" || q.Group == o.Group) && (q.InstanceID == "" || q.InstanceID == o.InstanceID) &&
 			(len(q.State) == 0 || slices.Contains(q.State, o.State)) && (q.Cause == "" || q.Cause == o.Cause) &&
-			(!q.Claimable || o.State == coordination.OrphanOpen && o.Claim == nil) &&
-			(!q.Claimed || o.Claim != nil) && !q.Unserved && (!q.Running || o.Cause == coordination.StatusDraining) &&
+			(!q.Claimable || o.State == model.OrphanOpen && o.Claim == nil) &&
+			(!q.Claimed || o.Claim != nil) && !q.Unserved && (!q.Running || o.Cause == model.StatusDraining) &&
 			strings.Contains(o.Subscription, q.Q) {
 			l.Items = append(l.Items, o)
 		}
@@ -187,12 +187,12 @@ func (s *stage) Orphans(q service.OrphanQuery) (service.List[service.Orphan], er
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) PeerOrphans(key coordination.PeerKey, limit int) service.List[service.Orphan] {
+func (s *stage) PeerOrphans(key model.PeerKey, limit int) service.List[service.Orphan] {
 	var l service.List[service.Orphan]
 	for _, resolved := range []bool{false, true} {
 		for _, o := range s.orphans {
 			if o.Group == key.Group && o.InstanceID == key.InstanceID &&
-				(o.State == coordination.OrphanResolved) == resolved {
+				(o.State == model.OrphanResolved) == resolved {
 				l.Total++
 				if len(l.Items) < limit {
 					l.Items = append(l.Items, o)
@@ -252,7 +252,7 @@ func (s *stage) PlanByID(_ context.Context, id string) (service.Plan, error) {
 			return p, nil
 		}
 	}
-	return service.Plan{}, fmt.Errorf("plan: %w", coordination.ErrNotFound)
+	return service.Plan{}, fmt.Errorf("plan: %w", model.ErrNotFound)
 }
 
 func (s *stage) Claims(q service.ClaimQuery) (service.List[service.Claim], error) {
@@ -278,12 +278,12 @@ func (s *stage) Elections(q service.ElectionQuery) (service.List[service.Electio
 }
 
 // Subscription is made of what the peers of the stage report.
-func (s *stage) Subscription(key coordination.SubscriptionKey) (service.Subscription, error) {
+func (s *stage) Subscription(key model.SubscriptionKey) (service.Subscription, error) {
 	sub := service.Subscription{Group: key.Group, Name: key.Subscription}
 	for _, p := range s.peers {
 		switch {
 		case p.Group != key.Group || !slices.Contains(p.Subscriptions, key.Subscription):
-		case p.Status == coordination.StatusHealthy:
+		case p.Status == model.StatusHealthy:
 			sub.ServedBy = append(sub.ServedBy, p.InstanceID)
 		default:
 			sub.OtherBy = append(sub.OtherBy, p.InstanceID)
@@ -293,7 +293,7 @@ func (s *stage) Subscription(key coordination.SubscriptionKey) (service.Subscrip
 	slices.Sort(sub.OtherBy)
 	sub.Serving, sub.Other = len(sub.ServedBy), len(sub.OtherBy)
 	for i, o := range s.orphans {
-		if o.Group == key.Group && o.Subscription == key.Subscription && o.State != coordination.OrphanResolved {
+		if o.Group == key.Group && o.Subscription == key.Subscription && o.State != model.OrphanResolved {
 			sub.Orphan, sub.Claim = &s.orphans[i], o.Claim
 		}
 	}
@@ -303,18 +303,18 @@ func (s *stage) Subscription(key coordination.SubscriptionKey) (service.Subscrip
 		}
 	}
 	if sub.Serving+sub.Other == 0 && sub.Orphan == nil {
-		return sub, coordination.ErrNotFound
+		return sub, model.ErrNotFound
 	}
 	return sub, nil
 }
 
 func (s *stage) Subscriptions(q service.SubscriptionQuery) (service.List[service.Subscription], error) {
 	var l service.List[service.Subscription]
-	names := map[coordination.SubscriptionKey]bool{}
+	names := map[model.SubscriptionKey]bool{}
 	for _, p := range s.peers {
 		for _, name := range p.Subscriptions {
 			if (q.Group == "" || q.Group == p.Group) && strings.Contains(strings.ToLower(name), strings.ToLower(q.Q)) {
-				names[coordination.SubscriptionKey{Group: p.Group, Subscription: name}] = true
+				names[model.SubscriptionKey{Group: p.Group, Subscription: name}] = true
 			}
 		}
 	}

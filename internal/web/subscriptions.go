@@ -7,7 +7,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -61,7 +61,7 @@ func (s *site) subscriptionTable(v view, sum service.Summary) (views.Subscriptio
 			return t, err
 		}
 	}
-	above := map[coordination.SubscriptionKey]bool{}
+	above := map[model.SubscriptionKey]bool{}
 	for i := range urgent {
 		above[subscriptionKey(&urgent[i])] = true
 		t.Urgent = append(t.Urgent, s.subscriptionRow(v, sum, &urgent[i]))
@@ -88,13 +88,13 @@ func (s *site) subscriptionTable(v view, sum service.Summary) (views.Subscriptio
 	return t, nil
 }
 
-func subscriptionKey(sub *service.Subscription) coordination.SubscriptionKey {
-	return coordination.SubscriptionKey{Group: sub.Group, Subscription: sub.Name}
+func subscriptionKey(sub *service.Subscription) model.SubscriptionKey {
+	return model.SubscriptionKey{Group: sub.Group, Subscription: sub.Name}
 }
 
 // urgentSubscriptions are those with an unresolved orphan, those whose orphan was dismissed, and those served twice.
 func (s *site) urgentSubscriptions(v view) ([]service.Subscription, error) {
-	var keys []coordination.SubscriptionKey
+	var keys []model.SubscriptionKey
 	for _, q := range []service.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unserved: true}} {
 		q.Limit, q.Group = urgentShown, v.group
 		orphans, err := s.Service.Orphans(q)
@@ -103,14 +103,14 @@ func (s *site) urgentSubscriptions(v view) ([]service.Subscription, error) {
 		}
 		for i := range orphans.Items {
 			o := &orphans.Items[i]
-			keys = append(keys, coordination.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})
+			keys = append(keys, model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})
 		}
 	}
 	for _, c := range s.Service.Conflicts(v.group, urgentShown) {
-		keys = append(keys, coordination.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
+		keys = append(keys, model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
 	}
 	var list []service.Subscription
-	seen := map[coordination.SubscriptionKey]bool{}
+	seen := map[model.SubscriptionKey]bool{}
 	for _, k := range keys {
 		if seen[k] {
 			continue

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // The names of the address's parameters.
@@ -38,7 +38,7 @@ type view struct {
 	// route is the path below the base path, escaped.
 	route  string
 	group  string
-	status coordination.Status
+	status model.Status
 	q      string
 	cursor string
 	// allOrphans shows resolved ones too.
@@ -59,16 +59,16 @@ type view struct {
 	more url.Values
 }
 
-func statuses() []coordination.Status {
-	return []coordination.Status{
-		coordination.StatusHealthy, coordination.StatusDraining, coordination.StatusStale,
-		coordination.StatusTerminated,
+func statuses() []model.Status {
+	return []model.Status{
+		model.StatusHealthy, model.StatusDraining, model.StatusStale,
+		model.StatusTerminated,
 	}
 }
 
 func parseView(route string, q url.Values) (view, error) {
 	v := view{
-		route: route, group: q.Get(paramGroup), status: coordination.Status(q.Get(paramStatus)),
+		route: route, group: q.Get(paramGroup), status: model.Status(q.Get(paramStatus)),
 		q: q.Get(paramQ), cursor: q.Get(paramCursor), claimsCursor: q.Get(paramClaims), state: q.Get(paramState),
 	}
 	v.narrowing = narrowingOf(q)
@@ -80,20 +80,20 @@ func parseView(route string, q url.Values) (view, error) {
 		case on:
 			return true
 		}
-		wrong = append(wrong, coordination.FieldError{Pointer: "/" + name, Detail: "must be " + off + " or " + on})
+		wrong = append(wrong, model.FieldError{Pointer: "/" + name, Detail: "must be " + off + " or " + on})
 		return false
 	}
 	v.allOrphans = choose(paramOrphans, "open", "all")
 	v.showAll = choose(paramShow, "open", "all")
 	v.localTime = choose(paramTime, "utc", "local")
 	v.paused = choose(paramRefresh, "on", "off")
-	if v.status != "" && !slices.Contains(coordination.Statuses(), v.status) { // old links may ask for "unknown"
-		wrong = append(wrong, coordination.FieldError{
+	if v.status != "" && !slices.Contains(model.Statuses(), v.status) { // old links may ask for "unknown"
+		wrong = append(wrong, model.FieldError{
 			Pointer: "/status", Detail: "must be healthy, draining, stale or terminated",
 		})
 	}
 	if len(wrong) > 0 {
-		return v, &coordination.InvalidError{Fields: wrong}
+		return v, &model.InvalidError{Fields: wrong}
 	}
 	return v, nil
 }
@@ -174,7 +174,7 @@ func (s *site) themeURL(v view, theme string) string {
 func (s *site) peerURL(v view, group, id string) string {
 	q := url.Values{}
 	v.modes(q)
-	if group != coordination.DefaultGroup {
+	if group != model.DefaultGroup {
 		q.Set(paramGroup, group)
 	}
 	if id == "." || id == ".." {

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/web/static"
 )
 
@@ -21,11 +21,11 @@ func TestAFirstPaintWeighsLessThan150KiB(t *testing.T) {
 	s := newStage()
 	for i := range peersPerPage {
 		p := shutdown(peer("a-group-with-a-name", "projection-worker-7d9f4c6b8-x"+decimal(uint64(1000+i)),
-			coordination.StatusDraining, time.Second, "orders.projection.customers", "orders.projection.invoices",
-			"orders.projection.search"), coordination.IntentPreemption, time.Minute, 12)
+			model.StatusDraining, time.Second, "orders.projection.customers", "orders.projection.invoices",
+			"orders.projection.search"), model.IntentPreemption, time.Minute, 12)
 		s.peers = append(s.peers, p)
 	}
-	s.peers = append(s.peers, peer("b", "another", coordination.StatusHealthy, time.Second))
+	s.peers = append(s.peers, peer("b", "another", model.StatusHealthy, time.Second))
 	s.pageSize = peersPerPage
 	o := rollout()
 	for len(s.orphans) < orphansPerPage {

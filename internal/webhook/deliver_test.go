@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -116,8 +116,8 @@ func TestGoneDisablesTheEndpoint(t *testing.T) {
 	id := deliveryID(r.raise(1), hook.ID)
 	d := r.awaitDelivery(id, service.DeliveryDead)
 	assert.Equal(t, service.CauseGone, d.Cause)
-	r.await("webhook.disabled", func() bool { return len(r.events(coordination.EventWebhookDisabled)) == 1 })
-	event := r.events(coordination.EventWebhookDisabled)[0]
+	r.await("webhook.disabled", func() bool { return len(r.events(model.EventWebhookDisabled)) == 1 })
+	event := r.events(model.EventWebhookDisabled)[0]
 	assert.Equal(t, hook.ID, event.Data.WebhookID)
 	assert.Equal(t, rc.URL+"/x", event.Data.URL, "neither credentials nor query")
 	assert.Equal(t, "the receiver answered 410 Gone", event.Data.Reason)
@@ -248,9 +248,9 @@ func TestTestSend(t *testing.T) {
 	d = r.awaitDelivery(d.ID, service.DeliveryDead)
 	assert.Equal(t, 1, d.AttemptCount, "a test is attempted once")
 	assert.True(t, r.webhook(hook.ID).Counts.FailingSince.IsZero(), "a failed test does not count against the endpoint")
-	assert.Empty(t, r.events(coordination.EventWebhookTest), "tests are in no journal")
+	assert.Empty(t, r.events(model.EventWebhookTest), "tests are in no journal")
 	_, err = r.w.Test(t.Context(), "wh_none")
-	require.ErrorIs(t, err, coordination.ErrNotFound)
+	require.ErrorIs(t, err, model.ErrNotFound)
 }
 
 func TestRotatedSecretSignsForTheOverlap(t *testing.T) {
@@ -318,5 +318,5 @@ func TestFailingEndpointIsDisabledWithAnEvent(t *testing.T) {
 	r.raise(1)
 	r.await("the endpoint to be disabled", func() bool { return !r.webhook(hook.ID).Enabled })
 	assert.Contains(t, r.webhook(hook.ID).DisabledReason, "no attempt has succeeded since")
-	r.await("webhook.disabled", func() bool { return len(r.events(coordination.EventWebhookDisabled)) == 1 })
+	r.await("webhook.disabled", func() bool { return len(r.events(model.EventWebhookDisabled)) == 1 })
 }

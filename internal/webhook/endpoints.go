@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -85,7 +85,7 @@ func (e *Webhooks) Create(ctx context.Context, req service.WebhookCreate) (servi
 	}
 	err := e.ledger.Change(ctx, func(d *state.Draft) error {
 		if n := d.Webhooks.Len(); n >= e.opts.MaxWebhooks {
-			return fmt.Errorf("%d webhooks are registered: %w", n, coordination.ErrLimit)
+			return fmt.Errorf("%d webhooks are registered: %w", n, model.ErrLimit)
 		}
 		d.PutWebhook(w)
 		return nil
@@ -103,7 +103,7 @@ func find(s *state.State, id string) (*state.Webhook, error) {
 	if w := s.Webhooks.Get(id); w != nil && !w.Deleted {
 		return w, nil
 	}
-	return nil, coordination.NotFound("webhook", id)
+	return nil, model.NotFound("webhook", id)
 }
 
 // Get reads one endpoint.
@@ -294,11 +294,11 @@ func (e *Webhooks) Test(ctx context.Context, id string) (service.Delivery, error
 			return err
 		}
 		if n := rules.Waiting(&d.State, id); n >= e.opts.QueueLimit+maxQueuedTests {
-			return fmt.Errorf("%d deliveries are pending: %w", n, coordination.ErrLimit)
+			return fmt.Errorf("%d deliveries are pending: %w", n, model.ErrLimit)
 		}
-		event := coordination.Event{
-			ID: newTestEventID(), Type: coordination.EventWebhookTest, Timestamp: d.Now.UTC(),
-			Data: coordination.EventData{Epoch: d.Epoch, WebhookID: id, URL: rules.PublicURL(w.URL)},
+		event := model.Event{
+			ID: newTestEventID(), Type: model.EventWebhookTest, Timestamp: d.Now.UTC(),
+			Data: model.EventData{Epoch: d.Epoch, WebhookID: id, URL: rules.PublicURL(w.URL)},
 		}
 		body, err := json.Marshal(&event)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -44,7 +44,7 @@ func TestPatch(t *testing.T) {
 	assert.Equal(t, []string{"/event_types/0"}, pointers(err))
 	assert.Equal(t, types, r.webhook(hook.ID).EventTypes)
 	_, err = r.w.Patch(t.Context(), "wh_none", service.WebhookPatch{})
-	require.ErrorIs(t, err, coordination.ErrNotFound)
+	require.ErrorIs(t, err, model.ErrNotFound)
 }
 
 func TestDeleteTakesTheLogAlong(t *testing.T) {
@@ -55,11 +55,11 @@ func TestDeleteTakesTheLogAlong(t *testing.T) {
 	id := deliveryID(r.raise(1), hook.ID)
 	rc.next(t)
 	require.NoError(t, r.w.Delete(t.Context(), hook.ID))
-	require.ErrorIs(t, r.w.Delete(t.Context(), hook.ID), coordination.ErrNotFound)
+	require.ErrorIs(t, r.w.Delete(t.Context(), hook.ID), model.ErrNotFound)
 	_, err := r.w.Get(t.Context(), hook.ID)
-	require.ErrorIs(t, err, coordination.ErrNotFound)
+	require.ErrorIs(t, err, model.ErrNotFound)
 	_, err = r.w.Deliveries(t.Context(), hook.ID, service.DeliveriesRequest{})
-	require.ErrorIs(t, err, coordination.ErrNotFound)
+	require.ErrorIs(t, err, model.ErrNotFound)
 	r.await("the deliveries to go", func() bool {
 		_, err := r.w.Delivery(t.Context(), id)
 		return err != nil
@@ -137,9 +137,9 @@ func TestListsArePaged(t *testing.T) {
 
 	for _, bad := range []service.Page{{Limit: -1}, {Limit: 1001}, {Cursor: "%"}, {Cursor: "bnVsbA"}} {
 		_, err := r.w.List(t.Context(), bad)
-		require.ErrorIs(t, err, coordination.ErrInvalid)
+		require.ErrorIs(t, err, model.ErrInvalid)
 		_, err = r.w.Deliveries(t.Context(), hook.ID, service.DeliveriesRequest{Page: bad})
-		require.ErrorIs(t, err, coordination.ErrInvalid)
+		require.ErrorIs(t, err, model.ErrInvalid)
 	}
 	_, err = r.w.Deliveries(t.Context(), hook.ID, service.DeliveriesRequest{Status: "lost"})
 	assert.Equal(t, []string{"/status"}, pointers(err))

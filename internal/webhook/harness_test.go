@@ -16,9 +16,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -161,8 +161,8 @@ func (r *rig) start() {
 	require.NoError(r.t, err)
 	r.c = coordinator.New(coordinator.Options{
 		Store: store, Elector: r.elector,
-		Rules:  rules.Rules{Config: coordination.DefaultConfig(), Sending: r.opts.Sending()},
-		Limits: coordination.DefaultLimits(), Now: r.opts.Now, Logger: r.opts.Logger, Patience: time.Minute,
+		Rules:  rules.Rules{Config: model.DefaultConfig(), Sending: r.opts.Sending()},
+		Limits: model.DefaultLimits(), Now: r.opts.Now, Logger: r.opts.Logger, Patience: time.Minute,
 	})
 	r.w = New(r.c, r.opts)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -207,7 +207,7 @@ func (r *rig) await(what string, holds func() bool) {
 }
 
 // events are those of a type, the newest first.
-func (r *rig) events(t coordination.EventType) (events []coordination.Event) {
+func (r *rig) events(t model.EventType) (events []model.Event) {
 	r.t.Helper()
 	list, err := r.c.Events(service.EventQuery{Types: []string{string(t)}, Page: service.Page{Limit: 1000}})
 	require.NoError(r.t, err)
@@ -218,7 +218,7 @@ func (r *rig) events(t coordination.EventType) (events []coordination.Event) {
 }
 
 // emit has an event emitted, and returns its id.
-func (r *rig) emit(e coordination.Event) string {
+func (r *rig) emit(e model.Event) string {
 	r.t.Helper()
 	require.NoError(r.t, r.c.Change(r.t.Context(), func(d *state.Draft) error {
 		d.Cause = e.Traceparent
@@ -286,13 +286,13 @@ func (r *rig) deliveries(webhookID string) []service.Delivery {
 	return list.Items
 }
 
-func orphanEvent(n int) coordination.Event {
-	return coordination.Event{
+func orphanEvent(n int) model.Event {
+	return model.Event{
 		ID:        fmt.Sprintf("evt_%d", n),
-		Type:      coordination.EventOrphanDetected,
+		Type:      model.EventOrphanDetected,
 		Timestamp: time.Now().UTC(),
-		Data: coordination.EventData{
-			Group: "orders", InstanceID: fmt.Sprintf("worker-%d", n), Epoch: 1, Cause: coordination.StatusStale,
+		Data: model.EventData{
+			Group: "orders", InstanceID: fmt.Sprintf("worker-%d", n), Epoch: 1, Cause: model.StatusStale,
 			Subscriptions: []string{"orders.eu <1>"}, Uncovered: []string{"orders.eu <1>"},
 		},
 	}

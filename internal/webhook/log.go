@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -40,7 +40,7 @@ func findDelivery(s *state.State, id string) (*state.Delivery, error) {
 			}
 		}
 	}
-	return nil, coordination.NotFound("delivery", id)
+	return nil, model.NotFound("delivery", id)
 }
 
 // Delivery reads one delivery.

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -37,106 +37,106 @@ func compileSchema(t *testing.T) *jsonschema.Schema {
 func pointer[T any](v T) *T { return &v }
 
 // exampleEvents has one full event of every type.
-func exampleEvents() []coordination.Event {
+func exampleEvents() []model.Event {
 	at := time.Date(2026, 12, 1, 12, 0, 0, 250_000_000, time.UTC)
-	peer := coordination.EventData{Group: "orders", InstanceID: "worker-7", Epoch: 3, Incarnation: "pod-5f2c"}
-	with := func(base coordination.EventData, change func(*coordination.EventData)) coordination.EventData {
+	peer := model.EventData{Group: "orders", InstanceID: "worker-7", Epoch: 3, Incarnation: "pod-5f2c"}
+	with := func(base model.EventData, change func(*model.EventData)) model.EventData {
 		change(&base)
 		return base
 	}
-	leaving := with(peer, func(d *coordination.EventData) {
-		d.Status, d.PreviousStatus, d.Intent = coordination.StatusDraining, coordination.StatusHealthy,
-			coordination.IntentPreemption
+	leaving := with(peer, func(d *model.EventData) {
+		d.Status, d.PreviousStatus, d.Intent = model.StatusDraining, model.StatusHealthy,
+			model.IntentPreemption
 		d.Deadline, d.LastSeen, d.InFlightCount = pointer(at.Add(30*time.Second)), pointer(at.Add(-2*time.Second)),
 			pointer(int64(4))
 		d.Subscriptions, d.Metadata = []string{"orders.eu", "orders.us"}, json.RawMessage(`{"node":"n-12"}`)
 	})
-	orphan := with(leaving, func(d *coordination.EventData) {
+	orphan := with(leaving, func(d *model.EventData) {
 		d.Status, d.PreviousStatus, d.Incarnation, d.Metadata, d.InFlightCount = "", "", "", nil, nil
-		d.Cause, d.Uncovered = coordination.StatusDraining, []string{"orders.us"}
+		d.Cause, d.Uncovered = model.StatusDraining, []string{"orders.us"}
 		d.CoveredBy, d.OrphanIDs = map[string][]string{"orders.eu": {"worker-2"}}, []string{"orp_1", "orp_2"}
 	})
-	assigned := with(peer, func(d *coordination.EventData) {
+	assigned := with(peer, func(d *model.EventData) {
 		d.Incarnation = ""
 		d.AssignmentID, d.SourceInstanceID, d.Priority, d.Subscriptions = "asg_1", "worker-1", pointer(int64(5)),
 			[]string{"orders.us"}
 	})
-	mass := coordination.EventData{
+	mass := model.EventData{
 		Group: "orders", Epoch: 3, StaleCount: 6, PeerCount: 10, HeldUntil: pointer(at.Add(15 * time.Second)),
 	}
-	status := func(now, before coordination.Status) coordination.EventData {
-		return with(peer, func(d *coordination.EventData) {
+	status := func(now, before model.Status) model.EventData {
+		return with(peer, func(d *model.EventData) {
 			d.Status, d.PreviousStatus, d.LastSeen = now, before, pointer(at)
 		})
 	}
-	data := map[coordination.EventType]coordination.EventData{
-		coordination.EventPeerJoined:     status(coordination.StatusHealthy, ""),
-		coordination.EventPeerDraining:   leaving,
-		coordination.EventPeerTerminated: status(coordination.StatusTerminated, coordination.StatusDraining),
-		coordination.EventPeerStale:      status(coordination.StatusStale, coordination.StatusHealthy),
-		coordination.EventPeerRecovered:  status(coordination.StatusHealthy, coordination.StatusStale),
-		coordination.EventPeerRejoined:   status(coordination.StatusHealthy, coordination.StatusTerminated),
-		coordination.EventPeerRemoved: with(peer, func(d *coordination.EventData) {
-			d.Incarnation, d.PreviousStatus, d.Reason = "", coordination.StatusStale, "retention"
+	data := map[model.EventType]model.EventData{
+		model.EventPeerJoined:     status(model.StatusHealthy, ""),
+		model.EventPeerDraining:   leaving,
+		model.EventPeerTerminated: status(model.StatusTerminated, model.StatusDraining),
+		model.EventPeerStale:      status(model.StatusStale, model.StatusHealthy),
+		model.EventPeerRecovered:  status(model.StatusHealthy, model.StatusStale),
+		model.EventPeerRejoined:   status(model.StatusHealthy, model.StatusTerminated),
+		model.EventPeerRemoved: with(peer, func(d *model.EventData) {
+			d.Incarnation, d.PreviousStatus, d.Reason = "", model.StatusStale, "retention"
 		}),
-		coordination.EventPeerIDConflict: with(peer, func(d *coordination.EventData) {
+		model.EventPeerIDConflict: with(peer, func(d *model.EventData) {
 			d.Incarnations = []string{"pod-5f2c", "pod-9a01"}
 		}),
-		coordination.EventPeerStuck: with(peer, func(d *coordination.EventData) {
-			d.Status, d.InFlightCount, d.Progress, d.ProgressAt = coordination.StatusHealthy, pointer(int64(3)),
+		model.EventPeerStuck: with(peer, func(d *model.EventData) {
+			d.Status, d.InFlightCount, d.Progress, d.ProgressAt = model.StatusHealthy, pointer(int64(3)),
 				pointer(int64(120934)), pointer(at.Add(-5*time.Minute))
 		}),
-		coordination.EventPeerStuckEnded: with(peer, func(d *coordination.EventData) {
-			d.Status, d.InFlightCount, d.Progress = coordination.StatusHealthy, pointer(int64(3)),
+		model.EventPeerStuckEnded: with(peer, func(d *model.EventData) {
+			d.Status, d.InFlightCount, d.Progress = model.StatusHealthy, pointer(int64(3)),
 				pointer(int64(120935))
 		}),
-		coordination.EventPeerFlapping: with(peer, func(d *coordination.EventData) {
-			d.Status, d.Swings = coordination.StatusHealthy, 3
+		model.EventPeerFlapping: with(peer, func(d *model.EventData) {
+			d.Status, d.Swings = model.StatusHealthy, 3
 		}),
-		coordination.EventPeerFlappingEnded: with(peer,
-			func(d *coordination.EventData) { d.Status = coordination.StatusHealthy }),
-		coordination.EventPeerDrainRequested: with(peer, func(d *coordination.EventData) {
-			d.Status, d.Reason = coordination.StatusHealthy, "node pool is replaced"
+		model.EventPeerFlappingEnded: with(peer,
+			func(d *model.EventData) { d.Status = model.StatusHealthy }),
+		model.EventPeerDrainRequested: with(peer, func(d *model.EventData) {
+			d.Status, d.Reason = model.StatusHealthy, "node pool is replaced"
 		}),
-		coordination.EventPeerDrainRequestEnded: with(peer, func(d *coordination.EventData) {
-			d.Status, d.Reason = coordination.StatusHealthy, string(coordination.DirectiveExpired)
+		model.EventPeerDrainRequestEnded: with(peer, func(d *model.EventData) {
+			d.Status, d.Reason = model.StatusHealthy, string(model.DirectiveExpired)
 		}),
 
-		coordination.EventOrphanDetected: orphan,
-		coordination.EventOrphanEscalated: with(orphan,
-			func(d *coordination.EventData) { d.Cause = coordination.StatusTerminated }),
-		coordination.EventOrphanClaimed: with(orphan, func(d *coordination.EventData) {
+		model.EventOrphanDetected: orphan,
+		model.EventOrphanEscalated: with(orphan,
+			func(d *model.EventData) { d.Cause = model.StatusTerminated }),
+		model.EventOrphanClaimed: with(orphan, func(d *model.EventData) {
 			d.Subscriptions, d.Claimant, d.ClaimID, d.FencingToken = []string{"orders.us"}, "worker-3", "clm_1", 42
 		}),
-		coordination.EventOrphanResolved: with(orphan, func(d *coordination.EventData) {
-			d.Claimant, d.Resolution, d.Uncovered = "worker-3", coordination.ResolvedTakenOver, nil
+		model.EventOrphanResolved: with(orphan, func(d *model.EventData) {
+			d.Claimant, d.Resolution, d.Uncovered = "worker-3", model.ResolvedTakenOver, nil
 		}),
 
-		coordination.EventSubscriptionConflict: {
+		model.EventSubscriptionConflict: {
 			Group: "orders", Epoch: 3, Subscription: "orders.eu", Peers: []string{"worker-2", "worker-7"},
 		},
-		coordination.EventSubscriptionConflictResolved: {
+		model.EventSubscriptionConflictResolved: {
 			Group: "orders", Epoch: 3, Subscription: "orders.eu", Peers: []string{"worker-2"},
 		},
 
-		coordination.EventAssignmentCreated:      assigned,
-		coordination.EventAssignmentDelivered:    assigned,
-		coordination.EventAssignmentAcknowledged: assigned,
-		coordination.EventAssignmentExpired:      assigned,
-		coordination.EventGroupMassStaleness:     mass,
-		coordination.EventGroupMassStalenessEnded: with(mass, func(d *coordination.EventData) {
+		model.EventAssignmentCreated:      assigned,
+		model.EventAssignmentDelivered:    assigned,
+		model.EventAssignmentAcknowledged: assigned,
+		model.EventAssignmentExpired:      assigned,
+		model.EventGroupMassStaleness:     mass,
+		model.EventGroupMassStalenessEnded: with(mass, func(d *model.EventData) {
 			d.HeldUntil = nil
 		}),
-		coordination.EventLeaderChanged: {Epoch: 4, Identity: "replica-b", PreviousIdentity: "replica-a"},
-		coordination.EventWebhookDisabled: {
+		model.EventLeaderChanged: {Epoch: 4, Identity: "replica-b", PreviousIdentity: "replica-a"},
+		model.EventWebhookDisabled: {
 			Epoch: 3, WebhookID: "wh_06f1q9", URL: "https://hooks.example.com/coordsvc",
 			Reason: "the receiver answered 410 Gone",
 		},
-		coordination.EventWebhookTest: {Epoch: 3, WebhookID: "wh_06f1q9", URL: "https://hooks.example.com/coordsvc"},
+		model.EventWebhookTest: {Epoch: 3, WebhookID: "wh_06f1q9", URL: "https://hooks.example.com/coordsvc"},
 	}
-	var events []coordination.Event
+	var events []model.Event
 	for _, typ := range slices.Sorted(maps.Keys(data)) {
-		events = append(events, coordination.Event{
+		events = append(events, model.Event{
 			ID: "evt_" + strings.ReplaceAll(string(typ), ".", "_"), Type: typ, Timestamp: at, Data: data[typ],
 		})
 	}
@@ -146,7 +146,7 @@ func exampleEvents() []coordination.Event {
 func TestEveryEventHasASchemaAndAGolden(t *testing.T) {
 	t.Parallel()
 	schema := compileSchema(t)
-	seen := map[coordination.EventType]bool{}
+	seen := map[model.EventType]bool{}
 	for _, e := range exampleEvents() {
 		seen[e.Type] = true
 		body, err := json.MarshalIndent(&e, "", "  ")
@@ -163,7 +163,7 @@ func TestEveryEventHasASchemaAndAGolden(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, schema.Validate(value), "%s", e.Type)
 	}
-	for _, typ := range append(coordination.EventTypes(), coordination.EventWebhookTest) {
+	for _, typ := range append(model.EventTypes(), model.EventWebhookTest) {
 		assert.True(t, seen[typ], "%s has an example", typ)
 	}
 }
@@ -216,14 +216,14 @@ func TestSchemaNamesEveryKeyAndType(t *testing.T) {
 		} `json:"$defs"`
 	}
 	require.NoError(t, json.Unmarshal([]byte(EventSchema()), &doc))
-	assert.ElementsMatch(t, jsonKeys(reflect.TypeFor[coordination.Event]()), slices.Collect(maps.Keys(doc.Properties)))
+	assert.ElementsMatch(t, jsonKeys(reflect.TypeFor[model.Event]()), slices.Collect(maps.Keys(doc.Properties)))
 	data := doc.Defs["data"]
-	assert.ElementsMatch(t, jsonKeys(reflect.TypeFor[coordination.EventData]()),
+	assert.ElementsMatch(t, jsonKeys(reflect.TypeFor[model.EventData]()),
 		slices.Collect(maps.Keys(data.Properties)))
 	for key, p := range data.Properties {
 		assert.NotEmpty(t, p.Description, key)
 	}
-	types := append(coordination.EventTypes(), coordination.EventWebhookTest)
+	types := append(model.EventTypes(), model.EventWebhookTest)
 	assert.Len(t, doc.Defs, len(types)+1)
 	for _, typ := range types {
 		def, ok := doc.Defs[string(typ)]

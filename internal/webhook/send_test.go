@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -69,5 +69,5 @@ func (*overloaded) View() *state.State { return new(state.New()) }
 
 func TestRetryRefusesAnUnknownDeliveryWithoutTheWriter(t *testing.T) {
 	_, err := New(&overloaded{}, Options{}).Retry(t.Context(), "msg_unknown") // its Change would panic
-	assert.ErrorIs(t, err, coordination.ErrNotFound)
+	assert.ErrorIs(t, err, model.ErrNotFound)
 }

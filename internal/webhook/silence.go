@@ -9,7 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -43,7 +43,7 @@ func (e *Webhooks) CreateSilence(ctx context.Context, req service.SilenceCreate)
 	}
 	err := e.ledger.Change(ctx, func(d *state.Draft) error {
 		if n := d.Silences.Len(); n >= maxSilences {
-			return fmt.Errorf("%d silences are kept: %w", n, coordination.ErrLimit)
+			return fmt.Errorf("%d silences are kept: %w", n, model.ErrLimit)
 		}
 		d.PutSilence(begun)
 		return nil
@@ -83,7 +83,7 @@ func (e *Webhooks) Silence(_ context.Context, id string) (service.Silence, error
 	if s := e.ledger.View().Silences.Get(id); s != nil {
 		return shownSilence(s, e.opts.Now()), nil
 	}
-	return service.Silence{}, coordination.NotFound("silence", id)
+	return service.Silence{}, model.NotFound("silence", id)
 }
 
 // EndSilence ends a silence before its time; one that is over stays as it is.
@@ -93,7 +93,7 @@ func (e *Webhooks) EndSilence(ctx context.Context, id string) error {
 		old := d.Silences.Get(id)
 		switch {
 		case old == nil:
-			return coordination.NotFound("silence", id)
+			return model.NotFound("silence", id)
 		case !d.Now.Before(old.End()):
 			return nil
 		}

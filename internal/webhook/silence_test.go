@@ -8,19 +8,19 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // leaves has a worker leave something behind.
 func (r *rig) leaves(id string) {
 	r.t.Helper()
-	_, err := r.c.Heartbeat(r.t.Context(), coordination.Heartbeat{
+	_, err := r.c.Heartbeat(r.t.Context(), model.Heartbeat{
 		Group: "orders", InstanceID: id, Subscriptions: []string{"work-of-" + id},
 	})
 	require.NoError(r.t, err)
-	_, err = r.c.Shutdown(r.t.Context(), coordination.Shutdown{
-		Group: "orders", InstanceID: id, Intent: coordination.IntentGraceful, HasDrainTimeout: true,
+	_, err = r.c.Shutdown(r.t.Context(), model.Shutdown{
+		Group: "orders", InstanceID: id, Intent: model.IntentGraceful, HasDrainTimeout: true,
 		DrainTimeout: time.Hour,
 	})
 	require.NoError(r.t, err)
@@ -45,7 +45,7 @@ func TestASilenceAndWhatItWithholdsSurviveAChangeOfLeader(t *testing.T) {
 		}
 		return ids
 	}())
-	_, err = r.c.Heartbeat(t.Context(), coordination.Heartbeat{
+	_, err = r.c.Heartbeat(t.Context(), model.Heartbeat{
 		Group: "orders", InstanceID: "new", Subscriptions: []string{"work-of-one"},
 	})
 	require.NoError(t, err)
@@ -61,7 +61,7 @@ func TestASilenceAndWhatItWithholdsSurviveAChangeOfLeader(t *testing.T) {
 	require.NoError(t, err)
 	assert.False(t, ended.Active)
 	assert.Equal(t, 3, ended.Silenced)
-	require.ErrorIs(t, r.w.EndSilence(t.Context(), "sil_none"), coordination.ErrNotFound)
+	require.ErrorIs(t, r.w.EndSilence(t.Context(), "sil_none"), model.ErrNotFound)
 }
 
 func TestASilenceEndsAtItsTimeAndTheLogSaysSo(t *testing.T) {

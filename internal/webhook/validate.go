@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const (
@@ -31,17 +31,17 @@ const (
 )
 
 // fields collects what is wrong with a request.
-type fields []coordination.FieldError
+type fields []model.FieldError
 
 func (f *fields) add(pointer, format string, args ...any) {
-	*f = append(*f, coordination.FieldError{Pointer: pointer, Detail: fmt.Sprintf(format, args...)})
+	*f = append(*f, model.FieldError{Pointer: pointer, Detail: fmt.Sprintf(format, args...)})
 }
 
 func (f fields) err() error {
 	if len(f) == 0 {
 		return nil
 	}
-	return &coordination.InvalidError{Fields: f}
+	return &model.InvalidError{Fields: f}
 }
 
 // addresses says which may be called.
@@ -137,7 +137,7 @@ func checkEventTypes(patterns []string, f *fields) []string {
 }
 
 func knownPattern(pattern string) bool {
-	return pattern == "*" || slices.ContainsFunc(coordination.EventTypes(), func(t coordination.EventType) bool {
+	return pattern == "*" || slices.ContainsFunc(model.EventTypes(), func(t model.EventType) bool {
 		if string(t) == pattern {
 			return true
 		}
@@ -215,7 +215,7 @@ func checkHeaders(headers map[string]string, f *fields) map[string]string {
 			list[canonical] = value
 		}
 	}
-	slices.SortFunc(*f, func(a, b coordination.FieldError) int { return strings.Compare(a.Pointer, b.Pointer) })
+	slices.SortFunc(*f, func(a, b model.FieldError) int { return strings.Compare(a.Pointer, b.Pointer) })
 	return list
 }
 

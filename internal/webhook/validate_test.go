@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -27,7 +27,7 @@ func (f fakeResolver) LookupNetIP(_ context.Context, _, host string) ([]netip.Ad
 }
 
 func pointers(err error) []string {
-	var invalid *coordination.InvalidError
+	var invalid *model.InvalidError
 	if !errors.As(err, &invalid) {
 		return nil
 	}
@@ -114,7 +114,7 @@ func TestRegistrationRefusesWhatCannotWork(t *testing.T) {
 		},
 	} {
 		_, err := r.w.Create(t.Context(), c.req)
-		require.ErrorIs(t, err, coordination.ErrInvalid, name)
+		require.ErrorIs(t, err, model.ErrInvalid, name)
 		got := pointers(err)
 		if name == "header twice" {
 			assert.Equal(t, strings.ToLower(c.want[0]), strings.ToLower(got[0]), name)
@@ -161,5 +161,5 @@ func TestRegistrationsAreLimited(t *testing.T) {
 		r.create(service.WebhookCreate{URL: "http://10.0.0.1/"})
 	}
 	_, err := r.w.Create(t.Context(), service.WebhookCreate{URL: "http://10.0.0.1/"})
-	require.ErrorIs(t, err, coordination.ErrLimit)
+	require.ErrorIs(t, err, model.ErrLimit)
 }

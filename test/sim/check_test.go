@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -28,8 +28,8 @@ func countByEvent(events iter.Seq2[string, *state.EntryEvents]) map[string]int {
 	for _, entry := range events {
 		for _, e := range entry.Events {
 			what := string(e.Type) + " " + e.InstanceID
-			if e.Type == coordination.EventLeaderChanged { // once a term
-				var said coordination.Event
+			if e.Type == model.EventLeaderChanged { // once a term
+				var said model.Event
 				_ = json.Unmarshal(e.JSON, &said) // it was read with its record
 				what += strconv.FormatUint(said.Data.Epoch, 10)
 			}
@@ -56,12 +56,12 @@ func (w *world) check() {
 				w.failf("%s is not known", k.hb.InstanceID)
 			}
 		case k.manner == outlives:
-			if k.silent == (p.Status == coordination.StatusHealthy) {
+			if k.silent == (p.Status == model.StatusHealthy) {
 				w.failf("%s outlives its announcement and is %s; silent %t", p.ID, p.Status, k.silent)
 			}
-		case k.leaving && p.Status != coordination.StatusTerminated,
-			!k.leaving && !k.silent && p.Status == coordination.StatusStale,
-			k.silent && p.Status == coordination.StatusHealthy:
+		case k.leaving && p.Status != model.StatusTerminated,
+			!k.leaving && !k.silent && p.Status == model.StatusStale,
+			k.silent && p.Status == model.StatusHealthy:
 			w.failf("%s is %s; leaving %t, silent %t", k.hb.InstanceID, p.Status, k.leaving, k.silent)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -23,7 +23,7 @@ const (
 	manners
 )
 
-func (w *world) leaveInItsManner(k *worker, n *coordination.Shutdown) {
+func (w *world) leaveInItsManner(k *worker, n *model.Shutdown) {
 	switch k.manner {
 	case finishes:
 		if w.chance(50) {
@@ -40,7 +40,7 @@ func (w *world) leaveInItsManner(k *worker, n *coordination.Shutdown) {
 // begin has a worker serve what it claimed.
 func (w *world) begin(i int) {
 	if k := w.workers[i]; k.has.Ready {
-		k.hb.Subscriptions = coordination.FoldDuplicates(append(slices.Clone(k.hb.Subscriptions), k.has.Subscription))
+		k.hb.Subscriptions = model.FoldDuplicates(append(slices.Clone(k.hb.Subscriptions), k.has.Subscription))
 	}
 }
 
@@ -64,7 +64,7 @@ func (w *world) replacePaused() {
 }
 
 // stopLost has a worker stop what an answer names as lost.
-func (w *world) stopLost(k *worker, id string, lost []coordination.Loss) {
+func (w *world) stopLost(k *worker, id string, lost []model.Loss) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, l := range lost {
@@ -81,7 +81,7 @@ func (w *world) checkNothingRunsTwice(s *state.State) {
 		by := slices.DeleteFunc(slices.Collect(s.Peers.ServedBy("g", c.Subscription)), func(name string) bool {
 			return !slices.Contains(s.Peers.Get(name).Reported, c.Subscription) // it is stopping already
 		})
-		if c.State == coordination.ClaimDone && len(by) > 1 && slices.Contains(by, state.Name("g", c.Holder)) {
+		if c.State == model.ClaimDone && len(by) > 1 && slices.Contains(by, state.Name("g", c.Holder)) {
 			w.failf("%s took %s over, and %q serve it", c.Holder, c.Subscription, by)
 		}
 	}
@@ -101,7 +101,7 @@ func accounted(s *state.State) map[string]bool {
 			subs[drop.Subscription] = true
 		}
 	}
-	for _, c := range s.Claims.Newest("", coordination.ClaimActive).From("") {
+	for _, c := range s.Claims.Newest("", model.ClaimActive).From("") {
 		subs[c.Subscription] = subs[c.Subscription] || s.Peers.Get(state.Name("g", c.Holder)) != nil
 	}
 	return subs
@@ -120,7 +120,7 @@ func (w *world) checkEntry(before, after *state.State) {
 			w.failf("%s has finished, and others must wait for it", p.ID)
 		}
 	}
-	for _, c := range after.Claims.Newest("", coordination.ClaimActive).From("") {
+	for _, c := range after.Claims.Newest("", model.ClaimActive).From("") {
 		old, waits := before.Claims.Get(c.Name()), false
 		for name, p := range after.Peers.All() {
 			if c.Ready && (old == nil || !old.Ready) && stopping(p, c) && stopping(before.Peers.Get(name), c) {

@@ -19,8 +19,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -107,7 +107,7 @@ func run(t *testing.T, seed uint64) uint64 {
 	for i := range 6 {
 		w.workers = append(w.workers,
 			&worker{
-				hb: coordination.Heartbeat{Group: "g", HasSubscriptions: true, HasInFlight: true, InFlightCount: 1},
+				hb: model.Heartbeat{Group: "g", HasSubscriptions: true, HasInFlight: true, InFlightCount: 1},
 			})
 		w.restart(i)
 	}
@@ -126,10 +126,10 @@ func run(t *testing.T, seed uint64) uint64 {
 // start runs a replica. Its elector keeps the promise of a trust window: it stops believing before another can lead.
 func (w *world) start() *replica {
 	r := &replica{}
-	config := coordination.DefaultConfig()
+	config := model.DefaultConfig()
 	config.Default.HeartbeatTimeout = timeout
 	r.Coordinator = coordinator.New(coordinator.Options{
-		Store: w.store, Elector: &seat{w: w, r: r}, Limits: coordination.DefaultLimits(),
+		Store: w.store, Elector: &seat{w: w, r: r}, Limits: model.DefaultLimits(),
 		Rules: rules.Rules{Config: config, Sending: w.sending(r).Sending()},
 	})
 	r.hooks = webhook.New(r, w.sending(r))

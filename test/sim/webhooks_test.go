@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -104,7 +104,7 @@ func (w *world) checkReceived() {
 	}
 	for place, entry := range w.store.ever.Events.All() {
 		for _, event := range entry.Events {
-			var e coordination.Event
+			var e model.Event
 			if err := json.Unmarshal(event.JSON, &e); err != nil {
 				w.failf("%v", err)
 			}

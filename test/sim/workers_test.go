@@ -9,14 +9,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordination"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 type worker struct {
 	asks    *replica
-	hb      coordination.Heartbeat
+	hb      model.Heartbeat
 	life    int
 	wants   int // the subscription that it claims
 	has     service.Claim
@@ -28,7 +28,7 @@ type worker struct {
 	// ended: the process has stopped for good.
 	ended bool
 	// sent is its newest heartbeat; unanswered counts those that are under way.
-	sent       coordination.Heartbeat
+	sent       model.Heartbeat
 	unanswered atomic.Int64
 }
 
@@ -86,8 +86,8 @@ func (w *world) leave(i int) {
 	if k.announced.IsZero() {
 		k.announced = time.Now()
 	}
-	n := coordination.Shutdown{
-		ReceivedAt: k.announced, Group: "g", InstanceID: id, Intent: coordination.IntentGraceful, HasDrainTimeout: true,
+	n := model.Shutdown{
+		ReceivedAt: k.announced, Group: "g", InstanceID: id, Intent: model.IntentGraceful, HasDrainTimeout: true,
 		DrainTimeout: time.Second, Incarnation: k.hb.Incarnation,
 	}
 	w.leaveInItsManner(k, &n)
@@ -123,7 +123,7 @@ func (w *world) claim(i int) {
 	if w.chance(30) {
 		k.wants = w.rnd.IntN(5) // else it asks again for what it may have
 	}
-	on := coordination.SubscriptionKey{Group: "g", Subscription: fmt.Sprintf("sub-%d", k.wants)}
+	on := model.SubscriptionKey{Group: "g", Subscription: fmt.Sprintf("sub-%d", k.wants)}
 	w.ask(k, func(ctx context.Context, r *replica) error {
 		c, _, err := r.Claim(ctx, service.ClaimRequest{Group: on.Group, Subscription: on.Subscription, InstanceID: id})
 		w.logf("%s claims %s: %d %v", id, on.Subscription, c.FencingToken, err)

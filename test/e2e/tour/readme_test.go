@@ -27,7 +27,7 @@ git init -q -b main "$REPO"
 git -C `+root+` --git-dir "$REPO/.git" --work-tree . add -A
 git -C "$REPO" -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm snapshot
 cd "$dir"
-export COORDSVC_LISTEN=127.0.0.1:0 COORDSVC_LOG_FORMAT=text
+export COORDSVC_LISTEN=127.0.0.1:0 COORDSVC_LOG_FORMAT=text COORDSVC_HEARTBEAT_TIMEOUT=3s
 (`+steps[0]+`) >run.log 2>&1 &
 await ' listen=127' run.log
 COORDSVC_LISTEN=$(grep -o ' listen=[0-9.:]*' run.log | head -1 | cut -d= -f2)
@@ -39,7 +39,7 @@ await 'takes over invoices ' demo.log
 cat ../demo.log
 `)
 	inOrder(t, out, []string{
-		`"status": "healthy"`, `"instance_id":"worker-1"`, "joining the service", "heartbeat timeout 15s",
+		`"status": "healthy"`, `"instance_id":"worker-1"`, "joining the service", "heartbeat timeout 3s",
 		"takes over invoices ",
 	})
 }

@@ -1,4 +1,4 @@
-package coordination
+package model
 
 // DecodeHeartbeat reads a heartbeat in the original protocol's to_dict form, with this service's additive keys
 // (group, incarnation, labels, progress, pending). It judges form and type only; Limits.CheckHeartbeat judges ranges.
