@@ -117,7 +117,7 @@ func TestTopicOfRecognisesMessagesWithoutTheirRoutingKeys(t *testing.T) {
 			for _, body := range [][]byte{
 				beat("an application's event"), []byte("{"), leaving("w"),
 				bytes.Replace(beat("w"), []byte("{"), []byte(`{"subscriptions":[],`), 1),
-				model.EncodeAssignment(fullAssignment()),
+				EncodeAssignment(fullAssignment()),
 			} {
 				w.publish(name, way.key, fmt.Appendf(nil, way.envelope, body))
 			}

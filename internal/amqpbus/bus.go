@@ -75,7 +75,7 @@ func (b *Bus) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 	}
 	ctx, span := b.sending(ctx, model.TopicHeartbeat)
 	defer span.End()
-	m := b.message(ctx, model.EncodeHeartbeat(hb))
+	m := b.message(ctx, EncodeHeartbeat(hb))
 	m.Expiration = strconv.FormatInt(b.options.HeartbeatTimeout.Milliseconds(), 10)
 	select {
 	case b.beats <- &m:
@@ -86,7 +86,7 @@ func (b *Bus) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 
 // PublishShutdown implements service.Bus; nil means that the broker has it.
 func (b *Bus) PublishShutdown(ctx context.Context, n model.Shutdown) error {
-	if err := b.publish(ctx, model.TopicShutdown, model.EncodeShutdown(n)); err != nil {
+	if err := b.publish(ctx, model.TopicShutdown, EncodeShutdown(n)); err != nil {
 		return fmt.Errorf("publish shutdown of %q: %w", n.InstanceID, err)
 	}
 	return nil
@@ -94,7 +94,7 @@ func (b *Bus) PublishShutdown(ctx context.Context, n model.Shutdown) error {
 
 // PublishAssignment implements service.Bus; nil means that the broker has it.
 func (b *Bus) PublishAssignment(ctx context.Context, a model.Assignment) error {
-	if err := b.publish(ctx, model.TopicWorkAssignment, model.EncodeAssignment(a)); err != nil {
+	if err := b.publish(ctx, model.TopicWorkAssignment, EncodeAssignment(a)); err != nil {
 		return fmt.Errorf("publish assignment to %q: %w", a.TargetInstanceID, err)
 	}
 	return nil

@@ -30,7 +30,7 @@ func TestAnExchangeOfAnotherTypeIsUsedAsItIs(t *testing.T) {
 			}
 			w.publish(name, "orders.created", []byte("an event of the domain"))
 			w.publish(name, model.TopicHeartbeat, beat("worker"))
-			w.publish(name, model.TopicWorkAssignment, model.EncodeAssignment(fullAssignment()))
+			w.publish(name, model.TopicWorkAssignment, EncodeAssignment(fullAssignment()))
 			w.publish(name, model.TopicShutdown, leaving("worker"))
 			for _, each := range []*replica{r, other} {
 				await(t, "the heartbeat", each.heartbeats)

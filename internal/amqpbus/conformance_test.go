@@ -143,7 +143,7 @@ func TestBusConformance(t *testing.T) {
 			Restore: func(*testing.T) { proxy.Restore() },
 			Announce: func(t *testing.T, n model.Shutdown) {
 				t.Helper()
-				announcer.publish(exchange, model.TopicShutdown, model.EncodeShutdown(n))
+				announcer.publish(exchange, model.TopicShutdown, EncodeShutdown(n))
 			},
 			Within: 10 * time.Second,
 		}

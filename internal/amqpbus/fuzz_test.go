@@ -54,11 +54,11 @@ func checkEncoded(t *testing.T, topic string, m incoming, group string) {
 	var body []byte
 	switch {
 	case m.heartbeat != nil:
-		body = model.EncodeHeartbeat(*m.heartbeat)
+		body = EncodeHeartbeat(*m.heartbeat)
 	case m.shutdown != nil:
-		body = model.EncodeShutdown(*m.shutdown)
+		body = EncodeShutdown(*m.shutdown)
 	default:
-		body = model.EncodeAssignment(*m.assignment)
+		body = EncodeAssignment(*m.assignment)
 	}
 	again, err := decode(topic, body, model.DefaultGroup)
 	if err != nil || again.group() != m.group() {

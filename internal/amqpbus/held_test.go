@@ -99,7 +99,7 @@ func TestMessagesOfABoundExchangeBelongToItsGroup(t *testing.T) {
 		if got := await(t, "a shutdown", r.shutdowns); got.InstanceID != "worker" || got.Group != "orders" {
 			t.Errorf("committed %+v", got)
 		}
-		w.publish(events, model.TopicWorkAssignment, form(model.EncodeAssignment(fullAssignment())))
+		w.publish(events, model.TopicWorkAssignment, form(EncodeAssignment(fullAssignment())))
 		if got := await(t, "an assignment", r.assignments); got.TargetInstanceID != "worker-2" ||
 			got.Group != "orders" {
 			t.Errorf("heard %+v", got)

@@ -113,15 +113,15 @@ func decode(topic string, body []byte, group string) (incoming, error) {
 	switch topic {
 	case model.TopicHeartbeat:
 		var hb model.Heartbeat
-		hb, err = model.DecodeHeartbeat(body)
+		hb, err = DecodeHeartbeat(body)
 		m.heartbeat, named = &hb, &hb.Group
 	case model.TopicShutdown:
 		var n model.Shutdown
-		n, err = model.DecodeShutdown(body)
+		n, err = DecodeShutdown(body)
 		m.shutdown, named = &n, &n.Group
 	case model.TopicWorkAssignment:
 		var a model.Assignment
-		a, err = model.DecodeAssignment(body)
+		a, err = DecodeAssignment(body)
 		m.assignment, named = &a, &a.Group
 	default:
 		return incoming{}, fmt.Errorf("%q: %w", topic, errUnknownTopic)

@@ -85,8 +85,8 @@ func TestPublishedMessagesKeepTheirForm(t *testing.T) {
 	b.PublishHeartbeat(t.Context(), fullHeartbeat())
 	for name, m := range map[string]amqp.Publishing{
 		"heartbeat":       *<-b.beats,
-		"shutdown":        b.lasting(ctx, model.EncodeShutdown(fullShutdown())),
-		"work_assignment": b.lasting(ctx, model.EncodeAssignment(fullAssignment())),
+		"shutdown":        b.lasting(ctx, EncodeShutdown(fullShutdown())),
+		"work_assignment": b.lasting(ctx, EncodeAssignment(fullAssignment())),
 	} {
 		t.Run(name, func(t *testing.T) { golden(t, name, m) })
 	}

@@ -53,11 +53,11 @@ func TestTheOriginalsMessagesAreUnderstood(t *testing.T) {
 		var body []byte
 		switch sent.Type {
 		case "heartbeat":
-			body = model.EncodeHeartbeat(await(t, "a heartbeat", r.heartbeats))
+			body = EncodeHeartbeat(await(t, "a heartbeat", r.heartbeats))
 		case "shutdown":
-			body = model.EncodeShutdown(await(t, "a shutdown", r.shutdowns))
+			body = EncodeShutdown(await(t, "a shutdown", r.shutdowns))
 		default:
-			body = model.EncodeAssignment(await(t, "an assignment", r.assignments))
+			body = EncodeAssignment(await(t, "an assignment", r.assignments))
 		}
 		var got map[string]any
 		if err := json.Unmarshal(body, &got); err != nil {
@@ -143,19 +143,19 @@ func TestTheOriginalReadsWhatReplicasPublish(t *testing.T) {
 	var want []typed
 	for _, hb := range heartbeats {
 		r.PublishHeartbeat(t.Context(), hb)
-		want = append(want, parsed(t, "heartbeat", model.EncodeHeartbeat(hb)))
+		want = append(want, parsed(t, "heartbeat", EncodeHeartbeat(hb)))
 	}
 	for _, n := range shutdowns {
 		if err := r.PublishShutdown(t.Context(), n); err != nil {
 			t.Fatal(err)
 		}
-		want = append(want, parsed(t, "shutdown", model.EncodeShutdown(n)))
+		want = append(want, parsed(t, "shutdown", EncodeShutdown(n)))
 	}
 	for _, a := range assignments {
 		if err := r.PublishAssignment(t.Context(), a); err != nil {
 			t.Fatal(err)
 		}
-		want = append(want, parsed(t, "work_assignment", model.EncodeAssignment(a)))
+		want = append(want, parsed(t, "work_assignment", EncodeAssignment(a)))
 	}
 	for range want {
 		got := await(t, "what the original read", answers)

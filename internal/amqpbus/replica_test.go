@@ -164,7 +164,7 @@ func beat(id string) []byte {
 // leaving is a worker's shutdown notification.
 func leaving(id string) []byte {
 	now := time.Now()
-	return model.EncodeShutdown(model.Shutdown{
+	return EncodeShutdown(model.Shutdown{
 		Group: model.DefaultGroup, InstanceID: id, Intent: model.IntentGraceful, InitiatedAt: now,
 		ExpectedCompletionAt: now.Add(30 * time.Second),
 	})

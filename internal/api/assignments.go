@@ -6,6 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // CreateAssignment implements apigen.StrictServerInterface.
@@ -16,16 +17,16 @@ func (h *handlers) CreateAssignment(
 	if b.Subscriptions == nil {
 		return nil, invalid("/subscriptions", "is required")
 	}
-	var wrong wrongFields
+	var wrong wire.Fields
 	message := model.Assignment{
-		Group:            wrong.group(b.Group),
+		Group:            wrong.Group(b.Group),
 		TargetInstanceID: b.TargetInstanceID,
 		Subscriptions:    b.Subscriptions,
-		SourceInstanceID: value(b.SourceInstanceID),
-		AssignedAt:       wrong.time("/assigned_at", b.AssignedAt),
-		Priority:         value(b.Priority),
+		SourceInstanceID: wire.Value(b.SourceInstanceID),
+		AssignedAt:       wrong.Time("/assigned_at", b.AssignedAt),
+		Priority:         wire.Value(b.Priority),
 	}
-	if err := wrong.err(); err != nil {
+	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
 	made, err := h.service.Assign(ctx, message)
@@ -56,7 +57,7 @@ func (h *handlers) ListAssignments(
 		return nil, err
 	}
 	list, err := h.service.Assignments(service.AssignmentQuery{
-		Page: at, Group: value(p.Group), TargetInstanceID: value(p.TargetInstanceID), State: states,
+		Page: at, Group: wire.Value(p.Group), TargetInstanceID: wire.Value(p.TargetInstanceID), State: states,
 	})
 	if err != nil {
 		return nil, err

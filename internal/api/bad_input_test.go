@@ -271,7 +271,7 @@ func badInputs() map[string]badInput {
 			heartbeats, `{"instance_id":"a","subscriptions":["` + raw + `"]}`, 400, "/subscriptions/0",
 		}
 		tests["hostile metadata: "+name] = badInput{
-			shutdowns, `{"instance_id":"a","intent":"graceful","metadata":{"x":"` + raw + `"}}`, 400, "/metadata",
+			shutdowns, `{"instance_id":"a","intent":"graceful","metadata":{"x":"` + raw + `"}}`, 400, "/metadata/x",
 		}
 	}
 	return tests

@@ -13,21 +13,20 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 const benchBody = `{"instance_id":"worker-0001","group":"orders","timestamp":"2026-07-27T12:00:00.123456+00:00",` +
 	`"subscriptions":["order-projection","inventory-sync","billing-export"],"in_flight_count":5,"is_leader":false,` +
 	`"load_factor":0.75}`
 
-// BenchmarkDecodeHeartbeat compares this package's reader with encoding/json on one body.
+// BenchmarkDecodeHeartbeat compares package wire with encoding/json on one body.
 func BenchmarkDecodeHeartbeat(b *testing.B) {
 	data := []byte(benchBody)
 	b.Run("ours", func(b *testing.B) {
 		b.ReportAllocs()
-		var r reader
 		for b.Loop() {
-			var hb model.Heartbeat
-			if err := r.decodeHeartbeat(data, &hb); err != nil {
+			if _, err := wire.DecodeHeartbeat(data); err != nil {
 				b.Fatal(err)
 			}
 		}

@@ -10,6 +10,9 @@ import (
 	"sync"
 
 	"github.com/labstack/echo/v4"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // keptBuffer is the largest body buffer that is kept for the next request.
@@ -22,10 +25,7 @@ type bodies struct {
 }
 
 // bodyBuffer is what one request needs to read its body; nothing decoded may point into it.
-type bodyBuffer struct {
-	data   []byte
-	reader reader
-}
+type bodyBuffer struct{ data []byte }
 
 func newBodies(limit, batchLimit int64) *bodies {
 	return &bodies{
@@ -47,7 +47,6 @@ func (b *bodies) put(buf *bodyBuffer) {
 		return
 	}
 	buf.data = buf.data[:0]
-	buf.reader = reader{keys: buf.reader.keys[:0]}
 	b.buffers.Put(buf)
 }
 
@@ -60,9 +59,12 @@ func (b *bodies) Bind(into any, c echo.Context) error {
 		return err
 	}
 	if len(buf.data) == 0 {
-		return fmt.Errorf("%w: %w", &brokenError{detail: "the body is empty; send a JSON object"}, io.EOF)
+		return fmt.Errorf("%w: %w", wire.Malformed("", "the body is empty; send a JSON object"), io.EOF)
 	}
-	return buf.reader.decode(buf.data, into)
+	if term, is := into.(*apigen.TermRequest); is {
+		term.Epoch = -1 // a missing epoch must not read as 0, which releases any term
+	}
+	return wire.Unmarshal(buf.data, into)
 }
 
 // read takes the whole body, at most limit bytes of it, into buf.
@@ -103,7 +105,7 @@ func (b *bodies) read(w http.ResponseWriter, r *http.Request, limit int64, buf *
 		if errors.As(err, &tooLarge) {
 			return tooLarge
 		}
-		return &brokenError{detail: "the body could not be read to its end"}
+		return wire.Malformed("", "the body could not be read to its end")
 	}
 }
 

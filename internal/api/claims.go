@@ -8,18 +8,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // CreateClaim implements apigen.StrictServerInterface.
 func (h *handlers) CreateClaim(
 	ctx context.Context, request apigen.CreateClaimRequestObject,
 ) (apigen.CreateClaimResponseObject, error) {
-	var wrong wrongFields
+	var wrong wire.Fields
 	asked := service.ClaimRequest{
-		Group: wrong.group(request.Body.Group), Subscription: request.Body.Subscription,
+		Group: wrong.Group(request.Body.Group), Subscription: request.Body.Subscription,
 		InstanceID: request.Body.InstanceID,
 	}
-	if err := wrong.err(); err != nil {
+	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
 	c, created, err := h.service.Claim(ctx, asked)
@@ -60,8 +61,9 @@ func (h *handlers) ListClaims(
 		read = func(q service.ClaimQuery) (service.List[service.Claim], error) { return h.service.AwaitClaims(ctx, q) }
 	}
 	list, err := read(service.ClaimQuery{
-		Page: at, Group: value(p.Group), InstanceID: value(p.InstanceID), Subscription: value(p.Subscription),
-		State: states,
+		Page: at, Group: wire.Value(p.Group), InstanceID: wire.Value(p.InstanceID),
+		Subscription: wire.Value(p.Subscription),
+		State:        states,
 	})
 	if err != nil {
 		return nil, err

@@ -18,6 +18,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 func TestEveryRouteIsInTheContractAndTheOtherWayRound(t *testing.T) {
@@ -188,7 +189,7 @@ func tourTakeover(h *harness) (orphanID, claimID string) {
 	var c apigen.Claim
 	r.decode(t, &c)
 	assert.Equal(t, "/v1/claims/"+c.ID, r.header.Get("Location"))
-	assert.Equal(t, orphanID, value(c.OrphanID))
+	assert.Equal(t, orphanID, wire.Value(c.OrphanID))
 	var again apigen.Claim
 	h.want(200, "POST", "/v1/claims",
 		`{"group":"orders","subscription":"order-projection","instance_id":"worker-1"}`).decode(t, &again)

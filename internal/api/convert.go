@@ -12,6 +12,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // shown is a time as answers have it: UTC, to the microsecond.
@@ -87,58 +88,11 @@ func object(raw []byte) json.RawMessage {
 	return raw
 }
 
-// value is what p points to, or the zero value.
-func value[T any](p *T) T {
-	if p == nil {
-		var zero T
-		return zero
-	}
-	return *p
-}
-
-// wrongFields collects what the entrance itself must judge, because nobody behind it could: the text of timestamps, and
-// a group that is named but empty. All that is wrong is reported together.
-type wrongFields []model.FieldError
-
-func (w *wrongFields) add(pointer, detail string) {
-	*w = append(*w, model.FieldError{Pointer: pointer, Detail: detail})
-}
-
-func (w wrongFields) err() error {
-	if len(w) == 0 {
-		return nil
-	}
-	return &model.InvalidError{Fields: w}
-}
-
-// time reads an optional timestamp; the zero time when it is absent.
-func (w *wrongFields) time(pointer string, text *string) time.Time {
-	if text == nil {
-		return time.Time{}
-	}
-	t, err := model.ParseTimestamp(*text)
-	if err != nil {
-		w.add(pointer, err.Error())
-	}
-	return t
-}
-
-// group is the group that a request names, or the default one.
-func (w *wrongFields) group(name *string) string {
-	switch {
-	case name == nil:
-		return model.DefaultGroup
-	case *name == "":
-		w.add("/group", "is empty; name a group or leave it out")
-	}
-	return *name
-}
-
 // peerKey is the peer that a path names.
 func peerKey(id string, group *string) (model.PeerKey, error) {
-	var wrong wrongFields
-	key := model.PeerKey{Group: wrong.group(group), InstanceID: id}
-	return key, wrong.err()
+	var wrong wire.Fields
+	key := model.PeerKey{Group: wrong.Group(group), InstanceID: id}
+	return key, wrong.Err()
 }
 
 // page is what a list was asked for. The service treats 0 as the default, which an explicit 0 is not.
@@ -146,13 +100,13 @@ func page(limit *int, cursor *string) (service.Page, error) {
 	if limit != nil && *limit == 0 {
 		return service.Page{}, invalid("/limit", "is 0; it must be from 1 to 1000")
 	}
-	return service.Page{Limit: value(limit), Cursor: value(cursor)}, nil
+	return service.Page{Limit: wire.Value(limit), Cursor: wire.Value(cursor)}, nil
 }
 
 // known refuses values of an enumerated filter that are not among all: they would find nothing, and nobody sees why.
 func known[To, From ~string](pointer string, values *[]From, all ...From) ([]To, error) {
-	out := make([]To, 0, len(value(values)))
-	for _, v := range value(values) {
+	out := make([]To, 0, len(wire.Value(values)))
+	for _, v := range wire.Value(values) {
 		if !slices.Contains(all, v) {
 			return nil, invalid(pointer, fmt.Sprintf("%q is none of %s", string(v), join(all)))
 		}

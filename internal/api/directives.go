@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // CreateDirective implements apigen.StrictServerInterface.
@@ -20,7 +21,7 @@ func (h *handlers) CreateDirective(
 	if !request.Body.Type.Valid() {
 		return nil, invalid("/type", "must be drain")
 	}
-	made, created, err := h.service.RequestDrain(ctx, key, value(request.Body.Reason))
+	made, created, err := h.service.RequestDrain(ctx, key, wire.Value(request.Body.Reason))
 	if err != nil {
 		return nil, err
 	}

@@ -2,8 +2,7 @@
 // they answer into the JSON that openapi.yaml promises. Types, routes and the strict server's interface are generated
 // from openapi.yaml into apigen; here are one file of thin handlers a resource, and what all of them share:
 //
-//   - reader.go, decode.go: a JSON reader of our own, which refuses what encoding/json lets pass (repeated keys, other
-//     spellings of a key, deep nesting, unpaired surrogates) and names the wrong field by JSON pointer
+//   - body.go: request bodies, which package wire decodes
 //   - problem.go, errors.go: the one table from error sentinels to application/problem+json
 //   - handler.go: what stands around every request: panics, cross-site requests, security headers, HEAD
 //   - stream.go: events as text/event-stream
@@ -13,7 +12,7 @@
 // # Invariants
 //
 // Every route that is served stands in openapi.yaml and the other way round; every answer fits its schema (tests hold
-// both). Ranges of values are judged by coordination alone; here only form and type are. A request that is refused with
+// both). Ranges of values are judged by model alone; here only form and type are. A request that is refused with
 // 4xx has changed nothing. An id in a path is unescaped exactly once.
 //
 // POST /v1/heartbeats has a handler of its own that goes around the router and the strict server, because it is called

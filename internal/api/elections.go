@@ -6,6 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // AcquireElection implements apigen.StrictServerInterface.
@@ -60,7 +61,7 @@ func (h *handlers) ReleaseElection(
 func (h *handlers) GetElection(
 	ctx context.Context, request apigen.GetElectionRequestObject,
 ) (apigen.GetElectionResponseObject, error) {
-	k := model.ElectionKey{Group: value(request.Params.Group), Name: request.Name}
+	k := model.ElectionKey{Group: wire.Value(request.Params.Group), Name: request.Name}
 	if request.Params.Wait == nil {
 		e, err := h.service.Election(k)
 		if err != nil {
@@ -68,7 +69,7 @@ func (h *handlers) GetElection(
 		}
 		return apigen.GetElection200JSONResponse(election(e)), nil
 	}
-	e, err := h.service.AwaitElection(ctx, k, value(request.Params.Version))
+	e, err := h.service.AwaitElection(ctx, k, wire.Value(request.Params.Version))
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +93,7 @@ func (h *handlers) ListElections(
 		return nil, err
 	}
 	list, err := h.service.Elections(service.ElectionQuery{
-		Page: at, Group: value(p.Group), Identity: value(p.Identity), State: states,
+		Page: at, Group: wire.Value(p.Group), Identity: wire.Value(p.Identity), State: states,
 	})
 	if err != nil {
 		return nil, err
@@ -104,12 +105,12 @@ func (h *handlers) ListElections(
 
 // candidate reads who calls, and about which election. A group in the query wins over one in the body.
 func candidate(inQuery, inBody *string, name, identity string) (service.Term, error) {
-	t := service.Term{Group: value(inQuery), Name: name, Identity: identity}
-	var wrong wrongFields
+	t := service.Term{Group: wire.Value(inQuery), Name: name, Identity: identity}
+	var wrong wire.Fields
 	if t.Group == "" && inBody != nil {
-		t.Group, t.GroupInBody = wrong.group(inBody), true
+		t.Group, t.GroupInBody = wrong.Group(inBody), true
 	}
-	return t, wrong.err()
+	return t, wrong.Err()
 }
 
 // term is what a holder says that it holds.

@@ -7,12 +7,13 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // events answers GET /v1/events: a page, or the stream for those who accept nothing but that.
 func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListEventsParams) error {
 	query := service.EventQuery{
-		Types: value(params.Type), Group: value(params.Group), InstanceID: value(params.InstanceID),
+		Types: wire.Value(params.Type), Group: wire.Value(params.Group), InstanceID: wire.Value(params.InstanceID),
 	}
 	if wantsStream(r.Header.Values("Accept")) {
 		after, err := resumePosition(params)
@@ -66,10 +67,10 @@ func wantsStream(accept []string) bool {
 
 // resumePosition is where the client left off, nil when it starts anew.
 func resumePosition(params apigen.ListEventsParams) (*service.Position, error) {
-	if id := value(params.LastEventIDHeader); id != "" {
+	if id := wire.Value(params.LastEventIDHeader); id != "" {
 		return parsePosition("/Last-Event-ID", id)
 	}
-	if id := value(params.LastEventID); id != "" {
+	if id := wire.Value(params.LastEventID); id != "" {
 		return parsePosition("/last_event_id", id)
 	}
 	return nil, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // serveHeartbeat answers POST /v1/heartbeats without router and strict server.
@@ -31,8 +32,8 @@ func (a *API) heartbeat(w http.ResponseWriter, r *http.Request) error {
 	if err := a.bodies.read(w, r, a.bodies.limit, buf); err != nil {
 		return err
 	}
-	var hb model.Heartbeat
-	if err := buf.reader.decodeHeartbeat(buf.data, &hb); err != nil {
+	hb, err := wire.DecodeHeartbeat(buf.data)
+	if err != nil {
 		return err
 	}
 	if err := a.mayBeat(r, hb.Group, hb.InstanceID); err != nil {
@@ -63,7 +64,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 	if err := a.may(r, opBatch, apigen.PostHeartbeatBatchRequestObject{}); err != nil {
 		return err
 	}
-	items, err := buf.reader.decodeBatch(buf.data, a.opts.MaxBatch)
+	items, err := decodeBatch(buf.data, a.opts.MaxBatch)
 	if err != nil {
 		return err
 	}
@@ -102,19 +103,14 @@ func (a *API) applyBatch(r *http.Request, items []batchItem) []error {
 	return fates
 }
 
-// inBatch moves an error's pointers to where the heartbeat stands in the batch.
+// inBatch moves an error's pointers to the heartbeat's place in the batch.
 func inBatch(index int, err error) error {
-	var wrong *model.InvalidError
-	if !errors.As(err, &wrong) {
-		return err
-	}
-	moved := &model.InvalidError{Fields: make([]model.FieldError, len(wrong.Fields))}
-	for i, f := range wrong.Fields {
-		moved.Fields[i] = model.FieldError{
-			Pointer: "/heartbeats/" + strconv.Itoa(index) + f.Pointer, Detail: f.Detail,
+	if wrong, is := errors.AsType[*model.InvalidError](err); is {
+		for i := range wrong.Fields {
+			wrong.Fields[i].Pointer = "/heartbeats/" + strconv.Itoa(index) + wrong.Fields[i].Pointer
 		}
 	}
-	return moved
+	return err
 }
 
 // appendHeartbeatReply is json.Marshal(heartbeatReply(reply)), several times as fast for the usual reply, which

@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // leastWindow is what is left where a notice comes late.
@@ -58,21 +59,21 @@ func (h *handlers) PostNodeTermination(
 	ctx context.Context, request apigen.PostNodeTerminationRequestObject,
 ) (apigen.PostNodeTerminationResponseObject, error) {
 	b := request.Body
-	var wrong wrongFields
+	var wrong wire.Fields
 	event, known := nodeEventOf(b.Kind)
 	if !known {
-		wrong.add("/kind",
+		wrong.Add("/kind",
 			"must be one of SPOT_ITN, SQS_TERMINATE, STATE_CHANGE, SCHEDULED_EVENT, ASG_LIFECYCLE and REBALANCE_RECOMMENDATION")
 	}
-	start := wrong.time("/start_time", b.StartTime)
+	start := wrong.Time("/start_time", b.StartTime)
 	n := service.NodeNotice{
 		Node: b.NodeName, Intent: event.intent, Window: event.left(start, h.opts.Now()),
-		Kind: string(b.Kind), EventID: value(b.EventID), InstanceID: value(b.Ec2InstanceID),
+		Kind: string(b.Kind), EventID: wire.Value(b.EventID), InstanceID: wire.Value(b.Ec2InstanceID),
 	}
 	if b.Group != nil {
-		n.Group = wrong.group(b.Group)
+		n.Group = wrong.Group(b.Group)
 	}
-	if err := wrong.err(); err != nil {
+	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
 	done, err := h.service.DrainNode(ctx, n)

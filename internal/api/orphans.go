@@ -6,15 +6,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // GetOrphanedSubscriptions implements apigen.StrictServerInterface.
 func (h *handlers) GetOrphanedSubscriptions(
 	_ context.Context, request apigen.GetOrphanedSubscriptionsRequestObject,
 ) (apigen.GetOrphanedSubscriptionsResponseObject, error) {
-	var wrong wrongFields
-	group := wrong.group(request.Params.Group)
-	if err := wrong.err(); err != nil {
+	var wrong wire.Fields
+	group := wrong.Group(request.Params.Group)
+	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
 	view := apigen.OrphanedSubscriptions(h.service.OrphanedSubscriptions(group))
@@ -48,8 +49,8 @@ func (h *handlers) ListOrphans(
 		return nil, err
 	}
 	q := service.OrphanQuery{
-		Page: at, Group: value(p.Group), State: states, Cause: cause, Subscription: value(p.Subscription),
-		InstanceID: value(p.InstanceID), Claimable: value(p.Claimable), Version: value(p.Version),
+		Page: at, Group: wire.Value(p.Group), State: states, Cause: cause, Subscription: wire.Value(p.Subscription),
+		InstanceID: wire.Value(p.InstanceID), Claimable: wire.Value(p.Claimable), Version: wire.Value(p.Version),
 	}
 	read := h.service.Orphans
 	if p.Wait != nil {
@@ -90,7 +91,7 @@ func (h *handlers) DismissOrphan(
 ) (apigen.DismissOrphanResponseObject, error) {
 	reason := ""
 	if request.Body != nil {
-		reason = value(request.Body.Reason)
+		reason = wire.Value(request.Body.Reason)
 	}
 	o, err := h.service.DismissOrphan(ctx, request.ID, reason)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // ListPeers implements apigen.StrictServerInterface.
@@ -26,13 +27,14 @@ func (h *handlers) ListPeers(
 	if err != nil {
 		return nil, err
 	}
-	labels, err := labelFilter(value(p.Label))
+	labels, err := labelFilter(wire.Value(p.Label))
 	if err != nil {
 		return nil, err
 	}
 	list, err := h.service.Peers(service.PeerQuery{
-		Page: at, Group: value(p.Group), Status: statuses, Subscription: value(p.Subscription), Q: value(p.Q),
-		Labels: labels, Overdue: value(p.Overdue), Stuck: value(p.Stuck), Flapping: value(p.Flapping),
+		Page: at, Group: wire.Value(p.Group), Status: statuses, Subscription: wire.Value(p.Subscription),
+		Q:      wire.Value(p.Q),
+		Labels: labels, Overdue: wire.Value(p.Overdue), Stuck: wire.Value(p.Stuck), Flapping: wire.Value(p.Flapping),
 	})
 	if err != nil {
 		return nil, err

@@ -6,17 +6,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // CreatePlan implements apigen.StrictServerInterface.
 func (h *handlers) CreatePlan(
 	ctx context.Context, request apigen.CreatePlanRequestObject,
 ) (apigen.CreatePlanResponseObject, error) {
-	var wrong wrongFields
+	var wrong wire.Fields
 	r := service.PlanRequest{
-		Group: wrong.group(request.Body.Group), Strategy: model.Strategy(value(request.Body.Strategy)),
+		Group: wrong.Group(request.Body.Group), Strategy: model.Strategy(wire.Value(request.Body.Strategy)),
 	}
-	if err := wrong.err(); err != nil {
+	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
 	p, err := h.service.MakePlan(ctx, r)
@@ -33,7 +34,7 @@ func (h *handlers) CreatePlan(
 func (h *handlers) ListPlans(
 	ctx context.Context, request apigen.ListPlansRequestObject,
 ) (apigen.ListPlansResponseObject, error) {
-	plans, err := h.service.Plans(ctx, value(request.Params.Group))
+	plans, err := h.service.Plans(ctx, wire.Value(request.Params.Group))
 	if err != nil {
 		return nil, err
 	}

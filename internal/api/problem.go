@@ -15,6 +15,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 const problemType = "urn:coordsvc:problem:"
@@ -49,8 +50,7 @@ func (a answer) withErrors(fields []apigen.FieldError) answer {
 // answerTo says how an error is told to the client.
 func (a *API) answerTo(err error) answer {
 	var (
-		broken  *brokenError
-		types   *typeError
+		body    *wire.Error
 		media   *mediaError
 		large   *http.MaxBytesError
 		handled *echo.HTTPError
@@ -64,11 +64,10 @@ func (a *API) answerTo(err error) answer {
 		return out
 	case errors.As(err, &no):
 		return newAnswer("forbidden", no.detail)
-	case errors.As(err, &broken):
-		fields := []apigen.FieldError{{Pointer: broken.pointer, Detail: broken.detail}}
-		return newAnswer("malformed-json", broken.detail).withErrors(fields)
-	case errors.As(err, &types):
-		return newAnswer("wrong-type", types.Error()).withErrors(types.fields)
+	case errors.As(err, &body) && body.Malformed:
+		return newAnswer("malformed-json", body.Fields[0].Detail).withErrors(fieldErrors(body.Fields))
+	case errors.As(err, &body):
+		return newAnswer("wrong-type", fieldsText(body.Fields)).withErrors(fieldErrors(body.Fields))
 	case errors.As(err, &media):
 		return newAnswer("unsupported-media-type", media.detail)
 	case errors.As(err, &large):

@@ -8,6 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // The operations that are answered without the strict server.
@@ -164,23 +165,23 @@ func (a *API) subjectOf(ctx context.Context, request any) (subject, error) {
 
 	// These cover all groups unless they are narrowed to one.
 	case apigen.ListPeersRequestObject:
-		return subject{group: value(r.Params.Group)}, nil
+		return subject{group: wire.Value(r.Params.Group)}, nil
 	case apigen.ListOrphansRequestObject:
-		return subject{group: value(r.Params.Group)}, nil
+		return subject{group: wire.Value(r.Params.Group)}, nil
 	case apigen.ListClaimsRequestObject:
-		return subject{group: value(r.Params.Group)}, nil
+		return subject{group: wire.Value(r.Params.Group)}, nil
 	case apigen.ListAssignmentsRequestObject:
-		return subject{group: value(r.Params.Group)}, nil
+		return subject{group: wire.Value(r.Params.Group)}, nil
 	case apigen.ListElectionsRequestObject:
-		return subject{group: value(r.Params.Group)}, nil
+		return subject{group: wire.Value(r.Params.Group)}, nil
 	case apigen.ListPlansRequestObject:
-		return subject{group: value(r.Params.Group)}, nil
+		return subject{group: wire.Value(r.Params.Group)}, nil
 	case apigen.ListEventsRequestObject:
-		return subject{group: value(r.Params.Group)}, nil
+		return subject{group: wire.Value(r.Params.Group)}, nil
 	case apigen.PostNodeTerminationRequestObject:
-		return subject{group: value(r.Body.Group)}, nil
+		return subject{group: wire.Value(r.Body.Group)}, nil
 	case apigen.CreateSilenceRequestObject:
-		return subject{group: value(r.Body.Group)}, nil
+		return subject{group: wire.Value(r.Body.Group)}, nil
 	}
 	return a.subjectByID(ctx, request)
 }
@@ -227,4 +228,4 @@ func (a *API) subjectByID(ctx context.Context, request any) (subject, error) {
 }
 
 // groupOf is the group that a request names.
-func groupOf(group *string) string { return cmp.Or(value(group), model.DefaultGroup) }
+func groupOf(group *string) string { return cmp.Or(wire.Value(group), model.DefaultGroup) }

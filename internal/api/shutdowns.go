@@ -6,6 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // PostShutdown implements apigen.StrictServerInterface.
@@ -33,25 +34,25 @@ func (h *handlers) PostShutdown(
 }
 
 func shutdownMessage(b *apigen.ShutdownRequest) (model.Shutdown, error) {
-	var wrong wrongFields
+	var wrong wire.Fields
 	n := model.Shutdown{
-		Group:                wrong.group(b.Group),
+		Group:                wrong.Group(b.Group),
 		InstanceID:           b.InstanceID,
 		Intent:               model.Intent(b.Intent),
-		InitiatedAt:          wrong.time("/initiated_at", b.InitiatedAt),
-		ExpectedCompletionAt: wrong.time("/expected_completion_at", b.ExpectedCompletionAt),
-		Subscriptions:        value(b.Subscriptions),
+		InitiatedAt:          wrong.Time("/initiated_at", b.InitiatedAt),
+		ExpectedCompletionAt: wrong.Time("/expected_completion_at", b.ExpectedCompletionAt),
+		Subscriptions:        wire.Value(b.Subscriptions),
 		HasSubscriptions:     b.Subscriptions != nil,
-		InFlightCount:        value(b.InFlightCount),
+		InFlightCount:        wire.Value(b.InFlightCount),
 		HasInFlight:          b.InFlightCount != nil,
-		Metadata:             value(b.Metadata),
-		Incarnation:          value(b.Incarnation),
-		Finished:             value(b.Finished),
+		Metadata:             wire.Value(b.Metadata),
+		Incarnation:          wire.Value(b.Incarnation),
+		Finished:             wire.Value(b.Finished),
 	}
 	if b.DrainTimeoutSeconds != nil {
 		n.DrainTimeout, n.HasDrainTimeout = duration(*b.DrainTimeoutSeconds), true
 	}
-	return n, wrong.err()
+	return n, wrong.Err()
 }
 
 func notification(n *service.ShutdownView) apigen.ShutdownNotification {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // CreateSilence implements apigen.StrictServerInterface.
@@ -13,21 +14,21 @@ func (h *handlers) CreateSilence(
 	ctx context.Context, request apigen.CreateSilenceRequestObject,
 ) (apigen.CreateSilenceResponseObject, error) {
 	b := request.Body
-	var wrong wrongFields
+	var wrong wire.Fields
 	for _, name := range []struct {
 		pointer string
 		text    *string
 	}{{"/group", b.Group}, {"/instance_id", b.InstanceID}, {"/subscription", b.Subscription}} {
 		if name.text != nil && *name.text == "" {
-			wrong.add(name.pointer, "is empty; leave it out where it is not to narrow the silence")
+			wrong.Add(name.pointer, "is empty; leave it out where it is not to narrow the silence")
 		}
 	}
-	until := wrong.time("/until", b.Until)
-	if err := wrong.err(); err != nil {
+	until := wrong.Time("/until", b.Until)
+	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
 	made, err := h.opts.Webhooks.CreateSilence(ctx, service.SilenceCreate{
-		Group: value(b.Group), InstanceID: value(b.InstanceID), Subscription: value(b.Subscription),
+		Group: wire.Value(b.Group), InstanceID: wire.Value(b.InstanceID), Subscription: wire.Value(b.Subscription),
 		Until: until, Duration: silenceDuration(b.DurationSeconds), Reason: b.Reason,
 	})
 	if err != nil {
@@ -37,27 +38,6 @@ func (h *handlers) CreateSilence(
 		Body:    silence(made),
 		Headers: apigen.CreateSilence201ResponseHeaders{Location: h.location("/v1/silences", made.ID)},
 	}, nil
-}
-
-func (r *reader) silence(b *apigen.SilenceRequest) {
-	r.fields(func(name []byte) {
-		switch string(name) {
-		case "group":
-			set(&b.Group, r.text)
-		case "instance_id":
-			set(&b.InstanceID, r.text)
-		case "subscription":
-			set(&b.Subscription, r.text)
-		case "until":
-			set(&b.Until, r.text)
-		case "duration_seconds":
-			set(&b.DurationSeconds, r.float)
-		case "reason":
-			b.Reason, _ = r.text()
-		default:
-			r.skip()
-		}
-	})
 }
 
 func silenceDuration(seconds *float64) *time.Duration {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // CreateWebhook implements apigen.StrictServerInterface.
@@ -15,11 +16,11 @@ func (h *handlers) CreateWebhook(
 	b := request.Body
 	made, err := h.opts.Webhooks.Create(ctx, service.WebhookCreate{
 		URL:         b.URL,
-		EventTypes:  value(b.EventTypes),
-		Groups:      value(b.Groups),
-		Headers:     value(b.Headers),
-		Description: value(b.Description),
-		Secret:      value(b.Secret),
+		EventTypes:  wire.Value(b.EventTypes),
+		Groups:      wire.Value(b.Groups),
+		Headers:     wire.Value(b.Headers),
+		Description: wire.Value(b.Description),
+		Secret:      wire.Value(b.Secret),
 		Disabled:    b.Enabled != nil && !*b.Enabled,
 	})
 	if err != nil {
@@ -104,7 +105,7 @@ func (h *handlers) RotateWebhookSecret(
 ) (apigen.RotateWebhookSecretResponseObject, error) {
 	var rotation service.RotateSecret
 	if b := request.Body; b != nil {
-		rotation.Secret = value(b.Secret)
+		rotation.Secret = wire.Value(b.Secret)
 		if b.OverlapSeconds != nil {
 			overlap := duration(*b.OverlapSeconds)
 			rotation.Overlap = &overlap

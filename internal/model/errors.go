@@ -80,3 +80,27 @@ func NotFound(kind, name string) error {
 	const most = 128
 	return fmt.Errorf("%s %s: %w", kind, strconv.QuoteToASCII(name[:min(len(name), most)]), ErrNotFound)
 }
+
+// MaxFieldErrors bounds how many wrong fields one error lists; a hostile message could have thousands.
+const MaxFieldErrors = 20
+
+// FieldErrors collects the wrong fields of one message.
+type FieldErrors []FieldError
+
+// Add records a wrong field.
+func (f *FieldErrors) Add(pointer, detail string) {
+	if len(*f) < MaxFieldErrors {
+		*f = append(*f, FieldError{Pointer: pointer, Detail: detail})
+	}
+}
+
+// Err is an *InvalidError, or nil if no field is wrong.
+func (f *FieldErrors) Err() error {
+	if len(*f) == 0 {
+		return nil
+	}
+	return &InvalidError{Fields: *f}
+}
+
+// pointer escapes a key for a JSON pointer (RFC 6901).
+func pointer(key string) string { return "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key) }

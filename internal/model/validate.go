@@ -12,7 +12,8 @@ import (
 	"unicode/utf8"
 )
 
-const intentDetail = "must be one of graceful, maintenance, preemption, health_failure"
+// IntentDetail is the error for an unknown intent.
+const IntentDetail = "must be one of graceful, maintenance, preemption, health_failure"
 
 // Limits bounds what one message may hold.
 type Limits struct {
@@ -77,46 +78,46 @@ const maxProgress = 1<<53 - 1
 // CheckHeartbeat reports all fields that are out of range in one *InvalidError. It does not allocate when
 // there are none.
 func (l Limits) CheckHeartbeat(h *Heartbeat) error {
-	var wrong fieldErrors
+	var wrong FieldErrors
 	l.id(&wrong, "/instance_id", h.InstanceID)
 	l.id(&wrong, "/group", h.Group)
 	l.subscriptions(&wrong, h.Subscriptions)
 	l.pending(&wrong, h)
 	l.inFlight(&wrong, h.InFlightCount)
 	if !(h.LoadFactor >= 0) || math.IsInf(h.LoadFactor, 1) {
-		wrong.add("/load_factor", "must be a finite number of at least 0")
+		wrong.Add("/load_factor", "must be a finite number of at least 0")
 	}
 	if h.Progress < 0 || h.Progress > maxProgress {
-		wrong.add("/progress", fmt.Sprintf("is %d; it must be from 0 to %d", h.Progress, int64(maxProgress)))
+		wrong.Add("/progress", fmt.Sprintf("is %d; it must be from 0 to %d", h.Progress, int64(maxProgress)))
 	}
 	l.incarnation(&wrong, h.Incarnation)
 	l.labels(&wrong, h.Labels)
-	return wrong.err()
+	return wrong.Err()
 }
 
 // CheckShutdown reports all fields that are out of range in one *InvalidError. Exactly one of ExpectedCompletionAt
 // and DrainTimeout must be given: the entrance puts the default in before.
 func (l Limits) CheckShutdown(n *Shutdown) error {
-	var wrong fieldErrors
+	var wrong FieldErrors
 	l.shutdown(&wrong, n)
 	if !n.HasDrainTimeout && windowEndsBeforeStart(n) {
-		wrong.add("/expected_completion_at", "is before initiated_at; a drain ends at or after its start")
+		wrong.Add("/expected_completion_at", "is before initiated_at; a drain ends at or after its start")
 	}
-	return wrong.err()
+	return wrong.Err()
 }
 
 // CheckShutdownFromBus is CheckShutdown without the order of start and end: on the bus, where nobody hears a
 // refusal, a window that ends before it starts is a drain of no time.
 func (l Limits) CheckShutdownFromBus(n *Shutdown) error {
-	var wrong fieldErrors
+	var wrong FieldErrors
 	l.shutdown(&wrong, n)
-	return wrong.err()
+	return wrong.Err()
 }
 
 // CheckAssignment reports all fields that are out of range in one *InvalidError. The source may be empty:
 // work that nobody served has none.
 func (l Limits) CheckAssignment(a *Assignment) error {
-	var wrong fieldErrors
+	var wrong FieldErrors
 	l.id(&wrong, "/target_instance_id", a.TargetInstanceID)
 	l.id(&wrong, "/group", a.Group)
 	l.subscriptions(&wrong, a.Subscriptions)
@@ -124,49 +125,49 @@ func (l Limits) CheckAssignment(a *Assignment) error {
 		l.id(&wrong, "/source_instance_id", a.SourceInstanceID)
 	}
 	if a.Priority < l.MinPriority || a.Priority > l.MaxPriority {
-		wrong.add("/priority", fmt.Sprintf("is %d; it must be from %d to %d", a.Priority, l.MinPriority, l.MaxPriority))
+		wrong.Add("/priority", fmt.Sprintf("is %d; it must be from %d to %d", a.Priority, l.MinPriority, l.MaxPriority))
 	}
 	if a.ID != "" {
 		l.id(&wrong, "/id", a.ID)
 	}
-	return wrong.err()
+	return wrong.Err()
 }
 
 // CheckID judges one id, group or subscription under the given JSON pointer.
 func (l Limits) CheckID(pointer, value string) error {
-	var wrong fieldErrors
+	var wrong FieldErrors
 	l.id(&wrong, pointer, value)
-	return wrong.err()
+	return wrong.Err()
 }
 
-func (l Limits) shutdown(wrong *fieldErrors, n *Shutdown) {
+func (l Limits) shutdown(wrong *FieldErrors, n *Shutdown) {
 	l.id(wrong, "/instance_id", n.InstanceID)
 	l.id(wrong, "/group", n.Group)
 	if !n.Intent.Valid() {
-		wrong.add("/intent", intentDetail)
+		wrong.Add("/intent", IntentDetail)
 	}
 	l.window(wrong, n)
 	l.subscriptions(wrong, n.Subscriptions)
 	l.inFlight(wrong, n.InFlightCount)
 	if len(n.Metadata) > l.MetadataBytes {
-		wrong.add("/metadata", fmt.Sprintf("has %d bytes; at most %d are kept", len(n.Metadata), l.MetadataBytes))
+		wrong.Add("/metadata", fmt.Sprintf("has %d bytes; at most %d are kept", len(n.Metadata), l.MetadataBytes))
 	}
 	l.incarnation(wrong, n.Incarnation)
 }
 
-func (l Limits) window(wrong *fieldErrors, n *Shutdown) {
+func (l Limits) window(wrong *FieldErrors, n *Shutdown) {
 	hasCompletion := !n.ExpectedCompletionAt.IsZero()
 	switch {
 	case n.HasDrainTimeout && hasCompletion:
-		wrong.add("/drain_timeout_seconds", "cannot stand beside expected_completion_at; give one of the two")
+		wrong.Add("/drain_timeout_seconds", "cannot stand beside expected_completion_at; give one of the two")
 	case n.HasDrainTimeout && n.DrainTimeout < 0:
-		wrong.add("/drain_timeout_seconds", "is negative; a drain lasts 0 seconds or more")
+		wrong.Add("/drain_timeout_seconds", "is negative; a drain lasts 0 seconds or more")
 	case n.HasDrainTimeout && n.DrainTimeout > l.MaxDrain:
-		wrong.add("/drain_timeout_seconds", l.drainDetail())
+		wrong.Add("/drain_timeout_seconds", l.drainDetail())
 	case !n.HasDrainTimeout && !hasCompletion:
-		wrong.add("/expected_completion_at", "is required unless drain_timeout_seconds is given")
+		wrong.Add("/expected_completion_at", "is required unless drain_timeout_seconds is given")
 	case hasCompletion && windowTooLong(n, l.MaxDrain):
-		wrong.add("/expected_completion_at", l.drainDetail())
+		wrong.Add("/expected_completion_at", l.drainDetail())
 	}
 }
 
@@ -183,21 +184,21 @@ func windowTooLong(n *Shutdown, longest time.Duration) bool {
 	return !n.InitiatedAt.IsZero() && n.ExpectedCompletionAt.Sub(n.InitiatedAt) > longest
 }
 
-func (l Limits) inFlight(wrong *fieldErrors, count int64) {
+func (l Limits) inFlight(wrong *FieldErrors, count int64) {
 	if count < 0 || count > l.MaxInFlight {
-		wrong.add("/in_flight_count", fmt.Sprintf("is %d; it must be from 0 to %d", count, l.MaxInFlight))
+		wrong.Add("/in_flight_count", fmt.Sprintf("is %d; it must be from 0 to %d", count, l.MaxInFlight))
 	}
 }
 
-func (l Limits) incarnation(wrong *fieldErrors, value string) {
+func (l Limits) incarnation(wrong *FieldErrors, value string) {
 	if value != "" {
 		l.id(wrong, "/incarnation", value)
 	}
 }
 
-func (l Limits) id(wrong *fieldErrors, pointer, value string) {
+func (l Limits) id(wrong *FieldErrors, pointer, value string) {
 	if fault := l.idFault(value, l.IDBytes); fault != "" {
-		wrong.add(pointer, fault)
+		wrong.Add(pointer, fault)
 	}
 }
 
@@ -208,26 +209,26 @@ func (l Limits) idFault(value string, limit int) string {
 	return textFault(value, limit)
 }
 
-func (l Limits) subscriptions(wrong *fieldErrors, subscriptions []string) {
+func (l Limits) subscriptions(wrong *FieldErrors, subscriptions []string) {
 	if len(subscriptions) > l.Subscriptions {
-		wrong.add("/subscriptions",
+		wrong.Add("/subscriptions",
 			fmt.Sprintf("has %d entries; a peer may have %d", len(subscriptions), l.Subscriptions))
 	}
 	total := 0
 	for i, subscription := range subscriptions {
 		total += len(subscription)
 		if fault := l.idFault(subscription, l.IDBytes); fault != "" {
-			wrong.add("/subscriptions/"+strconv.Itoa(i), fault)
+			wrong.Add("/subscriptions/"+strconv.Itoa(i), fault)
 		}
 	}
 	if total > l.SubscriptionsBytes {
-		wrong.add("/subscriptions",
+		wrong.Add("/subscriptions",
 			fmt.Sprintf("has %d bytes together; a peer may have %d", total, l.SubscriptionsBytes))
 	}
 }
 
 // pending shares the limits of subscriptions, because one record stores both.
-func (l Limits) pending(wrong *fieldErrors, h *Heartbeat) {
+func (l Limits) pending(wrong *FieldErrors, h *Heartbeat) {
 	if len(h.Pending) == 0 {
 		return
 	}
@@ -239,21 +240,21 @@ func (l Limits) pending(wrong *fieldErrors, h *Heartbeat) {
 		total += len(name)
 	}
 	if len(all) > l.Subscriptions || total > l.SubscriptionsBytes {
-		wrong.add("/pending", fmt.Sprintf("has %d names and %d bytes together with subscriptions; a peer may have %d and %d",
+		wrong.Add("/pending", fmt.Sprintf("has %d names and %d bytes together with subscriptions; a peer may have %d and %d",
 			len(all), total, l.Subscriptions, l.SubscriptionsBytes))
 	}
 }
 
-func (l Limits) labels(wrong *fieldErrors, labels map[string]string) {
+func (l Limits) labels(wrong *FieldErrors, labels map[string]string) {
 	if len(labels) > l.Labels {
-		wrong.add("/labels", fmt.Sprintf("has %d labels; a peer may have %d", len(labels), l.Labels))
+		wrong.Add("/labels", fmt.Sprintf("has %d labels; a peer may have %d", len(labels), l.Labels))
 	}
 	for key, value := range labels {
 		if fault := l.idFault(key, l.LabelKeyBytes); fault != "" {
-			wrong.add("/labels"+pointer(key), "has a key that "+fault)
+			wrong.Add("/labels"+pointer(key), "has a key that "+fault)
 		}
 		if fault := textFault(value, l.LabelValueBytes); fault != "" {
-			wrong.add("/labels"+pointer(key), fault)
+			wrong.Add("/labels"+pointer(key), fault)
 		}
 	}
 }

@@ -11,9 +11,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/amqpbus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // world is what rules work on, without a store: every input is an entry.
@@ -148,14 +150,14 @@ func (w *world) step(self, op, id string, message json.RawMessage) (removed bool
 	w.t.Helper()
 	switch op {
 	case "heartbeat":
-		hb, err := model.DecodeHeartbeat(message)
+		hb, err := amqpbus.DecodeHeartbeat(message)
 		require.NoError(w.t, err)
 		if hb.InstanceID != self {
 			w.beat(&hb)
 			return false
 		}
 	case "shutdown":
-		n, err := model.DecodeShutdown(message)
+		n, err := amqpbus.DecodeShutdown(message)
 		require.NoError(w.t, err)
 		if n.InstanceID != self {
 			w.tick() // what fell due before
@@ -229,7 +231,7 @@ func TestTheOriginalsRecordedBehaviour(t *testing.T) {
 
 func (sc *scenario) run(t *testing.T) {
 	t.Helper()
-	t0, err := model.ParseTimestamp(sc.T0)
+	t0, err := wire.ParseTimestamp(sc.T0)
 	require.NoError(t, err)
 	w := newWorld(t, t0, time.Duration(sc.Timeout*float64(time.Second)))
 	timedOut := map[string]bool{}

@@ -29,6 +29,11 @@ func spawn(b *testing.B, args ...string) process {
 	b.Helper()
 	path, err := program.Coordsvc()
 	require.NoError(b, err)
+	return spawnProgram(b, path, args...)
+}
+
+func spawnProgram(b *testing.B, path string, args ...string) process {
+	b.Helper()
 	free, err := new(net.ListenConfig).Listen(b.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(b, err)
 	require.NoError(b, free.Close())

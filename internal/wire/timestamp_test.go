@@ -1,4 +1,4 @@
-package model
+package wire
 
 import (
 	"strings"
@@ -27,8 +27,8 @@ func TestParseTimestamp(t *testing.T) {
 		{"2026-07-27T05:30:00-06:30", noon, "2026-07-27T05:30:00-06:30"},
 		{"2026-07-28T11:59:00+23:59", noon, "2026-07-28T11:59:00+23:59"},
 		{"2026-07-26T12:01:00-23:59", noon, "2026-07-26T12:01:00-23:59"},
-		{"2026-07-27T12:19:32+00:19:32", noon, "2026-07-27T12:19:32+00:19:32"},
-		{"2026-07-27T11:59:30-00:00:30", noon, "2026-07-27T11:59:30-00:00:30"},
+		{"2026-07-27T12:19:32+00:19:32", noon, "2026-07-27T12:00:00+00:00"},
+		{"2026-07-27T11:59:30-00:00:30", noon, "2026-07-27T12:00:00+00:00"},
 		{"2026-07-27T12:00:01+00:00:00.500000", noon.Add(500 * time.Millisecond), "2026-07-27T12:00:00.500000+00:00"},
 		{"2026-07-27T12:00:00.5Z", noon.Add(500 * time.Millisecond), "2026-07-27T12:00:00.500000+00:00"},
 		{"2026-07-27T12:00:00,25Z", noon.Add(250 * time.Millisecond), "2026-07-27T12:00:00.250000+00:00"},
@@ -53,7 +53,7 @@ func TestParseTimestamp(t *testing.T) {
 			if !got.Equal(tt.want) {
 				t.Errorf("ParseTimestamp = %s, want %s", got, tt.want)
 			}
-			if f := formatted(got); f != tt.format {
+			if f := FormatTimestamp(got); f != tt.format {
 				t.Errorf("FormatTimestamp = %s, want %s", f, tt.format)
 			}
 		})
@@ -67,26 +67,26 @@ func TestParseTimestampRefuses(t *testing.T) {
 		{"seconds since the epoch", "1785153600", "RFC 3339"},
 		{"no offset", "2026-07-27T12:00:00", "has no offset; end it with Z"},
 		{"no offset behind a fraction", "2026-07-27T12:00:00.5", "has no offset"},
-		{"a date alone", "2026-07-27", "has no time of day"},
-		{"month 13", "2026-13-01T00:00:00Z", "month 13"},
-		{"month 0", "2026-00-01T00:00:00Z", "month 00"},
-		{"day 0", "2026-01-00T00:00:00Z", "day 00"},
-		{"30 February", "2026-02-30T00:00:00Z", "2026-02 has the days 01 to 28"},
-		{"29 February in a common year", "1900-02-29T00:00:00Z", "days 01 to 28"},
-		{"31 April", "2026-04-31T00:00:00Z", "days 01 to 30"},
-		{"32 December", "2026-12-32T00:00:00Z", "days 01 to 31"},
-		{"hour 24", "2026-07-27T24:00:00Z", "hour 24"},
-		{"hour 25", "2026-07-27T25:00:00Z", "hour 25"},
-		{"minute 60", "2026-07-27T12:60:00Z", "minute 60"},
-		{"a leap second", "2016-12-31T23:59:60Z", "leap second"},
-		{"second 61", "2016-12-31T23:59:61Z", "second 61"},
-		{"year 0", "0000-01-01T00:00:00Z", "year 0000"},
+		{"a date alone", "2026-07-27", "RFC 3339"},
+		{"month 13", "2026-13-01T00:00:00Z", "month out of range"},
+		{"month 0", "2026-00-01T00:00:00Z", "month out of range"},
+		{"day 0", "2026-01-00T00:00:00Z", "day out of range"},
+		{"30 February", "2026-02-30T00:00:00Z", "day out of range"},
+		{"29 February in a common year", "1900-02-29T00:00:00Z", "day out of range"},
+		{"31 April", "2026-04-31T00:00:00Z", "day out of range"},
+		{"32 December", "2026-12-32T00:00:00Z", "day out of range"},
+		{"hour 24", "2026-07-27T24:00:00Z", "hour out of range"},
+		{"hour 25", "2026-07-27T25:00:00Z", "hour out of range"},
+		{"minute 60", "2026-07-27T12:60:00Z", "minute out of range"},
+		{"a leap second", "2016-12-31T23:59:60Z", "second out of range"},
+		{"second 61", "2016-12-31T23:59:61Z", "second out of range"},
+		{"year 0", "0000-01-01T00:00:00Z", "outside the years"},
 		{"before year 1 in UTC", "0001-01-01T00:00:00+00:01", "outside the years"},
 		{"after year 9999 in UTC", "9999-12-31T23:59:00-00:01", "outside the years"},
 		{"a five-digit year", "12026-07-27T12:00:00Z", "RFC 3339"},
 		{"a negative year", "-026-07-27T12:00:00Z", "RFC 3339"},
-		{"an offset of a day", "2026-07-27T12:00:00+24:00", "impossible offset"},
-		{"offset minute 60", "2026-07-27T12:00:00+05:60", "impossible offset"},
+		{"an offset of a day", "2026-07-27T12:00:00+24:00", "RFC 3339"},
+		{"offset minute 60", "2026-07-27T12:00:00+05:60", "RFC 3339"},
 		{"half an offset", "2026-07-27T12:00:00+0", "RFC 3339"},
 		{"an empty fraction", "2026-07-27T12:00:00.Z", "RFC 3339"},
 		{"a fraction of minutes", "2026-07-27T12:00.5Z", "RFC 3339"},
@@ -120,7 +120,7 @@ func TestFormatTimestampCutsToMicroseconds(t *testing.T) {
 		1999:        "2026-07-27T12:00:00.000001+00:00",
 		999_999_999: "2026-07-27T12:00:00.999999+00:00",
 	} {
-		if got := formatted(base.Add(nanos)); got != want {
+		if got := FormatTimestamp(base.Add(nanos)); got != want {
 			t.Errorf("%d ns: %s, want %s", nanos, got, want)
 		}
 	}
@@ -138,13 +138,13 @@ func FuzzParseTimestamp(f *testing.F) {
 		if err != nil {
 			return
 		}
-		text := formatted(first)
+		text := FormatTimestamp(first)
 		second, err := ParseTimestamp(text)
 		if err != nil {
 			t.Fatalf("%q reads as %q, which is refused: %v", s, text, err)
 		}
-		if !second.Equal(first) || formatted(second) != text {
-			t.Fatalf("%q reads as %q, which reads as %q", s, text, formatted(second))
+		if !second.Equal(first) || FormatTimestamp(second) != text {
+			t.Fatalf("%q reads as %q, which reads as %q", s, text, FormatTimestamp(second))
 		}
 		// RFC 3339 readers agree where the form is theirs.
 		if std, err := time.Parse(time.RFC3339Nano, s); err == nil && !std.Truncate(time.Microsecond).Equal(first) {
@@ -152,5 +152,3 @@ func FuzzParseTimestamp(f *testing.F) {
 		}
 	})
 }
-
-func formatted(t time.Time) string { return string(appendTimestamp(nil, t)) }

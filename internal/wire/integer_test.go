@@ -1,4 +1,4 @@
-package model
+package wire
 
 import (
 	"strings"
@@ -14,7 +14,7 @@ func TestParseInteger(t *testing.T) {
 		"3": 3, "3.0": 3, "-3.000": -3, "-0.0": 0, "3e2": 300, "1.2E7": 12_000_000, "300e-2": 3,
 		"9007199254740993.0": 1<<53 + 1, "9223372036854775807.0": 1<<63 - 1,
 	} {
-		got, err := ParseInteger(text)
+		got, err := parseInteger(text)
 		require.NoError(t, err, text)
 		assert.Equal(t, want, got, text)
 	}
@@ -22,7 +22,7 @@ func TestParseInteger(t *testing.T) {
 		"3.5", "3.0000000000000000001", "1e-1", "9223372036854775808", "1e19", "1e999999999", "1e-999999999",
 		strings.Repeat("1", 1<<20),
 	} {
-		_, err := ParseInteger(text)
+		_, err := parseInteger(text)
 		assert.Error(t, err, "%.30s", text)
 	}
 }

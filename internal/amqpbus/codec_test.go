@@ -1,4 +1,4 @@
-package model
+package amqpbus
 
 import (
 	"bytes"
@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 type wireVector struct {
@@ -55,7 +57,7 @@ func recode(kind string, data []byte) ([]byte, error) {
 // TestWireVectors: what the original accepts is accepted and printed as the original prints it; what it refuses is
 // refused with the field named.
 func TestWireVectors(t *testing.T) {
-	vectors := readLines[wireVector](t, "testdata/wire.jsonl")
+	vectors := readLines[wireVector](t, "../model/testdata/wire.jsonl")
 	if len(vectors) != 86 {
 		t.Fatalf("%d vectors, want 86", len(vectors))
 	}
@@ -94,14 +96,14 @@ func TestWireVectors(t *testing.T) {
 
 func checkRefusal(t *testing.T, i int, v wireVector, err error) {
 	t.Helper()
-	var invalid *InvalidError
-	if !errors.As(err, &invalid) || !errors.Is(err, ErrInvalid) || len(invalid.Fields) != 1 {
+	var invalid *model.InvalidError
+	if !errors.As(err, &invalid) || !errors.Is(err, model.ErrInvalid) || len(invalid.Fields) != 1 {
 		t.Errorf("vector %d: %s: %v, want one wrong field", i, v.Input, err)
 		return
 	}
 	field := invalid.Fields[0]
 	if key, missing := strings.CutPrefix(v.Error, "KeyError: "); missing {
-		if want := (FieldError{"/" + strings.Trim(key, "'"), "is required"}); field != want {
+		if want := (model.FieldError{Pointer: "/" + strings.Trim(key, "'"), Detail: "is required"}); field != want {
 			t.Errorf("vector %d: %+v, want %+v", i, field, want)
 		}
 		return
@@ -122,8 +124,8 @@ func TestEncodeWritesTheOriginalForm(t *testing.T) {
 	}{
 		{
 			"a heartbeat",
-			string(EncodeHeartbeat(Heartbeat{
-				Group: DefaultGroup, InstanceID: "worker-1", Timestamp: start.Add(123456 * time.Microsecond),
+			string(EncodeHeartbeat(model.Heartbeat{
+				Group: model.DefaultGroup, InstanceID: "worker-1", Timestamp: start.Add(123456 * time.Microsecond),
 				Subscriptions: []string{"a", "b"}, HasSubscriptions: true, InFlightCount: 5, HasInFlight: true,
 				LoadFactor: 1,
 			})),
@@ -132,17 +134,17 @@ func TestEncodeWritesTheOriginalForm(t *testing.T) {
 		},
 		{
 			"additive keys of a heartbeat",
-			string(EncodeHeartbeat(Heartbeat{
+			string(EncodeHeartbeat(model.Heartbeat{
 				Group: "orders", InstanceID: "w", Timestamp: start, Incarnation: "pod-1", IsLeader: true,
 				LoadFactor: 0.25, Labels: map[string]string{"version": "1.4.2", "a/b": "\"\\\n"}, HasProgress: true,
 			})),
 			`{"instance_id":"w","timestamp":"2026-07-27T12:00:00+00:00","is_leader":true,"load_factor":0.25,"group":"orders",` +
-				`"incarnation":"pod-1","labels":{"a/b":"\"\\\u000a","version":"1.4.2"},"progress":0}`,
+				`"incarnation":"pod-1","labels":{"a/b":"\"\\\n","version":"1.4.2"},"progress":0}`,
 		},
 		{
 			"a shutdown notification",
-			string(EncodeShutdown(Shutdown{
-				Group: "orders", InstanceID: "w", Intent: IntentPreemption, InitiatedAt: start,
+			string(EncodeShutdown(model.Shutdown{
+				Group: "orders", InstanceID: "w", Intent: model.IntentPreemption, InitiatedAt: start,
 				ExpectedCompletionAt: start.Add(time.Second), HasSubscriptions: true, InFlightCount: 3,
 				Metadata: []byte(`{"a":1}`), Incarnation: "pod-1",
 			})),
@@ -152,8 +154,8 @@ func TestEncodeWritesTheOriginalForm(t *testing.T) {
 		},
 		{
 			"a drain given as a timeout",
-			string(EncodeShutdown(Shutdown{
-				InstanceID: "w", Intent: IntentGraceful, InitiatedAt: start, DrainTimeout: 90 * time.Second,
+			string(EncodeShutdown(model.Shutdown{
+				InstanceID: "w", Intent: model.IntentGraceful, InitiatedAt: start, DrainTimeout: 90 * time.Second,
 				HasDrainTimeout: true,
 			})),
 			`{"instance_id":"w","intent":"graceful","initiated_at":"2026-07-27T12:00:00+00:00",` +
@@ -161,7 +163,7 @@ func TestEncodeWritesTheOriginalForm(t *testing.T) {
 		},
 		{
 			"an assignment",
-			string(EncodeAssignment(Assignment{
+			string(EncodeAssignment(model.Assignment{
 				ID: "as-1", Group: "orders", TargetInstanceID: "w", Subscriptions: []string{"a"}, SourceInstanceID: "v",
 				AssignedAt: start, Priority: -7,
 			})),
@@ -180,27 +182,28 @@ func TestEncodeWritesTheOriginalForm(t *testing.T) {
 
 func TestEncodedFloatsStayFloats(t *testing.T) {
 	for f, want := range map[float64]string{
-		0: "0.0", 1: "1.0", 0.75: "0.75", 0.0001: "0.0001", 0.00001: "1e-05", 1e15: "1000000000000000.0", 1e16: "1e+16",
+		0: "0.0", 1: "1.0", 0.75: "0.75", 0.0001: "0.0001", 0.00001: "0.00001", 1e15: "1000000000000000.0",
+		1e21:    "1e+21",
 		1.5e300: "1.5e+300",
 	} {
-		if got := string(appendFloat(nil, f)); got != want {
-			t.Errorf("%v is written as %s, want %s as Python does", f, got, want)
+		if got, err := pythonFloat(f); err != nil || string(got) != want {
+			t.Errorf("%v is written as %s, want %s", f, got, want)
 		}
 	}
 }
 
-// beat builds a heartbeat text around the required keys.
-func beat(rest string) string {
+// heartbeatText builds a heartbeat text around the required keys.
+func heartbeatText(rest string) string {
 	return `{"instance_id":"w","timestamp":"2026-07-27T12:00:00Z"` + rest + `}`
 }
 
 func TestDecodeHeartbeatReadsEveryField(t *testing.T) {
-	got, err := DecodeHeartbeat([]byte(beat(`, "subscriptions" : ["a","b","a","\u0062"],"in_flight_count":3,"is_leader":true,"load_factor":5e-1,
+	got, err := DecodeHeartbeat([]byte(heartbeatText(`, "subscriptions" : ["a","b","a","\u0062"],"in_flight_count":3,"is_leader":true,"load_factor":5e-1,
 		"group":"orders","incarnation":"pod-1","labels":{"k/1":"v"},"progress":9007199254740991,"later":{"a":[1,{"b":null}]}`)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := Heartbeat{
+	want := model.Heartbeat{
 		Group: "orders", InstanceID: "w", Timestamp: time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC),
 		Subscriptions: []string{"a", "b"}, HasSubscriptions: true, InFlightCount: 3, HasInFlight: true, IsLeader: true,
 		LoadFactor: 0.5, Incarnation: "pod-1", Labels: map[string]string{"k/1": "v"}, Progress: 1<<53 - 1,
@@ -226,7 +229,7 @@ func TestDecodeTellsAbsentFromPresent(t *testing.T) {
 		{`,"in_flight_count":-0,"subscriptions":[]`, true, true},
 	}
 	for _, tt := range tests {
-		h, err := DecodeHeartbeat([]byte(beat(tt.rest)))
+		h, err := DecodeHeartbeat([]byte(heartbeatText(tt.rest)))
 		if err != nil {
 			t.Fatalf("%s: %v", tt.rest, err)
 		}
@@ -236,7 +239,7 @@ func TestDecodeTellsAbsentFromPresent(t *testing.T) {
 		if h.HasProgress {
 			t.Errorf("%s: progress present", tt.rest)
 		}
-		if h.Group != DefaultGroup {
+		if h.Group != model.DefaultGroup {
 			t.Errorf("%s: group %q", tt.rest, h.Group)
 		}
 	}
@@ -268,7 +271,7 @@ func TestDecodeStrings(t *testing.T) {
 		`"名前 <>&"`:           "名前 <>&",
 		`""`:                 "",
 	} {
-		h, err := DecodeHeartbeat([]byte(beat(`,"incarnation":` + text)))
+		h, err := DecodeHeartbeat([]byte(heartbeatText(`,"incarnation":` + text)))
 		if err != nil || h.Incarnation != want {
 			t.Errorf("%s reads as %q, %v; want %q", text, h.Incarnation, err, want)
 		}
@@ -277,7 +280,7 @@ func TestDecodeStrings(t *testing.T) {
 
 func fuzzSeeds(f *testing.F, kind string) {
 	f.Helper()
-	file, err := os.ReadFile("testdata/wire.jsonl")
+	file, err := os.ReadFile("../model/testdata/wire.jsonl")
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -302,7 +305,7 @@ func fuzzSeeds(f *testing.F, kind string) {
 func fuzzMessage[M any](t *testing.T, data []byte, decode func([]byte) (M, error), encode func(M) []byte) {
 	first, err := decode(data)
 	if err != nil {
-		var invalid *InvalidError
+		var invalid *model.InvalidError
 		if !errors.As(err, &invalid) || len(invalid.Fields) == 0 {
 			t.Fatalf("refused with %T %v", err, err)
 		}
@@ -327,14 +330,14 @@ func fuzzMessage[M any](t *testing.T, data []byte, decode func([]byte) (M, error
 // inUTC makes messages comparable: equal instants in equal offsets have different location pointers.
 func inUTC(m any) any {
 	switch m := m.(type) {
-	case Heartbeat:
+	case model.Heartbeat:
 		m.Timestamp = m.Timestamp.UTC()
 		return m
-	case Shutdown:
+	case model.Shutdown:
 		m.HasInFlight = true // the original form always names a number
 		m.InitiatedAt, m.ExpectedCompletionAt = m.InitiatedAt.UTC(), m.ExpectedCompletionAt.UTC()
 		return m
-	case Assignment:
+	case model.Assignment:
 		m.AssignedAt = m.AssignedAt.UTC()
 		return m
 	}

@@ -1,4 +1,4 @@
-package model
+package wire
 
 import (
 	"errors"
@@ -9,8 +9,8 @@ import (
 
 var errNotInteger = errors.New("must be an integer of at most 64 bits")
 
-// ParseInteger reads a JSON number whose value is whole: 3, 3.0 or 3e0, as JSON Schema defines an integer.
-func ParseInteger(number string) (int64, error) {
+// parseInteger reads a JSON number whose value is whole: 3, 3.0 or 3e0, as JSON Schema defines an integer.
+func parseInteger(number string) (int64, error) {
 	if value, err := strconv.ParseInt(number, 10, 64); err == nil {
 		return value, nil
 	}

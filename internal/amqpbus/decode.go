@@ -1,0 +1,98 @@
+package amqpbus
+
+import (
+	"encoding/json"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/wire"
+)
+
+// shutdownForm is the original protocol's to_dict form, followed by this service's keys.
+type shutdownForm struct {
+	InstanceID           *string         `json:"instance_id"`
+	Intent               *model.Intent   `json:"intent"`
+	InitiatedAt          *string         `json:"initiated_at"`
+	ExpectedCompletionAt *string         `json:"expected_completion_at"`
+	Subscriptions        []string        `json:"subscriptions,omitzero"`
+	InFlightCount        *int64          `json:"in_flight_count"`
+	Metadata             json.RawMessage `json:"metadata"`
+	Group                *string         `json:"group,omitzero"`
+	Incarnation          string          `json:"incarnation,omitzero"`
+	Finished             bool            `json:"finished,omitzero"`
+}
+
+// assignmentForm is the same for a work assignment.
+type assignmentForm struct {
+	TargetInstanceID *string  `json:"target_instance_id"`
+	Subscriptions    []string `json:"subscriptions"`
+	SourceInstanceID *string  `json:"source_instance_id"`
+	AssignedAt       *string  `json:"assigned_at"`
+	Priority         int64    `json:"priority"`
+	ID               string   `json:"id,omitzero"`
+	Group            *string  `json:"group,omitzero"`
+}
+
+// decodeForm reads a form and converts it. The error is a *model.InvalidError.
+func decodeForm[Form, Message any](data []byte, convert func(*Form, *wire.Fields) Message) (none Message, err error) {
+	var form Form
+	if err := wire.Unmarshal(data, &form); err != nil {
+		return none, err
+	}
+	var f wire.Fields
+	m := convert(&form, &f)
+	if err := f.Err(); err != nil {
+		return none, err
+	}
+	return m, nil
+}
+
+// DecodeHeartbeat reads a heartbeat. Unlike over HTTP, it needs a timestamp.
+func DecodeHeartbeat(data []byte) (model.Heartbeat, error) {
+	return decodeForm(data, func(h *wire.Heartbeat, f *wire.Fields) model.Heartbeat {
+		f.Require("/instance_id", h.InstanceID != nil)
+		f.Require("/timestamp", h.Timestamp != nil)
+		if len(h.Labels) == 0 {
+			h.Labels = nil
+		}
+		return h.Message(f)
+	})
+}
+
+// DecodeShutdown reads a shutdown notification. A completion before its start is kept: it is a drain of no time.
+func DecodeShutdown(data []byte) (model.Shutdown, error) {
+	return decodeForm(data, func(n *shutdownForm, f *wire.Fields) model.Shutdown {
+		f.Require("/instance_id", n.InstanceID != nil)
+		f.Require("/intent", n.Intent != nil)
+		f.Require("/initiated_at", n.InitiatedAt != nil)
+		f.Require("/expected_completion_at", n.ExpectedCompletionAt != nil)
+		if n.Intent != nil && !n.Intent.Valid() {
+			f.Add("/intent", model.IntentDetail)
+		}
+		if string(n.Metadata) == "{}" {
+			n.Metadata = nil
+		}
+		return model.Shutdown{
+			Group: f.Group(n.Group), InstanceID: wire.Value(n.InstanceID), Incarnation: n.Incarnation,
+			Intent: wire.Value(n.Intent), Metadata: n.Metadata, Finished: n.Finished,
+			InitiatedAt:          f.Time("/initiated_at", n.InitiatedAt),
+			ExpectedCompletionAt: f.Time("/expected_completion_at", n.ExpectedCompletionAt),
+			Subscriptions:        n.Subscriptions, HasSubscriptions: n.Subscriptions != nil,
+			InFlightCount: wire.Value(n.InFlightCount), HasInFlight: n.InFlightCount != nil,
+		}
+	})
+}
+
+// DecodeAssignment reads a work assignment.
+func DecodeAssignment(data []byte) (model.Assignment, error) {
+	return decodeForm(data, func(a *assignmentForm, f *wire.Fields) model.Assignment {
+		f.Require("/target_instance_id", a.TargetInstanceID != nil)
+		f.Require("/subscriptions", a.Subscriptions != nil)
+		f.Require("/source_instance_id", a.SourceInstanceID != nil)
+		f.Require("/assigned_at", a.AssignedAt != nil)
+		return model.Assignment{
+			ID: a.ID, Group: f.Group(a.Group), Subscriptions: a.Subscriptions, Priority: a.Priority,
+			TargetInstanceID: wire.Value(a.TargetInstanceID), SourceInstanceID: wire.Value(a.SourceInstanceID),
+			AssignedAt: f.Time("/assigned_at", a.AssignedAt),
+		}
+	})
+}

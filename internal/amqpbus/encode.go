@@ -1,0 +1,87 @@
+package amqpbus
+
+import (
+	"bytes"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/wire"
+)
+
+// EncodeHeartbeat writes a checked heartbeat. It omits the keys that the sender omitted.
+func EncodeHeartbeat(h model.Heartbeat) []byte {
+	return encodeForm(&wire.Heartbeat{
+		InstanceID: &h.InstanceID, Timestamp: new(wire.FormatTimestamp(h.Timestamp)), Group: namedGroup(h.Group),
+		IsLeader: h.IsLeader, LoadFactor: h.LoadFactor, Incarnation: h.Incarnation, Labels: h.Labels,
+		Subscriptions: listIf(h.HasSubscriptions, h.Subscriptions), Pending: listIf(h.HasPending, h.Pending),
+		InFlightCount: valueIf(h.HasInFlight || h.InFlightCount != 0, h.InFlightCount),
+		Progress:      valueIf(h.HasProgress, h.Progress),
+	})
+}
+
+// EncodeShutdown writes a checked shutdown notification. The form has no relative drain, so a timeout becomes its end.
+func EncodeShutdown(n model.Shutdown) []byte {
+	if n.HasDrainTimeout {
+		n.ExpectedCompletionAt = n.InitiatedAt.Add(n.DrainTimeout)
+	}
+	if len(n.Metadata) == 0 {
+		n.Metadata = []byte("{}")
+	}
+	return encodeForm(&shutdownForm{
+		InstanceID: &n.InstanceID, Intent: &n.Intent, InitiatedAt: new(wire.FormatTimestamp(n.InitiatedAt)),
+		ExpectedCompletionAt: new(wire.FormatTimestamp(n.ExpectedCompletionAt)), InFlightCount: &n.InFlightCount,
+		Subscriptions: listIf(n.HasSubscriptions, n.Subscriptions), Metadata: n.Metadata,
+		Group: namedGroup(n.Group), Incarnation: n.Incarnation, Finished: n.Finished,
+	})
+}
+
+// EncodeAssignment writes a checked work assignment.
+func EncodeAssignment(a model.Assignment) []byte {
+	return encodeForm(&assignmentForm{
+		TargetInstanceID: &a.TargetInstanceID, Subscriptions: a.Subscriptions, SourceInstanceID: &a.SourceInstanceID,
+		AssignedAt: new(wire.FormatTimestamp(a.AssignedAt)), Priority: a.Priority, ID: a.ID, Group: namedGroup(a.Group),
+	})
+}
+
+var encoding = json.JoinOptions( //nolint:gochecknoglobals // constant; it caches lookups
+	json.Deterministic(true), json.WithMarshalers(json.MarshalFunc(pythonFloat)),
+	jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true), jsontext.PreserveRawStrings(true),
+)
+
+func encodeForm(form any) []byte {
+	text, err := json.Marshal(form, encoding)
+	if err != nil {
+		panic(err) // a checked message has finite numbers, and its metadata is JSON
+	}
+	return text
+}
+
+// pythonFloat writes 1.0 and not 1, which Python would read as an int.
+func pythonFloat(f float64) ([]byte, error) {
+	text, err := json.Marshal(f)
+	if !bytes.ContainsAny(text, ".e") {
+		text = append(text, ".0"...)
+	}
+	return text, err
+}
+
+// namedGroup omits the default, so that a reader of the original protocol sees its own form.
+func namedGroup(group string) *string {
+	return valueIf(group != "" && group != model.DefaultGroup, group)
+}
+
+func valueIf[T any](present bool, value T) *T {
+	if present {
+		return &value
+	}
+	return nil
+}
+
+func listIf(present bool, list []string) []string {
+	if present || len(list) > 0 {
+		return append([]string{}, list...)
+	}
+	return nil
+}

@@ -1,0 +1,51 @@
+package api
+
+import (
+	"math"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/wire"
+)
+
+func TestBatchNamesTheHeartbeatByItsPlace(t *testing.T) {
+	t.Parallel()
+	items, err := decodeBatch([]byte(`{"heartbeats":[{"instance_id":"a"},{"instance_id":"b","in_flight_count":"x"},7]}`),
+		10)
+	require.NoError(t, err)
+	require.Len(t, items, 3)
+	require.NoError(t, items[0].err)
+	for i, pointer := range map[int]string{1: "/heartbeats/1/in_flight_count", 2: "/heartbeats/2"} {
+		var wrong *wire.Error
+		require.ErrorAs(t, inBatch(i, items[i].err), &wrong)
+		require.Len(t, wrong.Fields, 1)
+		assert.Equal(t, pointer, wrong.Fields[0].Pointer)
+	}
+
+	items, err = decodeBatch([]byte(`{"more":{},"heartbeats":[{"instance_id":"a"},{"instance_id":"b","timestamp":"2026-07-27T12:00:00"}]}`),
+		2)
+	require.NoError(t, err)
+	require.Len(t, items, 2)
+	require.NoError(t, items[0].err)
+	require.ErrorIs(t, items[1].err, model.ErrInvalid)
+
+	for name, body := range map[string]string{
+		"too many": `{"heartbeats":[{},{},{}]}`, "missing": `{}`, "null": `{"heartbeats":null}`,
+	} {
+		_, err = decodeBatch([]byte(body), 2)
+		var invalid *model.InvalidError
+		require.ErrorAs(t, err, &invalid, name)
+		assert.Equal(t, "/heartbeats", invalid.Fields[0].Pointer, name)
+	}
+}
+
+func TestDurationsThatDoNotFitBecomeTheNearest(t *testing.T) {
+	t.Parallel()
+	assert.EqualValues(t, math.MaxInt64, duration(1e300))
+	assert.EqualValues(t, math.MinInt64, duration(-1e300))
+	assert.EqualValues(t, 1_500_000_000, duration(1.5))
+	assert.EqualValues(t, 0, duration(0))
+}

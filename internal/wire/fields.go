@@ -1,0 +1,48 @@
+package wire
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// Fields converts the decoded fields of one message, and collects those that are wrong.
+type Fields struct{ model.FieldErrors }
+
+// Time reads an optional timestamp; the zero time if it is absent.
+func (f *Fields) Time(pointer string, text *string) time.Time {
+	if text == nil {
+		return time.Time{}
+	}
+	t, err := ParseTimestamp(*text)
+	if err != nil {
+		f.Add(pointer, err.Error())
+	}
+	return t
+}
+
+// Group is the group that a message names, or the default one. An empty name is wrong.
+func (f *Fields) Group(name *string) string {
+	switch {
+	case name == nil:
+		return model.DefaultGroup
+	case *name == "":
+		f.Add("/group", "is empty; name a group or leave it out")
+	}
+	return *name
+}
+
+// Require records a field that is missing.
+func (f *Fields) Require(pointer string, present bool) {
+	if !present {
+		f.Add(pointer, "is required")
+	}
+}
+
+// Value is what p points to, or the zero value.
+func Value[T any](p *T) (value T) {
+	if p != nil {
+		value = *p
+	}
+	return value
+}

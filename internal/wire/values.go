@@ -1,0 +1,110 @@
+package wire
+
+import (
+	jsonv1 "encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+var errDuplicate = errors.New("is a duplicate key; send it once")
+
+// valueRules covers the types for which the contract differs from the library.
+var valueRules = json.WithUnmarshalers(json.JoinUnmarshalers( //nolint:gochecknoglobals // constant; it caches lookups
+	rule('0', "an integer", readInteger),
+	rule('[', "an array of strings", readNames),
+	rule('{', "an object", readStringMap),
+	rule('{', "an object", readRaw),
+))
+
+// rule reads values of one kind. null leaves the field as it is.
+func rule[T any](kind jsontext.Kind, name string, read func(*jsontext.Decoder) (T, error)) *json.Unmarshalers {
+	return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, to *T) (err error) {
+		if dec.PeekKind() == 'n' {
+			return dec.SkipValue()
+		}
+		if err = Expect(dec, kind, name); err == nil {
+			*to, err = read(dec)
+		}
+		return err
+	})
+}
+
+// Expect returns an error that names the next value, unless it is of a kind.
+func Expect(dec *jsontext.Decoder, kind jsontext.Kind, name string) error {
+	got := dec.PeekKind()
+	if got == kind {
+		return nil
+	}
+	_ = dec.SkipValue() // moves the pointer there
+	return &json.SemanticError{
+		JSONPointer: dec.StackPointer(),
+		Err:         fmt.Errorf("must be %s, not %s", name, kindName(got)),
+	}
+}
+
+func readInteger(dec *jsontext.Decoder) (int64, error) {
+	number, err := dec.ReadValue()
+	if err != nil {
+		return 0, err
+	}
+	return parseInteger(string(number))
+}
+
+func readString(dec *jsontext.Decoder) (string, error) {
+	if err := Expect(dec, '"', "a string"); err != nil {
+		return "", err
+	}
+	token, err := dec.ReadToken()
+	return token.String(), err
+}
+
+// Elements calls read until the array or object that comes next has ended.
+func Elements(dec *jsontext.Decoder, read func() error) error {
+	_, err := dec.ReadToken()
+	for err == nil && dec.PeekKind() != ']' && dec.PeekKind() != '}' {
+		err = read()
+	}
+	if err == nil {
+		_, err = dec.ReadToken()
+	}
+	return err
+}
+
+// readNames drops repeated names.
+func readNames(dec *jsontext.Decoder) ([]string, error) {
+	names := make([]string, 0, 4)
+	err := Elements(dec, func() error {
+		name, err := readString(dec)
+		names = append(names, name)
+		return err
+	})
+	return model.FoldDuplicates(names), err
+}
+
+func readStringMap(dec *jsontext.Decoder) (map[string]string, error) {
+	values := map[string]string{}
+	return values, Elements(dec, func() error {
+		key, err := readString(dec)
+		if _, twice := values[key]; twice {
+			return &json.SemanticError{JSONPointer: dec.StackPointer(), Err: errDuplicate}
+		}
+		if err == nil {
+			values[key], err = readString(dec)
+		}
+		return err
+	})
+}
+
+// readRaw copies a value without its white space.
+func readRaw(dec *jsontext.Decoder) (jsonv1.RawMessage, error) {
+	value, err := dec.ReadValue()
+	if value = value.Clone(); err == nil {
+		err = value.Compact()
+	}
+	return jsonv1.RawMessage(value), err
+}
