@@ -73,6 +73,9 @@ paths:
     post:
       tags: [workers]
       operationId: postHeartbeat
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
+      x-coordsvc-repeatable: true
       summary: Report that a peer is alive
       description: |
         Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
@@ -144,6 +147,9 @@ paths:
     post:
       tags: [workers]
       operationId: postHeartbeatBatch
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: nothing}
+      x-coordsvc-repeatable: true
       summary: Report many heartbeats at once
       description: |
         For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
@@ -192,6 +198,9 @@ paths:
     post:
       tags: [workers]
       operationId: postShutdown
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
+      x-coordsvc-repeatable: true
       summary: Announce that a peer is leaving
       description: |
         Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
@@ -262,6 +271,8 @@ paths:
     post:
       tags: [integrations]
       operationId: postNodeTermination
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: body.group}
       summary: Drain the peers of a node that AWS takes away
       description: |
         For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
@@ -320,6 +331,8 @@ paths:
     get:
       tags: [peers]
       operationId: listPeers
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: query.group}
       summary: List peers
       description: Ordered by group, then instance id, byte by byte.
       parameters:
@@ -425,6 +438,8 @@ paths:
     get:
       tags: [peers]
       operationId: getPeer
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: query.group, default: default}
       summary: Read one peer
       responses:
         '200':
@@ -483,6 +498,8 @@ paths:
     delete:
       tags: [peers]
       operationId: deletePeer
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Forget a peer
       description: The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat makes it known anew.
       responses:
@@ -503,6 +520,8 @@ paths:
     delete:
       tags: [peers]
       operationId: cancelShutdown
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Cancel a drain
       description: |
         The notification is withdrawn and the peer's status is again what its heartbeats say. Too late once the peer is
@@ -550,6 +569,8 @@ paths:
     post:
       tags: [peers]
       operationId: createDirective
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Ask a peer to drain
       description: |
         Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
@@ -600,6 +621,8 @@ paths:
     get:
       tags: [peers]
       operationId: getDirective
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Read what a peer is asked to do
       responses:
         '200':
@@ -620,6 +643,8 @@ paths:
     delete:
       tags: [peers]
       operationId: withdrawDirective
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Withdraw what a peer was asked to do
       description: A worker that has heard of it already may follow it all the same. 404 when nothing is open.
       responses:
@@ -638,6 +663,8 @@ paths:
     get:
       tags: [orphans]
       operationId: getOrphanedSubscriptions
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: query.group, default: default}
       summary: The original protocol's view of orphans
       description: |
         Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
@@ -664,6 +691,8 @@ paths:
     get:
       tags: [orphans]
       operationId: listOrphans
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: query.group}
       summary: List orphan records
       description: One record per group, subscription and episode of a peer, newest first.
       parameters:
@@ -762,6 +791,8 @@ paths:
     get:
       tags: [orphans]
       operationId: getOrphan
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, record: orphan}
       summary: Read one orphan record
       responses:
         '200':
@@ -802,6 +833,8 @@ paths:
     post:
       tags: [orphans]
       operationId: dismissOrphan
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: instance, record: orphan}
       summary: Dismiss an orphan
       description: |
         Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
@@ -856,6 +889,9 @@ paths:
     post:
       tags: [claims]
       operationId: createClaim
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
+      x-coordsvc-repeatable: true
       summary: Claim a subscription
       description: |
         Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
@@ -907,6 +943,8 @@ paths:
     get:
       tags: [claims]
       operationId: listClaims
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: query.group}
       summary: List claims
       description: Newest first.
       parameters:
@@ -971,6 +1009,8 @@ paths:
     get:
       tags: [claims]
       operationId: getClaim
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, record: claim}
       summary: Read one claim
       responses:
         '200':
@@ -990,6 +1030,9 @@ paths:
     delete:
       tags: [claims]
       operationId: releaseClaim
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, record: claim}
+      x-coordsvc-repeatable: true
       summary: Release a claim
       description: |
         The orphan, if it is still open, can be claimed again, with a larger token. Releasing again answers the same; 409
@@ -1026,6 +1069,8 @@ paths:
     post:
       tags: [assignments]
       operationId: createAssignment
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.target_instance_id}
       summary: Assign subscriptions to a peer
       description: |
         Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
@@ -1067,6 +1112,8 @@ paths:
     get:
       tags: [assignments]
       operationId: listAssignments
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: query.group}
       summary: List assignments
       description: Newest first.
       parameters:
@@ -1109,6 +1156,8 @@ paths:
     get:
       tags: [assignments]
       operationId: getAssignment
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, record: assignment}
       summary: Read one assignment
       responses:
         '200':
@@ -1131,6 +1180,8 @@ paths:
     post:
       tags: [assignments]
       operationId: acknowledgeAssignment
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, record: assignment}
       summary: Acknowledge an assignment
       description: |
         The target says that it took the work; the assignment is no longer handed out. Acknowledging twice answers the
@@ -1168,6 +1219,8 @@ paths:
     post:
       tags: [plans]
       operationId: createPlan
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: body.group, default: default}
       summary: Propose who takes over what nobody serves
       description: |
         Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
@@ -1205,6 +1258,8 @@ paths:
     get:
       tags: [plans]
       operationId: listPlans
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: group, group: query.group}
       summary: List plans
       description: Newest first, all that are kept, in one page.
       parameters:
@@ -1230,6 +1285,8 @@ paths:
     get:
       tags: [plans]
       operationId: getPlan
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: group, record: plan}
       summary: Read one plan
       responses:
         '200':
@@ -1252,6 +1309,8 @@ paths:
     post:
       tags: [plans]
       operationId: applyPlan
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, record: plan}
       summary: Turn a plan into assignments
       description: |
         One assignment for each peer that it chose. 409 `plan-changed`, naming what changed, when what the plan rests on is not
@@ -1291,6 +1350,8 @@ paths:
     post:
       tags: [silences]
       operationId: createSilence
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: body.group}
       summary: Silence deliveries for planned maintenance
       description: |
         While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
@@ -1332,6 +1393,8 @@ paths:
     get:
       tags: [silences]
       operationId: listSilences
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: all}
       summary: List silences
       description: Newest first, all that are kept, in one page.
       responses:
@@ -1355,6 +1418,8 @@ paths:
     get:
       tags: [silences]
       operationId: getSilence
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: group, record: silence}
       summary: Read one silence
       responses:
         '200':
@@ -1374,6 +1439,8 @@ paths:
     delete:
       tags: [silences]
       operationId: endSilence
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, record: silence}
       summary: End a silence before its time
       description: It stays listed for a day, as ended. Ending one that is over already changes nothing.
       responses:
@@ -1391,6 +1458,8 @@ paths:
     get:
       tags: [elections]
       operationId: listElections
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: query.group}
       summary: List elections
       description: |
         One record an election, by group and name. An election is there from its first `acquire` on, for ever: its epochs
@@ -1450,6 +1519,8 @@ paths:
     get:
       tags: [elections]
       operationId: getElection
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: query.group, default: default}
       summary: Read an election, or wait for its next change
       description: |
         With `wait`, the answer is held back until the election has another holder, or its term ends, or the time is
@@ -1490,6 +1561,9 @@ paths:
     post:
       tags: [elections]
       operationId: acquireElection
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: candidate, record: election}
+      x-coordsvc-repeatable: true
       summary: Try to become the leader, once
       description: |
         Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
@@ -1545,6 +1619,9 @@ paths:
     post:
       tags: [elections]
       operationId: renewElection
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: candidate, record: election}
+      x-coordsvc-repeatable: true
       summary: Extend one's lease
       description: |
         The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
@@ -1583,6 +1660,9 @@ paths:
     post:
       tags: [elections]
       operationId: releaseElection
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: candidate, record: election}
+      x-coordsvc-repeatable: true
       summary: Give the leadership up
       description: |
         Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
@@ -1630,6 +1710,9 @@ paths:
     get:
       tags: [leader]
       operationId: getLeader
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: nothing}
+      x-coordsvc-local: true
       summary: Who leads
       responses:
         '200':
@@ -1651,6 +1734,8 @@ paths:
     post:
       tags: [leader]
       operationId: handOffLeadership
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: all}
       summary: Give leadership up
       description: |
         The replica that leads, whichever is asked, releases leadership, so that another can take it at once. One that is alone
@@ -1673,6 +1758,8 @@ paths:
     get:
       tags: [peers]
       operationId: listGroups
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: all}
       summary: List groups with their counts
       description: The groups of the summary, by name and in pages.
       parameters:
@@ -1708,6 +1795,8 @@ paths:
     get:
       tags: [peers]
       operationId: getSummary
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: all}
       summary: Counts at a glance
       description: Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
       responses:
@@ -1750,6 +1839,8 @@ paths:
     get:
       tags: [events]
       operationId: listEvents
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: group, group: query.group}
       summary: Read events as a page or as a stream
       description: |
         With `Accept: application/json` (or none) a page of the journal, newest first unless `order` says otherwise. With
@@ -1848,6 +1939,8 @@ paths:
     post:
       tags: [webhooks]
       operationId: createWebhook
+      x-coordsvc-scopes: [admin]
+      x-coordsvc-binding: {covers: all}
       summary: Register a webhook
       description: |
         Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
@@ -1946,6 +2039,8 @@ paths:
     get:
       tags: [webhooks]
       operationId: listWebhooks
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: all}
       summary: List webhooks
       parameters:
         - {$ref: '#/components/parameters/Limit'}
@@ -1972,6 +2067,8 @@ paths:
     get:
       tags: [webhooks]
       operationId: getWebhook
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: all}
       summary: Read one webhook
       responses:
         '200':
@@ -1991,6 +2088,8 @@ paths:
     patch:
       tags: [webhooks]
       operationId: updateWebhook
+      x-coordsvc-scopes: [admin]
+      x-coordsvc-binding: {covers: all}
       summary: Change a webhook
       description: Only the fields present change. Enabling one that was disabled clears its failure state.
       requestBody:
@@ -2024,6 +2123,8 @@ paths:
     delete:
       tags: [webhooks]
       operationId: deleteWebhook
+      x-coordsvc-scopes: [admin]
+      x-coordsvc-binding: {covers: all}
       summary: Delete a webhook
       description: Its delivery log goes with it; deliveries that are due are not made any more.
       responses:
@@ -2042,6 +2143,8 @@ paths:
     post:
       tags: [webhooks]
       operationId: testWebhook
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: all}
       summary: Send a test event
       description: |
         Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
@@ -2069,6 +2172,8 @@ paths:
     post:
       tags: [webhooks]
       operationId: rotateWebhookSecret
+      x-coordsvc-scopes: [admin]
+      x-coordsvc-binding: {covers: all}
       summary: Replace a webhook's secret
       description: |
         The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
@@ -2120,6 +2225,8 @@ paths:
     get:
       tags: [webhooks]
       operationId: listDeliveries
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: all}
       summary: List a webhook's deliveries
       description: Newest first.
       parameters:
@@ -2153,6 +2260,8 @@ paths:
     get:
       tags: [webhooks]
       operationId: getDelivery
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: all}
       summary: Read one delivery
       responses:
         '200':
@@ -2175,6 +2284,8 @@ paths:
     post:
       tags: [webhooks]
       operationId: retryDelivery
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: all}
       summary: Try a delivery again now
       description: |
         The delivery becomes due at once, with a fresh retry schedule under the same `webhook-id`. 409 `webhook-disabled`
@@ -2199,6 +2310,9 @@ paths:
     get:
       tags: [operations]
       operationId: getLivez
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: nothing}
+      x-coordsvc-local: true
       summary: Is the process alive
       description: Says nothing about the parts. Restart the process when it fails.
       responses:
@@ -2214,6 +2328,9 @@ paths:
     get:
       tags: [operations]
       operationId: getHealthz
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: nothing}
+      x-coordsvc-local: true
       summary: The same as /livez
       responses:
         '200':
@@ -2228,6 +2345,9 @@ paths:
     get:
       tags: [operations]
       operationId: getReadyz
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: nothing}
+      x-coordsvc-local: true
       summary: Should this replica get traffic
       description: |
         200 while the replica can serve. A part that is missing shows in `reasons` and, with `?verbose`, in `parts`. 503
@@ -2272,6 +2392,9 @@ paths:
     get:
       tags: [operations]
       operationId: getMetrics
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: all}
+      x-coordsvc-local: true
       summary: Metrics for Prometheus
       responses:
         '200':
@@ -2290,6 +2413,9 @@ paths:
     get:
       tags: [operations]
       operationId: getOpenAPI
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: nothing}
+      x-coordsvc-local: true
       summary: This contract
       responses:
         '200':
@@ -2305,6 +2431,9 @@ paths:
     get:
       tags: [operations]
       operationId: getDocs
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: nothing}
+      x-coordsvc-local: true
       summary: This contract as a page
       description: Works without a network.
       responses:
@@ -2320,6 +2449,9 @@ paths:
     get:
       tags: [operations]
       operationId: getDocsStyle
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: nothing}
+      x-coordsvc-local: true
       summary: The reference page's stylesheet
       responses:
         '200':

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/contract"
 )
 
 // Access says who sends a request.
@@ -63,10 +64,9 @@ func (a *API) refused(r *http.Request, reason, name string) {
 		slog.String("remote", r.RemoteAddr))
 }
 
-// mayCall reports whether a scope is among those that may call an operation. One without a rule may be
-// called by nobody.
+// mayCall reports whether a scope is among those that may call an operation.
 func (a *API) mayCall(operation string, s auth.Scope) bool {
-	return slices.ContainsFunc(a.rules[operation].scopes, s.Allows)
+	return slices.ContainsFunc(a.rules[operation].Scopes, s.Allows)
 }
 
 // authorize is asked before each operation of the strict server.
@@ -85,14 +85,12 @@ func (a *API) may(r *http.Request, operation string, request any) error {
 	if p == nil || err != nil {
 		return err
 	}
-	about := a.rules[operation].touches
-	var s subject
-	if about != nothing && about != everything {
-		if s, err = a.subjectOf(r.Context(), request); err != nil {
-			return err
-		}
+	binding := &a.rules[operation].Binding
+	s, err := a.subjectOf(r.Context(), binding, request)
+	if err != nil {
+		return err
 	}
-	return a.bound(r, p, about, s)
+	return a.bound(r, p, binding.Covers, s)
 }
 
 // mayBeat is may for a heartbeat, which comes by without the router, and for which nothing may be allocated.
@@ -101,7 +99,7 @@ func (a *API) mayBeat(r *http.Request, group, instance string) error {
 	if p == nil || err != nil {
 		return err
 	}
-	return a.bound(r, p, anInstance, subject{groupOf(&group), instance})
+	return a.bound(r, p, a.rules[opHeartbeat].Binding.Covers, subject{group, instance})
 }
 
 // inScope returns the request's principal where its binding must be looked at: nobody where none is asked for,
@@ -117,7 +115,7 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 	if !a.mayCall(operation, p.Scope) {
 		a.refused(r, auth.RefusedScope, p.Name)
 		return nil, &forbiddenError{
-			fmt.Sprintf("The token's scope is %s; this call needs %s.", p.Scope, scopeNames(a.rules[operation].scopes)),
+			fmt.Sprintf("The token's scope is %s; this call needs %s.", p.Scope, scopeNames(a.rules[operation].Scopes)),
 		}
 	}
 	if len(p.Groups)+len(p.Instances) == 0 {
@@ -127,19 +125,19 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 }
 
 // bound reports what keeps a principal from a subject by its binding.
-func (a *API) bound(r *http.Request, p *auth.Principal, about touches, s subject) error {
+func (a *API) bound(r *http.Request, p *auth.Principal, about contract.Covers, s subject) error {
 	detail := ""
 	switch {
-	case about == nothing:
+	case about == contract.Nothing:
 	case s.group == "" && len(p.Groups) > 0:
 		detail = "The token is bound to the groups " + strings.Join(p.Groups, ", ") +
 			", and this call covers all. Name one of them, where the call takes a group."
 	case s.group != "" && !p.CoversGroup(s.group):
 		detail = fmt.Sprintf("The token is bound to the groups %s, and not to %s.", strings.Join(p.Groups, ", "),
 			s.group)
-	case about == itsPeers, about == anInstance && p.CoversInstance(s.instance),
-		about == aCandidate && speaksForCandidate(p, s.instance):
-	case about == anInstance, about == aCandidate:
+	case about == contract.Peers, about == contract.Instance && p.CoversInstance(s.instance),
+		about == contract.Candidate && speaksForCandidate(p, s.instance):
+	case about == contract.Instance, about == contract.Candidate:
 		detail = fmt.Sprintf("The token is bound to the instances %s, and not to %s.", strings.Join(p.Instances, ", "),
 			s.instance)
 	case len(p.Instances) > 0:
@@ -160,9 +158,6 @@ func speaksForCandidate(p *auth.Principal, identity string) bool {
 }
 
 func scopeNames(scopes []auth.Scope) string {
-	if len(scopes) == 0 {
-		return "one that no token has"
-	}
 	names := make([]string, len(scopes))
 	for i, s := range scopes {
 		names[i] = string(s)

@@ -15,7 +15,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
@@ -107,16 +109,11 @@ func operations(doc *openapi3.T) map[string][2]string {
 	return all
 }
 
-func TestEveryOperationHasARule(t *testing.T) {
-	t.Parallel()
-	rules := accessRules()
-	all := operations(readContract(t).doc)
-	for name := range all {
-		assert.Contains(t, rules, name)
-	}
-	for name := range rules {
-		assert.Contains(t, all, name)
-	}
+func calls(tb testing.TB) map[string]*contract.Call {
+	tb.Helper()
+	c, err := contract.Read(coordsvc.OpenAPI)
+	require.NoError(tb, err)
+	return c.Calls
 }
 
 func TestOnlyProbesNeedNoToken(t *testing.T) {
@@ -158,7 +155,7 @@ func TestReadinessTellsStrangersNoAddresses(t *testing.T) {
 // The table is written by hand, not from the rules: who reads it sees what a scope is worth.
 func TestWhatScopesAreWorth(t *testing.T) {
 	t.Parallel()
-	a := &API{rules: accessRules()}
+	a := &API{rules: calls(t)}
 	for name, want := range map[string]string{
 		"PostHeartbeat": "worker operator admin", "PostShutdown": "worker operator admin",
 		"CreateClaim": "worker operator admin", "AcquireElection": "worker operator admin",

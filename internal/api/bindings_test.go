@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/contract"
 )
 
 // target is what a call may be about: an instance of a group, with a record of each kind that has an id.
@@ -92,19 +93,19 @@ func (on *target) call(template string) (path string, body fields) {
 
 // reaches says what the table of access promises of a token that is bound to the group orders, to the instances a-*, to
 // both or neither.
-func reaches(about touches, groups, instances []string, on *target) bool {
+func reaches(about contract.Covers, groups, instances []string, on *target) bool {
 	inGroup := len(groups) == 0 || on.group == "orders"
 	forInstance := len(instances) == 0 || strings.HasPrefix(on.instance, "a-")
 	switch about {
-	case nothing:
+	case contract.Nothing:
 		return true
-	case itsPeers:
+	case contract.Peers:
 		return inGroup
-	case anInstance, aCandidate:
+	case contract.Instance, contract.Candidate:
 		return inGroup && forInstance
-	case aGroup:
+	case contract.Group:
 		return inGroup && len(instances) == 0
-	case everything:
+	case contract.All:
 		return len(groups)+len(instances) == 0
 	}
 	return false
@@ -116,7 +117,7 @@ func TestEveryTokenReachesWhatItsScopeAndBindingAllowAndNoMore(t *testing.T) {
 	boss := bearer(g.token(auth.Admin, nil, nil))
 	targets := []target{g.about("orders", "a-1", boss), g.about("orders", "b-1", boss), g.about("billing", "a-2", boss)}
 	targets = append(targets, target{instance: "a-2", ids: targets[2].ids}) // no group is named
-	rules := accessRules()
+	rules := calls(t)
 	calls, refused := 0, 0
 	for _, scope := range []auth.Scope{auth.Worker, auth.Viewer, auth.Operator, auth.Admin} {
 		for _, groups := range [][]string{nil, {"orders"}} {
@@ -127,8 +128,8 @@ func TestEveryTokenReachesWhatItsScopeAndBindingAllowAndNoMore(t *testing.T) {
 						name := strings.ToUpper(op.OperationID[:1]) + op.OperationID[1:]
 						for i := range targets {
 							on := &targets[i]
-							may := slices.ContainsFunc(rules[name].scopes, scope.Allows) &&
-								reaches(rules[name].touches, groups, instances, on)
+							may := slices.ContainsFunc(rules[name].Scopes, scope.Allows) &&
+								reaches(rules[name].Binding.Covers, groups, instances, on)
 							if may && name == "HandOffLeadership" {
 								continue // it would change what the others find
 							}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -29,7 +30,7 @@ type API struct {
 	service  service.Coordinator
 	log      *slog.Logger
 	kinds    []kind
-	rules    map[string]access
+	rules    map[string]*contract.Call
 	bodies   *bodies
 	streams  *streams
 	polls    *streams
@@ -52,7 +53,7 @@ func New(opts Options) (*API, error) {
 		opts: opts, service: opts.Service,
 		log:      opts.Logger.With("component", "api"),
 		kinds:    kinds(),
-		rules:    accessRules(),
+		rules:    opts.Calls,
 		jsonType: []string{"application/json"},
 		bodies:   newBodies(opts.MaxBody, opts.MaxBatchBody),
 		streams:  newStreams(opts.MaxStreams, errTooManyStreams),

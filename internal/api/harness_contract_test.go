@@ -19,8 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// contract is openapi.yaml and what of it has been seen to work.
-type contract struct {
+// checkedSpec is openapi.yaml and what of it has been seen to work.
+type checkedSpec struct {
 	raw []byte
 	doc *openapi3.T
 
@@ -30,7 +30,7 @@ type contract struct {
 }
 
 // document is openapi.yaml, read once, for that takes long.
-var document = sync.OnceValues(func() (*contract, error) {
+var document = sync.OnceValues(func() (*checkedSpec, error) {
 	raw, err := os.ReadFile("../../openapi.yaml")
 	if err != nil {
 		return nil, err
@@ -39,18 +39,18 @@ var document = sync.OnceValues(func() (*contract, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &contract{raw: raw, doc: doc}, doc.Validate(context.Background())
+	return &checkedSpec{raw: raw, doc: doc}, doc.Validate(context.Background())
 })
 
-func readContract(t *testing.T) *contract {
+func readContract(t *testing.T) *checkedSpec {
 	t.Helper()
 	c, err := document()
 	require.NoError(t, err)
-	return &contract{raw: c.raw, doc: c.doc, answered: map[string]bool{}}
+	return &checkedSpec{raw: c.raw, doc: c.doc, answered: map[string]bool{}}
 }
 
 // find is the operation behind a request, nil when there is none.
-func (c *contract) find(method string, u *url.URL) (path string, item *openapi3.PathItem, op *openapi3.Operation) {
+func (c *checkedSpec) find(method string, u *url.URL) (path string, item *openapi3.PathItem, op *openapi3.Operation) {
 	have := strings.Split(u.EscapedPath(), "/")
 	best := -1
 	for template, candidate := range c.doc.Paths.Map() {
@@ -83,7 +83,7 @@ func matches(template, have []string) (fixed int, ok bool) {
 }
 
 // check holds an answer against the contract.
-func (c *contract) check(r *http.Request, response *http.Response, body []byte) error {
+func (c *checkedSpec) check(r *http.Request, response *http.Response, body []byte) error {
 	path, item, op := c.find(r.Method, r.URL)
 	if op == nil || response.StatusCode == http.StatusMethodNotAllowed {
 		return c.checkRefusal(r, response, body)
@@ -114,7 +114,7 @@ func (c *contract) check(r *http.Request, response *http.Response, body []byte) 
 }
 
 // checkRefusal holds what any path may answer against the schema of problems.
-func (c *contract) checkRefusal(r *http.Request, response *http.Response, body []byte) error {
+func (c *checkedSpec) checkRefusal(r *http.Request, response *http.Response, body []byte) error {
 	if r.Method == http.MethodOptions || r.Method == http.MethodHead {
 		return nil
 	}

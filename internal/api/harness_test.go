@@ -44,7 +44,7 @@ type harness struct {
 	store    *flakyStore
 	url      string
 	client   *http.Client
-	contract *contract
+	contract *checkedSpec
 }
 
 // flakyStore is the ledger's store with a switch: while it is away, entries fail as if the engine could not be asked.
@@ -114,7 +114,7 @@ func startWith(t *testing.T, with setup) *harness {
 	hooks := webhooks.New(c, webhooks.Options{Elector: elector})
 	run(t, elector.Run, c.Run, hooks.Run)
 
-	apiOptions := Options{Service: h.service, Webhooks: hooks, Spec: h.contract.raw}
+	apiOptions := Options{Service: h.service, Webhooks: hooks, Calls: calls(t), Spec: h.contract.raw}
 	if with.api != nil {
 		with.api(&apiOptions)
 	}

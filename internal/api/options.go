@@ -11,6 +11,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/service"
 )
 
@@ -19,7 +20,9 @@ type Options struct {
 	Service  service.Coordinator
 	Webhooks service.Webhooks
 	// Spec is openapi.yaml, served as it is (but for the base path) and rendered as the reference page.
-	Spec   []byte
+	Spec []byte
+	// Calls are the access rules of Spec. Access needs them.
+	Calls  map[string]*contract.Call
 	Logger *slog.Logger
 	// Now is the clock that times requests; default time.Now.
 	Now func() time.Time

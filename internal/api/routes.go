@@ -91,3 +91,14 @@ type bypassed interface {
 		ctx context.Context, request apigen.GetDocsStyleRequestObject,
 	) (apigen.GetDocsStyleResponseObject, error)
 }
+
+// The operations that are answered without the strict server.
+const (
+	opHeartbeat = "PostHeartbeat"
+	opBatch     = "PostHeartbeatBatch"
+	opEvents    = "ListEvents"
+	opMetrics   = "GetMetrics"
+	opOpenAPI   = "GetOpenAPI"
+	opDocs      = "GetDocs"
+	opDocsStyle = "GetDocsStyle"
+)

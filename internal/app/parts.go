@@ -15,6 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/certs"
+	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/login"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -29,6 +30,7 @@ import (
 
 // parts is the service, built but not running.
 type parts struct {
+	contract    *contract.Contract
 	options     Options
 	log         *slog.Logger
 	metrics     *telemetry.Metrics
@@ -83,6 +85,9 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	p := &parts{options: o, log: log, itself: itself{run: rand.Text(), started: time.Now()}}
 	p.stopping = make(chan struct{})
 	p.url = cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/")
+	if p.contract, err = contract.Read(coordsvc.OpenAPI); err != nil {
+		return nil, err
+	}
 	p.metrics, err = telemetry.NewMetrics(telemetry.Options{
 		Scheme:  o.scheme(),
 		Version: o.Build.Version, Revision: o.Build.Revision, GoVersion: o.Build.GoVersion,
@@ -112,7 +117,8 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	}
 	p.current.Store(first)
 	p.standby = standby.New(standby.Options{
-		DialTLS: p.dialTLS, Leader: p.leader, Wait: o.LeaderWait, ReadOnly: o.ReadOnly,
+		Repeatable: p.repeatable,
+		DialTLS:    p.dialTLS, Leader: p.leader, Wait: o.LeaderWait, ReadOnly: o.ReadOnly,
 		Logger: log.With("component", "standby"), Tracer: p.tracing.Tracer(), PassedOn: p.metrics.PassedOn, Word: p.say,
 		Answered: p.answered,
 	})
@@ -279,7 +285,7 @@ func (p *parts) buildHTTP(t *term) error {
 		return fmt.Errorf("build the pages: %w", err)
 	}
 	t.api, err = api.New(api.Options{
-		Service: p.coordinator, Webhooks: p.webhooks, Spec: coordsvc.OpenAPI, Logger: p.log,
+		Service: p.coordinator, Webhooks: p.webhooks, Calls: p.contract.Calls, Spec: coordsvc.OpenAPI, Logger: p.log,
 		Ready: p.ready, Metrics: p.metrics.Handler(), Web: pages,
 		Access: access, Refused: p.metrics.Refused,
 		MarkUnbegun: standby.MarkUnbegun, ReceivedAt: standby.ReceivedAt,

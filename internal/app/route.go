@@ -39,7 +39,7 @@ func (p *parts) buildHandler() http.Handler {
 
 func (p *parts) answerCaller(w http.ResponseWriter, r *http.Request) {
 	switch t := p.leads(); {
-	case answeredHere(r.Method, strings.TrimPrefix(r.URL.Path, p.options.BasePath)):
+	case p.answeredHere(r):
 		p.current.Load().api.ServeHTTP(w, r)
 	case p.clustered() && p.standby.JustWoke():
 		standby.Refuse(w, r, "This replica stood still, and may have held the request for long. Nothing was done.")
@@ -80,13 +80,12 @@ func (p *parts) answerReplica(w http.ResponseWriter, r *http.Request) {
 	standby.RefuseUnbegun(w)
 }
 
-// answeredHere tells what every replica answers for itself: how it is, what is the same everywhere, and who leads.
-func answeredHere(method, path string) bool {
-	switch path {
-	case "/livez", "/healthz", "/readyz", "/metrics", "/openapi.yaml", "/docs":
-		return true
-	case "/v1/leader":
-		return method == http.MethodGet || method == http.MethodHead
-	}
-	return strings.HasPrefix(path, "/docs/") || strings.HasPrefix(path, "/static/")
+// answeredHere reports whether a request needs no leader.
+func (p *parts) answeredHere(r *http.Request) bool {
+	path := strings.TrimPrefix(r.URL.Path, p.options.BasePath)
+	return p.contract.Local(path) || strings.HasPrefix(path, "/static/")
+}
+
+func (p *parts) repeatable(r *http.Request) bool {
+	return p.contract.Repeatable(r.Method, strings.TrimPrefix(r.URL.EscapedPath(), p.options.BasePath))
 }

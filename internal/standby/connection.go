@@ -22,18 +22,19 @@ const (
 // dial makes a connection.
 type dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-func newConnections(dialTLS dial) *connections {
+func newConnections(dialTLS dial, repeatable func(*http.Request) bool) *connections {
 	d := &net.Dialer{Timeout: time.Second, KeepAlive: 5 * time.Second}
 	if dialTLS == nil {
 		dialTLS = (&tls.Dialer{NetDialer: d}).DialContext
 	}
-	return &connections{dial: d.DialContext, dialTLS: dialTLS, idle: map[string][]*connection{}}
+	return &connections{dial: d.DialContext, dialTLS: dialTLS, repeatable: repeatable, idle: map[string][]*connection{}}
 }
 
 // connections are those to other replicas. Who makes a request writes it and reads the answer itself: http.Transport
 // has two more goroutines take part in each, and a replica can pass on a sixth less.
 type connections struct {
 	dial, dialTLS dial
+	repeatable    func(*http.Request) bool
 
 	mu sync.Mutex
 	// idle are by host; the one that was used last is at the end.
@@ -52,7 +53,7 @@ type connection struct {
 // may have ended.
 func (cs *connections) RoundTrip(r *http.Request) (*http.Response, error) {
 	var c *connection
-	if repeatable(r) {
+	if cs.repeatable(r) {
 		c = cs.take(r.URL.Host)
 	}
 	waited := c != nil

@@ -56,7 +56,7 @@ func TestAConnectionServesOneRequestAfterAnother(t *testing.T) {
 		w.WriteHeader(http.StatusEarlyHints)
 		_, _ = io.Copy(w, r.Body)
 	})
-	cs := newConnections(nil)
+	cs := newConnections(nil, repeatable)
 	defer cs.CloseIdleConnections()
 	for _, method := range []string{http.MethodPost, http.MethodGet, http.MethodHead, http.MethodPost} {
 		status, answer := over(t, cs, method, s.URL+"/v1/heartbeats", "body")
@@ -75,7 +75,7 @@ func TestWhoRefusesABodyIsHeardThoughItIsNotWritten(t *testing.T) {
 	s, _ := server(t, "", func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusRequestEntityTooLarge)
 	})
-	cs := newConnections(nil)
+	cs := newConnections(nil, repeatable)
 	defer cs.CloseIdleConnections()
 	status, _ := over(t, cs, http.MethodPost, s.URL+"/v1/heartbeats/batch", strings.Repeat("x", 64<<20))
 	assert.Equal(t, http.StatusRequestEntityTooLarge, status)
@@ -89,7 +89,7 @@ func TestARequestEndsWithItsCaller(t *testing.T) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL, http.NoBody)
 	require.NoError(t, err)
 	go func() { <-asked; cancel() }()
-	resp, err := newConnections(nil).RoundTrip(r) //nolint:bodyclose // there is none
+	resp, err := newConnections(nil, repeatable).RoundTrip(r) //nolint:bodyclose // there is none
 	require.Error(t, err)
 	assert.Nil(t, resp)
 }
@@ -108,7 +108,8 @@ func TestALeaderThatIsStartedAnewAnswersAtOnce(t *testing.T) {
 		answers("old")(w, r)
 	})
 	s := New(Options{
-		Leader: func() Leader { return Leader{URL: old.URL, Secret: secret} }, Wait: time.Second,
+		Repeatable: repeatable,
+		Leader:     func() Leader { return Leader{URL: old.URL, Secret: secret} }, Wait: time.Second,
 		Logger: slog.New(slog.DiscardHandler),
 	})
 	ctx, cancel := context.WithCancel(t.Context())

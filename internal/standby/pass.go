@@ -120,7 +120,7 @@ func (s *Standby) pass(r *http.Request) (*http.Response, error) {
 			continue
 		case notBegun(err):
 		default:
-			if reason = errLost; r.Context().Err() != nil || !repeatable(r) {
+			if reason = errLost; r.Context().Err() != nil || !s.opts.Repeatable(r) {
 				return nil, fmt.Errorf("%w: %w", errLost, err)
 			}
 		}
@@ -251,29 +251,6 @@ func keep(r *http.Request) (kept []byte, whole bool, err error) {
 func notBegun(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "dial"
-}
-
-// repeatable: doing it twice is doing it once.
-func repeatable(r *http.Request) bool {
-	path := r.URL.Path
-	ends := func(suffixes ...string) bool {
-		for _, suffix := range suffixes {
-			if strings.HasSuffix(path, suffix) {
-				return true
-			}
-		}
-		return false
-	}
-	switch r.Method {
-	case http.MethodGet, http.MethodHead:
-		return true
-	case http.MethodPost:
-		return ends("/v1/heartbeats", "/v1/heartbeats/batch", "/v1/shutdowns", "/v1/claims") ||
-			strings.Contains(path, "/v1/elections/") && ends("/acquire", "/renew", "/release")
-	case http.MethodDelete:
-		return strings.Contains(path, "/v1/claims/")
-	}
-	return false
 }
 
 func isStream(resp *http.Response) bool {

@@ -17,6 +17,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc"
+	"github.com/coordsvc/coordsvc/internal/contract"
 )
 
 // network is the way to the replicas, by host. One without a handler is away.
@@ -87,7 +90,8 @@ func bubble(t *testing.T, test func(t *testing.T, r *rig)) {
 		r := &rig{t: t, network: &network{replicas: map[string]http.HandlerFunc{}}}
 		r.leads("")
 		r.Standby = New(Options{
-			Leader: func() Leader { return *r.leader.Load() }, MaxWaiting: 3, ReadOnly: true, Transport: r.network,
+			Repeatable: repeatable,
+			Leader:     func() Leader { return *r.leader.Load() }, MaxWaiting: 3, ReadOnly: true, Transport: r.network,
 			Word:     func() []byte { return []byte("b") },
 			Answered: func(answer []byte) { r.said.Store(new(string(answer))) },
 			Logger:   slog.New(slog.NewTextHandler(t.Output(), nil)),
@@ -135,4 +139,11 @@ func (r *rig) ask(method, path, body string) (status int, answer string, took ti
 		assert.Equal(r.t, "1", w.Header().Get("Retry-After"))
 	}
 	return w.Code, w.Body.String(), time.Since(began)
+}
+
+var readContract = sync.OnceValues(func() (*contract.Contract, error) { return contract.Read(coordsvc.OpenAPI) })
+
+func repeatable(r *http.Request) bool {
+	c, err := readContract()
+	return err == nil && c.Repeatable(r.Method, r.URL.EscapedPath())
 }

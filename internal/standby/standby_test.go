@@ -57,7 +57,8 @@ func TestWhatWasSignedForOneRequestIsWorthNothingForAnother(t *testing.T) {
 	t.Parallel()
 	knows := func(secret string) *Standby {
 		return New(Options{
-			Leader: func() Leader { return Leader{Secret: secret} }, Logger: slog.New(slog.DiscardHandler),
+			Repeatable: repeatable,
+			Leader:     func() Leader { return Leader{Secret: secret} }, Logger: slog.New(slog.DiscardHandler),
 		})
 	}
 	leader := knows(secret)
@@ -148,7 +149,8 @@ func TestRefusalsAreCountedAndDoNotFloodTheLog(t *testing.T) {
 		var log bytes.Buffer
 		results := map[bool]int{}
 		s := New(Options{
-			Leader: func() Leader { return Leader{} }, Wait: 100 * time.Millisecond,
+			Repeatable: repeatable,
+			Leader:     func() Leader { return Leader{} }, Wait: 100 * time.Millisecond,
 			Logger: slog.New(slog.NewTextHandler(&log, nil)), PassedOn: func(answered bool) { results[answered]++ },
 		})
 		time.Sleep(time.Second)
@@ -182,7 +184,7 @@ func TestALostAnswerIsAskedForAgainWhereTwiceIsOnce(t *testing.T) {
 		"GET /v1/peers": true, "POST /v1/heartbeats": true, "POST /v1/heartbeats/batch": true,
 		"POST /v1/shutdowns": true, "POST /v1/claims": true, "DELETE /v1/claims/clm_1": true,
 		"POST /v1/elections/e/acquire": true, "POST /v1/elections/e/renew": true, "POST /v1/elections/e/release": true,
-		"POST /base/v1/heartbeats": true, "POST /v1/assignments": false, "POST /v1/webhooks": false,
+		"POST /v1/assignments": false, "POST /v1/webhooks": false,
 		"POST /v1/plans/p/apply": false, "DELETE /v1/peers/w1": false, "POST /actions/drain": false,
 		"PATCH /v1/webhooks/wh_1": false,
 	} {

@@ -1,0 +1,84 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/contract"
+	"github.com/coordsvc/coordsvc/internal/service"
+)
+
+// subject is what one request is about. Without a group it is about all groups.
+type subject struct{ group, instance string }
+
+// subjectOf reads the fields that a binding names from one of the generated request objects.
+func (a *API) subjectOf(ctx context.Context, b *contract.Binding, request any) (subject, error) {
+	if b.Record == "" {
+		return subject{cmp.Or(textField(request, b.Group), b.Default), textField(request, b.Instance)}, nil
+	}
+	if b.Record == "election" {
+		return a.subjectOfElection(request)
+	}
+	switch id := textField(request, "path.id"); b.Record {
+	case "claim":
+		c, err := a.service.ClaimByID(id)
+		return subject{c.Group, c.InstanceID}, err
+	case "assignment":
+		x, err := a.service.AssignmentByID(id)
+		return subject{x.Group, x.TargetInstanceID}, err
+	case "orphan":
+		o, err := a.service.Orphan(id)
+		return subject{o.Group, o.InstanceID}, err
+	case "plan":
+		p, err := a.service.PlanByID(ctx, id)
+		return subject{group: p.Group}, err
+	case "silence":
+		s, err := a.opts.Webhooks.Silence(ctx, id)
+		return subject{group: s.Group}, err
+	}
+	return subject{}, fmt.Errorf("x-coordsvc-binding names the unknown record %q", b.Record)
+}
+
+func (a *API) subjectOfElection(request any) (subject, error) {
+	group, name := new(textField(request, "query.group")), textField(request, "path.name")
+	t, err := service.Term{}, errors.New("the body names no candidate")
+	switch body := reflect.ValueOf(request).FieldByName("Body").Interface().(type) {
+	case *apigen.AcquireRequest:
+		t, err = candidate(group, body.Group, name, body.Identity)
+	case *apigen.TermRequest:
+		t, err = term(group, name, body)
+	}
+	return subject{a.service.ElectionOf(t).Group, t.Identity}, err
+}
+
+// textField returns "" for an absent value. If the contract names a field that does not exist, it panics, so that the
+// request gets 500 and no access.
+func textField(request any, source string) string {
+	in, name, _ := strings.Cut(source, ".")
+	part := reflect.ValueOf(request)
+	switch in {
+	case "":
+		return ""
+	case "query":
+		part = part.FieldByName("Params")
+	case "body":
+		if part = part.FieldByName("Body").Elem(); !part.IsValid() {
+			return ""
+		}
+	}
+	for field, value := range part.Fields() {
+		if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); key != name {
+			continue
+		}
+		if value.IsZero() {
+			return ""
+		}
+		return reflect.Indirect(value).String()
+	}
+	panic(fmt.Sprintf("%T has no %s", request, source))
+}

@@ -1,0 +1,130 @@
+// Package contract reads the x-coordsvc keys of openapi.yaml, the only table of calls. They say which tokens may make a
+// call, whether a standby may repeat it, and whether it needs the leader. CONTRIBUTING.md explains how to add one.
+package contract
+
+import (
+	"fmt"
+	"net/http"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+)
+
+// Covers says what a token with groups or instances must cover.
+type Covers string
+
+const (
+	// All needs a token without groups and instances.
+	All Covers = "all"
+	// Group needs the group, and a token without instances.
+	Group Covers = "group"
+	// Peers needs the group. The token's instances do not matter.
+	Peers Covers = "peers"
+	// Instance needs the group and the instance.
+	Instance Covers = "instance"
+	// Candidate is Instance for an identity in an election: the instance id, optionally with a slash and a suffix.
+	Candidate Covers = "candidate"
+	// Nothing accepts every token of the scope. The handler of a batch checks each item itself.
+	Nothing Covers = "nothing"
+)
+
+// Binding says where a request names its group and instance.
+type Binding struct {
+	Covers Covers `yaml:"covers"`
+	// Group and Instance are fields of the request, such as query.group, path.instance_id or body.group.
+	Group    string `yaml:"group"`
+	Instance string `yaml:"instance"`
+	// Default is the group of a request that names none. Without it, such a request concerns all groups.
+	Default string `yaml:"default"`
+	// Record is the kind of record that the path names. Group and instance are then that record's.
+	Record string `yaml:"record"`
+}
+
+// Call is one operation.
+type Call struct {
+	ID      string       `yaml:"operationId"`
+	Scopes  []auth.Scope `yaml:"x-coordsvc-scopes"`
+	Binding Binding      `yaml:"x-coordsvc-binding"`
+	// Repeatable: a second request has no further effect. Reads always are.
+	Repeatable bool `yaml:"x-coordsvc-repeatable"`
+	// Local: each replica answers the path itself. The path must have no parameters.
+	Local bool `yaml:"x-coordsvc-local"`
+}
+
+// Contract is the table of calls.
+type Contract struct {
+	// Calls are keyed by the names of their handlers.
+	Calls      map[string]*Call
+	local      map[string]bool
+	repeatable []string
+}
+
+// Read fails if a call lacks its scopes or its binding.
+func Read(spec []byte) (*Contract, error) {
+	var doc struct {
+		Paths map[string]map[string]*Call `yaml:"paths"`
+	}
+	if err := yaml.Unmarshal(spec, &doc); err != nil {
+		return nil, fmt.Errorf("read the contract: %w", err)
+	}
+	c := &Contract{Calls: map[string]*Call{}, local: map[string]bool{}}
+	for route, item := range doc.Paths {
+		for method, call := range item {
+			if call.ID == "" { // shared parameters
+				continue
+			}
+			if len(call.Scopes) == 0 || !call.Binding.complete() {
+				return nil, fmt.Errorf("%s needs x-coordsvc-scopes and a complete x-coordsvc-binding", call.ID)
+			}
+			c.Calls[strings.ToUpper(call.ID[:1])+call.ID[1:]] = call
+			if call.Local {
+				c.local[route] = true
+			}
+			if call.Repeatable {
+				c.repeatable = append(c.repeatable, strings.ToUpper(method)+parameter.ReplaceAllString(route, "*"))
+			}
+		}
+	}
+	return c, nil
+}
+
+var parameter = regexp.MustCompile(`\{\w+\}`)
+
+// UnmarshalYAML skips the entries of a path that are no operations.
+func (c *Call) UnmarshalYAML(node *yaml.Node) error {
+	if node.Kind != yaml.MappingNode {
+		return nil
+	}
+	type fields Call
+	return node.Decode((*fields)(c))
+}
+
+func (b *Binding) complete() bool {
+	switch b.Covers {
+	case All, Nothing:
+		return *b == Binding{Covers: b.Covers}
+	case Group, Peers:
+		return b.Record != "" || b.Group != ""
+	case Instance, Candidate:
+		return b.Record != "" || b.Group != "" && b.Instance != ""
+	}
+	return false
+}
+
+// Local reports whether each replica answers a path itself, whatever the method.
+func (c *Contract) Local(route string) bool { return c.local[route] }
+
+// Repeatable reports whether a request may be sent again after its answer was lost.
+func (c *Contract) Repeatable(method, escapedPath string) bool {
+	request := method + escapedPath
+	return method == http.MethodGet || method == http.MethodHead || slices.Contains(c.repeatable, request) ||
+		slices.ContainsFunc(c.repeatable, func(pattern string) bool {
+			matches, _ := path.Match(pattern, request) // routes have no special characters
+			return matches
+		})
+}
