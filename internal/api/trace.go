@@ -12,7 +12,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/coordsvc/coordsvc/internal/login"
+	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
 // traced reports whether a request gets a span: one that ends, and that somebody made for its own sake.
@@ -34,7 +34,7 @@ func isProbe(path string) bool {
 func (a *API) begin(r *http.Request) (*http.Request, trace.Span) {
 	ctx := propagation.TraceContext{}.Extract(r.Context(), propagation.HeaderCarrier(r.Header))
 	scheme := "http"
-	if login.OverTLS(r) {
+	if auth.OverTLS(r) {
 		scheme = "https"
 	}
 	name, host := spanMethod(r.Method), url.URL{Host: r.Host}

@@ -109,7 +109,7 @@ func forwarded(r *http.Request, trusted []netip.Prefix) *http.Request {
 		}
 	}
 	if r.Header.Get("X-Forwarded-Proto") == "https" {
-		out.URL.Scheme = "https" // where a request says nothing; see login.OverTLS
+		out.URL.Scheme = "https" // where a request says nothing; see auth.OverTLS
 	}
 	if host := r.Header.Get("X-Forwarded-Host"); host != "" && !strings.ContainsAny(host, ",/ ") {
 		out.Host = host

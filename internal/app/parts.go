@@ -17,7 +17,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/certs"
 	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
-	"github.com/coordsvc/coordsvc/internal/login"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/replicas"
 	"github.com/coordsvc/coordsvc/internal/rules"
@@ -63,7 +62,7 @@ type access struct {
 	dialTLS certs.Dial
 	// tokens and gate are nil where nobody is asked for credentials.
 	tokens *auth.File
-	gate   *login.Gate
+	gate   *auth.Gate
 }
 
 // traffic is who answers requests, and whether there should be any.
@@ -181,7 +180,7 @@ func (p *parts) buildAccess(context.Context) (err error) {
 	}); err != nil {
 		return err
 	}
-	p.gate, err = login.New(login.Options{
+	p.gate, err = auth.NewGate(auth.GateOptions{
 		Tokens: p.tokens,
 		Key: func(ctx context.Context) ([]byte, error) {
 			return p.coordinator.SharedSecret(ctx, sessionSecret)

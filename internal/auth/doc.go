@@ -19,6 +19,16 @@
 //
 // # What it does not do
 //
-// It knows no HTTP beyond the form of one header, and does not decide which call needs which scope: that is for whoever
+// It does not decide which call needs which scope: that is for whoever
 // serves the call. It limits no rate, and tokens do not expire: taking an entry out of the file revokes its token.
+//
+// # Sessions
+//
+// A session is a cookie that says which token was shown, when, and when it was last used, signed with a key that all
+// replicas share; nothing of it is kept. So it holds at every replica, and ends at once when its token is taken out of
+// the file. It ends by itself when nothing was asked for a while, and at the latest half a day after the login.
+//
+// The cookie can be read by no script, is sent by no other site's forms, and over TLS bears the prefix __Host-, with
+// which browsers let nobody else set it (RFC 6265bis). Logging out takes the cookie from the browser; whoever copied it
+// before keeps it until it ends, or its token is revoked.
 package auth

@@ -184,7 +184,6 @@ func TestTheFoundationStandsOnLittle(t *testing.T) {
 			assert.True(t, !strings.Contains(first, ".") || name == "go.yaml.in/yaml/v3" || name == patterns,
 				"%s imports %s", file, name)
 			assert.NotEqual(t, "math/rand", strings.TrimSuffix(name, "/v2"), "%s: tokens come from crypto/rand", file)
-			assert.NotEqual(t, "net", first, "%s: it knows no network", file)
 		}
 	}
 }

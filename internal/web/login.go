@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/login"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -16,7 +15,7 @@ import (
 type Login interface {
 	// Authenticate returns who sends the request; false for nobody that is known.
 	Authenticate(r *http.Request) (auth.Principal, bool)
-	// Login begins a session for who has the token; login.ErrRefused where nobody has it.
+	// Login begins a session for who has the token; auth.ErrRefused where nobody has it.
 	Login(w http.ResponseWriter, r *http.Request, token string) (auth.Principal, error)
 	// Renew keeps a session from running out of time.
 	Renew(w http.ResponseWriter, r *http.Request)
@@ -91,7 +90,7 @@ func (s *site) login(w http.ResponseWriter, r *http.Request) {
 	}
 	p, err := s.Login.Login(w, r, strings.TrimSpace(r.PostForm.Get(paramToken)))
 	switch {
-	case errors.Is(err, login.ErrRefused):
+	case errors.Is(err, auth.ErrRefused):
 		s.refuse(auth.RefusedUnknown)
 		s.Logger.Warn("login refused", slog.String("remote", r.RemoteAddr))
 		s.loginPage(w, r, http.StatusUnauthorized, "No such token is known. It may have been revoked, or is not whole.")

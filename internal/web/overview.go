@@ -8,7 +8,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/login"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -210,7 +210,7 @@ func (s *site) curl(r *http.Request) string {
 // curlPost is a command that posts body, which must not hold a single quote.
 func (s *site) curlPost(r *http.Request, path, body string) string {
 	scheme := "http"
-	if login.OverTLS(r) {
+	if auth.OverTLS(r) {
 		scheme = "https"
 	}
 	return "curl -X POST " + scheme + "://" + safeHost(r.Host) + s.BasePath + path + " \\\n" +

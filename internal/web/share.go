@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/login"
+	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
 const (
@@ -109,7 +109,7 @@ func (s *sharing) sweep() {
 // shareKey is what a fragment depends on beside the state of the service.
 func (s *site) shareKey(r *http.Request) string {
 	key := r.Host + " " + r.URL.EscapedPath() + "?" + r.URL.RawQuery
-	if login.OverTLS(r) {
+	if auth.OverTLS(r) {
 		key = "s " + key
 	}
 	return fmt.Sprint(s.readerOf(r)) + " " + key

@@ -7,4 +7,6 @@
 //
 // Failure behaviour: a damaged, missing or foreign database is refused and left as it is. A full disk is
 // ledger.ErrUnavailable: nothing was written, and the entry is appended again when there is room.
+//
+// A database appears in the directory only when it is complete. A marker keeps a missing one from starting empty.
 package file

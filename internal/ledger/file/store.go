@@ -12,7 +12,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"github.com/coordsvc/coordsvc/internal/datadir"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
@@ -26,7 +25,7 @@ type Options struct {
 
 // Store implements ledger.Store.
 type Store struct {
-	dir  datadir.Directory
+	dir  Directory
 	db   *bolt.DB
 	term string
 	// moved: the file was replaced, and the directory has not been synced since. cramped: compacting failed.
@@ -43,7 +42,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	if o.LockTimeout == 0 {
 		o.LockTimeout = 2 * time.Second
 	}
-	dir, err := datadir.Open(ctx, o.Dir, o.LockTimeout)
+	dir, err := openDirectory(ctx, o.Dir, o.LockTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +62,7 @@ func damaged(path string, err error) error {
 	if !errors.Is(err, ledger.ErrCorrupt) {
 		return err
 	}
-	return fmt.Errorf("%s: %w; restore it, or move it away together with %s to start empty", path, err, datadir.Marker)
+	return fmt.Errorf("%s: %w; restore it, or move it away together with %s to start empty", path, err, Marker)
 }
 
 func openDatabase(path string, timeout time.Duration) (db *bolt.DB, err error) {
@@ -73,7 +72,7 @@ func openDatabase(path string, timeout time.Duration) (db *bolt.DB, err error) {
 	})
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
-		return nil, datadir.InUse(path)
+		return nil, InUse(path)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ledger.ErrCorrupt, err)
 	}

@@ -13,7 +13,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
-	"github.com/coordsvc/coordsvc/internal/datadir"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
@@ -56,13 +55,13 @@ func filled(t *testing.T) (dir, database string) {
 		require.NoError(t, s.Append(t.Context(), "1", ledger.Entry{Number: newest + 1 + uint64(i), Writes: writes}))
 	}
 	require.NoError(t, s.Close())
-	return dir, filepath.Join(dir, datadir.Database)
+	return dir, filepath.Join(dir, Database)
 }
 
 // refuses demands that a store is not read, and left as it is.
 func refuses(t *testing.T, dir string, says ...string) {
 	t.Helper()
-	before, err := os.ReadFile(filepath.Join(dir, datadir.Database))
+	before, err := os.ReadFile(filepath.Join(dir, Database))
 	require.NoError(t, err)
 	s, err := Open(t.Context(), Options{Dir: dir, LockTimeout: time.Second})
 	if err == nil {
@@ -70,10 +69,10 @@ func refuses(t *testing.T, dir string, says ...string) {
 		require.NoError(t, s.Close())
 	}
 	require.ErrorIs(t, err, ledger.ErrCorrupt)
-	for _, part := range append(says, datadir.Marker) {
+	for _, part := range append(says, Marker) {
 		assert.ErrorContains(t, err, part)
 	}
-	after, err := os.ReadFile(filepath.Join(dir, datadir.Database))
+	after, err := os.ReadFile(filepath.Join(dir, Database))
 	require.NoError(t, err)
 	assert.Equal(t, before, after)
 }
@@ -133,7 +132,7 @@ func TestAMissingDatabaseIsNotReplacedByAnEmptyOne(t *testing.T) {
 	dir, database := filled(t)
 	require.NoError(t, os.Remove(database))
 	_, err := Open(t.Context(), Options{Dir: dir})
-	require.ErrorIs(t, err, datadir.ErrMissing)
+	require.ErrorIs(t, err, ErrMissing)
 }
 
 func TestOneProcessUsesADirectory(t *testing.T) {
@@ -141,7 +140,7 @@ func TestOneProcessUsesADirectory(t *testing.T) {
 	dir := t.TempDir()
 	open(t, dir)
 	_, err := Open(t.Context(), Options{Dir: dir, LockTimeout: time.Millisecond})
-	require.ErrorIs(t, err, datadir.ErrInUse)
+	require.ErrorIs(t, err, ErrInUse)
 }
 
 // An entry is stored when its bytes are on the disk: bbolt sees to that, unless it is told otherwise.

@@ -1,4 +1,4 @@
-package datadir
+package file
 
 import (
 	"context"
@@ -40,8 +40,8 @@ type Directory struct {
 func (d Directory) Database() string { return filepath.Join(d.path, Database) }
 func (d Directory) marker() string   { return filepath.Join(d.path, Marker) }
 
-// Open creates the directory when needed and takes its lock, waiting up to timeout.
-func Open(ctx context.Context, path string, timeout time.Duration) (Directory, error) {
+// openDirectory creates the directory when needed and takes its lock, waiting up to timeout.
+func openDirectory(ctx context.Context, path string, timeout time.Duration) (Directory, error) {
 	if err := makeDirectory(path); err != nil {
 		return Directory{}, fmt.Errorf("data directory %s cannot be created: %w", path, err)
 	}

@@ -1,4 +1,4 @@
-package login
+package auth
 
 import (
 	"context"
@@ -8,8 +8,6 @@ import (
 	"net/http"
 	"strings"
 	"time"
-
-	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
 // How long a session lasts: without a request, and in all.
@@ -18,17 +16,17 @@ const (
 	Absolute = 12 * time.Hour
 )
 
-// Tokens know who a token belongs to.
-type Tokens interface {
+// TokenSource know who a token belongs to.
+type TokenSource interface {
 	// Verify returns the principal of a token.
-	Verify(token string) (auth.Principal, bool)
+	Verify(token string) (Principal, bool)
 	// Lookup returns the principal of a token that was verified before, by its id.
-	Lookup(id string) (auth.Principal, bool)
+	Lookup(id string) (Principal, bool)
 }
 
-// Options are what a Gate is made of. Tokens and Key are required.
-type Options struct {
-	Tokens Tokens
+// GateOptions are what a Gate is made of. Tokens and Key are required.
+type GateOptions struct {
+	Tokens TokenSource
 	// Key signs sessions; it is the same at all replicas. It may fail while the store that keeps it is away.
 	Key func(ctx context.Context) ([]byte, error)
 	// Now defaults to time.Now.
@@ -36,13 +34,13 @@ type Options struct {
 }
 
 // Gate knows who sends a request.
-type Gate struct{ opts Options }
+type Gate struct{ opts GateOptions }
 
 // ErrRefused says that a token is unknown.
 var ErrRefused = errors.New("the token is unknown, or was revoked")
 
-// New makes a Gate.
-func New(o Options) (*Gate, error) {
+// NewGate makes a Gate.
+func NewGate(o GateOptions) (*Gate, error) {
 	switch {
 	case o.Tokens == nil:
 		return nil, errors.New("login: Tokens is missing")
@@ -56,27 +54,27 @@ func New(o Options) (*Gate, error) {
 
 // Authenticate says who sends the request. A bearer token counts before a session: where both come, the
 // token was meant.
-func (g *Gate) Authenticate(r *http.Request) (auth.Principal, bool) {
+func (g *Gate) Authenticate(r *http.Request) (Principal, bool) {
 	if header := r.Header.Get("Authorization"); header != "" {
-		token, ok := auth.FromHeader(header)
+		token, ok := FromHeader(header)
 		if !ok {
-			return auth.Principal{}, false
+			return Principal{}, false
 		}
 		return g.opts.Tokens.Verify(token)
 	}
 	s, ok := g.session(r)
 	if !ok {
-		return auth.Principal{}, false
+		return Principal{}, false
 	}
 	return g.opts.Tokens.Lookup(s.id)
 }
 
 // Login begins a session for who has the token. The error is ErrRefused, or says that the store is away.
-func (g *Gate) Login(w http.ResponseWriter, r *http.Request, token string) (auth.Principal, error) {
+func (g *Gate) Login(w http.ResponseWriter, r *http.Request, token string) (Principal, error) {
 	p, known := g.opts.Tokens.Verify(token)
-	id, formed := auth.ID(token)
+	id, formed := ID(token)
 	if !known || !formed {
-		return auth.Principal{}, ErrRefused
+		return Principal{}, ErrRefused
 	}
 	now := g.opts.Now()
 	return p, g.give(w, r, session{id: id, began: now, used: now})

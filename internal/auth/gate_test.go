@@ -1,4 +1,4 @@
-package login
+package auth
 
 import (
 	"context"
@@ -12,8 +12,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
 var start = time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
@@ -22,7 +20,7 @@ var start = time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
 type stand struct {
 	*Gate
 
-	file  *auth.File
+	file  *File
 	token string
 	now   time.Time
 	key   []byte
@@ -31,12 +29,12 @@ type stand struct {
 func newStand(t *testing.T) *stand {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "tokens.yaml")
-	token, err := auth.Append(path, "ann", auth.Operator, nil, nil, start)
+	token, err := Append(path, "ann", Operator, nil, nil, start)
 	require.NoError(t, err)
-	file, err := auth.Open(auth.Options{Path: path})
+	file, err := Open(Options{Path: path})
 	require.NoError(t, err)
 	s := &stand{file: file, token: token, now: start, key: []byte("a key of the replicas")}
-	s.Gate, err = New(Options{
+	s.Gate, err = NewGate(GateOptions{
 		Tokens: file, Now: func() time.Time { return s.now },
 		Key: func(context.Context) ([]byte, error) {
 			if s.key == nil {
