@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -63,7 +62,7 @@ func TestAMemoryAlarmIsToldAndSurvived(t *testing.T) {
 	}
 	began := time.Now()
 	for range 10 {
-		if err := sender.PublishShutdown(t.Context(), fullShutdown()); !errors.Is(err, service.ErrUnavailable) {
+		if err := sender.PublishShutdown(t.Context(), fullShutdown()); !errors.Is(err, model.ErrUnavailable) {
 			t.Errorf("publishing: %v", err)
 		}
 	}
@@ -103,7 +102,7 @@ func TestThePublicationThatMeetsTheAlarmFailsAtOnce(t *testing.T) {
 	endAlarm := alarm(t, broker)
 	began := time.Now()
 	err := r.PublishShutdown(t.Context(), fullShutdown())
-	if !errors.Is(err, service.ErrUnavailable) || !strings.Contains(err.Error(), "blocks publishers") {
+	if !errors.Is(err, model.ErrUnavailable) || !strings.Contains(err.Error(), "blocks publishers") {
 		t.Errorf("publishing: %v", err)
 	}
 	if took := time.Since(began); took > 30*time.Second {

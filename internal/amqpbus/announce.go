@@ -6,7 +6,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // send publishes and waits for the broker's confirmation, but not for a broker that blocks publishers.
@@ -19,7 +19,7 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, b.options.ConfirmTimeout,
-		fmt.Errorf("%w: RabbitMQ did not confirm within %v", service.ErrUnavailable, b.options.ConfirmTimeout))
+		fmt.Errorf("%w: RabbitMQ did not confirm within %v", model.ErrUnavailable, b.options.ConfirmTimeout))
 	defer cancel()
 	answer := make(chan error, 1)
 	// A write to a broker that does not read lasts until it does or the connection ends, whatever the context says.
@@ -28,7 +28,7 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 	case err := <-answer:
 		return err
 	case <-blocking:
-		return fmt.Errorf("%w: %s", service.ErrUnavailable, blockedReason("whether it took the message is not known"))
+		return fmt.Errorf("%w: %s", model.ErrUnavailable, blockedReason("whether it took the message is not known"))
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -41,9 +41,9 @@ func (b *Bus) usable() (*publishing, <-chan struct{}, error) {
 	reason := b.reason()
 	switch {
 	case b.publishing == nil && reason == "":
-		return nil, nil, fmt.Errorf("%w: %w", service.ErrUnavailable, errNotYet)
+		return nil, nil, fmt.Errorf("%w: %w", model.ErrUnavailable, errNotYet)
 	case b.publishing == nil || b.publishing.blocked != "":
-		return nil, nil, fmt.Errorf("%w: %s", service.ErrUnavailable, reason)
+		return nil, nil, fmt.Errorf("%w: %s", model.ErrUnavailable, reason)
 	}
 	return b.publishing, b.publishing.blocking, nil
 }
@@ -51,7 +51,7 @@ func (b *Bus) usable() (*publishing, <-chan struct{}, error) {
 func (b *Bus) confirmed(ctx context.Context, p *publishing, exchange, key string, m amqp.Publishing) error {
 	confirm, err := p.messages.PublishWithDeferredConfirmWithContext(ctx, exchange, key, false, false, m)
 	if err != nil {
-		return fmt.Errorf("%w: %w", service.ErrUnavailable, err)
+		return fmt.Errorf("%w: %w", model.ErrUnavailable, err)
 	}
 	b.counts.published.Add(1)
 	acked, err := confirm.WaitContext(ctx)
@@ -61,7 +61,7 @@ func (b *Bus) confirmed(ctx context.Context, p *publishing, exchange, key string
 	case !acked:
 		b.counts.refused.Add(1)
 		return fmt.Errorf("%w: RabbitMQ did not take the message: a queue is full, or the connection ended",
-			service.ErrUnavailable)
+			model.ErrUnavailable)
 	}
 	b.counts.confirmed.Add(1)
 	return nil

@@ -14,10 +14,9 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
-// Bus is the service.Bus on RabbitMQ.
+// Bus is the coordinator.Bus on RabbitMQ.
 type Bus struct {
 	options Options
 	// run names this process's run; address is the URL without credentials.
@@ -37,12 +36,10 @@ type Bus struct {
 	publishing *publishing
 	// consumes and publishes are what is wrong with each; nil when nothing is.
 	consumes, publishes error
-	health              service.PartHealth
+	health              model.PartHealth
 }
 
 var (
-	_ service.Bus = (*Bus)(nil)
-
 	errNotYet  = errors.New("not connected yet")
 	errStopped = errors.New("stopped")
 )
@@ -59,7 +56,7 @@ func New(options Options) (*Bus, error) {
 		beats:      make(chan *amqp.Publishing, options.MaxHeartbeats),
 		eachMinute: rate.Sometimes{Interval: time.Minute},
 		consumes:   errNotYet, publishes: errNotYet,
-		health: service.PartHealth{Name: "bus", Kind: "rabbitmq", Reason: errNotYet.Error(), Since: options.Now()},
+		health: model.PartHealth{Name: "bus", Kind: "rabbitmq", Reason: errNotYet.Error(), Since: options.Now()},
 	}
 	for _, binding := range options.Bindings {
 		b.groups[binding.Exchange] = binding.Group
@@ -67,7 +64,7 @@ func New(options Options) (*Bus, error) {
 	return b, nil
 }
 
-// PublishHeartbeat implements service.Bus.
+// PublishHeartbeat implements coordinator.Bus.
 func (b *Bus) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 	if _, _, err := b.usable(); err != nil {
 		b.counts.dropped.Add(1)
@@ -84,7 +81,7 @@ func (b *Bus) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 	}
 }
 
-// PublishShutdown implements service.Bus; nil means that the broker has it.
+// PublishShutdown implements coordinator.Bus; nil means that the broker has it.
 func (b *Bus) PublishShutdown(ctx context.Context, n model.Shutdown) error {
 	if err := b.publish(ctx, model.TopicShutdown, EncodeShutdown(n)); err != nil {
 		return fmt.Errorf("publish shutdown of %q: %w", n.InstanceID, err)
@@ -92,7 +89,7 @@ func (b *Bus) PublishShutdown(ctx context.Context, n model.Shutdown) error {
 	return nil
 }
 
-// PublishAssignment implements service.Bus; nil means that the broker has it.
+// PublishAssignment implements coordinator.Bus; nil means that the broker has it.
 func (b *Bus) PublishAssignment(ctx context.Context, a model.Assignment) error {
 	if err := b.publish(ctx, model.TopicWorkAssignment, EncodeAssignment(a)); err != nil {
 		return fmt.Errorf("publish assignment to %q: %w", a.TargetInstanceID, err)
@@ -108,8 +105,8 @@ func (b *Bus) publish(ctx context.Context, topic string, body []byte) error {
 	return err
 }
 
-// Run implements service.Bus. It connects to publish and to consume, for ever, until ctx ends.
-func (b *Bus) Run(ctx context.Context, r service.Receiver) error {
+// Run implements coordinator.Bus. It connects to publish and to consume, for ever, until ctx ends.
+func (b *Bus) Run(ctx context.Context, r model.Receiver) error {
 	if !b.running.CompareAndSwap(false, true) {
 		return errors.New("amqp bus: Run is running already")
 	}
@@ -153,8 +150,8 @@ func (b *Bus) reconnect(ctx context.Context, once func(context.Context) (worked 
 	set(errStopped)
 }
 
-// Health implements service.Bus.
-func (b *Bus) Health() service.PartHealth {
+// Health implements coordinator.Bus.
+func (b *Bus) Health() model.PartHealth {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.health

@@ -15,8 +15,8 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -128,7 +128,7 @@ func TestBusConformance(t *testing.T) {
 		exchange := name[strings.LastIndex(name, "/")+1:]
 		announcer := newWorker(t, broker)
 		return conformance.BusBackend{
-			New: func(t *testing.T, identity string) service.Bus {
+			New: func(t *testing.T, identity string) coordinator.Bus {
 				t.Helper()
 				b, err := New(Options{
 					URL: through(t, broker, proxy), Exchange: exchange, Cluster: exchange, Identity: identity,

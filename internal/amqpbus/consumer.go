@@ -9,7 +9,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 // consumer is one Run's way in.
 type consumer struct {
 	bus      *Bus
-	receiver service.Receiver
+	receiver model.Receiver
 	seen     *presence
 }
 

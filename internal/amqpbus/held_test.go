@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 func TestAShutdownThatNobodyHeardWaitsForTheFirstReplica(t *testing.T) {
@@ -34,7 +33,7 @@ func TestAShutdownThatCannotBeCommittedGoesToAnotherReplica(t *testing.T) {
 	holder := up(t, broker, name, "replica-a", func(_ *Options, r *recorder) {
 		r.refuse = func(id string) error {
 			offered <- id
-			return fmt.Errorf("commit: %w", service.ErrUnavailable)
+			return fmt.Errorf("commit: %w", model.ErrUnavailable)
 		}
 	})
 	w := newWorker(t, broker)

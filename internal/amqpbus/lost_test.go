@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -33,7 +32,7 @@ func TestAKilledBrokerLosesNoAnnouncement(t *testing.T) {
 	broker := shared(t)
 	url, name := broker.URL(1), unique(t)
 	holder := up(t, url, name, "replica-a", func(_ *Options, r *recorder) {
-		r.refuse = func(string) error { return service.ErrUnavailable } // its store is away: it holds what it gets
+		r.refuse = func(string) error { return model.ErrUnavailable } // its store is away: it holds what it gets
 	})
 	const announced = 20
 	w := newWorker(t, url)
@@ -47,7 +46,7 @@ func TestAKilledBrokerLosesNoAnnouncement(t *testing.T) {
 	if reason := isDown(t, holder); reason == "" || holder.Health().Ready {
 		t.Errorf("the reason is %q, health %+v", reason, holder.Health())
 	}
-	if err := holder.PublishShutdown(t.Context(), fullShutdown()); !errors.Is(err, service.ErrUnavailable) {
+	if err := holder.PublishShutdown(t.Context(), fullShutdown()); !errors.Is(err, model.ErrUnavailable) {
 		t.Errorf("publishing to nobody: %v", err)
 	}
 	holder.stop()
@@ -74,7 +73,7 @@ func TestADeadPathIsNoticedAndRecovered(t *testing.T) {
 	slow := func(o *Options, _ *recorder) { o.ConfirmTimeout, o.HeartbeatTimeout = time.Second, 5*time.Minute }
 	cut, other := up(t, through(t, broker, proxy), name, "replica-a", slow), up(t, broker, name, "replica-b", nil)
 	proxy.Cut()
-	if err := cut.PublishShutdown(t.Context(), fullShutdown()); !errors.Is(err, service.ErrUnavailable) {
+	if err := cut.PublishShutdown(t.Context(), fullShutdown()); !errors.Is(err, model.ErrUnavailable) {
 		t.Errorf("publishing into the void: %v", err)
 	}
 	reason := await(t, "BusDown", cut.down)
@@ -105,7 +104,7 @@ func TestAStopDoesNotWaitForADeadPath(t *testing.T) {
 				func(_ *Options, r *recorder) {
 					r.refuse = func(id string) error {
 						offered <- id
-						return service.ErrUnavailable
+						return model.ErrUnavailable
 					}
 				})
 			if holding {

@@ -13,7 +13,6 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // acks are the tags that were acknowledged.
@@ -44,7 +43,7 @@ func onMain(topic, body string) amqp.Delivery {
 	return amqp.Delivery{Exchange: model.TopicPrefix, RoutingKey: topic, Body: []byte(body)}
 }
 
-func consumerOf(b *Bus, r service.Receiver) *consumer {
+func consumerOf(b *Bus, r model.Receiver) *consumer {
 	return &consumer{bus: b, receiver: r, seen: newPresence(r)}
 }
 
@@ -228,7 +227,7 @@ func shutdowns(ctx context.Context, c *consumer, ids ...string) (acked *acks, wa
 
 func TestAShutdownIsHeldWhileItCannotBeCommittedAndThenAcknowledged(t *testing.T) {
 	for name, reason := range map[string]error{
-		"the store is away": service.ErrUnavailable, "it took too long": context.DeadlineExceeded,
+		"the store is away": model.ErrUnavailable, "it took too long": context.DeadlineExceeded,
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -262,7 +261,7 @@ func TestAShutdownIsHeldWhileItCannotBeCommittedAndThenAcknowledged(t *testing.T
 func TestAShutdownThatIsHeldAtAStopIsNotAcknowledged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecorder()
-		r.refuse = func(string) error { return service.ErrUnavailable }
+		r.refuse = func(string) error { return model.ErrUnavailable }
 		ctx, cancel := context.WithCancel(t.Context())
 		acked, wait := shutdowns(ctx, consumerOf(offline(t, nil), r), "worker")
 		time.Sleep(time.Minute)

@@ -7,7 +7,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // readShared takes shutdown notifications. Each is acknowledged once it is committed, or in the dead-letter queue.
@@ -60,7 +60,7 @@ func (c *consumer) offer(ctx context.Context, d *amqp.Delivery) error {
 
 // passing is not the message's fault, and gone after a while.
 func passing(err error) bool {
-	return errors.Is(err, service.ErrUnavailable) ||
+	return errors.Is(err, model.ErrUnavailable) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }
 

@@ -20,7 +20,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // door is Access on a real token file.
@@ -54,9 +53,9 @@ func startGuarded(t *testing.T) *guarded {
 	file, err := auth.Open(auth.Options{Path: g.path, Every: 20 * time.Millisecond})
 	require.NoError(t, err)
 	run(t, file.Run)
-	away := []service.PartHealth{{Name: "tokens", Kind: "file", Reason: "10.0.0.7 is away", Since: time.Now()}}
+	away := []model.PartHealth{{Name: "tokens", Kind: "file", Reason: "10.0.0.7 is away", Since: time.Now()}}
 	g.harness = startWith(t, setup{service: func(o *coordinator.Options) {
-		o.Parts = func() []service.PartHealth { return away }
+		o.Parts = func() []model.PartHealth { return away }
 	}, api: func(o *Options) {
 		o.Access = door{file}
 		o.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

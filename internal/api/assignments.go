@@ -4,8 +4,9 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -56,7 +57,7 @@ func (h *handlers) ListAssignments(
 	if err != nil {
 		return nil, err
 	}
-	list, err := h.service.Assignments(service.AssignmentQuery{
+	list, err := h.service.Assignments(coordinator.AssignmentQuery{
 		Page: at, Group: wire.Value(p.Group), TargetInstanceID: wire.Value(p.TargetInstanceID), State: states,
 	})
 	if err != nil {
@@ -89,13 +90,13 @@ func (h *handlers) AcknowledgeAssignment(
 	return apigen.AcknowledgeAssignment200JSONResponse(assignment(a)), nil
 }
 
-func assignment(a service.Assignment) apigen.Assignment {
+func assignment(a state.Assignment) apigen.Assignment {
 	out := apigen.Assignment{
 		ID:               a.ID,
 		Group:            a.Group,
-		TargetInstanceID: a.TargetInstanceID,
+		TargetInstanceID: a.Target,
 		Subscriptions:    orEmpty(a.Subscriptions),
-		SourceInstanceID: textOrNull(a.SourceInstanceID),
+		SourceInstanceID: textOrNull(a.Source),
 		AssignedAt:       shown(a.AssignedAt),
 		Priority:         a.Priority,
 		State:            apigen.AssignmentState(a.State),

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -16,7 +16,7 @@ func (h *handlers) CreateClaim(
 	ctx context.Context, request apigen.CreateClaimRequestObject,
 ) (apigen.CreateClaimResponseObject, error) {
 	var wrong wire.Fields
-	asked := service.ClaimRequest{
+	asked := coordinator.ClaimRequest{
 		Group: wrong.Group(request.Body.Group), Subscription: request.Body.Subscription,
 		InstanceID: request.Body.InstanceID,
 	}
@@ -58,9 +58,11 @@ func (h *handlers) ListClaims(
 		if len(states) > 0 && !slices.Contains(states, model.ClaimActive) {
 			return nil, invalid("/wait", "is for active claims; add state=active, or leave state out")
 		}
-		read = func(q service.ClaimQuery) (service.List[service.Claim], error) { return h.service.AwaitClaims(ctx, q) }
+		read = func(q coordinator.ClaimQuery) (model.List[coordinator.Claim], error) {
+			return h.service.AwaitClaims(ctx, q)
+		}
 	}
-	list, err := read(service.ClaimQuery{
+	list, err := read(coordinator.ClaimQuery{
 		Page: at, Group: wire.Value(p.Group), InstanceID: wire.Value(p.InstanceID),
 		Subscription: wire.Value(p.Subscription),
 		State:        states,
@@ -95,7 +97,7 @@ func (h *handlers) ReleaseClaim(
 	return apigen.ReleaseClaim200JSONResponse(claim(c)), nil
 }
 
-func claim(c service.Claim) apigen.Claim {
+func claim(c coordinator.Claim) apigen.Claim {
 	return apigen.Claim{
 		ID:           c.ID,
 		Group:        c.Group,

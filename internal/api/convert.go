@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -96,11 +95,11 @@ func peerKey(id string, group *string) (model.PeerKey, error) {
 }
 
 // page is what a list was asked for. The service treats 0 as the default, which an explicit 0 is not.
-func page(limit *int, cursor *string) (service.Page, error) {
+func page(limit *int, cursor *string) (model.Page, error) {
 	if limit != nil && *limit == 0 {
-		return service.Page{}, invalid("/limit", "is 0; it must be from 1 to 1000")
+		return model.Page{}, invalid("/limit", "is 0; it must be from 1 to 1000")
 	}
-	return service.Page{Limit: wire.Value(limit), Cursor: wire.Value(cursor)}, nil
+	return model.Page{Limit: wire.Value(limit), Cursor: wire.Value(cursor)}, nil
 }
 
 // known refuses values of an enumerated filter that are not among all: they would find nothing, and nobody sees why.

@@ -4,7 +4,8 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // ListDeliveries implements apigen.StrictServerInterface.
@@ -15,14 +16,14 @@ func (h *handlers) ListDeliveries(
 	if err != nil {
 		return nil, err
 	}
-	status, err := knownOne[service.DeliveryStatus](
+	status, err := knownOne[webhook.DeliveryStatus](
 		"/status", request.Params.Status,
 		apigen.DeliveryStatusPending, apigen.DeliveryStatusDelivered, apigen.DeliveryStatusDead,
 	)
 	if err != nil {
 		return nil, err
 	}
-	list, err := h.opts.Webhooks.Deliveries(ctx, request.ID, service.DeliveriesRequest{Page: at, Status: status})
+	list, err := h.opts.Webhooks.Deliveries(ctx, request.ID, webhook.DeliveriesRequest{Page: at, Status: status})
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +54,7 @@ func (h *handlers) RetryDelivery(
 	return apigen.RetryDelivery202JSONResponse(delivery(d)), nil
 }
 
-func delivery(d service.Delivery) apigen.Delivery {
+func delivery(d webhook.Delivery) apigen.Delivery {
 	out := apigen.Delivery{
 		ID:            d.ID,
 		WebhookID:     d.WebhookID,
@@ -74,7 +75,7 @@ func delivery(d service.Delivery) apigen.Delivery {
 	return out
 }
 
-func attempt(a service.Attempt) apigen.DeliveryAttempt {
+func attempt(a state.Attempt) apigen.DeliveryAttempt {
 	out := apigen.DeliveryAttempt{
 		At:                shown(a.At),
 		DurationSeconds:   a.Duration.Seconds(),

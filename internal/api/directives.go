@@ -5,8 +5,8 @@ import (
 	"net/url"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -80,7 +80,7 @@ func (h *handlers) WithdrawDirective(
 	return apigen.WithdrawDirective204Response{}, nil
 }
 
-func directive(d service.Directive) apigen.Directive {
+func directive(d coordinator.Directive) apigen.Directive {
 	return apigen.Directive{
 		Type: d.Type, Reason: textOrNull(d.Reason), RequestedAt: orNull(d.RequestedAt), ExpiresAt: orNull(d.ExpiresAt),
 	}

@@ -1,4 +1,5 @@
-// Package api is the HTTP entrance: it turns requests into calls of service.Coordinator and service.Webhooks, and what
+// Package api is the HTTP entrance: it turns requests into calls of *coordinator.Coordinator and *webhook.Webhooks,
+// and what
 // they answer into the JSON that openapi.yaml promises. Types, routes and the strict server's interface are generated
 // from openapi.yaml into apigen; here are one file of thin handlers a resource, and what all of them share:
 //

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -18,7 +18,7 @@ func (h *handlers) AcquireElection(
 	if err != nil {
 		return nil, err
 	}
-	e, won, err := h.service.AcquireElection(ctx, service.AcquireRequest{
+	e, won, err := h.service.AcquireElection(ctx, coordinator.AcquireRequest{
 		Group: t.Group, GroupInBody: t.GroupInBody, Name: t.Name, Identity: t.Identity, TTL: duration(b.TTLSeconds),
 	})
 	if err != nil {
@@ -92,7 +92,7 @@ func (h *handlers) ListElections(
 	if err != nil {
 		return nil, err
 	}
-	list, err := h.service.Elections(service.ElectionQuery{
+	list, err := h.service.Elections(coordinator.ElectionQuery{
 		Page: at, Group: wire.Value(p.Group), Identity: wire.Value(p.Identity), State: states,
 	})
 	if err != nil {
@@ -104,8 +104,8 @@ func (h *handlers) ListElections(
 }
 
 // candidate reads who calls, and about which election. A group in the query wins over one in the body.
-func candidate(inQuery, inBody *string, name, identity string) (service.Term, error) {
-	t := service.Term{Group: wire.Value(inQuery), Name: name, Identity: identity}
+func candidate(inQuery, inBody *string, name, identity string) (coordinator.Term, error) {
+	t := coordinator.Term{Group: wire.Value(inQuery), Name: name, Identity: identity}
 	var wrong wire.Fields
 	if t.Group == "" && inBody != nil {
 		t.Group, t.GroupInBody = wrong.Group(inBody), true
@@ -114,7 +114,7 @@ func candidate(inQuery, inBody *string, name, identity string) (service.Term, er
 }
 
 // term is what a holder says that it holds.
-func term(group *string, name string, b *apigen.TermRequest) (service.Term, error) {
+func term(group *string, name string, b *apigen.TermRequest) (coordinator.Term, error) {
 	t, err := candidate(group, b.Group, name, b.Identity)
 	if b.Epoch < 0 {
 		return t, invalid("/epoch", "is missing or negative; send the epoch that acquire answered")
@@ -123,7 +123,7 @@ func term(group *string, name string, b *apigen.TermRequest) (service.Term, erro
 	return t, err
 }
 
-func electionAttempt(e service.Election, identity string, won bool) apigen.ElectionAttempt {
+func electionAttempt(e coordinator.Election, identity string, won bool) apigen.ElectionAttempt {
 	return apigen.ElectionAttempt{
 		Group:                 e.Group,
 		Name:                  e.Name,
@@ -137,7 +137,7 @@ func electionAttempt(e service.Election, identity string, won bool) apigen.Elect
 	}
 }
 
-func election(e service.Election) apigen.Election {
+func election(e coordinator.Election) apigen.Election {
 	return apigen.Election{
 		Group:                 e.Group,
 		Name:                  e.Name,

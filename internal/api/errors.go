@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // kind is one kind of problem: a row of the table below.
@@ -37,11 +37,11 @@ func kinds() []kind {
 		{is: model.ErrClaimantUnfit, slug: "claimant-unfit"},
 		{is: model.ErrNotHolder, slug: "not-holder"},
 		{is: model.ErrPlanChanged, slug: "plan-changed"},
-		{is: service.ErrWebhookDisabled, slug: "webhook-disabled"},
+		{is: webhook.ErrWebhookDisabled, slug: "webhook-disabled"},
 		{is: model.ErrLimit, slug: "limit-reached", retryAfter: 30 * time.Second},
-		{is: service.ErrNotLeading, slug: "unavailable", detail: unavailable, retryAfter: time.Second},
-		{is: service.ErrUnavailable, slug: "unavailable", detail: unavailable, retryAfter: 5 * time.Second},
-		{is: service.ErrGap, slug: "unavailable", detail: unavailable, retryAfter: time.Second},
+		{is: model.ErrNotLeading, slug: "unavailable", detail: unavailable, retryAfter: time.Second},
+		{is: model.ErrUnavailable, slug: "unavailable", detail: unavailable, retryAfter: 5 * time.Second},
+		{is: model.ErrGap, slug: "unavailable", detail: unavailable, retryAfter: time.Second},
 		{
 			is: errStopping, slug: "unavailable",
 			detail:     "This replica is shutting down; try again, at another one if there is one.",

@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // events answers GET /v1/events: a page, or the stream for those who accept nothing but that.
 func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListEventsParams) error {
-	query := service.EventQuery{
+	query := coordinator.EventQuery{
 		Types: wire.Value(params.Type), Group: wire.Value(params.Group), InstanceID: wire.Value(params.InstanceID),
 	}
 	if wantsStream(r.Header.Values("Accept")) {
@@ -35,7 +35,7 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 	return a.eventPage(w, query)
 }
 
-func (a *API) eventPage(w http.ResponseWriter, query service.EventQuery) error {
+func (a *API) eventPage(w http.ResponseWriter, query coordinator.EventQuery) error {
 	// The head is read first: what comes in between is on the page and once more in the stream, never in neither.
 	head := a.service.Head()
 	list, err := a.service.Events(query)
@@ -49,7 +49,7 @@ func (a *API) eventPage(w http.ResponseWriter, query service.EventQuery) error {
 }
 
 // eventBody is the event as it was committed.
-func eventBody(e service.JournalEntry) json.RawMessage { return e.Raw }
+func eventBody(e coordinator.JournalEntry) json.RawMessage { return e.Raw }
 
 // wantsStream tells whether the client accepts an event stream and does not say that it would rather have JSON.
 func wantsStream(accept []string) bool {
@@ -66,7 +66,7 @@ func wantsStream(accept []string) bool {
 }
 
 // resumePosition is where the client left off, nil when it starts anew.
-func resumePosition(params apigen.ListEventsParams) (*service.Position, error) {
+func resumePosition(params apigen.ListEventsParams) (*coordinator.Position, error) {
 	if id := wire.Value(params.LastEventIDHeader); id != "" {
 		return parsePosition("/Last-Event-ID", id)
 	}
@@ -76,8 +76,8 @@ func resumePosition(params apigen.ListEventsParams) (*service.Position, error) {
 	return nil, nil
 }
 
-func parsePosition(pointer, text string) (*service.Position, error) {
-	p, err := service.ParsePosition(text)
+func parsePosition(pointer, text string) (*coordinator.Position, error) {
+	p, err := coordinator.ParsePosition(text)
 	if err != nil {
 		return nil, invalid(pointer, "is not a position of this service's stream (<revision>-<position>)")
 	}

@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/contract"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const heartbeatPath = "/v1/heartbeats"
@@ -27,7 +28,7 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 // API is the HTTP entrance, an http.Handler.
 type API struct {
 	opts     Options
-	service  service.Coordinator
+	service  *coordinator.Coordinator
 	log      *slog.Logger
 	kinds    []kind
 	rules    map[string]*contract.Call
@@ -267,7 +268,7 @@ func (a *API) refuse(w http.ResponseWriter, r *http.Request, err error) {
 }
 
 func (a *API) send(w http.ResponseWriter, r *http.Request, out answer, cause error) {
-	if errors.Is(cause, service.ErrNotLeading) {
+	if errors.Is(cause, model.ErrNotLeading) {
 		a.opts.MarkUnbegun(w)
 	}
 	if _, sent := auth.FromHeader(r.Header.Get("Authorization")); sent && out.challenge != "" {

@@ -24,9 +24,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/standalone"
-	webhooks "github.com/coordsvc/coordsvc/internal/webhook"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // patience is how long a test waits for what must come to be so: only a broken product lets it run out.
@@ -40,7 +39,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type harness struct {
 	t        *testing.T
 	api      *API
-	service  service.Coordinator
+	service  *coordinator.Coordinator
 	store    *flakyStore
 	url      string
 	client   *http.Client
@@ -94,24 +93,24 @@ func startWith(t *testing.T, with setup) *harness {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
 	h.store = &flakyStore{Store: store}
-	bus := service.NoBus{Since: time.Now()}
+	bus := coordinator.NoBus{Since: time.Now()}
 	var c *coordinator.Coordinator
 	elector := standalone.NewElector("node-a",
-		func(ctx context.Context, identity string, fence service.Fence) (uint64, error) {
+		func(ctx context.Context, identity string, fence model.Fence) (uint64, error) {
 			return c.TakeEpoch(ctx, identity, fence)
 		}, slog.New(slog.DiscardHandler))
 	options := coordinator.Options{
 		Store: h.store, StoreKind: "bbolt", Elector: elector, Patience: time.Minute,
-		Rules:  rules.Rules{Config: model.DefaultConfig(), Sending: webhooks.Options{}.Sending()},
+		Rules:  rules.Rules{Config: model.DefaultConfig(), Sending: webhook.Options{}.Sending()},
 		Limits: model.DefaultLimits(),
-		Parts:  func() []service.PartHealth { return []service.PartHealth{bus.Health(), elector.Health()} },
+		Parts:  func() []model.PartHealth { return []model.PartHealth{bus.Health(), elector.Health()} },
 	}
 	if with.service != nil {
 		with.service(&options)
 	}
 	c = coordinator.New(options)
 	h.service = c
-	hooks := webhooks.New(c, webhooks.Options{Elector: elector})
+	hooks := webhook.New(c, webhook.Options{Elector: elector})
 	run(t, elector.Run, c.Run, hooks.Run)
 
 	apiOptions := Options{Service: h.service, Webhooks: hooks, Calls: calls(t), Spec: h.contract.raw}
@@ -164,9 +163,9 @@ func (h *harness) awaitEvent(want model.EventType) model.Event {
 	h.t.Helper()
 	ctx, cancel := context.WithTimeout(h.t.Context(), patience)
 	defer cancel()
-	var pos service.Position
+	var pos coordinator.Position
 	for {
-		entries, err := h.service.After(ctx, pos, service.EventQuery{}, 100)
+		entries, err := h.service.After(ctx, pos, coordinator.EventQuery{}, 100)
 		require.NoError(h.t, err, "waiting for %s", want)
 		for _, e := range entries {
 			if pos = e.Position; e.Event.Type == want {

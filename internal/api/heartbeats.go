@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -74,7 +74,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 		case err == nil:
 			reply.Accepted++
 			continue
-		case errors.Is(err, service.ErrNotLeading): // the next leader takes all of them
+		case errors.Is(err, model.ErrNotLeading): // the next leader takes all of them
 			return err
 		}
 		reply.Rejected = append(reply.Rejected, apigen.RejectedHeartbeat{
@@ -115,7 +115,7 @@ func inBatch(index int, err error) error {
 
 // appendHeartbeatReply is json.Marshal(heartbeatReply(reply)), several times as fast for the usual reply, which
 // has no lists.
-func appendHeartbeatReply(dst []byte, reply *service.HeartbeatReply) ([]byte, error) {
+func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte, error) {
 	if len(reply.Claims)+len(reply.Assignments)+len(reply.Directives)+len(reply.Lost) > 0 || !plain(reply.Leader) {
 		raw, err := json.Marshal(heartbeatReply(reply))
 		if err != nil {
@@ -157,7 +157,7 @@ func plain(s string) bool {
 	return true
 }
 
-func heartbeatReply(reply *service.HeartbeatReply) apigen.HeartbeatReply {
+func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 	return apigen.HeartbeatReply{
 		Status:                  apigen.PeerStatus(reply.Status),
 		Outcome:                 apigen.HeartbeatReplyOutcome(reply.Outcome),

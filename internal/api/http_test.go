@@ -16,8 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestAnIDInAPathIsUnescapedExactlyOnce(t *testing.T) {
@@ -254,25 +255,25 @@ func TestRequestsAreObservedByTheirRoute(t *testing.T) {
 func TestHeartbeatReplyIsEncodedAsTheContractsType(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 7, 27, 14, 0, 0, 123456789, time.FixedZone("", 7200))
-	base := service.HeartbeatReply{
+	base := coordinator.HeartbeatReply{
 		Status: model.StatusHealthy, Outcome: model.OutcomeAccepted, ReceivedAt: at,
 		HeartbeatTimeout: 15 * time.Second, NextHeartbeat: 4833333333 * time.Nanosecond, Leader: "node-a",
 	}
-	tests := map[string]func(*service.HeartbeatReply){
-		"usual":           func(*service.HeartbeatReply) {},
-		"no leader":       func(r *service.HeartbeatReply) { r.Leader = "" },
-		"an odd leader":   func(r *service.HeartbeatReply) { r.Leader = "nöde \"<a>\" & \u2028" },
-		"a whole second":  func(r *service.HeartbeatReply) { r.ReceivedAt = at.Truncate(time.Second) },
-		"a tiny timeout":  func(r *service.HeartbeatReply) { r.HeartbeatTimeout = 50 * time.Millisecond },
-		"a large timeout": func(r *service.HeartbeatReply) { r.HeartbeatTimeout = 1000 * time.Hour },
-		"with a claim": func(r *service.HeartbeatReply) {
-			r.Claims = []service.Claim{{ID: "c", FencingToken: 1, ClaimedAt: at}}
+	tests := map[string]func(*coordinator.HeartbeatReply){
+		"usual":           func(*coordinator.HeartbeatReply) {},
+		"no leader":       func(r *coordinator.HeartbeatReply) { r.Leader = "" },
+		"an odd leader":   func(r *coordinator.HeartbeatReply) { r.Leader = "nöde \"<a>\" & \u2028" },
+		"a whole second":  func(r *coordinator.HeartbeatReply) { r.ReceivedAt = at.Truncate(time.Second) },
+		"a tiny timeout":  func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 50 * time.Millisecond },
+		"a large timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 1000 * time.Hour },
+		"with a claim": func(r *coordinator.HeartbeatReply) {
+			r.Claims = []coordinator.Claim{{ID: "c", FencingToken: 1, ClaimedAt: at}}
 		},
-		"an assignment": func(r *service.HeartbeatReply) {
-			r.Assignments = []service.Assignment{{ID: "a", AssignedAt: at}}
+		"an assignment": func(r *coordinator.HeartbeatReply) {
+			r.Assignments = []state.Assignment{{ID: "a", AssignedAt: at}}
 		},
-		"with a directive": func(r *service.HeartbeatReply) {
-			r.Directives = []service.Directive{{Type: "drain", RequestedAt: at, Reason: "x"}}
+		"with a directive": func(r *coordinator.HeartbeatReply) {
+			r.Directives = []coordinator.Directive{{Type: "drain", RequestedAt: at, Reason: "x"}}
 		},
 	}
 	for name, change := range tests {

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -66,7 +66,7 @@ func (h *handlers) PostNodeTermination(
 			"must be one of SPOT_ITN, SQS_TERMINATE, STATE_CHANGE, SCHEDULED_EVENT, ASG_LIFECYCLE and REBALANCE_RECOMMENDATION")
 	}
 	start := wrong.Time("/start_time", b.StartTime)
-	n := service.NodeNotice{
+	n := coordinator.NodeNotice{
 		Node: b.NodeName, Intent: event.intent, Window: event.left(start, h.opts.Now()),
 		Kind: string(b.Kind), EventID: wire.Value(b.EventID), InstanceID: wire.Value(b.Ec2InstanceID),
 	}
@@ -85,6 +85,6 @@ func (h *handlers) PostNodeTermination(
 	}, nil
 }
 
-func drainedPeer(n service.ShutdownView) apigen.DrainedPeer {
+func drainedPeer(n coordinator.ShutdownView) apigen.DrainedPeer {
 	return apigen.DrainedPeer{Group: n.Group, InstanceID: n.InstanceID, Deadline: shown(n.Deadline)}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 const nth = "/v1/integrations/aws-nth"
@@ -158,7 +157,7 @@ func TestACallDrainsAPageAndTheNextOneTheRest(t *testing.T) {
 	h.want(202, "POST", nth, spot).decode(t, &reply)
 	assert.Len(t, reply.Drained, 10)
 	assert.False(t, reply.More)
-	list, err := h.service.Peers(service.PeerQuery{Status: []model.Status{model.StatusDraining}})
+	list, err := h.service.Peers(coordinator.PeerQuery{Status: []model.Status{model.StatusDraining}})
 	require.NoError(t, err)
 	assert.Equal(t, 260, list.Total)
 }
@@ -167,7 +166,7 @@ func TestWhatIsNotDurableIsNotAnswered(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{service: impatient})
 	h.on("node-1", "orders", "a")
-	h.store.goAway(fmt.Errorf("%w: %w", service.ErrUnavailable, errors.New("the disk is gone")))
+	h.store.goAway(fmt.Errorf("%w: %w", model.ErrUnavailable, errors.New("the disk is gone")))
 	const spot = `{"kind":"SPOT_ITN","node_name":"node-1"}`
 	r := h.want(503, "POST", nth, spot)
 	assert.NotEmpty(t, r.header.Get("Retry-After"))

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 // GetLeader implements apigen.StrictServerInterface.
@@ -23,7 +23,7 @@ func (h *handlers) HandOffLeadership(
 	return apigen.HandOffLeadership200JSONResponse{Released: released}, nil
 }
 
-func leader(l service.Leader) apigen.Leader {
+func leader(l coordinator.Leader) apigen.Leader {
 	return apigen.Leader{
 		Identity: textOrNull(l.Identity), IsLeader: l.IsLeader, Epoch: signed(l.Epoch), Replica: l.Replica,
 	}

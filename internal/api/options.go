@@ -12,13 +12,14 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/coordsvc/coordsvc/internal/contract"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // Options are what the HTTP entrance is built from. Service, Webhooks and Spec are required.
 type Options struct {
-	Service  service.Coordinator
-	Webhooks service.Webhooks
+	Service  *coordinator.Coordinator
+	Webhooks *webhook.Webhooks
 	// Spec is openapi.yaml, served as it is (but for the base path) and rendered as the reference page.
 	Spec []byte
 	// Calls are the access rules of Spec. Access needs them.

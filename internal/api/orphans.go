@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -48,7 +48,7 @@ func (h *handlers) ListOrphans(
 	if err != nil {
 		return nil, err
 	}
-	q := service.OrphanQuery{
+	q := coordinator.OrphanQuery{
 		Page: at, Group: wire.Value(p.Group), State: states, Cause: cause, Subscription: wire.Value(p.Subscription),
 		InstanceID: wire.Value(p.InstanceID), Claimable: wire.Value(p.Claimable), Version: wire.Value(p.Version),
 	}
@@ -57,7 +57,7 @@ func (h *handlers) ListOrphans(
 		if !q.Claimable {
 			return nil, invalid("/wait", "is for orphans that can be claimed; add claimable=true, or leave it out")
 		}
-		read = func(q service.OrphanQuery) (service.List[service.Orphan], error) {
+		read = func(q coordinator.OrphanQuery) (model.List[coordinator.Orphan], error) {
 			return h.service.AwaitOrphans(ctx, q)
 		}
 	}
@@ -69,7 +69,7 @@ func (h *handlers) ListOrphans(
 		Items: each(list.Items, orphan), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
 	}
 	if p.Version != nil {
-		out.Version = new(service.VersionOf(list))
+		out.Version = new(coordinator.VersionOf(list))
 	}
 	return out, nil
 }
@@ -100,7 +100,7 @@ func (h *handlers) DismissOrphan(
 	return apigen.DismissOrphan200JSONResponse(orphan(o)), nil
 }
 
-func orphan(o service.Orphan) apigen.Orphan {
+func orphan(o coordinator.Orphan) apigen.Orphan {
 	out := apigen.Orphan{
 		ID:            o.ID,
 		Group:         o.Group,

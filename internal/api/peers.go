@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -31,7 +31,7 @@ func (h *handlers) ListPeers(
 	if err != nil {
 		return nil, err
 	}
-	list, err := h.service.Peers(service.PeerQuery{
+	list, err := h.service.Peers(coordinator.PeerQuery{
 		Page: at, Group: wire.Value(p.Group), Status: statuses, Subscription: wire.Value(p.Subscription),
 		Q:      wire.Value(p.Q),
 		Labels: labels, Overdue: wire.Value(p.Overdue), Stuck: wire.Value(p.Stuck), Flapping: wire.Value(p.Flapping),
@@ -107,7 +107,7 @@ func (h *handlers) CancelShutdown(
 	return apigen.CancelShutdown200JSONResponse(peer(p)), nil
 }
 
-func peer(p service.Peer) apigen.Peer {
+func peer(p coordinator.Peer) apigen.Peer {
 	out := apigen.Peer{
 		Group:                p.Group,
 		InstanceID:           p.InstanceID,

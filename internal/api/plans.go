@@ -4,8 +4,9 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -14,7 +15,7 @@ func (h *handlers) CreatePlan(
 	ctx context.Context, request apigen.CreatePlanRequestObject,
 ) (apigen.CreatePlanResponseObject, error) {
 	var wrong wire.Fields
-	r := service.PlanRequest{
+	r := coordinator.PlanRequest{
 		Group: wrong.Group(request.Body.Group), Strategy: model.Strategy(wire.Value(request.Body.Strategy)),
 	}
 	if err := wrong.Err(); err != nil {
@@ -63,7 +64,7 @@ func (h *handlers) ApplyPlan(
 	return apigen.ApplyPlan200JSONResponse(plan(p)), nil
 }
 
-func plan(p service.Plan) apigen.Plan {
+func plan(p state.Plan) apigen.Plan {
 	return apigen.Plan{
 		ID:            p.ID,
 		Group:         p.Group,

@@ -19,7 +19,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestBadParametersAreNamed(t *testing.T) {
@@ -154,7 +154,7 @@ func TestWhileTheStoreIsAwayDurableWritesSayWhenToComeBack(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{service: impatient})
 	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
-	h.store.goAway(fmt.Errorf("disk: secret/path: %w", service.ErrUnavailable))
+	h.store.goAway(fmt.Errorf("disk: secret/path: %w", model.ErrUnavailable))
 	for _, path := range []string{"/v1/shutdowns", "/v1/webhooks"} {
 		body := `{"instance_id":"a","intent":"graceful","url":"http://127.0.0.1/"}`
 		r := h.want(503, "POST", path, body)
@@ -176,7 +176,7 @@ func TestAFailingStoreRefusesNewsAndStillRenewsLeases(t *testing.T) {
 	var held struct{ Epoch int64 }
 	require.NoError(t, json.Unmarshal(h.want(200, "POST", "/v1/elections/held/acquire", holder).body, &held))
 	term := fields{"identity": "a", "epoch": held.Epoch}
-	h.store.goAway(service.ErrUnavailable)
+	h.store.goAway(model.ErrUnavailable)
 	h.want(503, "POST", "/v1/elections/new/acquire", holder)
 	h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"new"}`)
 	h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"a","subscriptions":["new"]}`)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -27,7 +27,7 @@ func (h *handlers) CreateSilence(
 	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
-	made, err := h.opts.Webhooks.CreateSilence(ctx, service.SilenceCreate{
+	made, err := h.opts.Webhooks.CreateSilence(ctx, webhook.SilenceCreate{
 		Group: wire.Value(b.Group), InstanceID: wire.Value(b.InstanceID), Subscription: wire.Value(b.Subscription),
 		Until: until, Duration: silenceDuration(b.DurationSeconds), Reason: b.Reason,
 	})
@@ -80,7 +80,7 @@ func (h *handlers) EndSilence(
 	return apigen.EndSilence204Response{}, nil
 }
 
-func silence(s service.Silence) apigen.Silence {
+func silence(s webhook.Silence) apigen.Silence {
 	return apigen.Silence{
 		ID: s.ID, Group: textOrNull(s.Group), InstanceID: textOrNull(s.InstanceID),
 		Subscription: textOrNull(s.Subscription), Reason: s.Reason, CreatedAt: shown(s.CreatedAt),

@@ -9,7 +9,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const (
@@ -23,7 +24,9 @@ const (
 
 // stream sends events until the client leaves, reads too slowly, or the streams are ended. It holds no queue: the
 // journal is the queue, and a client that is slower than the journal's bound gets a gap.
-func (a *API) stream(w http.ResponseWriter, r *http.Request, query service.EventQuery, after *service.Position) error {
+func (a *API) stream(
+	w http.ResponseWriter, r *http.Request, query coordinator.EventQuery, after *coordinator.Position,
+) error {
 	ctx, leave, err := a.streams.join(r.Context(), query.Group)
 	if err != nil {
 		return err
@@ -51,12 +54,12 @@ func (a *API) stream(w http.ResponseWriter, r *http.Request, query service.Event
 // eventStream is one client's stream.
 type eventStream struct {
 	api     *API
-	query   service.EventQuery
+	query   coordinator.EventQuery
 	request *http.Request
 	out     http.ResponseWriter
 	control *http.ResponseController
 	// pos is the newest position that the client need not see again.
-	pos  service.Position
+	pos  coordinator.Position
 	sent time.Time
 	buf  bytes.Buffer
 }
@@ -73,7 +76,7 @@ func (s *eventStream) run(ctx context.Context) error {
 		if !s.api.sees(s.request) {
 			return nil // its token was revoked, or allows something else now
 		}
-		if errors.Is(err, service.ErrGap) {
+		if errors.Is(err, model.ErrGap) {
 			entries, err = s.gap()
 		}
 		// No event before the next sign of life is due is no error.
@@ -110,7 +113,7 @@ func (s *eventStream) keepAlive() error {
 }
 
 // wait asks for the next events, until the stream would have been silent for too long.
-func (s *eventStream) wait(ctx context.Context) ([]service.JournalEntry, error) {
+func (s *eventStream) wait(ctx context.Context) ([]coordinator.JournalEntry, error) {
 	silent := s.api.opts.StreamKeepAlive - s.api.opts.Now().Sub(s.sent)
 	ctx, cancel := context.WithTimeout(ctx, max(silent, 0))
 	defer cancel()
@@ -118,8 +121,8 @@ func (s *eventStream) wait(ctx context.Context) ([]service.JournalEntry, error) 
 }
 
 // gap tells the client that events are missing and goes on with the oldest that there is.
-func (s *eventStream) gap() ([]service.JournalEntry, error) {
-	oldest, err := s.api.service.Events(service.EventQuery{Page: service.Page{Limit: 1}, OldestFirst: true})
+func (s *eventStream) gap() ([]coordinator.JournalEntry, error) {
+	oldest, err := s.api.service.Events(coordinator.EventQuery{Page: model.Page{Limit: 1}, OldestFirst: true})
 	if err != nil {
 		return nil, fmt.Errorf("find the oldest event: %w", err)
 	}
@@ -131,7 +134,7 @@ func (s *eventStream) gap() ([]service.JournalEntry, error) {
 }
 
 // add appends an event if the client asked for it.
-func (s *eventStream) add(e *service.JournalEntry) {
+func (s *eventStream) add(e *coordinator.JournalEntry) {
 	s.pos = e.Position
 	if !s.query.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) {
 		return

@@ -10,7 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/contract"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 // subject is what one request is about. Without a group it is about all groups.
@@ -30,7 +30,7 @@ func (a *API) subjectOf(ctx context.Context, b *contract.Binding, request any) (
 		return subject{c.Group, c.InstanceID}, err
 	case "assignment":
 		x, err := a.service.AssignmentByID(id)
-		return subject{x.Group, x.TargetInstanceID}, err
+		return subject{x.Group, x.Target}, err
 	case "orphan":
 		o, err := a.service.Orphan(id)
 		return subject{o.Group, o.InstanceID}, err
@@ -46,7 +46,7 @@ func (a *API) subjectOf(ctx context.Context, b *contract.Binding, request any) (
 
 func (a *API) subjectOfElection(request any) (subject, error) {
 	group, name := new(textField(request, "query.group")), textField(request, "path.name")
-	t, err := service.Term{}, errors.New("the body names no candidate")
+	t, err := coordinator.Term{}, errors.New("the body names no candidate")
 	switch body := reflect.ValueOf(request).FieldByName("Body").Interface().(type) {
 	case *apigen.AcquireRequest:
 		t, err = candidate(group, body.Group, name, body.Identity)

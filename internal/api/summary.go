@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // GetSummary implements apigen.StrictServerInterface.
@@ -45,7 +45,7 @@ func (h *handlers) ListGroups(
 	}, nil
 }
 
-func replica(r service.ReplicaView) apigen.Replica {
+func replica(r model.ReplicaView) apigen.Replica {
 	return apigen.Replica{
 		Identity: r.Identity, URL: textOrNull(r.URL), Version: textOrNull(r.Version),
 		StartedAt: shown(r.StartedAt), SeenAt: shown(r.SeenAt), Leading: r.Leading, Self: r.Self,
@@ -53,7 +53,7 @@ func replica(r service.ReplicaView) apigen.Replica {
 	}
 }
 
-func groupSummary(g service.GroupSummary) apigen.GroupSummary {
+func groupSummary(g coordinator.GroupSummary) apigen.GroupSummary {
 	return apigen.GroupSummary{
 		Group:                   g.Group,
 		Peers:                   peerCounts(g.Peers, g.Overdue, g.Stuck, g.Flapping),
@@ -80,6 +80,6 @@ func peerCounts(counts map[model.Status]int, overdue, stuck, flapping int) apige
 	return out
 }
 
-func part(p service.PartHealth) apigen.Part {
+func part(p model.PartHealth) apigen.Part {
 	return apigen.Part{Name: p.Name, Kind: p.Kind, Ready: p.Ready, Reason: textOrNull(p.Reason), Since: orNull(p.Since)}
 }

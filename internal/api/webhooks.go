@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -14,7 +14,7 @@ func (h *handlers) CreateWebhook(
 	ctx context.Context, request apigen.CreateWebhookRequestObject,
 ) (apigen.CreateWebhookResponseObject, error) {
 	b := request.Body
-	made, err := h.opts.Webhooks.Create(ctx, service.WebhookCreate{
+	made, err := h.opts.Webhooks.Create(ctx, webhook.WebhookCreate{
 		URL:         b.URL,
 		EventTypes:  wire.Value(b.EventTypes),
 		Groups:      wire.Value(b.Groups),
@@ -27,7 +27,7 @@ func (h *handlers) CreateWebhook(
 		return nil, err
 	}
 	return apigen.CreateWebhook201JSONResponse{
-		Body:    webhook(made),
+		Body:    endpoint(made),
 		Headers: apigen.CreateWebhook201ResponseHeaders{Location: h.location("/v1/webhooks", made.ID)},
 	}, nil
 }
@@ -45,7 +45,7 @@ func (h *handlers) ListWebhooks(
 		return nil, err
 	}
 	return apigen.ListWebhooks200JSONResponse{
-		Items: each(list.Items, webhook), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
+		Items: each(list.Items, endpoint), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
 	}, nil
 }
 
@@ -57,7 +57,7 @@ func (h *handlers) GetWebhook(
 	if err != nil {
 		return nil, err
 	}
-	return apigen.GetWebhook200JSONResponse(webhook(w)), nil
+	return apigen.GetWebhook200JSONResponse(endpoint(w)), nil
 }
 
 // UpdateWebhook implements apigen.StrictServerInterface.
@@ -65,14 +65,14 @@ func (h *handlers) UpdateWebhook(
 	ctx context.Context, request apigen.UpdateWebhookRequestObject,
 ) (apigen.UpdateWebhookResponseObject, error) {
 	b := request.Body
-	w, err := h.opts.Webhooks.Patch(ctx, request.ID, service.WebhookPatch{
+	w, err := h.opts.Webhooks.Patch(ctx, request.ID, webhook.WebhookPatch{
 		URL: b.URL, EventTypes: b.EventTypes, Groups: b.Groups, Headers: b.Headers, Description: b.Description,
 		Enabled: b.Enabled,
 	})
 	if err != nil {
 		return nil, err
 	}
-	return apigen.UpdateWebhook200JSONResponse(webhook(w)), nil
+	return apigen.UpdateWebhook200JSONResponse(endpoint(w)), nil
 }
 
 // DeleteWebhook implements apigen.StrictServerInterface.
@@ -103,7 +103,7 @@ func (h *handlers) TestWebhook(
 func (h *handlers) RotateWebhookSecret(
 	ctx context.Context, request apigen.RotateWebhookSecretRequestObject,
 ) (apigen.RotateWebhookSecretResponseObject, error) {
-	var rotation service.RotateSecret
+	var rotation webhook.RotateSecret
 	if b := request.Body; b != nil {
 		rotation.Secret = wire.Value(b.Secret)
 		if b.OverlapSeconds != nil {
@@ -115,10 +115,10 @@ func (h *handlers) RotateWebhookSecret(
 	if err != nil {
 		return nil, err
 	}
-	return apigen.RotateWebhookSecret200JSONResponse(webhook(w)), nil
+	return apigen.RotateWebhookSecret200JSONResponse(endpoint(w)), nil
 }
 
-func webhook(w service.Webhook) apigen.Webhook {
+func endpoint(w webhook.Webhook) apigen.Webhook {
 	return apigen.Webhook{
 		ID:                 w.ID,
 		URL:                w.URL,

@@ -15,10 +15,11 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/amqpbus"
 	"github.com/coordsvc/coordsvc/internal/consulelector"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/consul"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/standalone"
 	"github.com/coordsvc/coordsvc/internal/standby"
 )
@@ -26,15 +27,15 @@ import (
 // engines are the adapters that this replica runs on.
 type engines struct {
 	ledger  ledger.Store
-	elector service.Elector
-	bus     service.Bus
+	elector coordinator.Elector
+	bus     coordinator.Bus
 	// tracer is nil while tracing is off.
 	tracer trace.Tracer
 
 	// storeKind names the store.
 	storeKind string
 	// takeEpoch begins a term on the ledger; set before the elector runs.
-	takeEpoch service.EpochSource
+	takeEpoch coordinator.EpochSource
 	// closeStore is called last; nil when there is nothing to close.
 	closeStore func() error
 	// busStats reads what the bus counts.
@@ -56,7 +57,7 @@ func openEngines(
 		return e, err
 	}
 	if o.AMQP.URL == "" {
-		e.bus, e.busStats = service.NoBus{Since: time.Now()}, func() busStats { return busStats{} }
+		e.bus, e.busStats = coordinator.NoBus{Since: time.Now()}, func() busStats { return busStats{} }
 	} else if err := e.openRabbitMQ(o, log); err != nil {
 		return e, fmt.Errorf("build the bus: %w", err)
 	}
@@ -109,7 +110,7 @@ func timeouts(o *Options) (shortest, longest time.Duration) {
 }
 
 // epoch is what the electors ask: the coordinator, which takes the ledger up with it, is built after them.
-func (e *engines) epoch(ctx context.Context, identity string, fence service.Fence) (uint64, error) {
+func (e *engines) epoch(ctx context.Context, identity string, fence model.Fence) (uint64, error) {
 	return e.takeEpoch(ctx, identity, fence)
 }
 

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/standby"
 )
 
 // health is that of the parts besides the store.
-func (p *parts) health() []service.PartHealth {
+func (p *parts) health() []model.PartHealth {
 	bus, elector := p.bus.Health(), p.elector.Health()
 	if p.clustered() && p.leads() == nil {
 		bus.Ready, bus.Reason = true, "" // only the leader is on it
@@ -19,13 +19,13 @@ func (p *parts) health() []service.PartHealth {
 		elector.Reason = fmt.Sprintf("another process runs under the identity %q: give each a --identity of its own",
 			p.options.Identity)
 	}
-	return append([]service.PartHealth{bus, elector}, p.files()...)
+	return append([]model.PartHealth{bus, elector}, p.files()...)
 }
 
 // files is the health of those that may change while the service runs.
-func (p *parts) files() (all []service.PartHealth) {
+func (p *parts) files() (all []model.PartHealth) {
 	add := func(name, problem string, since time.Time) {
-		all = append(all, service.PartHealth{
+		all = append(all, model.PartHealth{
 			Name: name, Kind: "file", Ready: problem == "", Reason: problem, Since: since,
 		})
 	}

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -14,9 +14,9 @@ import (
 // serviceMetrics hands what the service measures to the metrics.
 type serviceMetrics struct{ m *telemetry.Metrics }
 
-var _ service.Metrics = serviceMetrics{}
+var _ coordinator.Metrics = serviceMetrics{}
 
-// Heartbeat implements service.Metrics.
+// Heartbeat implements coordinator.Metrics.
 func (s serviceMetrics) Heartbeat(outcome model.Outcome, entrance model.Entrance) {
 	if outcome == "" {
 		outcome = "rejected"
@@ -24,41 +24,41 @@ func (s serviceMetrics) Heartbeat(outcome model.Outcome, entrance model.Entrance
 	s.m.Heartbeats(string(outcome), string(entrance), 1)
 }
 
-// Shutdown implements service.Metrics.
+// Shutdown implements coordinator.Metrics.
 func (s serviceMetrics) Shutdown(outcome model.Outcome) { s.m.ShutdownReceived(string(outcome)) }
 
-// Claim implements service.Metrics: only what was granted is a claim.
+// Claim implements coordinator.Metrics: only what was granted is a claim.
 func (s serviceMetrics) Claim(result string) {
 	if result == "granted" {
 		s.m.ClaimGranted()
 	}
 }
 
-// Acquire implements service.Metrics.
+// Acquire implements coordinator.Metrics.
 func (s serviceMetrics) Acquire(result string) { s.m.ElectionAcquire(result) }
 
-// Event implements service.Metrics.
+// Event implements coordinator.Metrics.
 func (s serviceMetrics) Event(t model.EventType) { s.m.EventRaised(string(t)) }
 
-// Commit implements service.Metrics.
+// Commit implements coordinator.Metrics.
 func (s serviceMetrics) Commit(d time.Duration, err error) {
 	if err == nil {
 		s.m.CommitTook(d)
 	}
 }
 
-// Dropped implements service.Metrics.
+// Dropped implements coordinator.Metrics.
 func (s serviceMetrics) Dropped(reason string, n int) { s.m.Dropped(reason, n) }
 
-// Silenced implements service.Metrics.
+// Silenced implements coordinator.Metrics.
 func (s serviceMetrics) Silenced(deliveries int) { s.m.DeliveriesSilenced(deliveries) }
 
-// Refused implements service.Metrics.
+// Refused implements coordinator.Metrics.
 func (s serviceMetrics) Refused(deliveries int) {
 	s.m.Dropped(dropWebhook+string(webhook.DropQueueFull), deliveries)
 }
 
-// Paused implements service.Metrics.
+// Paused implements coordinator.Metrics.
 func (s serviceMetrics) Paused(time.Duration) { s.m.PauseMadeUpFor() }
 
 // webhookMetrics hands what the webhooks measure to the metrics.
@@ -183,7 +183,7 @@ func eventTypes() []string {
 // dropReasons are all there are: a counter that shows up with its first count hides that count from an alert
 // on its increase.
 func dropReasons() []string {
-	reasons := append([]string{dropBody, dropStream, dropPoll, dropSlowStream, dropBus}, service.DropReasons()...)
+	reasons := append([]string{dropBody, dropStream, dropPoll, dropSlowStream, dropBus}, coordinator.DropReasons()...)
 	for _, r := range webhook.DropReasons() {
 		reasons = append(reasons, dropWebhook+string(r))
 	}

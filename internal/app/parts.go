@@ -20,7 +20,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/replicas"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/standby"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/web"
@@ -216,11 +215,11 @@ func (p *parts) clustered() bool { return p.options.Consul.Addr != "" }
 const defaultAutoAssignAfter = 30 * time.Second
 
 // autoAssign are the groups that opted in.
-func autoAssign(o *Options) map[string]service.AutoAssign {
-	groups := map[string]service.AutoAssign{}
+func autoAssign(o *Options) map[string]coordinator.AutoAssign {
+	groups := map[string]coordinator.AutoAssign{}
 	for name, g := range o.Groups {
 		if g.AutoAssign != "" && g.AutoAssign != "off" {
-			groups[name] = service.AutoAssign{
+			groups[name] = coordinator.AutoAssign{
 				Strategy: model.Strategy(g.AutoAssign), After: cmp.Or(g.AutoAssignAfter, defaultAutoAssignAfter),
 			}
 		}

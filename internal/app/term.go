@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // term is how a replica answers for one tenure: live pages and requests that wait end with it.
@@ -66,7 +66,7 @@ func (r *running) serveTerm(ctx context.Context, t *term) {
 	var consuming *task
 	look := time.NewTicker(termLook)
 	defer look.Stop()
-	var began service.Fence
+	var began model.Fence
 	for ctx.Err() == nil && (consuming == nil || r.elector.Epoch() == began.Epoch) {
 		if fence, leads := r.elector.Fence(); consuming == nil && leads && r.coordinator.Serves() {
 			began = fence

@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // BusBackend is one exchange under test.
 type BusBackend struct {
 	// New returns a replica's bus on the exchange.
-	New func(t *testing.T, identity string) service.Bus
+	New func(t *testing.T, identity string) coordinator.Bus
 	// Cut takes the engine away, Restore brings it back.
 	Cut     func(t *testing.T)
 	Restore func(t *testing.T)
@@ -246,7 +246,7 @@ func aShutdownIsOfferedUntilItIsCommitted(t *testing.T, b BusBackend) {
 		defer mu.Unlock()
 		offered++
 		if offered < 3 {
-			return fmt.Errorf("commit: %w", service.ErrUnavailable)
+			return fmt.Errorf("commit: %w", model.ErrUnavailable)
 		}
 		return nil
 	})
@@ -306,7 +306,7 @@ func losingTheBusIsToldAndSurvived(t *testing.T, b BusBackend) {
 				func() bool { return !r.Health().Ready && r.Health().Reason != "" })
 		}
 		err := sender.PublishShutdown(t.Context(), shutdown("worker", round))
-		wantError(t, err, service.ErrUnavailable)
+		wantError(t, err, model.ErrUnavailable)
 		sender.PublishHeartbeat(t.Context(), heartbeat("lost", round))
 		b.Restore(t)
 		for _, r := range []replica{sender, other} {

@@ -8,16 +8,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // ElectorBackend is one leader key under test.
 type ElectorBackend struct {
 	// New returns a replica's elector for the key. Epoch may be nil: then the adapter counts epochs itself, or uses
 	// a source of its own.
-	New func(t *testing.T, identity string, epoch service.EpochSource) service.Elector
+	New func(t *testing.T, identity string, epoch coordinator.EpochSource) coordinator.Elector
 	// ForceLose ends the elector's term as a revocation would (the session destroyed behind its back).
-	ForceLose func(t *testing.T, e service.Elector)
+	ForceLose func(t *testing.T, e coordinator.Elector)
 	// Alone says that electors do not compete: each leads by itself.
 	Alone bool
 	// Within bounds what may take time (5 s): noticing a revocation, taking over after a release.
@@ -75,7 +76,7 @@ func Elector(t *testing.T, factory ElectorFactory) {
 	}
 }
 
-func acquire(t *testing.T, e service.Elector) service.Fence {
+func acquire(t *testing.T, e coordinator.Elector) model.Fence {
 	t.Helper()
 	leads, err := e.TryAcquire(t.Context(), 0)
 	if err != nil || !leads {
@@ -88,14 +89,14 @@ func acquire(t *testing.T, e service.Elector) service.Fence {
 	return fence
 }
 
-func release(t *testing.T, e service.Elector) {
+func release(t *testing.T, e coordinator.Elector) {
 	t.Helper()
 	if err := e.Release(t.Context()); err != nil {
 		t.Fatalf("%s: release: %v", e.Identity(), err)
 	}
 }
 
-func wantNotLeading(t *testing.T, e service.Elector) {
+func wantNotLeading(t *testing.T, e coordinator.Elector) {
 	t.Helper()
 	if fence, leading := e.Fence(); e.IsLeader() || leading || e.CurrentLeader() == e.Identity() {
 		t.Fatalf("%s leads (%t, %+v), current leader %q", e.Identity(), e.IsLeader(), fence, e.CurrentLeader())
@@ -183,7 +184,7 @@ func everyTermHasItsOwnSessionAndALargerEpoch(t *testing.T, b ElectorBackend) {
 	sessions := map[string]bool{}
 	var last uint64
 	for range 5 {
-		var fence service.Fence
+		var fence model.Fence
 		eventually(t, b.Within, "the next term", func() bool {
 			leads, err := e.TryAcquire(t.Context(), 0)
 			fence, _ = e.Fence()
@@ -217,8 +218,8 @@ func renewReportsTheTruth(t *testing.T, b ElectorBackend) {
 
 func aRevokedTermIsLost(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
-	changes := make(chan service.LeaderChange, 10)
-	e.OnLeaderChange(func(c service.LeaderChange) { changes <- c })
+	changes := make(chan coordinator.LeaderChange, 10)
+	e.OnLeaderChange(func(c coordinator.LeaderChange) { changes <- c })
 	fence := acquire(t, e)
 	b.ForceLose(t, e)
 	eventually(t, b.Within, "the revocation is noticed", func() bool {
@@ -226,7 +227,7 @@ func aRevokedTermIsLost(t *testing.T, b ElectorBackend) {
 		return err == nil && !leads
 	})
 	wantNotLeading(t, e)
-	for _, want := range []service.LeaderChange{{Leading: true, Fence: fence}, {Leading: false, Fence: fence}} {
+	for _, want := range []coordinator.LeaderChange{{Leading: true, Fence: fence}, {Leading: false, Fence: fence}} {
 		if got := receive(t, b.Within, "a leader change", changes); got != want {
 			t.Errorf("heard %+v, want %+v", got, want)
 		}
@@ -235,11 +236,11 @@ func aRevokedTermIsLost(t *testing.T, b ElectorBackend) {
 
 func leadershipIsNotReportedWithoutAnEpoch(t *testing.T, b ElectorBackend) {
 	unavailable := errors.New("the store is away")
-	asked := make(chan service.Fence, 10)
+	asked := make(chan model.Fence, 10)
 	var broken atomic.Bool
 	broken.Store(true)
-	var e service.Elector
-	e = b.New(t, "replica-a", func(_ context.Context, identity string, fence service.Fence) (uint64, error) {
+	var e coordinator.Elector
+	e = b.New(t, "replica-a", func(_ context.Context, identity string, fence model.Fence) (uint64, error) {
 		if e.IsLeader() {
 			t.Error("leadership was reported before the epoch was taken")
 		}
@@ -252,8 +253,8 @@ func leadershipIsNotReportedWithoutAnEpoch(t *testing.T, b ElectorBackend) {
 		}
 		return 41, nil
 	})
-	heard := make(chan service.LeaderChange, 10)
-	e.OnLeaderChange(func(c service.LeaderChange) { heard <- c })
+	heard := make(chan coordinator.LeaderChange, 10)
+	e.OnLeaderChange(func(c coordinator.LeaderChange) { heard <- c })
 	leads, err := e.TryAcquire(t.Context(), 0)
 	if leads || !errors.Is(err, unavailable) {
 		t.Fatalf("acquire without an epoch: %t, %v", leads, err)
@@ -279,7 +280,7 @@ func leadershipIsNotReportedWithoutAnEpoch(t *testing.T, b ElectorBackend) {
 
 func runTriesAgainAfterAnEpochFailed(t *testing.T, b ElectorBackend) {
 	var attempts atomic.Uint64
-	e := b.New(t, "replica-a", func(context.Context, string, service.Fence) (uint64, error) {
+	e := b.New(t, "replica-a", func(context.Context, string, model.Fence) (uint64, error) {
 		if n := attempts.Add(1); n > 2 {
 			return n, nil
 		}

@@ -5,13 +5,14 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // record returns a listener and what it hears.
-func record(e service.Elector) <-chan service.LeaderChange {
-	heard := make(chan service.LeaderChange, 1000)
-	e.OnLeaderChange(func(c service.LeaderChange) { heard <- c })
+func record(e coordinator.Elector) <-chan coordinator.LeaderChange {
+	heard := make(chan coordinator.LeaderChange, 1000)
+	e.OnLeaderChange(func(c coordinator.LeaderChange) { heard <- c })
 	return heard
 }
 
@@ -26,13 +27,13 @@ func listenersHearEdgesOnly(t *testing.T, b ElectorBackend) {
 	}
 	release(t, e)
 	release(t, e)
-	var second service.Fence
+	var second model.Fence
 	eventually(t, b.Within, "a second term", func() bool {
 		leads, err := e.TryAcquire(t.Context(), 0)
 		second, _ = e.Fence()
 		return err == nil && leads
 	})
-	for _, want := range []service.LeaderChange{
+	for _, want := range []coordinator.LeaderChange{
 		{Leading: true, Fence: first}, {Fence: first}, {Leading: true, Fence: second},
 	} {
 		if got := receive(t, b.Within, "an edge", heard); got != want {
@@ -47,7 +48,7 @@ func listenersAreCalledInRegistrationOrder(t *testing.T, b ElectorBackend) {
 	const listeners, terms = 5, 3
 	heard := make(chan int, 2*listeners*terms)
 	for i := range listeners {
-		e.OnLeaderChange(func(service.LeaderChange) { heard <- i })
+		e.OnLeaderChange(func(coordinator.LeaderChange) { heard <- i })
 	}
 	for range terms {
 		eventually(t, b.Within, "a term", func() bool {
@@ -65,11 +66,11 @@ func listenersAreCalledInRegistrationOrder(t *testing.T, b ElectorBackend) {
 
 func aPanickingListenerHarmsNobody(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
-	e.OnLeaderChange(func(service.LeaderChange) { panic("a listener's bug") })
+	e.OnLeaderChange(func(coordinator.LeaderChange) { panic("a listener's bug") })
 	heard := record(e)
 	fence := acquire(t, e)
 	release(t, e)
-	for _, want := range []service.LeaderChange{{Leading: true, Fence: fence}, {Fence: fence}} {
+	for _, want := range []coordinator.LeaderChange{{Leading: true, Fence: fence}, {Fence: fence}} {
 		if got := receive(t, b.Within, "an edge behind a panicking listener", heard); got != want {
 			t.Errorf("heard %+v, want %+v", got, want)
 		}
@@ -79,7 +80,7 @@ func aPanickingListenerHarmsNobody(t *testing.T, b ElectorBackend) {
 func aSlowListenerDelaysNoElection(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
 	entered, leave := make(chan struct{}, 10), make(chan struct{})
-	e.OnLeaderChange(func(service.LeaderChange) {
+	e.OnLeaderChange(func(coordinator.LeaderChange) {
 		entered <- struct{}{}
 		<-leave
 	})
@@ -104,12 +105,12 @@ func aSlowListenerDelaysNoElection(t *testing.T, b ElectorBackend) {
 func aRemovedListenerHearsNothing(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
 	var calls atomic.Int64
-	handle := e.OnLeaderChange(func(service.LeaderChange) { calls.Add(1) })
+	handle := e.OnLeaderChange(func(coordinator.LeaderChange) { calls.Add(1) })
 	heard := record(e)
 	e.RemoveLeaderChangeCallback(handle)
 	e.RemoveLeaderChangeCallback(handle)
 	e.RemoveLeaderChangeCallback(handle + 1000)
-	if other := e.OnLeaderChange(func(service.LeaderChange) {}); other == handle {
+	if other := e.OnLeaderChange(func(coordinator.LeaderChange) {}); other == handle {
 		t.Errorf("handle %d was given again", handle)
 	}
 	acquire(t, e)

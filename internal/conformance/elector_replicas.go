@@ -8,7 +8,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func theFirstWins(t *testing.T, b ElectorBackend) {
@@ -29,9 +30,9 @@ func theFirstWins(t *testing.T, b ElectorBackend) {
 }
 
 // replicas makes n electors.
-func replicas(t *testing.T, b ElectorBackend, n int) []service.Elector {
+func replicas(t *testing.T, b ElectorBackend, n int) []coordinator.Elector {
 	t.Helper()
-	electors := make([]service.Elector, n)
+	electors := make([]coordinator.Elector, n)
 	for i := range electors {
 		electors[i] = b.New(t, fmt.Sprintf("replica-%d", i), nil)
 	}
@@ -71,7 +72,7 @@ func theNextLeaderTakesOverAfterARelease(t *testing.T, b ElectorBackend) {
 	}
 	last := ""
 	for range 4 {
-		var leader service.Elector
+		var leader coordinator.Elector
 		eventually(t, b.Within, "somebody else leads", func() bool {
 			for _, e := range electors {
 				if e.IsLeader() && e.Identity() != last {
@@ -91,10 +92,10 @@ func theNextLeaderTakesOverAfterARelease(t *testing.T, b ElectorBackend) {
 func neverTwoLeaders(t *testing.T, b ElectorBackend) {
 	electors := replicas(t, b, 4)
 	var mu sync.Mutex
-	var terms []service.Fence
-	var heard []<-chan service.LeaderChange
+	var terms []model.Fence
+	var heard []<-chan coordinator.LeaderChange
 	for _, e := range electors {
-		e.OnLeaderChange(func(c service.LeaderChange) {
+		e.OnLeaderChange(func(c coordinator.LeaderChange) {
 			if c.Leading {
 				mu.Lock()
 				defer mu.Unlock()
@@ -125,7 +126,7 @@ func neverTwoLeaders(t *testing.T, b ElectorBackend) {
 	checkTerms(t, terms, b.Rounds)
 }
 
-func twoLeaders(electors []service.Elector) string {
+func twoLeaders(electors []coordinator.Elector) string {
 	for i, e := range electors {
 		first, leading := e.Fence()
 		if !leading {
@@ -144,12 +145,12 @@ func twoLeaders(electors []service.Elector) string {
 	return ""
 }
 
-func changeHands(t *testing.T, b ElectorBackend, electors []service.Elector) {
+func changeHands(t *testing.T, b ElectorBackend, electors []coordinator.Elector) {
 	t.Helper()
 	for round := range b.Rounds {
-		var leader service.Elector
+		var leader coordinator.Elector
 		eventually(t, b.Within, "somebody leads", func() bool {
-			i := slices.IndexFunc(electors, service.Elector.IsLeader)
+			i := slices.IndexFunc(electors, coordinator.Elector.IsLeader)
 			if i >= 0 {
 				leader = electors[i]
 			}
@@ -169,7 +170,7 @@ func changeHands(t *testing.T, b ElectorBackend, electors []service.Elector) {
 }
 
 // checkEdges demands that each elector's edges alternate and pair up by term.
-func checkEdges(t *testing.T, b ElectorBackend, heard []<-chan service.LeaderChange) {
+func checkEdges(t *testing.T, b ElectorBackend, heard []<-chan coordinator.LeaderChange) {
 	t.Helper()
 	for i, changes := range heard {
 		for len(changes) > 0 {
@@ -182,7 +183,7 @@ func checkEdges(t *testing.T, b ElectorBackend, heard []<-chan service.LeaderCha
 	}
 }
 
-func checkTerms(t *testing.T, terms []service.Fence, atLeast int) {
+func checkTerms(t *testing.T, terms []model.Fence, atLeast int) {
 	t.Helper()
 	if len(terms) < atLeast {
 		t.Errorf("%d terms for %d changes", len(terms), atLeast)

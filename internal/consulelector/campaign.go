@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const (
@@ -19,7 +19,7 @@ const (
 	retryMin, retryMax = 100 * time.Millisecond, 5 * time.Second
 )
 
-// Run implements service.Elector: it follows while another leads, competes when the key is free, and waits while it
+// Run implements coordinator.Elector: it follows while another leads, competes when the key is free, and waits while it
 // leads itself. It fails only when it cannot listen for Consul's check.
 func (e *Elector) Run(ctx context.Context) error {
 	stopCheck, err := e.startCheck(ctx)
@@ -176,7 +176,7 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	fence := service.Fence{Session: session}
+	fence := model.Fence{Session: session}
 	reach := Reach{URL: e.options.URL(locking), Secret: rand.Text()}
 	held, err := e.lock(locking, fence, reach)
 	if held {
@@ -192,7 +192,7 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-func (e *Elector) lock(ctx context.Context, fence service.Fence, reach Reach) (bool, error) {
+func (e *Elector) lock(ctx context.Context, fence model.Fence, reach Reach) (bool, error) {
 	for {
 		held, err := e.acquire(ctx, fence, reach)
 		if err != nil || held {
@@ -211,7 +211,7 @@ func (e *Elector) lock(ctx context.Context, fence service.Fence, reach Reach) (b
 }
 
 // enter takes the epoch, tells it to followers in the key, and begins the term.
-func (e *Elector) enter(ctx context.Context, fence *service.Fence, reach Reach) error {
+func (e *Elector) enter(ctx context.Context, fence *model.Fence, reach Reach) error {
 	epoch, err := e.takeEpoch(ctx, *fence)
 	if err != nil {
 		return err
@@ -232,7 +232,7 @@ func (e *Elector) enter(ctx context.Context, fence *service.Fence, reach Reach) 
 }
 
 // takeEpoch renews the session while the store is loaded, and gives up when the key is lost.
-func (e *Elector) takeEpoch(ctx context.Context, fence service.Fence) (uint64, error) {
+func (e *Elector) takeEpoch(ctx context.Context, fence model.Fence) (uint64, error) {
 	ctx, end := context.WithCancelCause(ctx)
 	var renewing sync.WaitGroup
 	defer func() { end(nil); renewing.Wait() }()

@@ -13,7 +13,8 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -48,9 +49,9 @@ func keyOf(t *testing.T) string {
 }
 
 // counter counts epochs of one key.
-func counter() service.EpochSource {
+func counter() coordinator.EpochSource {
 	var last atomic.Uint64
-	return func(context.Context, string, service.Fence) (uint64, error) { return last.Add(1), nil }
+	return func(context.Context, string, model.Fence) (uint64, error) { return last.Add(1), nil }
 }
 
 func open(t *testing.T, options Options) *Elector {
@@ -67,13 +68,13 @@ func TestElectorConformance(t *testing.T) {
 	conformance.Elector(t, func(t *testing.T) conformance.ElectorBackend {
 		client, key, epochs := clientOf(t), keyOf(t), counter()
 		return conformance.ElectorBackend{
-			New: func(t *testing.T, identity string, epoch service.EpochSource) service.Elector {
+			New: func(t *testing.T, identity string, epoch coordinator.EpochSource) coordinator.Elector {
 				if epoch == nil {
 					epoch = epochs
 				}
 				return open(t, Options{Client: client, Key: key, Identity: identity, Epoch: epoch})
 			},
-			ForceLose: func(t *testing.T, e service.Elector) {
+			ForceLose: func(t *testing.T, e coordinator.Elector) {
 				fence, _ := e.Fence()
 				if _, err := client.Session().Destroy(fence.Session, nil); err != nil {
 					t.Fatal(err)

@@ -9,8 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/listeners"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const (
@@ -21,18 +22,18 @@ const (
 
 var errReleased = errors.New("released")
 
-// Elector is the service.Elector on a Consul session.
+// Elector is the coordinator.Elector on a Consul session.
 type Elector struct {
 	options   Options
 	listeners *listeners.Listeners
 	// attempt serialises TryAcquire and Release; a channel, so that waiting for it ends with the context.
 	attempt chan struct{}
-	health  atomic.Pointer[service.PartHealth]
+	health  atomic.Pointer[model.PartHealth]
 	// check is nil unless Run answers one.
 	check atomic.Pointer[check]
 
 	// abandoned is the last session that this replica tried to free.
-	abandoned atomic.Pointer[service.Fence]
+	abandoned atomic.Pointer[model.Fence]
 
 	mu sync.Mutex
 	// term is nil while this replica does not hold the key, as far as it knows.
@@ -47,7 +48,7 @@ type Elector struct {
 	abstainUntil time.Time
 }
 
-var _ service.Elector = (*Elector)(nil)
+var _ coordinator.Elector = (*Elector)(nil)
 
 // New returns an elector that does not lead yet.
 func New(options Options) (*Elector, error) {
@@ -60,26 +61,26 @@ func New(options Options) (*Elector, error) {
 	return e, nil
 }
 
-// Identity implements service.Elector.
+// Identity implements coordinator.Elector.
 func (e *Elector) Identity() string { return e.options.Identity }
 
-// IsLeader implements service.Elector. It asks the clock, not Consul.
+// IsLeader implements coordinator.Elector. It asks the clock, not Consul.
 func (e *Elector) IsLeader() bool {
 	_, leads := e.Fence()
 	return leads
 }
 
-// Fence implements service.Elector.
-func (e *Elector) Fence() (service.Fence, bool) {
+// Fence implements coordinator.Elector.
+func (e *Elector) Fence() (model.Fence, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.term == nil || !e.term.trusted() {
-		return service.Fence{}, false
+		return model.Fence{}, false
 	}
 	return e.term.fence, true
 }
 
-// CurrentLeader implements service.Elector. A leader in doubt does not name itself.
+// CurrentLeader implements coordinator.Elector. A leader in doubt does not name itself.
 func (e *Elector) CurrentLeader() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -103,14 +104,15 @@ func (e *Elector) Reach() Reach {
 	return e.reach
 }
 
-// Epoch implements service.Elector.
+// Epoch implements coordinator.Elector.
 func (e *Elector) Epoch() uint64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.epoch
 }
 
-// TryAcquire implements service.Elector. It waits out a lock-delay, but not another leader. Without a timeout only the
+// TryAcquire implements coordinator.Elector. It waits out a lock-delay, but not another leader. Without a timeout only
+// the
 // requests to Consul are bounded: taking the epoch loads the store, which takes as long as the store is large.
 func (e *Elector) TryAcquire(ctx context.Context, timeout time.Duration) (bool, error) {
 	ctx, release := context.WithCancelCause(ctx)
@@ -138,7 +140,7 @@ func (e *Elector) TryAcquire(ctx context.Context, timeout time.Duration) (bool, 
 }
 
 func within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no answer within %v: %w", d, service.ErrUnavailable))
+	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no answer within %v: %w", d, model.ErrUnavailable))
 }
 
 func (e *Elector) takeTurn(ctx context.Context) error {
@@ -161,7 +163,8 @@ func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
 	e.cancelAttempt = cancel
 }
 
-// Release implements service.Elector. This replica stops leading at once; freeing the key takes at most 2 s. Run then
+// Release implements coordinator.Elector. This replica stops leading at once; freeing the key takes at most 2 s. Run
+// then
 // stands back for a while. To stop for good, end Run's context instead.
 func (e *Elector) Release(ctx context.Context) error {
 	ctx, cancel := within(context.WithoutCancel(ctx), releaseTimeout)
@@ -189,7 +192,7 @@ func (e *Elector) Release(ctx context.Context) error {
 	return nil
 }
 
-// Renew implements service.Elector.
+// Renew implements coordinator.Elector.
 func (e *Elector) Renew(ctx context.Context) (bool, error) {
 	e.mu.Lock()
 	t := e.term
@@ -203,16 +206,16 @@ func (e *Elector) Renew(ctx context.Context) (bool, error) {
 	return e.IsLeader(), nil
 }
 
-// OnLeaderChange implements service.Elector.
-func (e *Elector) OnLeaderChange(listener func(service.LeaderChange)) int {
+// OnLeaderChange implements coordinator.Elector.
+func (e *Elector) OnLeaderChange(listener func(coordinator.LeaderChange)) int {
 	return e.listeners.Add(listener)
 }
 
-// RemoveLeaderChangeCallback implements service.Elector.
+// RemoveLeaderChangeCallback implements coordinator.Elector.
 func (e *Elector) RemoveLeaderChangeCallback(handle int) { e.listeners.Remove(handle) }
 
-// Health implements service.Elector.
-func (e *Elector) Health() service.PartHealth { return *e.health.Load() }
+// Health implements coordinator.Elector.
+func (e *Elector) Health() model.PartHealth { return *e.health.Load() }
 
 // setHealth notes the outcome of asking Consul and logs its edges.
 func (e *Elector) setHealth(err error) {
@@ -227,7 +230,7 @@ func (e *Elector) setHealth(err error) {
 	if previous != nil && previous.Reason == reason {
 		return
 	}
-	next := service.PartHealth{
+	next := model.PartHealth{
 		Name: "elector", Kind: "consul", Ready: err == nil, Reason: reason, Since: e.options.Now(),
 	}
 	if previous != nil && previous.Ready == next.Ready {

@@ -14,7 +14,8 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -34,7 +35,7 @@ func clientAt(t *testing.T, address, token string) *api.Client {
 
 // tenure is one stretch of leading, as the elector's clock and listeners show it.
 type tenure struct {
-	fence service.Fence
+	fence model.Fence
 	from  time.Time
 }
 
@@ -47,7 +48,7 @@ func started(t *testing.T, options Options) (e *Elector, gained <-chan tenure, s
 		t.Fatal(err)
 	}
 	gains := make(chan tenure, 100)
-	e.OnLeaderChange(func(c service.LeaderChange) {
+	e.OnLeaderChange(func(c coordinator.LeaderChange) {
 		if c.Leading {
 			gains <- tenure{c.Fence, time.Now()}
 		}

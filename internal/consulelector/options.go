@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 // Options configures New. Client, Key, Identity and Epoch are required.
@@ -23,7 +23,7 @@ type Options struct {
 	// URL says where this replica answers the others, when it is about to lead; nil: nowhere.
 	URL func(ctx context.Context) string
 	// Epoch takes a new term's epoch in the first transaction after the lock.
-	Epoch service.EpochSource
+	Epoch coordinator.EpochSource
 	// SessionTTL ends the session of a replica that is gone (10 s, Consul's minimum, to 24 h); Consul takes up to
 	// twice as long. See https://developer.hashicorp.com/consul/api-docs/session.
 	SessionTTL time.Duration

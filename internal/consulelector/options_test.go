@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func usable(t *testing.T) Options {
@@ -21,7 +21,7 @@ func usable(t *testing.T) Options {
 	}
 	return Options{
 		Client: client, Key: "leader", Identity: "a",
-		Epoch: func(context.Context, string, service.Fence) (uint64, error) { return 1, nil },
+		Epoch: func(context.Context, string, model.Fence) (uint64, error) { return 1, nil },
 	}
 }
 
@@ -80,7 +80,7 @@ func TestWhatConsulAnswersIsExplained(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(test.err), func(t *testing.T) {
 			got := e.explain(t.Context(), test.err)
-			if !errors.Is(got, service.ErrUnavailable) || !strings.Contains(got.Error(), test.want) {
+			if !errors.Is(got, model.ErrUnavailable) || !strings.Contains(got.Error(), test.want) {
 				t.Errorf("%v, want one that says %q and can be retried", got, test.want)
 			}
 		})

@@ -20,7 +20,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // refusal is an answer that Consul gives in a state, or a version, that the tests cannot bring about.
@@ -98,7 +98,7 @@ func TestFollowResetsThePauseOnceItSeesALeader(t *testing.T) {
 func TestTakeEpochHasNoDeadlineAndRenewsTheSession(t *testing.T) {
 	r, options := relayed(t)
 	r.refusal.Store(&refusal{"/v1/session/renew", http.StatusInternalServerError, "counted"})
-	options.Epoch = func(ctx context.Context, _ string, fence service.Fence) (uint64, error) {
+	options.Epoch = func(ctx context.Context, _ string, fence model.Fence) (uint64, error) {
 		_, bounded := ctx.Deadline()
 		assert.False(t, bounded)
 		until(t, "two renewals", func() bool { return r.refused.Load() >= 2 })

@@ -11,10 +11,10 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-var errNoAnswer = fmt.Errorf("%w: Consul did not answer in time", service.ErrUnavailable)
+var errNoAnswer = fmt.Errorf("%w: Consul did not answer in time", model.ErrUnavailable)
 
 // outliving is for what Consul must still hear when this replica stops meanwhile, or has stopped.
 func outliving(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -102,7 +102,7 @@ func (e *Elector) createSession(ctx context.Context, checks ...string) (string, 
 }
 
 // acquire locks the key, or writes its value anew where the session holds it already.
-func (e *Elector) acquire(ctx context.Context, fence service.Fence, reach Reach) (bool, error) {
+func (e *Elector) acquire(ctx context.Context, fence model.Fence, reach Reach) (bool, error) {
 	value, err := json.Marshal(holding{e.options.Identity, fence.Epoch, reach})
 	if err != nil {
 		return false, fmt.Errorf("encode the leader key: %w", err)
@@ -129,13 +129,13 @@ func (e *Elector) confirm(ctx context.Context, session string) error {
 		return errLost
 	}
 	if entry == nil { // a server that replays its log answers 404 for a session that it has not reached yet
-		return fmt.Errorf("%w: Consul does not know the session yet, but it holds the key", service.ErrUnavailable)
+		return fmt.Errorf("%w: Consul does not know the session yet, but it holds the key", model.ErrUnavailable)
 	}
 	return nil
 }
 
 // free releases the key, which an explicit release does without lock-delay, and ends the session.
-func (e *Elector) free(ctx context.Context, fence service.Fence) error {
+func (e *Elector) free(ctx context.Context, fence model.Fence) error {
 	e.abandoned.Store(&fence)
 	options := (&api.WriteOptions{}).WithContext(ctx)
 	value, err := json.Marshal(holding{Identity: e.options.Identity, Epoch: fence.Epoch})
@@ -162,15 +162,15 @@ func (e *Elector) explain(ctx context.Context, err error) error {
 	case errors.As(err, &status) && status.Code == http.StatusForbidden,
 		strings.Contains(err.Error(), "Permission denied"):
 		return fmt.Errorf("%w: Consul's access control denies the elector's token; it needs session_prefix \"\" { policy = \"write\" } and key %q { policy = \"write\" } or more: %w",
-			service.ErrUnavailable, e.options.Key, err)
+			model.ErrUnavailable, e.options.Key, err)
 	case strings.Contains(err.Error(), "invalid key name"):
 		return fmt.Errorf("%w: this Consul refuses the key %q; use only letters, digits, - and _ in --cluster: %w",
-			service.ErrUnavailable, e.options.Key, err)
+			model.ErrUnavailable, e.options.Key, err)
 	case strings.Contains(err.Error(), "No cluster leader"):
-		return fmt.Errorf("%w: Consul has no leader at the moment: %w", service.ErrUnavailable, err)
+		return fmt.Errorf("%w: Consul has no leader at the moment: %w", model.ErrUnavailable, err)
 	case errors.As(err, &status), strings.Contains(err.Error(), "Unexpected response code"):
-		return fmt.Errorf("%w: Consul failed: %w", service.ErrUnavailable, err)
+		return fmt.Errorf("%w: Consul failed: %w", model.ErrUnavailable, err)
 	default:
-		return fmt.Errorf("%w: Consul cannot be reached: %w", service.ErrUnavailable, err)
+		return fmt.Errorf("%w: Consul cannot be reached: %w", model.ErrUnavailable, err)
 	}
 }

@@ -5,7 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // errLost: the session is gone or the key is another's; the term cannot be resumed.
@@ -13,7 +14,7 @@ var errLost = errors.New("the session no longer holds the leader key")
 
 // term is one tenure of the key. Its fields are guarded by the elector's lock.
 type term struct {
-	fence service.Fence
+	fence model.Fence
 	// until is when trust ends, on the clock of elapsed.
 	until time.Duration
 	// announced says whether listeners know this replica as the leader.
@@ -34,7 +35,7 @@ func (t *term) stop() {
 }
 
 // begin starts a term whose key was last seen locked at the given moment.
-func (e *Elector) begin(fence service.Fence, reach Reach, seen time.Duration) {
+func (e *Elector) begin(fence model.Fence, reach Reach, seen time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &term{fence: fence, cancel: cancel, done: make(chan struct{})}
 	e.mu.Lock()
@@ -115,7 +116,7 @@ func (e *Elector) notify(t *term) {
 	} else {
 		logger.Warn("leadership in doubt: no renewal within the trust window", "trust_window", e.options.TrustWindow)
 	}
-	e.listeners.Notify(service.LeaderChange{Leading: leading, Fence: t.fence})
+	e.listeners.Notify(coordinator.LeaderChange{Leading: leading, Fence: t.fence})
 }
 
 // endTerm ends the term (nil: any) for this replica and returns it; nil when it had ended.
@@ -130,7 +131,7 @@ func (e *Elector) endTerm(t *term) *term {
 	t.cancel()
 	e.options.Logger.Info("leadership lost", "identity", e.options.Identity, "epoch", t.fence.Epoch)
 	if t.announced {
-		e.listeners.Notify(service.LeaderChange{Leading: false, Fence: t.fence})
+		e.listeners.Notify(coordinator.LeaderChange{Leading: false, Fence: t.fence})
 	}
 	return t
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // beat is a heartbeat of worker i, which runs three subscriptions of its own.
@@ -36,7 +35,7 @@ func competing(i int) model.Heartbeat {
 }
 
 // alone leads always.
-type alone struct{ service.Elector }
+type alone struct{ Elector }
 
 func (alone) Identity() string      { return "alone" }
 func (alone) IsLeader() bool        { return true }

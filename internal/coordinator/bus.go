@@ -6,10 +6,9 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
-var _ service.Receiver = (*Coordinator)(nil)
+var _ model.Receiver = (*Coordinator)(nil)
 
 // ReceiveHeartbeat takes in one that a worker published.
 func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error {

@@ -7,13 +7,12 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // claim is one as readers see it.
-func (c *Coordinator) claim(v *state.State, r *state.Claim) service.Claim {
-	return service.Claim{
+func (c *Coordinator) claim(v *state.State, r *state.Claim) Claim {
+	return Claim{
 		ID: r.ID, Group: r.Group, Subscription: r.Subscription, InstanceID: r.Holder, FencingToken: r.Token,
 		State: r.State, Ready: r.Ready, NotBefore: c.rules.NotBefore(v, r), ClaimedAt: r.ClaimedAt, EndedAt: r.EndedAt,
 		OrphanID: r.OrphanID,
@@ -21,7 +20,7 @@ func (c *Coordinator) claim(v *state.State, r *state.Claim) service.Claim {
 }
 
 // watchedClaim is claim with what an operator needs besides. A holder has two timeouts to begin.
-func (c *Coordinator) watchedClaim(v *state.State, r *state.Claim) service.Claim {
+func (c *Coordinator) watchedClaim(v *state.State, r *state.Claim) Claim {
 	claim := c.claim(v, r)
 	holder := v.Peers.Get(state.Name(r.Group, r.Holder))
 	if r.Ready && (holder == nil || !slices.Contains(holder.Pending, r.Subscription)) {
@@ -33,20 +32,20 @@ func (c *Coordinator) watchedClaim(v *state.State, r *state.Claim) service.Claim
 
 // Claim gives a subscription to one of all who ask. created is false when the caller has it already.
 func (c *Coordinator) Claim(
-	ctx context.Context, r service.ClaimRequest,
-) (claim service.Claim, created bool, err error) {
+	ctx context.Context, r ClaimRequest,
+) (claim Claim, created bool, err error) {
 	r.Group = cmp.Or(r.Group, model.DefaultGroup)
 	if err := c.checkIDs(id{"/subscription", r.Subscription}, id{"/instance_id", r.InstanceID},
 		id{"/group", r.Group}); err != nil {
 		return claim, false, err
 	}
-	done, err := do(ctx, c, r.Group, func(d *state.Draft) (made[service.Claim], error) {
+	done, err := do(ctx, c, r.Group, func(d *state.Draft) (made[Claim], error) {
 		given, is, refused := c.rules.Claim(d,
 			model.SubscriptionKey{Group: r.Group, Subscription: r.Subscription}, r.InstanceID)
 		if refused != nil {
-			return made[service.Claim]{}, refused
+			return made[Claim]{}, refused
 		}
-		return made[service.Claim]{c.claim(&d.State, given), is}, nil
+		return made[Claim]{c.claim(&d.State, given), is}, nil
 	})
 	claim = done.record
 	switch {
@@ -82,12 +81,12 @@ func (c *Coordinator) checkIDs(ids ...id) error {
 }
 
 // ReleaseClaim gives a claim back; doing so again answers the same.
-func (c *Coordinator) ReleaseClaim(ctx context.Context, id string) (service.Claim, error) {
+func (c *Coordinator) ReleaseClaim(ctx context.Context, id string) (Claim, error) {
 	lane := operatorLane
 	if r := c.View().Claims.ByID(id); r != nil {
 		lane = r.Group
 	}
-	return do(ctx, c, lane, func(d *state.Draft) (claim service.Claim, refused error) {
+	return do(ctx, c, lane, func(d *state.Draft) (claim Claim, refused error) {
 		r := d.Claims.ByID(id)
 		if r == nil {
 			return claim, model.NotFound("claim", id)
@@ -100,20 +99,20 @@ func (c *Coordinator) ReleaseClaim(ctx context.Context, id string) (service.Clai
 }
 
 // ClaimByID reads the newest claim of a subscription.
-func (c *Coordinator) ClaimByID(id string) (service.Claim, error) {
+func (c *Coordinator) ClaimByID(id string) (Claim, error) {
 	v := c.View()
 	if r := v.Claims.ByID(id); r != nil {
 		return c.claim(v, r), nil
 	}
-	return service.Claim{}, model.NotFound("claim", id)
+	return Claim{}, model.NotFound("claim", id)
 }
 
 // Claims pages claims, newest first.
-func (c *Coordinator) Claims(q service.ClaimQuery) (service.List[service.Claim], error) {
+func (c *Coordinator) Claims(q ClaimQuery) (model.List[Claim], error) {
 	v := c.View()
-	list := listing[*state.Claim, service.Claim]{
+	list := listing[*state.Claim, Claim]{
 		kind: "c", of: v.Claims.Newest(state.Narrowest(q.Group, q.InstanceID, q.Subscription), q.State...),
-		show: func(r *state.Claim) service.Claim { return c.watchedClaim(v, r) },
+		show: func(r *state.Claim) Claim { return c.watchedClaim(v, r) },
 	}
 	if q.InstanceID != "" || q.Subscription != "" {
 		list.matches = func(r *state.Claim) bool { return matchesClaim(&q, r) }
@@ -122,9 +121,9 @@ func (c *Coordinator) Claims(q service.ClaimQuery) (service.List[service.Claim],
 }
 
 // AwaitClaims is Claims after a wait: until a matching active claim is ready or has ended, or until ctx ends.
-func (c *Coordinator) AwaitClaims(ctx context.Context, q service.ClaimQuery) (service.List[service.Claim], error) {
+func (c *Coordinator) AwaitClaims(ctx context.Context, q ClaimQuery) (model.List[Claim], error) {
 	if _, _, err := q.Read("c"); err != nil {
-		return service.List[service.Claim]{}, err
+		return model.List[Claim]{}, err
 	}
 	var waiting []*state.Claim
 	for ctx.Err() == nil {
@@ -150,7 +149,7 @@ func (c *Coordinator) AwaitClaims(ctx context.Context, q service.ClaimQuery) (se
 }
 
 // activeClaims are those that match a query.
-func activeClaims(v *state.State, q *service.ClaimQuery) (claims []*state.Claim) {
+func activeClaims(v *state.State, q *ClaimQuery) (claims []*state.Claim) {
 	scope := state.Narrowest(q.Group, q.InstanceID, q.Subscription)
 	for _, r := range v.Claims.Newest(scope, model.ClaimActive).From("") {
 		if matchesClaim(q, r) {
@@ -160,70 +159,62 @@ func activeClaims(v *state.State, q *service.ClaimQuery) (claims []*state.Claim)
 	return claims
 }
 
-func matchesClaim(q *service.ClaimQuery, r *state.Claim) bool {
+func matchesClaim(q *ClaimQuery, r *state.Claim) bool {
 	return (q.Group == "" || q.Group == r.Group) && (q.InstanceID == "" || q.InstanceID == r.Holder) &&
 		(q.Subscription == "" || q.Subscription == r.Subscription) &&
 		(len(q.State) == 0 || slices.Contains(q.State, r.State))
 }
 
-func assignment(r *state.Assignment) service.Assignment {
-	return service.Assignment{
-		ID: r.ID, Group: r.Group, TargetInstanceID: r.Target, Subscriptions: r.Subscriptions,
-		SourceInstanceID: r.Source, AssignedAt: r.AssignedAt, Priority: r.Priority, State: r.State,
-		ExpiresAt: r.ExpiresAt, DeliveredAt: r.DeliveredAt, EndedAt: r.EndedAt,
-	}
-}
-
 // Assign addresses subscriptions to one peer; it is durable when it returns.
-func (c *Coordinator) Assign(ctx context.Context, a model.Assignment) (service.Assignment, error) {
+func (c *Coordinator) Assign(ctx context.Context, a model.Assignment) (state.Assignment, error) {
 	a.Group = cmp.Or(a.Group, model.DefaultGroup)
 	a.Subscriptions = model.FoldDuplicates(a.Subscriptions)
 	if err := c.opts.Limits.CheckAssignment(&a); err != nil {
-		return service.Assignment{}, err
+		return state.Assignment{}, err
 	}
 	if len(a.Subscriptions) == 0 {
-		return service.Assignment{}, invalid("/subscriptions", "is empty; name at least one subscription")
+		return state.Assignment{}, invalid("/subscriptions", "is empty; name at least one subscription")
 	}
-	return do(ctx, c, a.Group, func(d *state.Draft) (service.Assignment, error) {
+	return do(ctx, c, a.Group, func(d *state.Draft) (state.Assignment, error) {
 		if a.AssignedAt.IsZero() {
 			a.AssignedAt = d.Now.UTC()
 		}
 		r, refused := c.rules.Assign(d, &a)
 		if refused != nil {
-			return service.Assignment{}, refused
+			return state.Assignment{}, refused
 		}
-		return assignment(r), nil
+		return *r, nil
 	})
 }
 
 // AcknowledgeAssignment ends an assignment because its target takes it; doing so again answers the same.
-func (c *Coordinator) AcknowledgeAssignment(ctx context.Context, id string) (service.Assignment, error) {
+func (c *Coordinator) AcknowledgeAssignment(ctx context.Context, id string) (state.Assignment, error) {
 	lane := operatorLane
 	if r := c.View().Assignments.Get(id); r != nil {
 		lane = r.Group
 	}
-	return do(ctx, c, lane, func(d *state.Draft) (service.Assignment, error) {
+	return do(ctx, c, lane, func(d *state.Draft) (state.Assignment, error) {
 		taken, refused := c.rules.Acknowledge(d, id)
 		if refused != nil {
-			return service.Assignment{}, refused
+			return state.Assignment{}, refused
 		}
-		return assignment(taken), nil
+		return *taken, nil
 	})
 }
 
 // AssignmentByID reads one assignment.
-func (c *Coordinator) AssignmentByID(id string) (service.Assignment, error) {
+func (c *Coordinator) AssignmentByID(id string) (state.Assignment, error) {
 	if r := c.View().Assignments.Get(id); r != nil {
-		return assignment(r), nil
+		return *r, nil
 	}
-	return service.Assignment{}, model.NotFound("assignment", id)
+	return state.Assignment{}, model.NotFound("assignment", id)
 }
 
 // Assignments pages assignments, newest first.
-func (c *Coordinator) Assignments(q service.AssignmentQuery) (service.List[service.Assignment], error) {
-	list := listing[*state.Assignment, service.Assignment]{
+func (c *Coordinator) Assignments(q AssignmentQuery) (model.List[state.Assignment], error) {
+	list := listing[*state.Assignment, state.Assignment]{
 		kind: "a", of: c.View().Assignments.Newest(state.Narrowest(q.Group, q.TargetInstanceID, ""), q.State...),
-		show: assignment,
+		show: func(r *state.Assignment) state.Assignment { return *r },
 	}
 	if q.Group != "" && q.TargetInstanceID != "" {
 		list.matches = func(r *state.Assignment) bool { return q.Group == r.Group }

@@ -16,7 +16,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -110,8 +109,8 @@ func New(o Options) *Coordinator {
 }
 
 // TakeEpoch begins the term of a replica that holds the leader key, before others hear that it leads: it is a
-// service.EpochSource.
-func (c *Coordinator) TakeEpoch(ctx context.Context, _ string, fence service.Fence) (uint64, error) {
+// EpochSource.
+func (c *Coordinator) TakeEpoch(ctx context.Context, _ string, fence model.Fence) (uint64, error) {
 	return c.Begin(ctx, fence.Session)
 }
 
@@ -156,7 +155,7 @@ func (c *Coordinator) Begin(ctx context.Context, term string) (epoch uint64, err
 // Run leads whenever the elector says so, until ctx ends or the store turns out damaged.
 func (c *Coordinator) Run(ctx context.Context) error {
 	elected := make(chan struct{}, 1)
-	handle := c.opts.Elector.OnLeaderChange(func(service.LeaderChange) {
+	handle := c.opts.Elector.OnLeaderChange(func(LeaderChange) {
 		select {
 		case elected <- struct{}{}:
 		default:
@@ -320,9 +319,9 @@ func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*st
 	case err == nil:
 		return *answer, nil
 	case errors.Is(err, ledger.ErrDeposed) && !errors.Is(err, ledger.ErrInDoubt):
-		return none, service.ErrNotLeading
+		return none, model.ErrNotLeading
 	case errors.Is(err, ledger.ErrInDoubt), errors.Is(err, ledger.ErrBusy), errors.Is(err, ledger.ErrUnavailable):
-		return none, fmt.Errorf("%w: %w", service.ErrUnavailable, err)
+		return none, fmt.Errorf("%w: %w", model.ErrUnavailable, err)
 	}
 	return none, err
 }
@@ -342,5 +341,3 @@ type made[T any] struct {
 	record  T
 	created bool
 }
-
-var _ service.Coordinator = (*Coordinator)(nil)

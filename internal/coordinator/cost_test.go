@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // orphaning has a peer of a group leave so many subscriptions behind.
@@ -32,7 +31,7 @@ func TestAfterDoesNotDecodeEvents(t *testing.T) {
 	c := leads(t)
 	orphaning(t, c, "g", 1000)
 	assert.Less(t, testing.AllocsPerRun(20, func() {
-		entries, err := c.After(t.Context(), service.Position{}, service.EventQuery{}, 100)
+		entries, err := c.After(t.Context(), Position{}, EventQuery{}, 100)
 		require.NoError(t, err)
 		require.Len(t, entries, 3)
 	}), 500.0, "decoding allocates for each subscription")
@@ -45,7 +44,7 @@ func dismiss(t *testing.T, c *Coordinator, id string) error {
 		Group: "ended", InstanceID: id, Intent: model.IntentGraceful, HasSubscriptions: true,
 		Subscriptions: []string{id}, Finished: true,
 	})
-	left, err := c.Orphans(service.OrphanQuery{Group: "ended", InstanceID: id})
+	left, err := c.Orphans(OrphanQuery{Group: "ended", InstanceID: id})
 	for i := range left.Items {
 		_, err = c.DismissOrphan(t.Context(), left.Items[i].ID, "not needed")
 	}
@@ -71,7 +70,7 @@ func crowded(t *testing.T, n int) *Coordinator {
 				Group: "g", InstanceID: "old" + id, Intent: model.IntentGraceful, HasSubscriptions: true,
 				Subscriptions: []string{"all", "claimed" + id, "free" + id},
 			})
-			_, _, claimed := c.Claim(ctx, service.ClaimRequest{
+			_, _, claimed := c.Claim(ctx, ClaimRequest{
 				Group: "g", Subscription: "claimed" + id,
 				InstanceID: id,
 			})
@@ -92,24 +91,24 @@ func reading[Q, T any](read func(*Coordinator, Q) (T, error), q Q) func(*Coordin
 // The fastest of many alternating runs does not depend on what else the machine does.
 func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
 	small, large := crowded(t, 200), crowded(t, 3000)
-	one, orphans, peers := service.Page{Limit: 1}, (*Coordinator).Orphans, (*Coordinator).Peers
+	one, orphans, peers := model.Page{Limit: 1}, (*Coordinator).Orphans, (*Coordinator).Peers
 	for name, read := range map[string]func(*Coordinator){
-		"orphans":           reading(orphans, service.OrphanQuery{Page: one}),
-		"claimable":         reading(orphans, service.OrphanQuery{Page: one, Group: "g", Claimable: true}),
-		"urgent orphans":    reading(orphans, service.OrphanQuery{Page: one, MostUrgent: true}),
-		"orphans of a peer": reading(orphans, service.OrphanQuery{InstanceID: "old7"}),
-		"one orphan":        reading(orphans, service.OrphanQuery{Subscription: "free7"}),
-		"shared orphan":     reading(orphans, service.OrphanQuery{Page: one, Subscription: "all"}),
-		"dismissed":         reading(orphans, service.OrphanQuery{Page: one, Unserved: true}),
-		"events":            reading((*Coordinator).Events, service.EventQuery{Page: one}),
-		"no events":         reading((*Coordinator).Events, service.EventQuery{Group: "quiet"}),
-		"urgent peers":      reading(peers, service.PeerQuery{Page: one, Order: service.OrderUrgency}),
-		"stuck":             reading(peers, service.PeerQuery{Stuck: true}),
-		"label":             reading(peers, service.PeerQuery{Page: one, Labels: map[string]string{"version": "1"}}),
-		"servers":           reading(peers, service.PeerQuery{Subscription: "free7"}),
-		"claims":            reading((*Coordinator).Claims, service.ClaimQuery{Page: one, Group: "g"}),
-		"assignments":       reading((*Coordinator).Assignments, service.AssignmentQuery{Page: one}),
-		"subscriptions":     reading((*Coordinator).Subscriptions, service.SubscriptionQuery{Page: one}),
+		"orphans":           reading(orphans, OrphanQuery{Page: one}),
+		"claimable":         reading(orphans, OrphanQuery{Page: one, Group: "g", Claimable: true}),
+		"urgent orphans":    reading(orphans, OrphanQuery{Page: one, MostUrgent: true}),
+		"orphans of a peer": reading(orphans, OrphanQuery{InstanceID: "old7"}),
+		"one orphan":        reading(orphans, OrphanQuery{Subscription: "free7"}),
+		"shared orphan":     reading(orphans, OrphanQuery{Page: one, Subscription: "all"}),
+		"dismissed":         reading(orphans, OrphanQuery{Page: one, Unserved: true}),
+		"events":            reading((*Coordinator).Events, EventQuery{Page: one}),
+		"no events":         reading((*Coordinator).Events, EventQuery{Group: "quiet"}),
+		"urgent peers":      reading(peers, PeerQuery{Page: one, Order: OrderUrgency}),
+		"stuck":             reading(peers, PeerQuery{Stuck: true}),
+		"label":             reading(peers, PeerQuery{Page: one, Labels: map[string]string{"version": "1"}}),
+		"servers":           reading(peers, PeerQuery{Subscription: "free7"}),
+		"claims":            reading((*Coordinator).Claims, ClaimQuery{Page: one, Group: "g"}),
+		"assignments":       reading((*Coordinator).Assignments, AssignmentQuery{Page: one}),
+		"subscriptions":     reading((*Coordinator).Subscriptions, SubscriptionQuery{Page: one}),
 		"versions":          func(c *Coordinator) { c.LabelCounts("", "version", 20) },
 		"glance":            func(c *Coordinator) { c.Glance("g") },
 	} {
@@ -123,14 +122,14 @@ func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
 		}
 		assert.Less(t, fastest[1], 6*fastest[0], "%s, with 15 times the records", name)
 	}
-	list, err := large.Orphans(service.OrphanQuery{Page: one, Claimable: true})
+	list, err := large.Orphans(OrphanQuery{Page: one, Claimable: true})
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
-	list, err = large.Orphans(service.OrphanQuery{Page: one, Unserved: true})
+	list, err = large.Orphans(OrphanQuery{Page: one, Unserved: true})
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
 	assert.Equal(t, 12000, large.Glance("999").TotalPeers)
-	assert.Equal(t, "999", large.Glance("999").Groups[service.MaxGroups+1].Group)
+	assert.Equal(t, "999", large.Glance("999").Groups[MaxGroups+1].Group)
 	counts, _ := large.LabelCounts("g", "version", 20)
 	require.Len(t, counts, 2)
 	assert.Equal(t, []int{3000, 0, 3000, 3000},

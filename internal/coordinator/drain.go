@@ -8,7 +8,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -16,7 +15,7 @@ import (
 const defaultDrain = 30 * time.Second
 
 // Shutdown takes a notification in that came over HTTP; it is durable when it returns.
-func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (service.ShutdownReply, error) {
+func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownReply, error) {
 	n.Group = cmp.Or(n.Group, model.DefaultGroup)
 	n.Subscriptions = model.FoldDuplicates(n.Subscriptions)
 	if n.Finished && n.ExpectedCompletionAt.IsZero() {
@@ -26,7 +25,7 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (service.S
 		n.DrainTimeout, n.HasDrainTimeout = defaultDrain, true
 	}
 	if err := c.opts.Limits.CheckShutdown(&n); err != nil {
-		return service.ShutdownReply{}, err
+		return ShutdownReply{}, err
 	}
 	reply, err := c.announce(ctx, &n)
 	if err != nil || reply.Outcome == model.OutcomeIgnoredStale {
@@ -48,7 +47,7 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (service.S
 }
 
 // announce is the one way in for shutdown notifications.
-func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply service.ShutdownReply, err error) {
+func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply ShutdownReply, err error) {
 	type result struct {
 		outcome model.Outcome
 		peer    *state.Peer
@@ -79,7 +78,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply se
 		if n.HasDrainTimeout {
 			end = cmp.Or(n.InitiatedAt, now).Add(n.DrainTimeout)
 		}
-		reply.Notification = service.ShutdownView{
+		reply.Notification = ShutdownView{
 			Group: n.Group, InstanceID: n.InstanceID, Intent: n.Intent, InitiatedAt: n.InitiatedAt, ReceivedAt: now,
 			ExpectedCompletionAt: end, Deadline: end,
 			Subscriptions: n.Subscriptions, InFlightCount: n.InFlightCount, Metadata: n.Metadata,
@@ -95,9 +94,9 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply se
 }
 
 // shutdown is the notification that a peer leaves by.
-func shutdown(p *state.Peer) *service.ShutdownView {
+func shutdown(p *state.Peer) *ShutdownView {
 	n := p.Drain
-	return &service.ShutdownView{
+	return &ShutdownView{
 		Group: p.Group, InstanceID: p.ID, Intent: n.Intent, InitiatedAt: n.InitiatedAt,
 		ExpectedCompletionAt: n.ExpectedCompletionAt, Deadline: n.Deadline, ReceivedAt: n.ReceivedAt,
 		Subscriptions: p.Serves, InFlightCount: n.InFlightCount, Metadata: n.Metadata, Incarnation: n.Incarnation,
@@ -106,11 +105,11 @@ func shutdown(p *state.Peer) *service.ShutdownView {
 }
 
 // CancelDrain takes a drain back that is not over.
-func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (service.Peer, error) {
+func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (Peer, error) {
 	if err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		return c.rules.Cancel(d, state.Name(k.Group, k.InstanceID))
 	}); err != nil {
-		return service.Peer{}, err
+		return Peer{}, err
 	}
 	c.opts.Logger.Info("drain cancelled", "group", k.Group, "instance_id", k.InstanceID)
 	return c.Peer(k)
@@ -143,7 +142,7 @@ func checkReason(reason string) error {
 // RequestDrain asks a peer to drain; created is false when it is asked already.
 func (c *Coordinator) RequestDrain(
 	ctx context.Context, k model.PeerKey, reason string,
-) (asked service.Directive, created bool, err error) {
+) (asked Directive, created bool, err error) {
 	if err := checkReason(reason); err != nil {
 		return asked, false, err
 	}
@@ -173,16 +172,16 @@ func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error 
 	return err
 }
 
-func directive(r *state.Directive) service.Directive {
-	return service.Directive{Type: string(r.Type), RequestedAt: r.RequestedAt, ExpiresAt: r.ExpiresAt, Reason: r.Reason}
+func directive(r *state.Directive) Directive {
+	return Directive{Type: string(r.Type), RequestedAt: r.RequestedAt, ExpiresAt: r.ExpiresAt, Reason: r.Reason}
 }
 
 // directives are what a peer is asked to do.
-func (c *Coordinator) directives(v *state.State, group, id string) []service.Directive {
+func (c *Coordinator) directives(v *state.State, group, id string) []Directive {
 	if v.Directives.Len() == 0 {
 		return nil
 	}
-	var list []service.Directive
+	var list []Directive
 	for _, r := range v.Directives.All(group, id) {
 		if c.opts.Now().Before(r.ExpiresAt) {
 			list = append(list, directive(r))

@@ -10,16 +10,66 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
+
+// Election is one election of workers.
+type Election struct {
+	Group string
+	Name  string
+	State model.ElectionState
+	// Leader holds it now, "" for nobody.
+	Leader string
+	// Epoch is the number of the newest term; it only grows.
+	Epoch uint64
+	TTL   time.Duration
+	// Remaining is the rest of the lease by this replica's clock: 0 when nobody holds it.
+	Remaining  time.Duration
+	AcquiredAt time.Time
+	RenewedAt  time.Time
+	// EndedAt is when the newest term ended, zero while it is held.
+	EndedAt time.Time
+	// Version changes with the holder and with the end of a term, and not at a renewal.
+	Version string
+}
+
+// AcquireRequest asks once for an election.
+type AcquireRequest struct {
+	Group    string
+	Name     string
+	Identity string
+	TTL      time.Duration
+	// GroupInBody is as in Term.
+	GroupInBody bool
+}
+
+// Term names what a holder says that it holds.
+type Term struct {
+	Group    string
+	Name     string
+	Identity string
+	Epoch    uint64
+	// GroupInBody: only the body of the request named Group. See rules.ElectionOf.
+	GroupInBody bool
+}
+
+// ElectionQuery filters and pages elections. Order is by group, then name.
+type ElectionQuery struct {
+	model.Page
+	Group string
+	// Identity keeps those that it holds.
+	Identity string
+	State    []model.ElectionState
+	// ByState orders by the position in State first.
+	ByState bool
+}
 
 // The lease of an election may last this long.
 const minElectionTTL, maxElectionTTL = time.Second, time.Hour
 
 // election is one as readers see it: its lease runs in memory.
-func (c *Coordinator) election(r *state.Election) service.Election {
-	e := service.Election{
+func (c *Coordinator) election(r *state.Election) Election {
+	e := Election{
 		Group: r.Group, Name: r.Name, State: r.State, Epoch: r.Epoch, TTL: r.TTL, AcquiredAt: r.AcquiredAt,
 		RenewedAt: latest(r.AcquiredAt, r.RenewedAt), EndedAt: r.EndedAt,
 		Version: strconv.FormatUint(r.Epoch, 10) + "-" + string(r.State),
@@ -38,11 +88,11 @@ func inGroup(k model.ElectionKey) model.ElectionKey {
 }
 
 // ElectionOf is the election that a call is about.
-func (c *Coordinator) ElectionOf(t service.Term) model.ElectionKey {
+func (c *Coordinator) ElectionOf(t Term) model.ElectionKey {
 	return electionOf(c.View(), &t)
 }
 
-func electionOf(v *state.State, t *service.Term) model.ElectionKey {
+func electionOf(v *state.State, t *Term) model.ElectionKey {
 	k := inGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
 	if t.GroupInBody {
 		return rules.ElectionOf(v, k, t.Identity, t.Epoch)
@@ -50,7 +100,7 @@ func electionOf(v *state.State, t *service.Term) model.ElectionKey {
 	return k
 }
 
-func (c *Coordinator) checkTerm(t *service.Term, more ...model.FieldError) error {
+func (c *Coordinator) checkTerm(t *Term, more ...model.FieldError) error {
 	k := inGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
 	var wrong *model.InvalidError
 	if !errors.As(c.checkIDs(id{"/group", k.Group}, id{"/name", k.Name}, id{"/identity", t.Identity}), &wrong) {
@@ -64,9 +114,9 @@ func (c *Coordinator) checkTerm(t *service.Term, more ...model.FieldError) error
 
 // AcquireElection makes one attempt to lead an election; the holder's own renews its lease.
 func (c *Coordinator) AcquireElection(
-	ctx context.Context, r service.AcquireRequest,
-) (e service.Election, won bool, err error) {
-	t := service.Term{Group: r.Group, Name: r.Name, Identity: r.Identity, GroupInBody: r.GroupInBody}
+	ctx context.Context, r AcquireRequest,
+) (e Election, won bool, err error) {
+	t := Term{Group: r.Group, Name: r.Name, Identity: r.Identity, GroupInBody: r.GroupInBody}
 	var more []model.FieldError
 	if r.TTL < minElectionTTL || r.TTL > maxElectionTTL {
 		more = append(more, model.FieldError{
@@ -106,7 +156,7 @@ func (c *Coordinator) AcquireElection(
 }
 
 // RenewElection extends the holder's lease by its full length.
-func (c *Coordinator) RenewElection(ctx context.Context, t service.Term) (service.Election, error) {
+func (c *Coordinator) RenewElection(ctx context.Context, t Term) (Election, error) {
 	var more []model.FieldError
 	if t.Epoch == 0 {
 		more = append(more, model.FieldError{
@@ -114,7 +164,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t service.Term) (servic
 		})
 	}
 	if err := c.checkTerm(&t, more...); err != nil {
-		return service.Election{}, err
+		return Election{}, err
 	}
 	k := c.ElectionOf(t)
 	held, err := rules.Holds(c.View(), k, t.Identity, t.Epoch)
@@ -124,7 +174,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t service.Term) (servic
 		})
 	}
 	if err != nil {
-		return service.Election{}, err
+		return Election{}, err
 	}
 	return c.election(held), nil
 }
@@ -141,16 +191,16 @@ func (c *Coordinator) renew(held *state.Election) bool {
 }
 
 // ReleaseElection ends the holder's term; doing so again answers the same.
-func (c *Coordinator) ReleaseElection(ctx context.Context, t service.Term) (service.Election, error) {
+func (c *Coordinator) ReleaseElection(ctx context.Context, t Term) (Election, error) {
 	if err := c.checkTerm(&t); err != nil {
-		return service.Election{}, err
+		return Election{}, err
 	}
 	ended, err := do(ctx, c, c.ElectionOf(t).Group, func(d *state.Draft) (*state.Election, error) {
 		k := electionOf(&d.State, &t)
 		return c.rules.Resign(d, k, t.Identity, t.Epoch, c.leases.Heard(state.Name(k.Group, k.Name)))
 	})
 	if err != nil {
-		return service.Election{}, err
+		return Election{}, err
 	}
 	c.opts.Logger.Info("election released", "group", ended.Group, "election", t.Name, "identity", t.Identity,
 		"epoch", ended.Epoch)
@@ -158,18 +208,18 @@ func (c *Coordinator) ReleaseElection(ctx context.Context, t service.Term) (serv
 }
 
 // Election reads one election.
-func (c *Coordinator) Election(k model.ElectionKey) (service.Election, error) {
+func (c *Coordinator) Election(k model.ElectionKey) (Election, error) {
 	k = inGroup(k)
 	if r := c.View().Elections.Get(state.Name(k.Group, k.Name)); r != nil {
 		return c.election(r), nil
 	}
-	return service.Election{}, model.NotFound("election", k.Group+"/"+k.Name)
+	return Election{}, model.NotFound("election", k.Group+"/"+k.Name)
 }
 
 // AwaitElection waits until the election's version is another than known, or than at the beginning when that is "".
 func (c *Coordinator) AwaitElection(
 	ctx context.Context, k model.ElectionKey, known string,
-) (service.Election, error) {
+) (Election, error) {
 	for {
 		changed := c.signals.elections.on(state.Name(inGroup(k).Group, k.Name))
 		e, err := c.Election(k)
@@ -181,9 +231,9 @@ func (c *Coordinator) AwaitElection(
 }
 
 // Elections pages elections by group, then name.
-func (c *Coordinator) Elections(q service.ElectionQuery) (service.List[service.Election], error) {
+func (c *Coordinator) Elections(q ElectionQuery) (model.List[Election], error) {
 	v := c.View()
-	list := listing[*state.Election, service.Election]{
+	list := listing[*state.Election, Election]{
 		kind: "l", of: v.Elections.Select(q.Group, q.State...), show: c.election,
 	}
 	if q.ByState {

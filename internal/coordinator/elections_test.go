@@ -10,7 +10,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // Nobody gets in before the holder's own deadline, a renewal counts in full, and afterwards the last holder is refused.
@@ -24,8 +23,8 @@ func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		require.NoError(t, err)
 		go func() { _ = c.Lead(t.Context()) }()
 		const ttl = 10 * time.Second
-		acquire := func(who string) (service.Election, bool) {
-			e, won, err := c.AcquireElection(t.Context(), service.AcquireRequest{Name: "e", Identity: who, TTL: ttl})
+		acquire := func(who string) (Election, bool) {
+			e, won, err := c.AcquireElection(t.Context(), AcquireRequest{Name: "e", Identity: who, TTL: ttl})
 			require.NoError(t, err)
 			return e, won
 		}
@@ -33,7 +32,7 @@ func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		assert.True(t, won)
 		_, read := c.View().Elections.Last()
 		time.Sleep(ttl / 2)
-		term := service.Term{Name: "e", Identity: "a", Epoch: first.Epoch}
+		term := Term{Name: "e", Identity: "a", Epoch: first.Epoch}
 		renewed, err := c.RenewElection(t.Context(), term)
 		require.NoError(t, err)
 		assert.InDelta(t, ttl, renewed.Remaining, float64(look))
@@ -56,11 +55,11 @@ func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 func TestRenewElectionAndLostAttemptsStoreNothing(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
-	ask := service.AcquireRequest{Name: "e", Identity: "a", TTL: time.Hour}
+	ask := AcquireRequest{Name: "e", Identity: "a", TTL: time.Hour}
 	e, _, err := c.AcquireElection(t.Context(), ask)
 	require.NoError(t, err)
 	stored := c.View().Number
-	_, err = c.RenewElection(t.Context(), service.Term{Name: "e", Identity: "a", Epoch: e.Epoch})
+	_, err = c.RenewElection(t.Context(), Term{Name: "e", Identity: "a", Epoch: e.Epoch})
 	require.NoError(t, err)
 	for _, ask.Identity = range []string{"a", "b"} {
 		_, won, err := c.AcquireElection(t.Context(), ask)

@@ -10,17 +10,16 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // eventsAfter are those after a position, in order. Those of one entry stand together.
-func eventsAfter(v *state.State, after service.Position) iter.Seq2[service.Position, *state.Event] {
-	return func(yield func(service.Position, *state.Event) bool) {
+func eventsAfter(v *state.State, after Position) iter.Seq2[Position, *state.Event] {
+	return func(yield func(Position, *state.Event) bool) {
 		for name, r := range v.Events.From(state.EventName(after.Revision)) {
-			at := service.Position{Revision: state.EventNumber(name)}
+			at := Position{Revision: state.EventNumber(name)}
 			for i := range r.Events {
-				if at.Index = i; (after == service.Position{} || after.Before(at)) && !yield(at, &r.Events[i]) {
+				if at.Index = i; (after == Position{} || after.Before(at)) && !yield(at, &r.Events[i]) {
 					return
 				}
 			}
@@ -29,8 +28,8 @@ func eventsAfter(v *state.State, after service.Position) iter.Seq2[service.Posit
 }
 
 // entry is an event as readers see it.
-func entry(at service.Position, e *state.Event) service.JournalEntry {
-	je := service.JournalEntry{Position: at, Raw: e.JSON}
+func entry(at Position, e *state.Event) JournalEntry {
+	je := JournalEntry{Position: at, Raw: e.JSON}
 	if err := json.Unmarshal(e.JSON, &je.Event); err != nil {
 		panic(err) // it was read when the record was
 	}
@@ -38,37 +37,38 @@ func entry(at service.Position, e *state.Event) service.JournalEntry {
 }
 
 // undecoded is entry with only the fields that events are filtered by. Every stream reads every event.
-func undecoded(at service.Position, e *state.Event) service.JournalEntry {
-	return service.JournalEntry{Position: at, Raw: e.JSON, Event: model.Event{
+func undecoded(at Position, e *state.Event) JournalEntry {
+	return JournalEntry{Position: at, Raw: e.JSON, Event: model.Event{
 		Type: e.Type, Data: model.EventData{Group: e.Group, InstanceID: e.InstanceID},
 	}}
 }
 
 // Head is the position of the newest event.
-func (c *Coordinator) Head() service.Position { return head(c.View()) }
+func (c *Coordinator) Head() Position { return head(c.View()) }
 
-func head(v *state.State) service.Position {
+func head(v *state.State) Position {
 	name, r := v.Events.Last()
 	if r == nil {
-		return service.Position{}
+		return Position{}
 	}
-	return service.Position{Revision: state.EventNumber(name), Index: len(r.Events) - 1}
+	return Position{Revision: state.EventNumber(name), Index: len(r.Events) - 1}
 }
 
 // After returns up to limit events after a position, waiting for the first one until ctx ends. ErrGap: what came after
 // it is not kept any more, or it is from another life of the store. Of the events that the filter rejects it returns
-// only the newest of the journal, by which the caller moves its position on.
+// only the newest of the journal, by which the caller moves its position on. Of each Event only type, group and
+// instance id are set; Raw has all of it.
 func (c *Coordinator) After(
-	ctx context.Context, pos service.Position, filter service.EventQuery, limit int,
-) ([]service.JournalEntry, error) {
+	ctx context.Context, pos Position, filter EventQuery, limit int,
+) ([]JournalEntry, error) {
 	for {
 		changed := c.signals.events.on(filter.Group)
 		v := c.View()
 		last := head(v)
-		if pos != (service.Position{}) && (last.Before(pos) || v.Events.Get(state.EventName(pos.Revision)) == nil) {
-			return nil, service.ErrGap
+		if pos != (Position{}) && (last.Before(pos) || v.Events.Get(state.EventName(pos.Revision)) == nil) {
+			return nil, model.ErrGap
 		}
-		var entries []service.JournalEntry
+		var entries []JournalEntry
 		for at, e := range eventsAfter(v, pos) {
 			if at != last && !filter.Matches(e.Type, e.Group, e.InstanceID) {
 				continue
@@ -86,7 +86,7 @@ func (c *Coordinator) After(
 		changed.wait(ctx)
 		// Other groups may have replaced the whole journal meanwhile. That is no gap: resume at their last event.
 		if quiet := c.signals.events.quietThrough(changed); pos.Before(quiet) {
-			pos = service.Position{Revision: quiet.Revision, Index: quiet.Index - 1}
+			pos = Position{Revision: quiet.Revision, Index: quiet.Index - 1}
 		}
 	}
 }
@@ -100,14 +100,14 @@ type news struct {
 	revision     uint64
 	entry, beats uint64
 	renewals     uint64
-	leader       service.Leader
+	leader       Leader
 	ready        []bool
 }
 
 // surroundings are what no entry tells of: who leads, and how the parts are.
 type surroundings struct {
 	mu      sync.Mutex
-	leader  service.Leader
+	leader  Leader
 	ready   []bool
 	changes uint64
 	// since is when this replica began.
@@ -115,9 +115,9 @@ type surroundings struct {
 }
 
 // Invalidations delivers coalesced change notices until ctx ends or deliver fails.
-func (c *Coordinator) Invalidations(ctx context.Context, deliver func(service.Invalidation) error) error {
+func (c *Coordinator) Invalidations(ctx context.Context, deliver func(Invalidation) error) error {
 	_, known := c.news()
-	if err := deliver(service.Invalidation{Revision: known.revision}); err != nil {
+	if err := deliver(Invalidation{Revision: known.revision}); err != nil {
 		return err
 	}
 	look := time.NewTicker(feedEvery)
@@ -130,7 +130,7 @@ func (c *Coordinator) Invalidations(ctx context.Context, deliver func(service.In
 		}
 		v, now := c.news()
 		if scopes := changed(v, &known, &now); len(scopes) > 0 {
-			if err := deliver(service.Invalidation{Scopes: scopes, Revision: now.revision}); err != nil {
+			if err := deliver(Invalidation{Scopes: scopes, Revision: now.revision}); err != nil {
 				return err
 			}
 		}
@@ -190,7 +190,7 @@ func (c *Coordinator) RecordAttempt(ctx context.Context, s *rules.Sent) (*state.
 // lastLeader is who told last that it leads; "" where that is not kept any more.
 func lastLeader(v *state.State) (identity string) {
 	var last *state.Event
-	for _, e := range eventsAfter(v, service.Position{}) {
+	for _, e := range eventsAfter(v, Position{}) {
 		if e.Type == model.EventLeaderChanged {
 			last = e
 		}
@@ -198,5 +198,5 @@ func lastLeader(v *state.State) (identity string) {
 	if last == nil {
 		return ""
 	}
-	return entry(service.Position{}, last).Event.Data.Identity
+	return entry(Position{}, last).Event.Data.Identity
 }

@@ -17,11 +17,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 func TestAfterReportsAGapForAnEventThatARestoreLost(t *testing.T) {
-	joinAndResume := func(dir, id string, from service.Position) (head service.Position, resumed error) {
+	joinAndResume := func(dir, id string, from Position) (head Position, resumed error) {
 		t.Run(id, func(t *testing.T) {
 			store, err := file.Open(t.Context(), file.Options{Dir: dir})
 			require.NoError(t, err)
@@ -36,12 +35,12 @@ func TestAfterReportsAGapForAnEventThatARestoreLost(t *testing.T) {
 			_, err = c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: id})
 			require.NoError(t, err)
 			head = c.Head()
-			_, resumed = c.After(t.Context(), from, service.EventQuery{}, 1)
+			_, resumed = c.After(t.Context(), from, EventQuery{}, 1)
 		})
 		return head, resumed
 	}
 	live, backup := t.TempDir(), t.TempDir()
-	saved, err := joinAndResume(live, "saved", service.Position{})
+	saved, err := joinAndResume(live, "saved", Position{})
 	require.NoError(t, err)
 	require.NoError(t, os.CopyFS(backup, os.DirFS(live)))
 	lost, err := joinAndResume(live, "lost", saved)
@@ -49,7 +48,7 @@ func TestAfterReportsAGapForAnEventThatARestoreLost(t *testing.T) {
 	require.Eventually(t, func() bool { return ledger.NextNumber(0, time.Now()) > lost.Revision },
 		time.Minute, time.Millisecond)
 	_, err = joinAndResume(backup, "restored", lost)
-	assert.ErrorIs(t, err, service.ErrGap)
+	assert.ErrorIs(t, err, model.ErrGap)
 }
 
 func TestAfterReportsNoGapWhenOtherGroupsReplaceTheJournal(t *testing.T) {
@@ -62,7 +61,7 @@ func TestAfterReportsNoGapWhenOtherGroupsReplaceTheJournal(t *testing.T) {
 		var streams sync.WaitGroup
 		for i := range 900 {
 			streams.Go(func() {
-				got, err := c.After(ctx, c.Head(), service.EventQuery{Group: []string{"quiet", "last"}[i%2]}, 10)
+				got, err := c.After(ctx, c.Head(), EventQuery{Group: []string{"quiet", "last"}[i%2]}, 10)
 				if assert.NoError(t, err) && assert.Len(t, got, 1) {
 					assert.Equal(t, c.Head(), got[0].Position)
 				}
@@ -83,7 +82,7 @@ func TestEventsSearchesValuesAndNotKeys(t *testing.T) {
 	_, err := c.Heartbeat(t.Context(), model.Heartbeat{Group: "type", InstanceID: "a"})
 	require.NoError(t, err)
 	for search, want := range map[string]int{"data": 0, "type": 1} {
-		found, err := c.Events(service.EventQuery{Q: search})
+		found, err := c.Events(EventQuery{Q: search})
 		require.NoError(t, err)
 		assert.Equal(t, want, found.Total, search)
 	}

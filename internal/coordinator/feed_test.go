@@ -11,7 +11,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 func TestANewLeaderSaysWhoLedBefore(t *testing.T) {
@@ -22,7 +21,7 @@ func TestANewLeaderSaysWhoLedBefore(t *testing.T) {
 		_, err := c.Begin(t.Context(), "next")
 		require.NoError(t, err)
 	}
-	list, err := c.Events(service.EventQuery{Types: []string{string(model.EventLeaderChanged)}})
+	list, err := c.Events(EventQuery{Types: []string{string(model.EventLeaderChanged)}})
 	require.NoError(t, err)
 	require.Len(t, list.Items, 2)
 	assert.Equal(t, "alone", list.Items[0].Event.Data.PreviousIdentity)
@@ -55,7 +54,7 @@ func TestWhatIsDueIsToldWithinMilliseconds(t *testing.T) {
 		for kind, after := range map[model.EventType]time.Duration{
 			model.EventPeerTerminated: drain, model.EventPeerStale: config.Default.HeartbeatTimeout,
 		} {
-			list, err := c.Events(service.EventQuery{Types: []string{string(kind)}})
+			list, err := c.Events(EventQuery{Types: []string{string(kind)}})
 			require.NoError(t, err)
 			require.Len(t, list.Items, 1)
 			assert.InDelta(t, after, list.Items[0].Event.Timestamp.Sub(began), float64(2*time.Millisecond), kind)
@@ -75,10 +74,10 @@ func TestARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
 		require.NoError(t, err)
 		go func() { _ = c.Lead(t.Context()) }()
 		synctest.Wait()
-		notices := make(chan service.Invalidation, 100)
+		notices := make(chan Invalidation, 100)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go func() { _ = c.Invalidations(ctx, func(i service.Invalidation) error { notices <- i; return nil }) }()
+		go func() { _ = c.Invalidations(ctx, func(i Invalidation) error { notices <- i; return nil }) }()
 		last := (<-notices).Revision
 		for _, change := range []struct {
 			scope string
@@ -97,11 +96,11 @@ func TestARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
 				},
 			},
 			{"claims", func() error {
-				_, _, err := c.Claim(t.Context(), service.ClaimRequest{Subscription: "s", InstanceID: "a"})
+				_, _, err := c.Claim(t.Context(), ClaimRequest{Subscription: "s", InstanceID: "a"})
 				return err
 			}},
 			{"elections", func() error {
-				_, _, err := c.AcquireElection(t.Context(), service.AcquireRequest{
+				_, _, err := c.AcquireElection(t.Context(), AcquireRequest{
 					Name: "e", Identity: "a", TTL: time.Minute,
 				})
 				return err

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 func TestGraceUntilEndsWithTheShortestTimeoutOfAnyGroup(t *testing.T) {
@@ -26,6 +25,6 @@ func TestGraceUntilEndsWithTheShortestTimeoutOfAnyGroup(t *testing.T) {
 	assert.WithinDuration(t, now.Add(time.Second), c.Summary().GraceUntil, 0)
 
 	lead(t, c)
-	_, _, err = c.Claim(t.Context(), service.ClaimRequest{Group: "quick", InstanceID: "b", Subscription: "s"})
+	_, _, err = c.Claim(t.Context(), ClaimRequest{Group: "quick", InstanceID: "b", Subscription: "s"})
 	require.ErrorIs(t, err, model.ErrServed, "during grace the peer still serves it")
 }

@@ -12,12 +12,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Heartbeat takes in one that came over HTTP. It costs no write unless it brings something new.
-func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (service.HeartbeatReply, error) {
+func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (HeartbeatReply, error) {
 	reply, err := c.beat(ctx, hb, model.EntranceHTTP)
 	if err != nil {
 		return reply, err
@@ -35,8 +34,8 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (servic
 }
 
 // HeartbeatBatch takes in many; each stands for itself.
-func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat) []service.BatchItem {
-	items := make([]service.BatchItem, len(hbs))
+func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat) []BatchItem {
+	items := make([]BatchItem, len(hbs))
 	var together errgroup.Group
 	together.SetLimit(batchCommands)
 	under := map[string]bool{}
@@ -63,7 +62,7 @@ const batchCommands = 50
 // beat is the one way in for heartbeats.
 func (c *Coordinator) beat(
 	ctx context.Context, hb model.Heartbeat, from model.Entrance,
-) (reply service.HeartbeatReply, err error) {
+) (reply HeartbeatReply, err error) {
 	hb.Group = cmp.Or(hb.Group, model.DefaultGroup)
 	hb.Subscriptions = model.FoldDuplicates(hb.Subscriptions)
 	if err := c.opts.Limits.CheckHeartbeat(&hb); err != nil {
@@ -71,7 +70,7 @@ func (c *Coordinator) beat(
 		return reply, err
 	}
 	now, timeout := c.opts.Now(), c.rules.Timeout(hb.Group)
-	reply = service.HeartbeatReply{
+	reply = HeartbeatReply{
 		ReceivedAt: now, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(timeout),
 		Leader: c.opts.Elector.CurrentLeader(),
 	}
@@ -94,7 +93,7 @@ func (c *Coordinator) beat(
 		reply.Outcome = model.OutcomeRejected
 	}
 	if errors.Is(err, model.ErrLimit) {
-		c.opts.Metrics.Dropped(service.DroppedPeerLimit, 1)
+		c.opts.Metrics.Dropped(DroppedPeerLimit, 1)
 	}
 	c.heard.beats.Add(1)
 	c.opts.Metrics.Heartbeat(reply.Outcome, from)
@@ -122,7 +121,7 @@ func (c *Coordinator) hear(
 // answerKnown answers a heartbeat that brings nothing that lasts. known is false where the writer has to do with it.
 func (c *Coordinator) answerKnown(
 	now time.Time, name string, p *state.Peer, hb *model.Heartbeat, from model.Entrance,
-	reply *service.HeartbeatReply,
+	reply *HeartbeatReply,
 ) (seen presence.Seen, known bool) {
 	reply.Status = p.Status
 	seen, expected, waited := c.hear(now, name, hb, reply.HeartbeatTimeout, from)
@@ -141,7 +140,7 @@ func (c *Coordinator) answerKnown(
 
 // takeIn records what a heartbeat brings.
 func (c *Coordinator) takeIn(
-	ctx context.Context, hb model.Heartbeat, seen presence.Seen, reply *service.HeartbeatReply,
+	ctx context.Context, hb model.Heartbeat, seen presence.Seen, reply *HeartbeatReply,
 ) error {
 	type result struct {
 		status  model.Status
@@ -183,12 +182,12 @@ func (c *Coordinator) nextHeartbeat(timeout time.Duration) time.Duration {
 }
 
 // held are the claims of a worker.
-func (c *Coordinator) held(group, id string) []service.Claim {
+func (c *Coordinator) held(group, id string) []Claim {
 	v := c.View()
 	if v.Claims.Active() == 0 {
 		return nil
 	}
-	var claims []service.Claim
+	var claims []Claim
 	for name := range v.Claims.HeldBy(group, id) {
 		claims = append(claims, c.claim(v, v.Claims.Get(name)))
 	}
@@ -196,19 +195,19 @@ func (c *Coordinator) held(group, id string) []service.Claim {
 }
 
 // handOut tells a worker what it was assigned and may yet take, the most urgent first.
-func (c *Coordinator) handOut(group, id string) []service.Assignment {
+func (c *Coordinator) handOut(group, id string) []state.Assignment {
 	v := c.View()
 	if v.Assignments.Open() == 0 {
 		return nil
 	}
-	var assigned []service.Assignment
+	var assigned []state.Assignment
 	for name := range v.Assignments.For(group, id) {
 		a := v.Assignments.Get(name)
-		if assigned = append(assigned, assignment(a)); a.State == model.AssignmentPending {
+		if assigned = append(assigned, *a); a.State == model.AssignmentPending {
 			c.delivered.add(a.ID)
 		}
 	}
-	slices.SortStableFunc(assigned, func(a, b service.Assignment) int {
+	slices.SortStableFunc(assigned, func(a, b state.Assignment) int {
 		return cmp.Or(cmp.Compare(b.Priority, a.Priority), a.AssignedAt.Compare(b.AssignedAt))
 	})
 	return assigned

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -164,7 +163,7 @@ func TestWhatANotificationDoesNotSayIsWhatItsPeerReportedLast(t *testing.T) {
 	require.NoError(t, err)
 	p, err := c.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"})
 	require.NoError(t, err)
-	orphans, err := c.Orphans(service.OrphanQuery{Page: service.Page{Limit: 1}})
+	orphans, err := c.Orphans(OrphanQuery{Page: model.Page{Limit: 1}})
 	require.NoError(t, err)
 	assert.Equal(t, p.LastSeen.UTC(), orphans.Items[0].LastSeen, "it is heard still")
 }

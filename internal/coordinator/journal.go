@@ -3,31 +3,118 @@ package coordinator
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"iter"
 	"math"
 	"slices"
+	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
+
+// Position is a place in the journal: the number of an entry, then the event's index in it. The zero Position is before
+// everything.
+type Position struct {
+	Revision uint64
+	Index    int
+}
+
+// Before orders positions.
+func (p Position) Before(q Position) bool {
+	if p.Revision != q.Revision {
+		return p.Revision < q.Revision
+	}
+	return p.Index < q.Index
+}
+
+// String is the resume position as it stands in an SSE id and a cursor.
+func (p Position) String() string { return fmt.Sprintf("%d-%d", p.Revision, p.Index) }
+
+// ParsePosition reads what String wrote.
+func ParsePosition(text string) (Position, error) {
+	var p Position
+	var rest string
+	n, _ := fmt.Sscanf(text+" ", "%d-%d%s", &p.Revision, &p.Index, &rest)
+	if n != 2 || p.Index < 0 || p.String() != text {
+		return Position{}, fmt.Errorf("position %q is not of the form <revision>-<index>", text)
+	}
+	return p, nil
+}
+
+// JournalEntry is one event with its place.
+type JournalEntry struct {
+	Position
+	Event model.Event
+	// Raw is the event's JSON exactly as stored.
+	Raw []byte
+}
+
+// EventQuery filters and pages the journal.
+type EventQuery struct {
+	model.Page
+	// Types are patterns: exact, "orphan.*" or "*". Empty means all.
+	Types      []string
+	Group      string
+	InstanceID string
+	// Q matches a substring of the instance id, case-insensitively. Events also matches a subscription's whole name.
+	Q string
+	// OldestFirst turns the default order, newest first, around.
+	OldestFirst bool
+}
+
+// Matches reports whether an event of a type and about a peer passes the filter.
+func (q *EventQuery) Matches(t model.EventType, group, instanceID string) bool {
+	if q.Group != "" && group != q.Group {
+		return false
+	}
+	if q.InstanceID != "" && instanceID != q.InstanceID {
+		return false
+	}
+	if q.Q != "" && !strings.Contains(strings.ToLower(instanceID), strings.ToLower(q.Q)) {
+		return false
+	}
+	return q.MatchesType(t)
+}
+
+// MatchesType reports whether a type passes the filter.
+func (q *EventQuery) MatchesType(t model.EventType) bool {
+	if len(q.Types) == 0 {
+		return true
+	}
+	for _, p := range q.Types {
+		if model.MatchEventType(p, t) {
+			return true
+		}
+	}
+	return false
+}
+
+// Invalidation tells a live reader that something in some scopes changed. It never carries rows.
+type Invalidation struct {
+	// Scopes are of peers, orphans, claims, assignments, events, leader, health, webhooks and elections.
+	Scopes []string
+	// Revision grows with every announcement. Who has this notice has been told everything up to it.
+	Revision uint64
+}
 
 // listEvents names the list in its cursors.
 const listEvents = "events"
 
 // Events pages the journal, newest first unless asked otherwise. Only a search reads more than its page, for the total.
-func (c *Coordinator) Events(q service.EventQuery) (service.List[service.JournalEntry], error) {
-	list := service.List[service.JournalEntry]{Items: []service.JournalEntry{}}
+func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
+	list := model.List[JournalEntry]{Items: []JournalEntry{}}
 	limit, place, err := q.Read(listEvents)
 	if err != nil {
 		return list, err
 	}
-	start := service.Position{Revision: math.MaxUint64}
+	start := Position{Revision: math.MaxUint64}
 	if q.OldestFirst {
 		start.Revision = 0
 	}
 	after := start
 	if place != "" {
-		if after, err = service.ParsePosition(place); err != nil {
+		if after, err = ParsePosition(place); err != nil {
 			return list, invalid("/cursor", err.Error())
 		}
 	}
@@ -40,7 +127,7 @@ func (c *Coordinator) Events(q service.EventQuery) (service.List[service.Journal
 	}
 	for at, e := range matchingEvents(selected, q, after) {
 		if len(list.Items) == limit {
-			list.NextCursor = service.Cursor(listEvents, list.Items[limit-1].String())
+			list.NextCursor = model.Cursor(listEvents, list.Items[limit-1].String())
 			break
 		}
 		list.Items = append(list.Items, entry(at, e))
@@ -50,16 +137,16 @@ func (c *Coordinator) Events(q service.EventQuery) (service.List[service.Journal
 
 // matchingEvents yields those that follow a position in the order of the query.
 func matchingEvents(
-	in state.EventSelection, q service.EventQuery, after service.Position,
-) iter.Seq2[service.Position, *state.Event] {
+	in state.EventSelection, q EventQuery, after Position,
+) iter.Seq2[Position, *state.Event] {
 	found, order := eventSearch(q.Q), slices.Backward[[]state.Event]
 	if q.Q = ""; q.OldestFirst {
 		order = slices.All[[]state.Event]
 	}
-	return func(yield func(service.Position, *state.Event) bool) {
+	return func(yield func(Position, *state.Event) bool) {
 		for number, events := range in.Entries(after.Revision, q.OldestFirst) {
 			for i := range order(events) {
-				at, e := service.Position{Revision: number, Index: i}, &events[i]
+				at, e := Position{Revision: number, Index: i}, &events[i]
 				follows := at != after && after.Before(at) == q.OldestFirst
 				if follows && q.Matches(e.Type, e.Group, e.InstanceID) && found(e) && !yield(at, e) {
 					return

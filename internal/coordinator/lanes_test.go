@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,14 +18,14 @@ func TestCommandsByIDDoNotWaitBehindTheOperatorLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, ctx := inMemory(t, Options{}), t.Context()
 		orphaning(t, c, "g", 3)
-		claim, _, claimed := c.Claim(ctx, service.ClaimRequest{
+		claim, _, claimed := c.Claim(ctx, ClaimRequest{
 			Group: "g", Subscription: "subscription-0", InstanceID: "b",
 		})
 		asked, assigned := c.Assign(ctx, model.Assignment{
 			Group: "g", TargetInstanceID: "b", Subscriptions: []string{"subscription-1"},
 		})
-		left, listed := c.Orphans(service.OrphanQuery{Subscription: "subscription-2"})
-		made, planned := c.MakePlan(ctx, service.PlanRequest{Group: "g"})
+		left, listed := c.Orphans(OrphanQuery{Subscription: "subscription-2"})
+		made, planned := c.MakePlan(ctx, PlanRequest{Group: "g"})
 		require.NoError(t, errors.Join(claimed, assigned, listed, planned))
 
 		resume, seen := make(chan struct{}), &state.State{}

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -55,7 +54,7 @@ func populate(t *testing.T, c *Coordinator) {
 			}
 			_, err = c.Shutdown(t.Context(), n)
 			require.NoError(t, err)
-			_, _, err = c.Claim(t.Context(), service.ClaimRequest{
+			_, _, err = c.Claim(t.Context(), ClaimRequest{
 				Group: group, Subscription: "own-" + id, InstanceID: "claimant",
 			})
 			require.NoError(t, err)
@@ -64,7 +63,7 @@ func populate(t *testing.T, c *Coordinator) {
 			Group: group, TargetInstanceID: id, Subscriptions: []string{"more"},
 		})
 		require.NoError(t, err)
-		_, _, err = c.AcquireElection(t.Context(), service.AcquireRequest{
+		_, _, err = c.AcquireElection(t.Context(), AcquireRequest{
 			Group: group, Name: "e" + id, Identity: id, TTL: time.Hour,
 		})
 		require.NoError(t, err)
@@ -72,15 +71,15 @@ func populate(t *testing.T, c *Coordinator) {
 }
 
 // pages reads a list whole, and page by page: nothing is missing or comes twice, and the total is right on every page.
-func pages[T any](t *testing.T, what string, of func(service.Page) (service.List[T], error)) []T {
+func pages[T any](t *testing.T, what string, of func(model.Page) (model.List[T], error)) []T {
 	t.Helper()
-	whole, err := of(service.Page{Limit: service.MaxLimit})
+	whole, err := of(model.Page{Limit: model.MaxLimit})
 	require.NoError(t, err, what)
 	require.Empty(t, whole.NextCursor, what)
 	require.Len(t, whole.Items, whole.Total, what)
 	for _, limit := range []int{1, 7} {
 		var all []T
-		for p := (service.Page{Limit: limit}); ; {
+		for p := (model.Page{Limit: limit}); ; {
 			list, err := of(p)
 			require.NoError(t, err, what)
 			require.Equal(t, whole.Total, list.Total, what)
@@ -91,7 +90,7 @@ func pages[T any](t *testing.T, what string, of func(service.Page) (service.List
 		}
 		require.Equal(t, fmt.Sprint(whole.Items), fmt.Sprint(all), what)
 	}
-	_, err = of(service.Page{Cursor: service.Cursor("other", "x")})
+	_, err = of(model.Page{Cursor: model.Cursor("other", "x")})
 	require.Error(t, err, what)
 	return whole.Items
 }
@@ -100,10 +99,10 @@ func TestEveryListIsTheSameInPagesAndWhole(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	populate(t, c)
-	for _, order := range []service.PeerOrder{
-		"", service.OrderUrgency, service.OrderLastSeen, service.OrderLoad, service.OrderLabel,
+	for _, order := range []PeerOrder{
+		"", OrderUrgency, OrderLastSeen, OrderLoad, OrderLabel,
 	} {
-		for what, q := range map[string]service.PeerQuery{
+		for what, q := range map[string]PeerQuery{
 			"all": {}, "group": {Group: "g1"},
 			"status":  {Status: []model.Status{model.StatusDraining, model.StatusTerminated}},
 			"healthy": {Status: []model.Status{model.StatusHealthy}}, "search": {Q: "W1"},
@@ -111,14 +110,14 @@ func TestEveryListIsTheSameInPagesAndWhole(t *testing.T) {
 			"nobody": {Group: "none"},
 		} {
 			q.Order, q.OrderLabel = order, "zone"
-			ids := func(peers []service.Peer) (ids []string) {
+			ids := func(peers []Peer) (ids []string) {
 				for i := range peers {
 					ids = append(ids, peers[i].Group+"/"+peers[i].InstanceID)
 				}
 				return ids
 			}
 			what = fmt.Sprintf("%s by %q", what, order)
-			listed := ids(pages(t, what, func(p service.Page) (service.List[service.Peer], error) {
+			listed := ids(pages(t, what, func(p model.Page) (model.List[Peer], error) {
 				q := q
 				q.Page = p
 				list, err := c.Peers(q)
@@ -140,38 +139,38 @@ func TestEveryListIsTheSameInPagesAndWhole(t *testing.T) {
 			}
 		}
 	}
-	assert.NotEmpty(t, pages(t, "orphans", func(p service.Page) (service.List[service.Orphan], error) {
-		list, err := c.Orphans(service.OrphanQuery{Page: p})
+	assert.NotEmpty(t, pages(t, "orphans", func(p model.Page) (model.List[Orphan], error) {
+		list, err := c.Orphans(OrphanQuery{Page: p})
 		for i := range list.Items {
 			list.Items[i].Claim = nil
 		}
 		return list, err
 	}))
-	assert.Len(t, pages(t, "claims", func(p service.Page) (service.List[service.Claim], error) {
-		return c.Claims(service.ClaimQuery{Page: p})
+	assert.Len(t, pages(t, "claims", func(p model.Page) (model.List[Claim], error) {
+		return c.Claims(ClaimQuery{Page: p})
 	}), 8)
-	assert.Len(t, pages(t, "assignments", func(p service.Page) (service.List[service.Assignment], error) {
-		return c.Assignments(service.AssignmentQuery{Page: p, Group: "g2"})
+	assert.Len(t, pages(t, "assignments", func(p model.Page) (model.List[state.Assignment], error) {
+		return c.Assignments(AssignmentQuery{Page: p, Group: "g2"})
 	}), 10)
-	assert.Len(t, pages(t, "elections", func(p service.Page) (service.List[service.Election], error) {
-		list, err := c.Elections(service.ElectionQuery{Page: p})
+	assert.Len(t, pages(t, "elections", func(p model.Page) (model.List[Election], error) {
+		list, err := c.Elections(ElectionQuery{Page: p})
 		for i := range list.Items {
 			list.Items[i].Remaining = 0
 		}
 		return list, err
 	}), 30)
-	assert.Len(t, pages(t, "subscriptions", func(p service.Page) (service.List[service.Subscription], error) {
-		list, err := c.Subscriptions(service.SubscriptionQuery{Page: p})
+	assert.Len(t, pages(t, "subscriptions", func(p model.Page) (model.List[Subscription], error) {
+		list, err := c.Subscriptions(SubscriptionQuery{Page: p})
 		for i := range list.Items {
 			list.Items[i].Claim, list.Items[i].Orphan, list.Items[i].Leaving = nil, nil, nil
 		}
 		return list, err
 	}), 33)
-	newest := pages(t, "events", func(p service.Page) (service.List[service.JournalEntry], error) {
-		return c.Events(service.EventQuery{Page: p})
+	newest := pages(t, "events", func(p model.Page) (model.List[JournalEntry], error) {
+		return c.Events(EventQuery{Page: p})
 	})
-	oldest := pages(t, "events", func(p service.Page) (service.List[service.JournalEntry], error) {
-		return c.Events(service.EventQuery{Page: p, OldestFirst: true})
+	oldest := pages(t, "events", func(p model.Page) (model.List[JournalEntry], error) {
+		return c.Events(EventQuery{Page: p, OldestFirst: true})
 	})
 	slices.Reverse(oldest)
 	assert.Equal(t, newest, oldest)
@@ -183,7 +182,7 @@ func TestALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
 	c, _ := fleet(t, maxExamined+1000, beat)
 	found := map[string]bool{}
 	requests := 0
-	for q := (service.PeerQuery{Q: "99", Page: service.Page{Limit: service.MaxLimit}}); ; requests++ {
+	for q := (PeerQuery{Q: "99", Page: model.Page{Limit: model.MaxLimit}}); ; requests++ {
 		list, err := c.Peers(q)
 		require.NoError(t, err)
 		for _, p := range list.Items {
@@ -196,7 +195,7 @@ func TestALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
 	}
 	want := 0
 	for _, p := range c.View().Peers.All() {
-		if matchesPeer(&service.PeerQuery{Q: "99"}, p) {
+		if matchesPeer(&PeerQuery{Q: "99"}, p) {
 			want++
 		}
 	}
@@ -204,11 +203,11 @@ func TestALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
 	assert.Positive(t, requests)
 
 	last := beat(maxExamined + 999)
-	peers, err := c.Peers(service.PeerQuery{Q: last.InstanceID, Order: service.OrderUrgency})
+	peers, err := c.Peers(PeerQuery{Q: last.InstanceID, Order: OrderUrgency})
 	require.NoError(t, err)
 	assert.Len(t, peers.Items, 1, "an exact id is on the first page")
 	assert.True(t, peers.Partial)
-	subs, err := c.Subscriptions(service.SubscriptionQuery{Q: last.Subscriptions[0]})
+	subs, err := c.Subscriptions(SubscriptionQuery{Q: last.Subscriptions[0]})
 	require.NoError(t, err)
 	assert.Len(t, subs.Items, 1)
 	lead(t, c)
@@ -216,7 +215,7 @@ func TestALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
 		c.rules.MarkStuck(d, state.Name(last.Group, last.InstanceID), 1, 1, d.Now)
 		return nil
 	}))
-	peers, err = c.Peers(service.PeerQuery{Stuck: true})
+	peers, err = c.Peers(PeerQuery{Stuck: true})
 	require.NoError(t, err)
 	assert.Equal(t, 1, peers.Total)
 }

@@ -4,12 +4,32 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
+
+// NodeNotice is a cluster's word that one of its nodes will be taken away.
+type NodeNotice struct {
+	// Node is its name; Group narrows its peers, empty: all groups.
+	Node, Group string
+	// Intent is why they leave; empty: they need not.
+	Intent model.Intent
+	// Window is what is left, at most the longest drain that is configured.
+	Window time.Duration
+	// Kind, EventID and InstanceID are shown in the metadata.
+	Kind, EventID, InstanceID string
+}
+
+// NodeDrain is what a notice did.
+type NodeDrain struct {
+	Drained []ShutdownView
+	// Total counts the peers that were found; More: there may be others.
+	Total int
+	More  bool
+}
 
 const (
 	// nodeLabel is the label by which peers say where they run.
@@ -24,13 +44,13 @@ const (
 // DrainNode announces the shutdown of the peers that say that they run on a node. Those that are leaving already stay
 // as they announced themselves, and those that are silent are known to be. With an error some may have been announced;
 // a repeat does the rest.
-func (c *Coordinator) DrainNode(ctx context.Context, n service.NodeNotice) (service.NodeDrain, error) {
+func (c *Coordinator) DrainNode(ctx context.Context, n NodeNotice) (NodeDrain, error) {
 	metadata, err := c.checkNotice(&n)
 	if err != nil || n.Intent == "" {
-		return service.NodeDrain{}, err
+		return NodeDrain{}, err
 	}
-	q := service.PeerQuery{
-		Page: service.Page{Limit: maxNodePeers}, Group: n.Group, Labels: map[string]string{nodeLabel: n.Node},
+	q := PeerQuery{
+		Page: model.Page{Limit: maxNodePeers}, Group: n.Group, Labels: map[string]string{nodeLabel: n.Node},
 		Status: []model.Status{model.StatusHealthy, model.StatusUnknown},
 	}
 	found, err := c.Peers(q)
@@ -39,9 +59,9 @@ func (c *Coordinator) DrainNode(ctx context.Context, n service.NodeNotice) (serv
 		found, err = c.Peers(q)
 	}
 	if err != nil {
-		return service.NodeDrain{}, err
+		return NodeDrain{}, err
 	}
-	replies := make([]service.ShutdownReply, len(found.Items))
+	replies := make([]ShutdownReply, len(found.Items))
 	all, committing := errgroup.WithContext(ctx) // where one cannot be committed, the others need not wait to find out
 	all.SetLimit(nodeCommits)
 	for i := range found.Items {
@@ -51,9 +71,9 @@ func (c *Coordinator) DrainNode(ctx context.Context, n service.NodeNotice) (serv
 		})
 	}
 	if err := all.Wait(); err != nil {
-		return service.NodeDrain{}, err
+		return NodeDrain{}, err
 	}
-	out := service.NodeDrain{Total: found.Total, More: found.NextCursor != ""}
+	out := NodeDrain{Total: found.Total, More: found.NextCursor != ""}
 	for i := range replies {
 		if replies[i].Outcome != model.OutcomeIgnoredStale { // another process has taken its place meanwhile
 			out.Drained = append(out.Drained, replies[i].Notification)
@@ -66,7 +86,7 @@ func (c *Coordinator) DrainNode(ctx context.Context, n service.NodeNotice) (serv
 }
 
 // checkNotice bounds the window, and answers the metadata of the announcements.
-func (c *Coordinator) checkNotice(n *service.NodeNotice) (json.RawMessage, error) {
+func (c *Coordinator) checkNotice(n *NodeNotice) (json.RawMessage, error) {
 	limits := &c.opts.Limits
 	if err := limits.CheckID("/node_name", n.Node); err != nil {
 		return nil, err
@@ -89,7 +109,7 @@ func (c *Coordinator) checkNotice(n *service.NodeNotice) (json.RawMessage, error
 	return raw, nil
 }
 
-func announcement(n *service.NodeNotice, p *service.Peer, metadata json.RawMessage) model.Shutdown {
+func announcement(n *NodeNotice, p *Peer, metadata json.RawMessage) model.Shutdown {
 	a := model.Shutdown{
 		Group: p.Group, InstanceID: p.InstanceID, Incarnation: p.Incarnation, Intent: n.Intent,
 		DrainTimeout: n.Window, HasDrainTimeout: true, Metadata: metadata, OnBehalf: true,

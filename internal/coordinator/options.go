@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"cmp"
-	"context"
 	"log/slog"
 	"math/rand/v2"
 	"time"
@@ -13,42 +12,34 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
-
-// Publisher tells workers over the bus. A service.Bus is one.
-type Publisher interface {
-	PublishHeartbeat(ctx context.Context, hb model.Heartbeat)
-	PublishShutdown(ctx context.Context, n model.Shutdown) error
-	PublishAssignment(ctx context.Context, a model.Assignment) error
-}
 
 // Options configures New. All but Store, Elector, Rules and Limits have defaults.
 type Options struct {
 	Store ledger.Store
 	// StoreKind names the store where its health is shown.
 	StoreKind string
-	Elector   service.Elector
+	Elector   Elector
 	Rules     rules.Rules
 	Limits    model.Limits
 	// JournalSize is how many events are kept (10,000).
 	JournalSize int
 	// AutoAssign names the groups of which the work that nobody takes over is assigned.
-	AutoAssign map[string]service.AutoAssign
+	AutoAssign map[string]AutoAssign
 	// Bus tells workers of shutdowns and assignments, and where PublishHeartbeats is set, of heartbeats that
 	// came over HTTP.
-	Bus               Publisher
+	Bus               Bus
 	PublishHeartbeats bool
 	// Parts are what this replica depends on besides the store, Replicas those that are registered.
-	Parts    func() []service.PartHealth
-	Replicas func() []service.ReplicaView
+	Parts    func() []model.PartHealth
+	Replicas func() []model.ReplicaView
 	// Patience is how long a change may wait for the store (5 s): it may come to be made all the same.
 	Patience time.Duration
 	Now      func() time.Time
 	// Jitter returns a number in [0,1).
 	Jitter  func() float64
 	Logger  *slog.Logger
-	Metrics service.Metrics
+	Metrics Metrics
 	// Tracer records what requests wait for.
 	Tracer trace.Tracer
 }
@@ -71,15 +62,15 @@ func (o *Options) setDefaults() {
 		o.Tracer = noop.NewTracerProvider().Tracer("")
 	}
 	if o.Bus == nil {
-		o.Bus = service.NoBus{}
+		o.Bus = NoBus{}
 	}
 	if o.Metrics == nil {
-		o.Metrics = service.NoMetrics()
+		o.Metrics = NoMetrics()
 	}
 	if o.Parts == nil {
-		o.Parts = func() []service.PartHealth { return nil }
+		o.Parts = func() []model.PartHealth { return nil }
 	}
 	if o.Replicas == nil {
-		o.Replicas = func() []service.ReplicaView { return nil }
+		o.Replicas = func() []model.ReplicaView { return nil }
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
@@ -35,7 +34,7 @@ func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
 		}
 		join("a-healthy")
 		for _, search := range []string{"", "-"} { // from the index, and sorted for the request
-			list, err := c.Peers(service.PeerQuery{Order: service.OrderUrgency, Q: search})
+			list, err := c.Peers(PeerQuery{Order: OrderUrgency, Q: search})
 			require.NoError(t, err)
 			var ids []string
 			for _, p := range list.Items {
@@ -44,8 +43,8 @@ func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
 			assert.Equal(t, []string{"z-crashed", "y-crashed", "d-due", "c-soon", "b-late", "a-healthy"}, ids)
 		}
 		var subs []string
-		for _, o := range pages(t, "orphans", func(p service.Page) (service.List[service.Orphan], error) {
-			return c.Orphans(service.OrphanQuery{Page: p, MostUrgent: true})
+		for _, o := range pages(t, "orphans", func(p model.Page) (model.List[Orphan], error) {
+			return c.Orphans(OrphanQuery{Page: p, MostUrgent: true})
 		}) {
 			subs = append(subs, o.Subscription)
 		}
@@ -69,7 +68,7 @@ func TestOrphansFindsAnExactNameBeyondWhatASearchReads(t *testing.T) {
 	}
 	for _, name := range []string{"s00-500", "s20-500"} {
 		for _, urgent := range []bool{false, true} {
-			found, err := c.Orphans(service.OrphanQuery{Q: name, MostUrgent: urgent})
+			found, err := c.Orphans(OrphanQuery{Q: name, MostUrgent: urgent})
 			require.NoError(t, err)
 			require.Len(t, found.Items, 1)
 			assert.Equal(t, name, found.Items[0].Subscription)

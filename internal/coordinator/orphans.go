@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -25,9 +24,9 @@ func named(peers state.List[*state.Peer]) (ids []string, n int) {
 }
 
 // orphan is one as readers see it.
-func (c *Coordinator) orphan(v *state.State, o state.Left) service.Orphan {
+func (c *Coordinator) orphan(v *state.State, o state.Left) Orphan {
 	a := o.Episode
-	view := service.Orphan{
+	view := Orphan{
 		ID: o.ID, Group: o.Group, Subscription: o.Subscription, InstanceID: o.InstanceID, Episode: a.Number,
 		Cause: a.CauseOf(o.Orphan), Intent: a.Intent, State: o.State, Resolution: o.Resolution, OpenedAt: o.OpenedAt,
 		ResolvedAt: o.ResolvedAt, Deadline: a.Deadline, LastSeen: a.Heard, DismissReason: o.Reason,
@@ -47,27 +46,27 @@ func (c *Coordinator) orphan(v *state.State, o state.Left) service.Orphan {
 		view.Due, view.Overdue = o.Peer.Due(), o.Peer.Overdue
 	}
 	if asked := c.rules.Awaited(v, c.opts.Now(), o.Group, o.Subscription); asked != nil {
-		view.Assignment = new(assignment(asked))
+		view.Assignment = asked
 	}
 	return view
 }
 
 // Orphan reads one orphan.
-func (c *Coordinator) Orphan(id string) (service.Orphan, error) {
+func (c *Coordinator) Orphan(id string) (Orphan, error) {
 	v := c.View()
 	o, known := v.Orphan(id)
 	if !known {
-		return service.Orphan{}, model.NotFound("orphan", id)
+		return Orphan{}, model.NotFound("orphan", id)
 	}
 	return c.orphan(v, o), nil
 }
 
 // Orphans pages orphans, newest first unless the query asks for the most urgent.
-func (c *Coordinator) Orphans(q service.OrphanQuery) (service.List[service.Orphan], error) {
+func (c *Coordinator) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 	v := c.View()
 	inClass := func(o state.Left) bool { return matchesOrphanClass(&q, v, o) }
-	list := listing[state.Left, service.Orphan]{
-		kind: "o", show: func(o state.Left) service.Orphan { return c.orphan(v, o) },
+	list := listing[state.Left, Orphan]{
+		kind: "o", show: func(o state.Left) Orphan { return c.orphan(v, o) },
 	}
 	switch {
 	case q.InstanceID != "":
@@ -122,7 +121,7 @@ func orphanRank(o state.Left) string {
 	return rankDraining
 }
 
-func matchesOrphanClass(q *service.OrphanQuery, v *state.State, o state.Left) bool {
+func matchesOrphanClass(q *OrphanQuery, v *state.State, o state.Left) bool {
 	switch {
 	case len(q.State) > 0 && !slices.Contains(q.State, o.State),
 		q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan),
@@ -135,8 +134,8 @@ func matchesOrphanClass(q *service.OrphanQuery, v *state.State, o state.Left) bo
 }
 
 // PeerOrphans reads what a peer that is gone left behind, the unresolved first.
-func (c *Coordinator) PeerOrphans(k model.PeerKey, limit int) service.List[service.Orphan] {
-	v, list := c.View(), service.List[service.Orphan]{Items: []service.Orphan{}}
+func (c *Coordinator) PeerOrphans(k model.PeerKey, limit int) model.List[Orphan] {
+	v, list := c.View(), model.List[Orphan]{Items: []Orphan{}}
 	p := v.Peers.Get(state.Name(k.Group, k.InstanceID))
 	if p == nil || p.Episode == nil {
 		return list
@@ -154,11 +153,11 @@ func (c *Coordinator) PeerOrphans(k model.PeerKey, limit int) service.List[servi
 }
 
 // AwaitOrphans is Orphans that waits, where there are none, until there are or ctx ends.
-func (c *Coordinator) AwaitOrphans(ctx context.Context, q service.OrphanQuery) (service.List[service.Orphan], error) {
+func (c *Coordinator) AwaitOrphans(ctx context.Context, q OrphanQuery) (model.List[Orphan], error) {
 	for {
 		changed := c.signals.handovers.on(q.Group)
 		list, err := c.Orphans(q)
-		if err != nil || list.Total > 0 && service.VersionOf(list) != q.Version || ctx.Err() != nil {
+		if err != nil || list.Total > 0 && VersionOf(list) != q.Version || ctx.Err() != nil {
 			return list, err
 		}
 		awaitChange(ctx, changed)
@@ -166,23 +165,23 @@ func (c *Coordinator) AwaitOrphans(ctx context.Context, q service.OrphanQuery) (
 }
 
 // DismissOrphan ends an open orphan because somebody says so; doing so again answers the same.
-func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (service.Orphan, error) {
+func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (Orphan, error) {
 	if err := checkReason(reason); err != nil {
-		return service.Orphan{}, err
+		return Orphan{}, err
 	}
 	seen, _ := c.View().Orphan(id)
-	return do(ctx, c, cmp.Or(seen.Group, operatorLane), func(d *state.Draft) (service.Orphan, error) {
+	return do(ctx, c, cmp.Or(seen.Group, operatorLane), func(d *state.Draft) (Orphan, error) {
 		o, known := d.Orphan(id)
 		if !known {
-			return service.Orphan{}, model.NotFound("orphan", id)
+			return Orphan{}, model.NotFound("orphan", id)
 		}
 		switch {
 		case o.Resolution == model.ResolvedDismissed:
 		case o.State == model.OrphanResolved:
-			return service.Orphan{}, model.ErrEnded
+			return Orphan{}, model.ErrEnded
 		default:
 			if refused := c.rules.Dismiss(d, state.Name(o.Group, o.InstanceID), id, reason); refused != nil {
-				return service.Orphan{}, refused
+				return Orphan{}, refused
 			}
 			o, _ = d.Orphan(id)
 		}

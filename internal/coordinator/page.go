@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -25,8 +24,8 @@ type listing[R, T any] struct {
 	bounded bool
 }
 
-func (l *listing[R, T]) page(p service.Page) (service.List[T], error) {
-	list := service.List[T]{Items: []T{}, Partial: l.matches != nil && l.bounded && l.of.Len > maxExamined}
+func (l *listing[R, T]) page(p model.Page) (model.List[T], error) {
+	list := model.List[T]{Items: []T{}, Partial: l.matches != nil && l.bounded && l.of.Len > maxExamined}
 	limit, after, err := p.Read(l.kind)
 	if err != nil {
 		return list, err
@@ -47,11 +46,11 @@ func (l *listing[R, T]) page(p service.Page) (service.List[T], error) {
 			if past && len(list.Items) < limit {
 				list.Items, last = append(list.Items, l.show(r)), place
 			} else if past && list.NextCursor == "" {
-				list.NextCursor = service.Cursor(l.kind, last)
+				list.NextCursor = model.Cursor(l.kind, last)
 			}
 		}
 		if list.Partial && examined == maxExamined && list.NextCursor == "" {
-			list.NextCursor = service.Cursor(l.kind, place)
+			list.NextCursor = model.Cursor(l.kind, place)
 		}
 		if !whole && list.NextCursor != "" {
 			break

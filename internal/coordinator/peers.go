@@ -7,14 +7,13 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // peer is one as readers see it: what is recorded, and what its heartbeats say.
-func (c *Coordinator) peer(v *state.State, r *state.Peer) service.Peer {
+func (c *Coordinator) peer(v *state.State, r *state.Peer) Peer {
 	now, seen := c.opts.Now(), c.presence.Sighting(r.Name())
-	p := service.Peer{
+	p := Peer{
 		Group: r.Group, InstanceID: r.ID, Status: r.Status, Overdue: r.Overdue, LastSeen: latest(r.Heard, seen.Heard),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
@@ -23,7 +22,7 @@ func (c *Coordinator) peer(v *state.State, r *state.Peer) service.Peer {
 		IDConflict: rules.HasIDConflict(r, now, c.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,
 	}
 	if !seen.ReceivedAt.IsZero() {
-		p.LastHeartbeat = &service.HeartbeatView{
+		p.LastHeartbeat = &HeartbeatView{
 			Timestamp: seen.Timestamp, ReceivedAt: seen.ReceivedAt, Subscriptions: r.Reported,
 			InFlightCount: seen.InFlightCount, IsLeader: seen.IsLeader, LoadFactor: seen.LoadFactor,
 		}
@@ -65,25 +64,25 @@ func latest(a, b time.Time) time.Time {
 }
 
 // Peer reads one peer.
-func (c *Coordinator) Peer(k model.PeerKey) (service.Peer, error) {
+func (c *Coordinator) Peer(k model.PeerKey) (Peer, error) {
 	v := c.View()
 	if r := v.Peers.Get(state.Name(k.Group, k.InstanceID)); r != nil {
 		return c.peer(v, r), nil
 	}
-	return service.Peer{}, model.NotFound("peer", k.Group+"/"+k.InstanceID)
+	return Peer{}, model.NotFound("peer", k.Group+"/"+k.InstanceID)
 }
 
 // Peers pages peers by group, then instance id, or in the order that the query asks for.
-func (c *Coordinator) Peers(q service.PeerQuery) (service.List[service.Peer], error) {
+func (c *Coordinator) Peers(q PeerQuery) (model.List[Peer], error) {
 	v := c.View()
 	inClass := func(r *state.Peer) bool { return matchesPeerClass(&q, r) }
-	list := listing[*state.Peer, service.Peer]{
+	list := listing[*state.Peer, Peer]{
 		kind: "p", of: candidates(v, &q, inClass), bounded: true,
-		show: func(r *state.Peer) service.Peer { return c.peer(v, r) },
+		show: func(r *state.Peer) Peer { return c.peer(v, r) },
 	}
 	indexed := q.Q == "" && q.Subscription == "" && len(q.Labels) <= 1
 	switch {
-	case q.Order == service.OrderUrgency && indexed && len(q.Labels) == 0:
+	case q.Order == OrderUrgency && indexed && len(q.Labels) == 0:
 		list.kind, list.of = "p/"+string(q.Order), v.Peers.MostUrgent(q.Group, inClass)
 	case q.Order != "" && list.of.Len <= maxExamined:
 		list.kind, list.of = "p/"+string(q.Order), c.sorted(&q, list.of)
@@ -97,7 +96,7 @@ func (c *Coordinator) Peers(q service.PeerQuery) (service.List[service.Peer], er
 }
 
 // candidates lists the peers that a query can be about, by name, from the index that leaves the fewest.
-func candidates(v *state.State, q *service.PeerQuery, inClass func(*state.Peer) bool) state.List[*state.Peer] {
+func candidates(v *state.State, q *PeerQuery, inClass func(*state.Peer) bool) state.List[*state.Peer] {
 	lists := []state.List[*state.Peer]{v.Peers.Select(q.Group, "", "", inClass)}
 	for label, value := range q.Labels {
 		if label == "" { // no peer has it, and the index takes it for any
@@ -116,7 +115,7 @@ func peersOf(v *state.State, group, subscription string) state.List[*state.Peer]
 }
 
 // exactPeers are those whose id is the searched text, by name.
-func exactPeers(v *state.State, q *service.PeerQuery) map[string]*state.Peer {
+func exactPeers(v *state.State, q *PeerQuery) map[string]*state.Peer {
 	hits := map[string]*state.Peer{}
 	for group := range groupsOf(v, q.Group) {
 		if p := v.Peers.Get(state.Name(group, q.Q)); p != nil {
@@ -134,7 +133,7 @@ func groupsOf(v *state.State, group string) iter.Seq[string] {
 	return slices.Values([]string{group})
 }
 
-func matchesPeerClass(q *service.PeerQuery, r *state.Peer) bool {
+func matchesPeerClass(q *PeerQuery, r *state.Peer) bool {
 	switch {
 	case q.Overdue && !r.Overdue,
 		q.Leaving && !r.Leaving(),
@@ -160,7 +159,7 @@ func shownStatus(r *state.Peer) model.Status {
 	return r.Status
 }
 
-func matchesPeer(q *service.PeerQuery, r *state.Peer) bool {
+func matchesPeer(q *PeerQuery, r *state.Peer) bool {
 	switch {
 	case q.Group != "" && q.Group != r.Group,
 		!matchesPeerClass(q, r),
@@ -188,14 +187,14 @@ func (c *Coordinator) OrphanedSubscriptions(group string) map[string][]string {
 }
 
 // Conflicts lists the first subscriptions that more than one healthy peer serves for longer than a timeout.
-func (c *Coordinator) Conflicts(group string, limit int) (list []service.Conflict) {
+func (c *Coordinator) Conflicts(group string, limit int) (list []Conflict) {
 	v := c.View()
 	for _, r := range v.Conflicts.Announced(group).From("") {
 		if len(list) == limit {
 			break
 		}
 		by, _ := named(v.Peers.Serving(r.Group, r.Subscription))
-		list = append(list, service.Conflict{Group: r.Group, Subscription: r.Subscription, Peers: by, Since: r.Since})
+		list = append(list, Conflict{Group: r.Group, Subscription: r.Subscription, Peers: by, Since: r.Since})
 	}
 	return list
 }

@@ -9,63 +9,68 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func plan(r *state.Plan) service.Plan {
-	return service.Plan{
-		ID: r.ID, Group: r.Group, Strategy: r.Strategy, Choices: r.Choices, Omitted: r.Omitted, CreatedAt: r.CreatedAt,
-		ExpiresAt: r.ExpiresAt, AppliedAt: r.AppliedAt, AssignmentIDs: r.AssignmentIDs, Basis: r.Basis,
-	}
+// PlanRequest asks for a plan.
+type PlanRequest struct {
+	Group    string
+	Strategy model.Strategy
+}
+
+// AutoAssign is what a group opted in to: what nobody takes over is assigned by a strategy, after a while.
+type AutoAssign struct {
+	Strategy model.Strategy
+	// After is how long a subscription is left to whoever claims it.
+	After time.Duration
 }
 
 // MakePlan proposes who takes over what nobody serves, and keeps the proposal. It assigns nothing.
-func (c *Coordinator) MakePlan(ctx context.Context, r service.PlanRequest) (service.Plan, error) {
+func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, error) {
 	r.Group = cmp.Or(r.Group, model.DefaultGroup)
 	r.Strategy = cmp.Or(r.Strategy, model.StrategyLeastLoaded)
 	if err := c.checkIDs(id{"/group", r.Group}); err != nil {
-		return service.Plan{}, err
+		return state.Plan{}, err
 	}
 	if !slices.Contains(model.Strategies(), r.Strategy) {
-		return service.Plan{}, invalid("/strategy",
+		return state.Plan{}, invalid("/strategy",
 			fmt.Sprintf("is %q; it must be one of least_loaded, rendezvous and sticky", r.Strategy))
 	}
 	proposal := c.rules.Propose(c.View(), c.opts.Now(), r.Group, r.Strategy)
-	return do(ctx, c, r.Group, func(d *state.Draft) (service.Plan, error) {
-		return plan(c.rules.Plan(d, proposal)), nil
+	return do(ctx, c, r.Group, func(d *state.Draft) (state.Plan, error) {
+		return *c.rules.Plan(d, proposal), nil
 	})
 }
 
 // ApplyPlan assigns what a plan proposes, if what it rests on is still so; doing so again answers the same.
-func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (service.Plan, error) {
+func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (state.Plan, error) {
 	basis, lane := rules.CurrentBasis(c.View(), id), operatorLane
 	if r := c.View().Plans.Get(id); r != nil {
 		lane = r.Group
 	}
-	return do(ctx, c, lane, func(d *state.Draft) (service.Plan, error) {
+	return do(ctx, c, lane, func(d *state.Draft) (state.Plan, error) {
 		r, refused := c.rules.Apply(d, id, basis)
 		if refused != nil {
-			return service.Plan{}, refused
+			return state.Plan{}, refused
 		}
-		return plan(r), nil
+		return *r, nil
 	})
 }
 
 // PlanByID reads one plan.
-func (c *Coordinator) PlanByID(_ context.Context, id string) (service.Plan, error) {
+func (c *Coordinator) PlanByID(_ context.Context, id string) (state.Plan, error) {
 	if r := c.View().Plans.Get(id); r != nil {
-		return plan(r), nil
+		return *r, nil
 	}
-	return service.Plan{}, model.NotFound("plan", id)
+	return state.Plan{}, model.NotFound("plan", id)
 }
 
 // Plans lists the plans of one group, or of all, the newest first.
-func (c *Coordinator) Plans(_ context.Context, group string) ([]service.Plan, error) {
-	plans := []service.Plan{}
+func (c *Coordinator) Plans(_ context.Context, group string) ([]state.Plan, error) {
+	plans := []state.Plan{}
 	for _, r := range c.View().Plans.Newest() {
 		if group == "" || group == r.Group {
-			plans = append(plans, plan(r))
+			plans = append(plans, *r)
 		}
 	}
 	return plans, nil

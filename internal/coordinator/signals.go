@@ -9,7 +9,6 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,7 +18,7 @@ type signal struct {
 	mu    sync.Mutex
 	slots map[uint32]*wakeup
 	// through is the newest event whose entry has been signalled.
-	through service.Position
+	through Position
 }
 
 // wakeup is the next signal of one slot.
@@ -28,7 +27,7 @@ type wakeup struct {
 	fired chan struct{}
 	pace  *rate.Limiter
 	// quiet is the signal's through at the moment of firing.
-	quiet *service.Position
+	quiet *Position
 }
 
 // The requests of one slot wake at this rate. A thousand at once would keep every core from the writer for 50 ms.
@@ -57,7 +56,7 @@ func (s *signal) on(name string) wakeup {
 		s.slots[slot(name)] = w
 	}
 	if w.fired == nil {
-		w.fired, w.quiet = make(chan struct{}), new(service.Position)
+		w.fired, w.quiet = make(chan struct{}), new(Position)
 	}
 	return *w
 }
@@ -87,14 +86,14 @@ func (s *signal) close(at uint32) {
 	}
 }
 
-func (s *signal) advance(through service.Position) {
+func (s *signal) advance(through Position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.through = through
 }
 
 // quietThrough returns the position up to which no event concerned the waiter of w.
-func (s *signal) quietThrough(w wakeup) service.Position {
+func (s *signal) quietThrough(w wakeup) Position {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	select {
@@ -128,7 +127,7 @@ func (c *Coordinator) wake(d *state.Draft) {
 func (c *Coordinator) wakeAll() {
 	c.signals.handovers.fireAll()
 	c.signals.events.fireAll()
-	c.signals.events.advance(service.Position{})
+	c.signals.events.advance(Position{})
 	c.signals.elections.fireAll()
 }
 

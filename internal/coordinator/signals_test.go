@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -52,7 +51,7 @@ func TestAfterKeepsAQuietGroupsStreamInsideTheJournal(t *testing.T) {
 			join("quiet")
 		}()
 		for group := ""; group != "quiet"; {
-			entries, err := c.After(t.Context(), pos, service.EventQuery{Group: "quiet"}, 100)
+			entries, err := c.After(t.Context(), pos, EventQuery{Group: "quiet"}, 100)
 			require.NoError(t, err)
 			require.Len(t, entries, 1)
 			pos, group = entries[0].Position, entries[0].Event.Data.Group
@@ -63,7 +62,7 @@ func TestAfterKeepsAQuietGroupsStreamInsideTheJournal(t *testing.T) {
 
 func TestAutoAssignWaitsAndChoosesAgainWhenTheTargetLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := inMemory(t, Options{AutoAssign: map[string]service.AutoAssign{
+		c := inMemory(t, Options{AutoAssign: map[string]AutoAssign{
 			"g": {Strategy: model.StrategyLeastLoaded, After: 2 * time.Second},
 		}})
 		c.HeartbeatBatch(t.Context(), []model.Heartbeat{

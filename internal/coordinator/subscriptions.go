@@ -4,22 +4,21 @@ import (
 	"cmp"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Subscription reads who runs one subscription.
-func (c *Coordinator) Subscription(k model.SubscriptionKey) (service.Subscription, error) {
+func (c *Coordinator) Subscription(k model.SubscriptionKey) (Subscription, error) {
 	v := c.View()
 	sub := c.subscription(v, k)
 	if sub.Serving+sub.Other == 0 {
-		return service.Subscription{}, model.NotFound("subscription", k.Group+"/"+k.Subscription)
+		return Subscription{}, model.NotFound("subscription", k.Group+"/"+k.Subscription)
 	}
 	return sub, nil
 }
 
-func (c *Coordinator) subscription(v *state.State, k model.SubscriptionKey) service.Subscription {
-	sub, name := service.Subscription{Group: k.Group, Name: k.Subscription}, state.Name(k.Group, k.Subscription)
+func (c *Coordinator) subscription(v *state.State, k model.SubscriptionKey) Subscription {
+	sub, name := Subscription{Group: k.Group, Name: k.Subscription}, state.Name(k.Group, k.Subscription)
 	sub.ServedBy, sub.Serving = named(v.Peers.Serving(k.Group, k.Subscription))
 	sub.OtherBy, sub.Other = named(v.Peers.FormerlyServing(k.Group, k.Subscription))
 	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated),
@@ -44,11 +43,11 @@ func (c *Coordinator) subscription(v *state.State, k model.SubscriptionKey) serv
 }
 
 // Subscriptions pages those that peers serve, or did when they left, by group, then name.
-func (c *Coordinator) Subscriptions(q service.SubscriptionQuery) (service.List[service.Subscription], error) {
+func (c *Coordinator) Subscriptions(q SubscriptionQuery) (model.List[Subscription], error) {
 	v := c.View()
-	list := listing[model.SubscriptionKey, service.Subscription]{
+	list := listing[model.SubscriptionKey, Subscription]{
 		kind: "s", of: v.Peers.Subscriptions(q.Group), bounded: true,
-		show: func(k model.SubscriptionKey) service.Subscription { return c.subscription(v, k) },
+		show: func(k model.SubscriptionKey) Subscription { return c.subscription(v, k) },
 	}
 	if q.Q == "" {
 		return list.page(q.Page)

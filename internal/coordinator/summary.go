@@ -5,16 +5,77 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Leader says who leads.
-func (c *Coordinator) Leader() service.Leader {
+type Leader struct {
+	// Identity is "" when nobody leads.
+	Identity string
+	// IsLeader: this replica.
+	IsLeader bool
+	Epoch    uint64
+	// Replica is this replica's identity.
+	Replica string
+}
+
+// MaxGroups is how many groups a page offers to choose from.
+const MaxGroups = 200
+
+// GroupSummary counts one group.
+type GroupSummary struct {
+	Group string
+	Peers map[model.Status]int
+	// Due and Overdue count terminated peers that may still work.
+	Due, Overdue int
+	// Stuck and Flapping count peers by what is said of them beside their status.
+	Stuck, Flapping int
+	// OpenOrphans counts open and held ones.
+	OpenOrphans      int
+	OpenClaims       int
+	Conflicts        int
+	HeartbeatTimeout time.Duration
+	// MassStaleUntil is the end of the hold, zero when the group is not in mass staleness.
+	MassStaleUntil time.Time
+	Shared         bool
+}
+
+// Summary is the state of the whole at a glance; reading it costs nothing per peer.
+type Summary struct {
+	Now          time.Time
+	Groups       []GroupSummary
+	Peers        map[model.Status]int
+	TotalPeers   int
+	Due, Overdue int
+	Stuck        int
+	Flapping     int
+	OpenOrphans  int
+	OpenClaims   int
+	Leader       Leader
+	Parts        []model.PartHealth
+	// Replicas are those that are registered, this one too; none where there is only one by design.
+	Replicas []model.ReplicaView
+	// CrashDetectionSuspended: the bus is away, and peers that are heard over it do not turn stale.
+	CrashDetectionSuspended bool
+	// GraceUntil: peers that an interruption cut off do not turn stale before this.
+	GraceUntil time.Time
+}
+
+// Conflict is one subscription that more than one healthy peer reports for longer than a timeout.
+type Conflict struct {
+	Group        string
+	Subscription string
+	Peers        []string
+	Since        time.Time
+}
+
+// Leader says who leads.
+func (c *Coordinator) Leader() Leader {
 	e := c.opts.Elector
-	return service.Leader{
+	return Leader{
 		Identity: e.CurrentLeader(), IsLeader: e.IsLeader(), Epoch: max(c.term.epoch.Load(), e.Epoch()),
 		Replica: e.Identity(),
 	}
@@ -33,8 +94,8 @@ func (c *Coordinator) Handoff(ctx context.Context) (bool, error) {
 }
 
 // Health reports the store, and the parts that this replica depends on besides.
-func (c *Coordinator) Health() []service.PartHealth {
-	store := service.PartHealth{Name: "store", Kind: c.opts.StoreKind, Ready: true, Since: c.around.since}
+func (c *Coordinator) Health() []model.PartHealth {
+	store := model.PartHealth{Name: "store", Kind: c.opts.StoreKind, Ready: true, Since: c.around.since}
 	// A replica that follows does not use the store, so it would never learn that its trouble is over.
 	l := c.Leader()
 	if t := c.ledger.Trouble(); t != nil && (l.Identity == "" || l.Identity == l.Replica) {
@@ -42,7 +103,7 @@ func (c *Coordinator) Health() []service.PartHealth {
 	} else if c.Loading() {
 		store.Ready, store.Reason = false, "it is being loaded"
 	}
-	return append([]service.PartHealth{store}, c.opts.Parts()...)
+	return append([]model.PartHealth{store}, c.opts.Parts()...)
 }
 
 // ElectionCounts counts the elections by state.
@@ -57,17 +118,17 @@ func (c *Coordinator) ElectionCounts() map[model.ElectionState]int {
 }
 
 // Summary is the whole at a glance, from counts that are kept.
-func (c *Coordinator) Summary() service.Summary {
+func (c *Coordinator) Summary() Summary {
 	v := c.View()
 	return c.summary(v, slices.Collect(v.Peers.Groups()))
 }
 
 // Groups pages the groups of Summary.
-func (c *Coordinator) Groups(p service.Page) (service.List[service.GroupSummary], error) {
+func (c *Coordinator) Groups(p model.Page) (model.List[GroupSummary], error) {
 	v := c.View()
-	list := listing[string, service.GroupSummary]{
+	list := listing[string, GroupSummary]{
 		kind: "g", of: v.Peers.GroupList(),
-		show: func(group string) service.GroupSummary { return c.groupSummary(v, group) },
+		show: func(group string) GroupSummary { return c.groupSummary(v, group) },
 	}
 	return list.page(p)
 }
@@ -76,9 +137,9 @@ func (c *Coordinator) Groups(p service.Page) (service.List[service.GroupSummary]
 const troubledGroups = 20
 
 // Glance is Summary with a bounded number of groups.
-func (c *Coordinator) Glance(group string) service.Summary {
+func (c *Coordinator) Glance(group string) Summary {
 	v := c.View()
-	groups := slices.Concat(take(v.Peers.Groups(), service.MaxGroups+1), []string{group},
+	groups := slices.Concat(take(v.Peers.Groups(), MaxGroups+1), []string{group},
 		take(v.Conflicts.Groups(), troubledGroups), take(v.StaleGroups.Held(), troubledGroups))
 	groups = slices.DeleteFunc(groups, func(g string) bool { return g == "" || v.Peers.In(g) == 0 })
 	slices.Sort(groups)
@@ -94,9 +155,9 @@ func take(names iter.Seq[string], n int) (first []string) {
 	return first
 }
 
-func (c *Coordinator) summary(v *state.State, groups []string) service.Summary {
+func (c *Coordinator) summary(v *state.State, groups []string) Summary {
 	now, all := c.opts.Now(), c.groupSummary(v, "")
-	sum := service.Summary{
+	sum := Summary{
 		Now: now, GraceUntil: c.graceUntil(now), CrashDetectionSuspended: c.heard.busAway.Load(),
 		Leader: c.Leader(), Parts: c.Health(), Replicas: c.opts.Replicas(), Peers: all.Peers, TotalPeers: v.Peers.Len(),
 		Overdue: all.Overdue, Stuck: all.Stuck, Flapping: all.Flapping, OpenOrphans: all.OpenOrphans,
@@ -108,8 +169,8 @@ func (c *Coordinator) summary(v *state.State, groups []string) service.Summary {
 	return sum
 }
 
-func (c *Coordinator) groupSummary(v *state.State, group string) service.GroupSummary {
-	g := service.GroupSummary{
+func (c *Coordinator) groupSummary(v *state.State, group string) GroupSummary {
+	g := GroupSummary{
 		Group: group, Peers: map[model.Status]int{}, Overdue: v.Peers.Overdue(group),
 		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
 		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group), Due: v.Peers.Due(group),
@@ -127,14 +188,14 @@ func (c *Coordinator) groupSummary(v *state.State, group string) service.GroupSu
 }
 
 // LabelCounts compares the peers of a group, "" for all, by one label. Those without it come last.
-func (c *Coordinator) LabelCounts(group, label string, limit int) (counts []service.LabelCount, others int) {
+func (c *Coordinator) LabelCounts(group, label string, limit int) (counts []LabelCount, others int) {
 	v := c.View()
-	rest := service.LabelCount{Without: true, Peers: map[model.Status]int{}}
+	rest := LabelCount{Without: true, Peers: map[model.Status]int{}}
 	for p, class := range v.Peers.Classes(group, "", "") {
 		countClass(&rest, p, class.Len)
 	}
 	for value := range v.Peers.LabelValues(label) {
-		n := service.LabelCount{Value: value, Peers: map[model.Status]int{}}
+		n := LabelCount{Value: value, Peers: map[model.Status]int{}}
 		for p, class := range v.Peers.Classes(group, label, value) {
 			countClass(&n, p, class.Len)
 			countClass(&rest, p, -class.Len)
@@ -153,7 +214,7 @@ func (c *Coordinator) LabelCounts(group, label string, limit int) (counts []serv
 }
 
 // countClass adds n peers like p.
-func countClass(to *service.LabelCount, p *state.Peer, n int) {
+func countClass(to *LabelCount, p *state.Peer, n int) {
 	to.Total += n
 	to.Peers[shownStatus(p)] += n
 	if p.Overdue {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 // Listeners calls leader-change listeners in registration order, one edge after the other, on one goroutine that
@@ -23,12 +23,12 @@ type Listeners struct {
 
 type listener struct {
 	handle int
-	call   func(service.LeaderChange)
+	call   func(coordinator.LeaderChange)
 }
 
 // edge is one change and those who were registered when it happened.
 type edge struct {
-	change    service.LeaderChange
+	change    coordinator.LeaderChange
 	listeners []listener
 }
 
@@ -36,7 +36,7 @@ type edge struct {
 func New(logger *slog.Logger) *Listeners { return &Listeners{logger: logger} }
 
 // Add registers a listener for the edges from now on; the handle removes it.
-func (l *Listeners) Add(call func(service.LeaderChange)) int {
+func (l *Listeners) Add(call func(coordinator.LeaderChange)) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.lastHandle++
@@ -58,7 +58,7 @@ func (l *Listeners) isRegistered(handle int) bool {
 }
 
 // Notify queues an edge for all who are registered now; it never waits.
-func (l *Listeners) Notify(change service.LeaderChange) {
+func (l *Listeners) Notify(change coordinator.LeaderChange) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.registered) == 0 {
@@ -98,7 +98,7 @@ func (l *Listeners) next() (edge, bool) {
 	return e, true
 }
 
-func (l *Listeners) call(r listener, change service.LeaderChange) {
+func (l *Listeners) call(r listener, change coordinator.LeaderChange) {
 	defer func() {
 		if p := recover(); p != nil {
 			l.logger.Error("leader change listener panicked", "handle", r.handle, "panic", p,

@@ -9,7 +9,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -18,18 +19,18 @@ func TestEveryListenerHearsEveryEdgeInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := New(slog.New(slog.DiscardHandler))
 		var heard []string
-		hear := func(name string) func(service.LeaderChange) {
-			return func(c service.LeaderChange) {
+		hear := func(name string) func(coordinator.LeaderChange) {
+			return func(c coordinator.LeaderChange) {
 				heard = append(heard, fmt.Sprint(name, " ", c.Fence.Epoch, " ", c.Leading))
 			}
 		}
 		l.Add(hear("first"))
-		l.Add(func(service.LeaderChange) { panic("a listener's bug") })
+		l.Add(func(coordinator.LeaderChange) { panic("a listener's bug") })
 		removed := l.Add(hear("removed"))
 		l.Add(hear("last"))
 		l.Remove(removed)
-		l.Notify(service.LeaderChange{Leading: true, Fence: service.Fence{Epoch: 1}})
-		l.Notify(service.LeaderChange{Fence: service.Fence{Epoch: 1}})
+		l.Notify(coordinator.LeaderChange{Leading: true, Fence: model.Fence{Epoch: 1}})
+		l.Notify(coordinator.LeaderChange{Fence: model.Fence{Epoch: 1}})
 		synctest.Wait()
 		want := []string{"first 1 true", "last 1 true", "first 1 false", "last 1 false"}
 		if !slices.Equal(heard, want) {
@@ -43,9 +44,9 @@ func TestWhoeverNotifiesDoesNotWaitForAListener(t *testing.T) {
 		l := New(slog.New(slog.DiscardHandler))
 		release := make(chan struct{})
 		calls := 0
-		l.Add(func(service.LeaderChange) { <-release; calls++ })
+		l.Add(func(coordinator.LeaderChange) { <-release; calls++ })
 		for range 100 {
-			l.Notify(service.LeaderChange{})
+			l.Notify(coordinator.LeaderChange{})
 		}
 		synctest.Wait() // returns although the listener is stuck
 		close(release)
@@ -61,14 +62,14 @@ func TestAListenerHearsTheEdgesOfItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := New(slog.New(slog.DiscardHandler))
 		release := make(chan struct{})
-		l.Add(func(service.LeaderChange) { <-release })
+		l.Add(func(coordinator.LeaderChange) { <-release })
 		var early, late []uint64
-		handle := l.Add(func(c service.LeaderChange) { early = append(early, c.Fence.Epoch) })
-		l.Notify(service.LeaderChange{Fence: service.Fence{Epoch: 1}})
+		handle := l.Add(func(c coordinator.LeaderChange) { early = append(early, c.Fence.Epoch) })
+		l.Notify(coordinator.LeaderChange{Fence: model.Fence{Epoch: 1}})
 		synctest.Wait()
 		l.Remove(handle)
-		l.Add(func(c service.LeaderChange) { late = append(late, c.Fence.Epoch) })
-		l.Notify(service.LeaderChange{Fence: service.Fence{Epoch: 2}})
+		l.Add(func(c coordinator.LeaderChange) { late = append(late, c.Fence.Epoch) })
+		l.Notify(coordinator.LeaderChange{Fence: model.Fence{Epoch: 2}})
 		close(release)
 		synctest.Wait()
 		if len(early) > 0 || !slices.Equal(late, []uint64{2}) {

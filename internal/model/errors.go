@@ -104,3 +104,14 @@ func (f *FieldErrors) Err() error {
 
 // pointer escapes a key for a JSON pointer (RFC 6901).
 func pointer(key string) string { return "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key) }
+
+// Errors that every part knows.
+var (
+	// ErrUnavailable: a part that is needed cannot be asked now. Worth a retry.
+	ErrUnavailable = errors.New("unavailable")
+	// ErrNotLeading is an ErrUnavailable: this replica leads no more, and nothing was done. The one that
+	// does can be asked.
+	ErrNotLeading = fmt.Errorf("%w: this replica does not lead", ErrUnavailable)
+	// ErrGap: what came after a position is not kept any more; read what there is, then go on from there.
+	ErrGap = errors.New("the reader fell behind")
+)

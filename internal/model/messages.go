@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // DefaultGroup is the group of a message that names none.
 const DefaultGroup = "default"
@@ -170,3 +173,16 @@ const (
 	// OutcomeMerged: a notification that joined a live drain.
 	OutcomeMerged Outcome = "merged"
 )
+
+// Receiver takes what a bus delivers; the coordinator is one.
+type Receiver interface {
+	// ReceiveHeartbeat applies a heartbeat that a worker published.
+	ReceiveHeartbeat(ctx context.Context, hb Heartbeat) error
+	// ReceiveShutdown commits a shutdown notification; the message may be acknowledged only after nil.
+	ReceiveShutdown(ctx context.Context, n Shutdown) error
+	// ReceiveAssignment hears of an assignment that somebody published on the reserved topic.
+	ReceiveAssignment(ctx context.Context, a Assignment) error
+	// BusUp and BusDown tell that consuming (re)started or stopped.
+	BusUp()
+	BusDown(reason error)
+}

@@ -9,18 +9,18 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Word is what a replica says of itself.
 type Word struct {
 	Identity string `json:"identity"`
 	// Run names the process.
-	Run       string               `json:"run"`
-	URL       string               `json:"url,omitempty"`
-	Version   string               `json:"version,omitempty"`
-	StartedAt time.Time            `json:"started_at"`
-	Parts     []service.PartHealth `json:"parts"`
+	Run       string             `json:"run"`
+	URL       string             `json:"url,omitempty"`
+	Version   string             `json:"version,omitempty"`
+	StartedAt time.Time          `json:"started_at"`
+	Parts     []model.PartHealth `json:"parts"`
 	// SaidAt is by its own clock.
 	SaidAt time.Time `json:"said_at"`
 }
@@ -135,17 +135,17 @@ func (r *Registry) HasTwin() bool {
 }
 
 // Views are the replicas in the order of their names, the one that leads being this one.
-func (r *Registry) Views() []service.ReplicaView {
+func (r *Registry) Views() []model.ReplicaView {
 	self, now := r.self(), time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.forget(now)
-	views := []service.ReplicaView{view(&self, now)}
+	views := []model.ReplicaView{view(&self, now)}
 	views[0].Self, views[0].Leading = true, true
 	for _, other := range r.others {
 		views = append(views, view(&other.Word, other.at))
 	}
-	slices.SortFunc(views, func(a, b service.ReplicaView) int {
+	slices.SortFunc(views, func(a, b model.ReplicaView) int {
 		return cmp.Or(cmp.Compare(a.Identity, b.Identity), a.StartedAt.Compare(b.StartedAt))
 	})
 	return views
@@ -158,8 +158,8 @@ func (r *Registry) Count() int {
 	return max(len(r.others)+1, r.answered.Replicas)
 }
 
-func view(w *Word, seen time.Time) service.ReplicaView {
-	return service.ReplicaView{
+func view(w *Word, seen time.Time) model.ReplicaView {
+	return model.ReplicaView{
 		Identity: w.Identity, URL: w.URL, Version: w.Version, StartedAt: w.StartedAt, SeenAt: seen, Parts: w.Parts,
 	}
 }

@@ -8,14 +8,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func word(identity, run string) func() Word {
 	return func() Word { return Word{Identity: identity, Run: run, URL: "http://" + run, SaidAt: time.Now()} }
 }
 
-func names(views []service.ReplicaView) (list []string) {
+func names(views []model.ReplicaView) (list []string) {
 	for _, v := range views {
 		list = append(list, v.Identity)
 	}

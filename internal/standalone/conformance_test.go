@@ -9,20 +9,21 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestElectorConformance(t *testing.T) {
 	conformance.Elector(t, func(*testing.T) conformance.ElectorBackend {
 		var last atomic.Uint64
 		return conformance.ElectorBackend{
-			New: func(_ *testing.T, identity string, epoch service.EpochSource) service.Elector {
+			New: func(_ *testing.T, identity string, epoch coordinator.EpochSource) coordinator.Elector {
 				if epoch == nil {
-					epoch = func(context.Context, string, service.Fence) (uint64, error) { return last.Add(1), nil }
+					epoch = func(context.Context, string, model.Fence) (uint64, error) { return last.Add(1), nil }
 				}
 				return NewElector(identity, epoch, slog.New(slog.DiscardHandler))
 			},
-			ForceLose: func(t *testing.T, e service.Elector) { require.NoError(t, e.Release(t.Context())) },
+			ForceLose: func(t *testing.T, e coordinator.Elector) { require.NoError(t, e.Release(t.Context())) },
 			Alone:     true,
 		}
 	})

@@ -10,8 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/listeners"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const (
@@ -21,28 +22,28 @@ const (
 	retryMin, retryMax = 100 * time.Millisecond, 5 * time.Second
 )
 
-// Elector implements service.Elector.
+// Elector implements coordinator.Elector.
 type Elector struct {
 	identity  string
-	takeEpoch service.EpochSource
+	takeEpoch coordinator.EpochSource
 	log       *slog.Logger
 	listeners *listeners.Listeners
-	health    atomic.Pointer[service.PartHealth]
+	health    atomic.Pointer[model.PartHealth]
 
 	// attempt lets one attempt after the other be made; a channel, so that waiting for it ends with the context.
 	attempt chan struct{}
 	// changing keeps the edges of terms in their order. term is nil between terms, epoch is the newest one's.
 	changing sync.Mutex
-	term     atomic.Pointer[service.Fence]
+	term     atomic.Pointer[model.Fence]
 	epoch    atomic.Uint64
 	// released wakes Run.
 	released chan struct{}
 }
 
-var _ service.Elector = (*Elector)(nil)
+var _ coordinator.Elector = (*Elector)(nil)
 
 // NewElector returns an elector that does not lead yet.
-func NewElector(identity string, epoch service.EpochSource, log *slog.Logger) *Elector {
+func NewElector(identity string, epoch coordinator.EpochSource, log *slog.Logger) *Elector {
 	log = log.With("component", "elector")
 	e := &Elector{
 		identity: identity, takeEpoch: epoch, log: log, listeners: listeners.New(log), attempt: make(chan struct{}, 1),
@@ -52,13 +53,13 @@ func NewElector(identity string, epoch service.EpochSource, log *slog.Logger) *E
 	return e
 }
 
-// Identity implements service.Elector.
+// Identity implements coordinator.Elector.
 func (e *Elector) Identity() string { return e.identity }
 
-// IsLeader implements service.Elector.
+// IsLeader implements coordinator.Elector.
 func (e *Elector) IsLeader() bool { return e.term.Load() != nil }
 
-// CurrentLeader implements service.Elector.
+// CurrentLeader implements coordinator.Elector.
 func (e *Elector) CurrentLeader() string {
 	if e.IsLeader() {
 		return e.identity
@@ -66,22 +67,22 @@ func (e *Elector) CurrentLeader() string {
 	return ""
 }
 
-// Epoch implements service.Elector.
+// Epoch implements coordinator.Elector.
 func (e *Elector) Epoch() uint64 { return e.epoch.Load() }
 
-// Fence implements service.Elector.
-func (e *Elector) Fence() (service.Fence, bool) {
+// Fence implements coordinator.Elector.
+func (e *Elector) Fence() (model.Fence, bool) {
 	if term := e.term.Load(); term != nil {
 		return *term, true
 	}
-	return service.Fence{}, false
+	return model.Fence{}, false
 }
 
-// TryAcquire implements service.Elector.
+// TryAcquire implements coordinator.Elector.
 func (e *Elector) TryAcquire(ctx context.Context, timeout time.Duration) (bool, error) {
 	timeout = cmp.Or(timeout, acquireTimeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout,
-		fmt.Errorf("no answer within %v: %w", timeout, service.ErrUnavailable))
+		fmt.Errorf("no answer within %v: %w", timeout, model.ErrUnavailable))
 	defer cancel()
 	select {
 	case e.attempt <- struct{}{}:
@@ -94,7 +95,7 @@ func (e *Elector) TryAcquire(ctx context.Context, timeout time.Duration) (bool, 
 	case e.IsLeader():
 		return true, nil
 	}
-	term := service.Fence{Session: e.identity + "/" + rand.Text()}
+	term := model.Fence{Session: e.identity + "/" + rand.Text()}
 	epoch, err := e.takeEpoch(ctx, e.identity, term)
 	e.setHealth(err)
 	if err != nil {
@@ -105,16 +106,16 @@ func (e *Elector) TryAcquire(ctx context.Context, timeout time.Duration) (bool, 
 	return true, nil
 }
 
-func (e *Elector) begin(term service.Fence) {
+func (e *Elector) begin(term model.Fence) {
 	e.changing.Lock()
 	defer e.changing.Unlock()
 	e.epoch.Store(term.Epoch)
 	e.term.Store(&term)
 	e.log.Info("leadership gained", "identity", e.identity, "epoch", term.Epoch)
-	e.listeners.Notify(service.LeaderChange{Leading: true, Fence: term})
+	e.listeners.Notify(coordinator.LeaderChange{Leading: true, Fence: term})
 }
 
-// Release implements service.Elector. While Run runs, the next term begins at once.
+// Release implements coordinator.Elector. While Run runs, the next term begins at once.
 func (e *Elector) Release(context.Context) error {
 	e.changing.Lock()
 	defer e.changing.Unlock()
@@ -123,7 +124,7 @@ func (e *Elector) Release(context.Context) error {
 		return nil
 	}
 	e.log.Info("leadership lost", "identity", e.identity, "epoch", term.Epoch)
-	e.listeners.Notify(service.LeaderChange{Fence: *term})
+	e.listeners.Notify(coordinator.LeaderChange{Fence: *term})
 	select {
 	case e.released <- struct{}{}:
 	default:
@@ -131,20 +132,21 @@ func (e *Elector) Release(context.Context) error {
 	return nil
 }
 
-// Renew implements service.Elector; there is no lease to renew.
+// Renew implements coordinator.Elector; there is no lease to renew.
 func (e *Elector) Renew(context.Context) (bool, error) { return e.IsLeader(), nil }
 
-// OnLeaderChange implements service.Elector.
-func (e *Elector) OnLeaderChange(listener func(service.LeaderChange)) int {
+// OnLeaderChange implements coordinator.Elector.
+func (e *Elector) OnLeaderChange(listener func(coordinator.LeaderChange)) int {
 	return e.listeners.Add(listener)
 }
 
-// RemoveLeaderChangeCallback implements service.Elector. The listener is not called any more when it returns, save for
+// RemoveLeaderChangeCallback implements coordinator.Elector. The listener is not called any more when it returns, save
+// for
 // a call that had begun.
 func (e *Elector) RemoveLeaderChangeCallback(handle int) { e.listeners.Remove(handle) }
 
-// Health implements service.Elector.
-func (e *Elector) Health() service.PartHealth { return *e.health.Load() }
+// Health implements coordinator.Elector.
+func (e *Elector) Health() model.PartHealth { return *e.health.Load() }
 
 func (e *Elector) setHealth(err error) {
 	reason := ""
@@ -154,12 +156,12 @@ func (e *Elector) setHealth(err error) {
 	if was := e.health.Load(); was != nil && was.Reason == reason {
 		return
 	}
-	e.health.Store(&service.PartHealth{
+	e.health.Store(&model.PartHealth{
 		Name: "elector", Kind: "in-memory", Ready: err == nil, Reason: reason, Since: time.Now(),
 	})
 }
 
-// Run implements service.Elector: one term after the other.
+// Run implements coordinator.Elector: one term after the other.
 func (e *Elector) Run(ctx context.Context) error {
 	defer func() { _ = e.Release(ctx) }()
 	retry := retryMin

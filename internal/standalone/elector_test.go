@@ -10,12 +10,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestAcquiringIsBoundedByItsTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := NewElector("a", func(ctx context.Context, _ string, _ service.Fence) (uint64, error) {
+		e := NewElector("a", func(ctx context.Context, _ string, _ model.Fence) (uint64, error) {
 			<-ctx.Done()
 			return 0, context.Cause(ctx)
 		}, slog.New(slog.DiscardHandler))
@@ -23,7 +23,7 @@ func TestAcquiringIsBoundedByItsTimeout(t *testing.T) {
 			begin := time.Now()
 			leads, err := e.TryAcquire(t.Context(), timeout)
 			assert.False(t, leads)
-			require.ErrorIs(t, err, service.ErrUnavailable)
+			require.ErrorIs(t, err, model.ErrUnavailable)
 			assert.Equal(t, want, time.Since(begin))
 			assert.False(t, e.Health().Ready)
 		}
@@ -33,7 +33,7 @@ func TestAcquiringIsBoundedByItsTimeout(t *testing.T) {
 func TestATermThatIsReleasedIsFollowedByTheNextAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		epoch := uint64(0)
-		e := NewElector("a", func(context.Context, string, service.Fence) (uint64, error) {
+		e := NewElector("a", func(context.Context, string, model.Fence) (uint64, error) {
 			epoch++
 			return epoch, nil
 		}, slog.New(slog.DiscardHandler))
@@ -56,9 +56,9 @@ func TestAnEpochIsAskedForLessAndLessOftenWhileItFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var at []time.Duration
 		begin := time.Now()
-		e := NewElector("a", func(context.Context, string, service.Fence) (uint64, error) {
+		e := NewElector("a", func(context.Context, string, model.Fence) (uint64, error) {
 			at = append(at, time.Since(begin))
-			return 0, service.ErrUnavailable
+			return 0, model.ErrUnavailable
 		}, slog.New(slog.DiscardHandler))
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() { _ = e.Run(ctx) }()

@@ -72,7 +72,8 @@ func TestAStreamIsPassedOnAsItComesAndEndsWithTheReplica(t *testing.T) {
 	defer behind.Close()
 	s := New(Options{
 		Repeatable: repeatable,
-		Leader:     func() Leader { return Leader{URL: behind.URL, Secret: secret} }, Logger: slog.New(slog.DiscardHandler),
+		Leader:     func() Leader { return Leader{URL: behind.URL, Secret: secret} },
+		Logger:     slog.New(slog.DiscardHandler),
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)

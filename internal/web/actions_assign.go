@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -38,7 +38,7 @@ func (s *site) askAssign(_ *http.Request, f *form) (*question, error) {
 		Facts: s.orphanFacts(&o), Consequences: assignConsequences(&o), Fields: []views.Field{targetField(peers)},
 	}
 	if a := o.Assignment; a != nil {
-		q.page.Warning = say(named(a.TargetInstanceID), words(" was already asked to take it. Both peers may start."))
+		q.page.Warning = say(named(a.Target), words(" was already asked to take it. Both peers may start."))
 	}
 	if len(others) > 0 {
 		q.page.Fields = append(q.page.Fields, views.Field{
@@ -67,7 +67,7 @@ func (s *site) askAssign(_ *http.Request, f *form) (*question, error) {
 	return q, nil
 }
 
-func assignConsequences(o *service.Orphan) []views.Sentence {
+func assignConsequences(o *coordinator.Orphan) []views.Sentence {
 	list := []views.Sentence{
 		say(words("The peer is told in the answer to its next heartbeat, for ten minutes or until it takes the work. It is advice: the peer decides.")),
 		say(words("The orphan resolves when a healthy peer reports the subscription.")),
@@ -83,10 +83,10 @@ func assignConsequences(o *service.Orphan) []views.Sentence {
 }
 
 // candidates are a group's healthy peers, those least loaded first; those that are stuck or asked to drain come last.
-func (s *site) candidates(group string) ([]service.Peer, error) {
-	var all []service.Peer
-	q := service.PeerQuery{
-		Group: group, Status: []model.Status{model.StatusHealthy}, Page: service.Page{Limit: listLimit},
+func (s *site) candidates(group string) ([]coordinator.Peer, error) {
+	var all []coordinator.Peer
+	q := coordinator.PeerQuery{
+		Group: group, Status: []model.Status{model.StatusHealthy}, Page: model.Page{Limit: listLimit},
 	}
 	for len(all) < candidatesRead {
 		list, err := s.Service.Peers(q)
@@ -98,7 +98,7 @@ func (s *site) candidates(group string) ([]service.Peer, error) {
 			break
 		}
 	}
-	slices.SortStableFunc(all, func(a, b service.Peer) int {
+	slices.SortStableFunc(all, func(a, b coordinator.Peer) int {
 		return cmp.Or(
 			cmp.Compare(reservations(&a), reservations(&b)), cmp.Compare(a.Assigned, b.Assigned),
 			cmp.Compare(loadFactor(&a), loadFactor(&b)),
@@ -107,19 +107,19 @@ func (s *site) candidates(group string) ([]service.Peer, error) {
 	return all[:min(len(all), candidatesOffered)], nil
 }
 
-func loadFactor(p *service.Peer) float64 {
+func loadFactor(p *coordinator.Peer) float64 {
 	if p.LastHeartbeat == nil {
 		return 0
 	}
 	return p.LastHeartbeat.LoadFactor
 }
 
-func peerLoad(p *service.Peer) string {
+func peerLoad(p *coordinator.Peer) string {
 	return "load " + load(loadFactor(p)).Text + ", " + counted(len(p.Subscriptions), "subscription", "subscriptions")
 }
 
 // reservations count what speaks against giving work to a peer.
-func reservations(p *service.Peer) int {
+func reservations(p *coordinator.Peer) int {
 	n := len(p.Directives)
 	if p.Stuck {
 		n++
@@ -128,14 +128,14 @@ func reservations(p *service.Peer) int {
 }
 
 // leastLoaded is a suggestion, never a choice; who is stuck or asked to leave is not suggested.
-func leastLoaded(peers []service.Peer) *service.Peer {
+func leastLoaded(peers []coordinator.Peer) *coordinator.Peer {
 	if len(peers) == 0 || reservations(&peers[0]) > 0 {
 		return nil
 	}
 	return &peers[0]
 }
 
-func targetField(peers []service.Peer) views.Field {
+func targetField(peers []coordinator.Peer) views.Field {
 	field := views.Field{
 		Name: paramTarget, Kind: views.FieldSelect, Label: "Peer", Required: true,
 		Choices: []views.Choice{{Label: "Choose a peer"}},
@@ -157,7 +157,7 @@ func targetField(peers []service.Peer) views.Field {
 }
 
 // leftBesides are the other subscriptions that the orphan's peer left and nobody claims or was assigned.
-func (s *site) leftBesides(o *service.Orphan) []string {
+func (s *site) leftBesides(o *coordinator.Orphan) []string {
 	var names []string
 	left := s.Service.PeerOrphans(model.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)
 	for i := range left.Items {
@@ -170,7 +170,7 @@ func (s *site) leftBesides(o *service.Orphan) []string {
 }
 
 // assign makes the assignment, unless the same one is open. One at a time, so that a form that is sent twice makes one.
-func (s *site) assign(ctx context.Context, o *service.Orphan, target string, subs []string) (outcome, error) {
+func (s *site) assign(ctx context.Context, o *coordinator.Orphan, target string, subs []string) (outcome, error) {
 	p, err := s.Service.Peer(model.PeerKey{Group: o.Group, InstanceID: target})
 	switch {
 	case target == "":
@@ -188,8 +188,8 @@ func (s *site) assign(ctx context.Context, o *service.Orphan, target string, sub
 	}
 	s.assigning.Lock()
 	defer s.assigning.Unlock()
-	list, err := s.Service.Assignments(service.AssignmentQuery{
-		Group: o.Group, TargetInstanceID: target, Page: service.Page{Limit: listLimit},
+	list, err := s.Service.Assignments(coordinator.AssignmentQuery{
+		Group: o.Group, TargetInstanceID: target, Page: model.Page{Limit: listLimit},
 		State: []model.AssignmentState{model.AssignmentPending, model.AssignmentDelivered},
 	})
 	if err != nil {

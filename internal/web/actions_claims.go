@@ -5,12 +5,12 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-func (s *site) releaseLink(v view, c *service.Claim) []views.ActionLink {
+func (s *site) releaseLink(v view, c *coordinator.Claim) []views.ActionLink {
 	return s.link("Release", "release", v, one(paramClaim, c.ID), true)
 }
 

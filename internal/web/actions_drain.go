@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -69,7 +69,7 @@ func (s *site) emptiedGroups(c *chosenPeers) (warning views.Sentence) {
 	return warning
 }
 
-func drainState(p *service.Peer) []string {
+func drainState(p *coordinator.Peer) []string {
 	state := []string{strconv.FormatBool(p.Shutdown != nil)}
 	for i := range p.Directives {
 		state = append(state, p.Directives[i].RequestedAt.String())
@@ -78,7 +78,7 @@ func drainState(p *service.Peer) []string {
 }
 
 // drainObstacle says why one peer cannot, or need not, be asked.
-func drainObstacle(now time.Time, p *service.Peer) (already *views.Result, blocked string) {
+func drainObstacle(now time.Time, p *coordinator.Peer) (already *views.Result, blocked string) {
 	switch {
 	case p.Shutdown != nil && p.Status == model.StatusDraining:
 		return alreadySo(short(p.InstanceID)+" is draining",

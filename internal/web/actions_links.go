@@ -3,9 +3,10 @@ package web
 import (
 	"net/url"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // What leads to actions from the pages of what they are about. All of it is empty on a dashboard that can only be read.
@@ -13,7 +14,7 @@ import (
 func one(name, value string) url.Values { return url.Values{name: {value}} }
 
 // peerActions are what can be done to a peer as it is.
-func (s *site) peerActions(v view, p *service.Peer) []views.ActionLink {
+func (s *site) peerActions(v view, p *coordinator.Peer) []views.ActionLink {
 	who := func() url.Values { return one(paramPeer, peerValue(p.Group, p.InstanceID)) }
 	var list []views.ActionLink
 	switch {
@@ -31,7 +32,7 @@ func (s *site) peerActions(v view, p *service.Peer) []views.ActionLink {
 }
 
 // orphanActions are what can be done to an unresolved orphan, and its name in a bulk action.
-func (s *site) orphanActions(v view, o *service.Orphan) (pick string, list []views.ActionLink) {
+func (s *site) orphanActions(v view, o *coordinator.Orphan) (pick string, list []views.ActionLink) {
 	if !s.mayAct(v) {
 		return "", nil
 	}
@@ -42,7 +43,7 @@ func (s *site) orphanActions(v view, o *service.Orphan) (pick string, list []vie
 	return o.ID, append(list, s.link("Dismiss", "dismiss", v, one(paramOrphan, o.ID), true)...)
 }
 
-func (s *site) webhookActions(v view, w *service.Webhook) []views.ActionLink {
+func (s *site) webhookActions(v view, w *webhook.Webhook) []views.ActionLink {
 	which := func() url.Values { return one(paramWebhook, w.ID) }
 	list := s.link("Send a test", "test", v, which(), false)
 	list = append(list, s.link("Rotate the secret", "rotate-secret", v, which(), false)...)

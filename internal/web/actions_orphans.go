@@ -5,14 +5,14 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
 // chosenOrphans are the orphans that an action is about.
 type chosenOrphans struct {
-	list []service.Orphan
+	list []coordinator.Orphan
 	// over counts those ticked that are resolved already, or gone.
 	over int
 	one  bool
@@ -50,7 +50,7 @@ func (s *site) allOrphans(f *form) (chosenOrphans, error) {
 		return chosenOrphans{}, err
 	}
 	q := v.orphanQuery()
-	q.Page = service.Page{Limit: listLimit}
+	q.Page = model.Page{Limit: listLimit}
 	if v.state == "all" || v.state == string(model.OrphanResolved) {
 		q.State = unresolved()
 	}
@@ -67,7 +67,7 @@ func (s *site) allOrphans(f *form) (chosenOrphans, error) {
 	return chosenOrphans{list: list.Items}, err
 }
 
-func (c *chosenOrphans) single() *service.Orphan {
+func (c *chosenOrphans) single() *coordinator.Orphan {
 	if c.one && len(c.list) == 1 {
 		return &c.list[0]
 	}
@@ -85,7 +85,7 @@ func (c *chosenOrphans) seen() string {
 	return digest(ids...)
 }
 
-func claimOf(o *service.Orphan) string {
+func claimOf(o *coordinator.Orphan) string {
 	if o.Claim == nil {
 		return ""
 	}
@@ -114,7 +114,7 @@ func (s *site) fillOrphans(m *views.Confirm, f *form, c *chosenOrphans) {
 	}
 }
 
-func (s *site) orphanFacts(o *service.Orphan) []views.Fact {
+func (s *site) orphanFacts(o *coordinator.Orphan) []views.Fact {
 	now := s.Now()
 	list := []views.Fact{
 		{Name: "Left by", Text: o.InstanceID},

@@ -8,14 +8,14 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
 // chosenPeers are the peers that an action is about: one, those ticked, or all that match a filter.
 type chosenPeers struct {
-	list []service.Peer
+	list []coordinator.Peer
 	// gone counts those ticked that are not there any more.
 	gone int
 	// one: it was asked for from the peer's own page or row.
@@ -56,7 +56,7 @@ func (s *site) allPeers(f *form) (chosenPeers, error) {
 		return chosenPeers{}, err
 	}
 	q := v.peerQuery()
-	q.Order, q.OrderLabel, q.Page = "", "", service.Page{Limit: listLimit}
+	q.Order, q.OrderLabel, q.Page = "", "", model.Page{Limit: listLimit}
 	list, err := s.Service.Peers(q)
 	if err == nil && (list.Total > maxBulk || list.NextCursor != "") {
 		err = tooMany(list.Total, "peers")
@@ -71,7 +71,7 @@ func (s *site) allPeers(f *form) (chosenPeers, error) {
 }
 
 // single is the one peer that an action is about.
-func (c *chosenPeers) single() *service.Peer {
+func (c *chosenPeers) single() *coordinator.Peer {
 	if c.one && len(c.list) == 1 {
 		return &c.list[0]
 	}
@@ -79,7 +79,7 @@ func (c *chosenPeers) single() *service.Peer {
 }
 
 // seen names who is acted upon; of a single peer also what state a person decides by.
-func (c *chosenPeers) seen(state func(p *service.Peer) []string) string {
+func (c *chosenPeers) seen(state func(p *coordinator.Peer) []string) string {
 	if p := c.single(); p != nil {
 		return digest(append(state(p), p.Group, p.InstanceID, p.Incarnation)...)
 	}
@@ -116,7 +116,7 @@ func (s *site) fill(m *views.Confirm, f *form, c *chosenPeers) {
 // namedInList is how many of the objects of a bulk action are named.
 const namedInList = 20
 
-func peerFacts(now time.Time, p *service.Peer) []views.Fact {
+func peerFacts(now time.Time, p *coordinator.Peer) []views.Fact {
 	list := []views.Fact{{Name: "Status", Text: peerStatus(p).Label}}
 	if !p.LastSeen.IsZero() {
 		list = append(list, views.Fact{
@@ -141,7 +141,7 @@ func (c *chosenPeers) typed() int {
 }
 
 // onePeer is for actions that have no bulk form.
-func (s *site) onePeer(f *form) (*service.Peer, error) {
+func (s *site) onePeer(f *form) (*coordinator.Peer, error) {
 	keys, err := f.peers()
 	if err != nil {
 		return nil, err
@@ -170,7 +170,7 @@ func (s *site) askForget(r *http.Request, f *form) (*question, error) {
 		return &question{already: alreadySo("Forgotten already", "")}, nil
 	}
 	q := &question{
-		seen: c.seen(func(p *service.Peer) []string {
+		seen: c.seen(func(p *coordinator.Peer) []string {
 			return []string{string(p.Status), strconv.Itoa(p.OpenOrphans)}
 		}),
 		typed: c.typed(),

@@ -11,8 +11,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 func TestEveryActionIsAskedThenDoneThenTold(t *testing.T) {
@@ -202,7 +203,7 @@ func TestWhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
 		},
 		"somebody claims it": {
 			rollout, "/actions/dismiss?orphan=o5",
-			func(s *stage) { s.orphans[4].Claim = &service.Claim{ID: "c9", InstanceID: "x"} },
+			func(s *stage) { s.orphans[4].Claim = &coordinator.Claim{ID: "c9", InstanceID: "x"} },
 		},
 		"another orphan": {
 			rollout, "/actions/dismiss?all=1", func(s *stage) { s.orphans = append(s.orphans, crowded().orphans[0]) },
@@ -213,7 +214,7 @@ func TestWhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
 		},
 		"the delivery arrived": {
 			hooked, "/actions/retry?delivery=msg_4",
-			func(s *stage) { s.hooks.deliveries[3].Status = service.DeliveryDelivered },
+			func(s *stage) { s.hooks.deliveries[3].Status = webhook.DeliveryDelivered },
 		},
 		"the webhook was touched": {
 			hooked, "/actions/enable?webhook=wh_3", func(s *stage) { s.hooks.endpoints[2].DisabledAt = now },
@@ -242,7 +243,7 @@ func TestWhatFailsIsToldInPlainWords(t *testing.T) {
 		status int
 		text   string
 	}{
-		"store away": {service.ErrUnavailable, 503, "The store that must keep it is away"},
+		"store away": {model.ErrUnavailable, 503, "The store that must keep it is away"},
 		"too late":   {model.ErrPeerTerminated, 409, "Its drain is over"},
 		"gone":       {model.ErrNotFound, 404, "It is gone"},
 		"a secret":   {assert.AnError, 500, "The service failed; its log says why."},
@@ -267,7 +268,7 @@ func TestWhatFailsIsToldInPlainWords(t *testing.T) {
 	})
 	t.Run("some of many", func(t *testing.T) {
 		s := crowded()
-		s.deeds.fail("forget orders-worker-03", service.ErrUnavailable)
+		s.deeds.fail("forget orders-worker-03", model.ErrUnavailable)
 		s.deeds.fail("forget orders-worker-04", model.ErrNotFound)
 		h := site1(t, s)
 		said := resultOf(t, h, do(t, h, "/actions/forget?all=1", "typed", "25"))
@@ -275,7 +276,7 @@ func TestWhatFailsIsToldInPlainWords(t *testing.T) {
 	})
 	t.Run("all of many", func(t *testing.T) {
 		s := crowded()
-		s.deeds.fail("forget", service.ErrUnavailable)
+		s.deeds.fail("forget", model.ErrUnavailable)
 		w := do(t, site1(t, s), "/actions/forget?all=1", "typed", "25")
 		assert.Equal(t, http.StatusServiceUnavailable, w.Code)
 		assert.Equal(t, "5", w.Header().Get("Retry-After"))
@@ -326,11 +327,11 @@ func TestAnswersToActionsAreAsTheirGoldens(t *testing.T) {
 		"reason", `"><i>why`)
 	form.Set("seen", "something else")
 	goldenOf(t, "act-changed", post(t, h, action, form).Body.Bytes())
-	s.deeds.fail("drain", service.ErrUnavailable)
+	s.deeds.fail("drain", model.ErrUnavailable)
 	goldenOf(t, "act-failed", do(t, h, "/actions/drain?peer=orders%2Forders-worker-85c6d-kf8ww").Body.Bytes())
 	goldenOf(t, "act-miscounted", do(t, site1(t, crowded()), "/actions/dismiss?all=1", "typed", "7").Body.Bytes())
 	c := crowded()
-	c.deeds.fail("dismiss orp_05 ", service.ErrUnavailable)
+	c.deeds.fail("dismiss orp_05 ", model.ErrUnavailable)
 	h = site1(t, c)
 	w := do(t, h, "/actions/dismiss?all=1&back=%2Forphans", "typed", "24")
 	goldenOf(t, "act-result", get(t, h, "/orphans", "Cookie",

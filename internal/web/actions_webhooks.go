@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-func (s *site) chosenWebhook(r *http.Request, f *form) (service.Webhook, error) {
+func (s *site) chosenWebhook(r *http.Request, f *form) (webhook.Webhook, error) {
 	w, err := s.Webhooks.Get(r.Context(), f.values.Get(paramWebhook))
 	return w, missing(err, "No such webhook", "It was deleted meanwhile, or never registered.")
 }
 
-func webhookFacts(w *service.Webhook) []views.Fact {
+func webhookFacts(w *webhook.Webhook) []views.Fact {
 	list := []views.Fact{
 		{Name: "State", Text: endpointStatus(w).Label}, {Name: "Pending", Text: grouped(w.Counts.Pending)},
 	}
@@ -75,7 +75,7 @@ func (s *site) askRotate(r *http.Request, f *form) (*question, error) {
 				Fields: []model.FieldError{{Pointer: "/overlap", Detail: "must be chosen"}},
 			}
 		}
-		rotated, err := s.Webhooks.RotateSecret(ctx, w.ID, service.RotateSecret{Overlap: &overlap})
+		rotated, err := s.Webhooks.RotateSecret(ctx, w.ID, webhook.RotateSecret{Overlap: &overlap})
 		if err != nil {
 			return outcome{}, err
 		}
@@ -88,7 +88,7 @@ func (s *site) askRotate(r *http.Request, f *form) (*question, error) {
 	return q, nil
 }
 
-func (s *site) untilOld(w *service.Webhook) *views.Instant {
+func (s *site) untilOld(w *webhook.Webhook) *views.Instant {
 	if w.OldSecretExpiresAt.IsZero() {
 		return nil
 	}
@@ -150,7 +150,7 @@ func (s *site) askDisable(r *http.Request, f *form) (*question, error) {
 }
 
 func (s *site) switchWebhook(ctx context.Context, id string, on bool) (outcome, error) {
-	_, err := s.Webhooks.Patch(ctx, id, service.WebhookPatch{Enabled: &on})
+	_, err := s.Webhooks.Patch(ctx, id, webhook.WebhookPatch{Enabled: &on})
 	title := "The webhook is disabled"
 	if on {
 		title = "The webhook is enabled"
@@ -182,7 +182,7 @@ func (s *site) askRetry(r *http.Request, f *form) (*question, error) {
 		},
 	}
 	if !w.Enabled && !d.Test {
-		_, q.page.Blocked = inWords(service.ErrWebhookDisabled)
+		_, q.page.Blocked = inWords(webhook.ErrWebhookDisabled)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := s.Webhooks.Retry(ctx, d.ID)

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // refusal is an action that cannot be asked for, in words for its page.
@@ -47,12 +47,12 @@ func inWords(err error) (status int, text string) {
 		return http.StatusConflict, capital(err.Error()) + ". Nothing was assigned. Go back, and make another plan."
 	case errors.Is(err, model.ErrEnded):
 		return http.StatusConflict, "It has ended already. Nothing is left to do."
-	case errors.Is(err, service.ErrWebhookDisabled):
+	case errors.Is(err, webhook.ErrWebhookDisabled):
 		return http.StatusConflict, "The webhook is disabled. Enable it first; what waits is delivered then."
 	case errors.Is(err, model.ErrLimit):
 		return http.StatusTooManyRequests,
 			"A limit of the service is reached. Wait until something has been worked off, then try again."
-	case errors.Is(err, service.ErrUnavailable), errors.Is(err, service.ErrGap):
+	case errors.Is(err, model.ErrUnavailable), errors.Is(err, model.ErrGap):
 		return http.StatusServiceUnavailable,
 			"The store that must keep it is away, so it may or may not have been written. Try again in a moment; doing it twice does no harm."
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), errors.Is(err, errTooSlow):

@@ -7,8 +7,9 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -41,7 +42,9 @@ func (s *site) assignments(r *http.Request, v view) (templ.Component, error) {
 	}
 }
 
-func (s *site) assignmentsPage(r *http.Request, v view, sum service.Summary, title string) (templ.Component, error) {
+func (s *site) assignmentsPage(
+	r *http.Request, v view, sum coordinator.Summary, title string,
+) (templ.Component, error) {
 	p := views.Takeovers{
 		Page: s.page(r, v, sum, title), Glance: s.alerts(v, sum, title),
 	}
@@ -57,7 +60,7 @@ func (s *site) assignmentsPage(r *http.Request, v view, sum service.Summary, tit
 	return views.TakeoversPage(p), err
 }
 
-func (s *site) takeoverEvents(v view, sum service.Summary) (views.EventList, error) {
+func (s *site) takeoverEvents(v view, sum coordinator.Summary) (views.EventList, error) {
 	return s.events(v, sum, eventsOf{
 		types: []string{
 			"assignment.*", string(model.EventOrphanClaimed), string(model.EventOrphanResolved),
@@ -65,8 +68,8 @@ func (s *site) takeoverEvents(v view, sum service.Summary) (views.EventList, err
 	})
 }
 
-func (s *site) assignmentTable(v view, sum service.Summary) (views.AssignmentTable, error) {
-	q := service.AssignmentQuery{Page: service.Page{Limit: takeoversPerPage, Cursor: v.cursor}, Group: v.group}
+func (s *site) assignmentTable(v view, sum coordinator.Summary) (views.AssignmentTable, error) {
+	q := coordinator.AssignmentQuery{Page: model.Page{Limit: takeoversPerPage, Cursor: v.cursor}, Group: v.group}
 	if !v.showAll {
 		q.State = []model.AssignmentState{model.AssignmentPending, model.AssignmentDelivered}
 	}
@@ -106,18 +109,18 @@ func toggleLabel(v view) string {
 	return "with ended"
 }
 
-func (s *site) assignmentRow(v view, now time.Time, a *service.Assignment) views.AssignmentRow {
+func (s *site) assignmentRow(v view, now time.Time, a *state.Assignment) views.AssignmentRow {
 	row := views.AssignmentRow{
 		ID: elementID("a", a.ID), Group: a.Group,
-		Target: views.Link{Label: a.TargetInstanceID, Href: s.peerURL(v, a.Group, a.TargetInstanceID)},
+		Target: views.Link{Label: a.Target, Href: s.peerURL(v, a.Group, a.Target)},
 		Status: assignmentStatus(a.State), Assigned: ageOf(now, a.AssignedAt),
 		Subs: a.Subscriptions[:min(ownersNamed, len(a.Subscriptions))],
 	}
 	if more := len(a.Subscriptions) - len(row.Subs); more > 0 {
 		row.SubsMore = "+" + strconv.Itoa(more)
 	}
-	if row.Planned = a.SourceInstanceID == model.PlanSource; a.SourceInstanceID != "" && !row.Planned {
-		row.Source = &views.Link{Label: a.SourceInstanceID, Href: s.peerURL(v, a.Group, a.SourceInstanceID)}
+	if row.Planned = a.Source == model.PlanSource; a.Source != "" && !row.Planned {
+		row.Source = &views.Link{Label: a.Source, Href: s.peerURL(v, a.Group, a.Source)}
 	}
 	if a.Priority != 0 {
 		row.Priority = "priority " + strconv.FormatInt(a.Priority, 10)
@@ -153,8 +156,8 @@ func assignmentStatus(st model.AssignmentState) views.Status {
 	return views.Status{Key: "unknown", Label: string(st)}
 }
 
-func (s *site) claimTable(v view, sum service.Summary) (views.ClaimTable, error) {
-	q := service.ClaimQuery{Page: service.Page{Limit: takeoversPerPage, Cursor: v.claimsCursor}, Group: v.group}
+func (s *site) claimTable(v view, sum coordinator.Summary) (views.ClaimTable, error) {
+	q := coordinator.ClaimQuery{Page: model.Page{Limit: takeoversPerPage, Cursor: v.claimsCursor}, Group: v.group}
 	if !v.showAll {
 		q.State = []model.ClaimState{model.ClaimActive}
 	}
@@ -180,7 +183,7 @@ func (s *site) claimTable(v view, sum service.Summary) (views.ClaimTable, error)
 	return t, nil
 }
 
-func (s *site) claimRow(v view, now time.Time, c *service.Claim) views.ClaimRow {
+func (s *site) claimRow(v view, now time.Time, c *coordinator.Claim) views.ClaimRow {
 	row := views.ClaimRow{
 		ID: elementID("c", c.ID), Group: c.Group, Subscription: c.Subscription, Token: "#" + decimal(c.FencingToken),
 		Holder: views.Link{Label: c.InstanceID, Href: s.peerURL(v, c.Group, c.InstanceID)}, Status: claimStatus(c),
@@ -198,7 +201,7 @@ func (s *site) claimRow(v view, now time.Time, c *service.Claim) views.ClaimRow 
 	return row
 }
 
-func claimStatus(c *service.Claim) views.Status {
+func claimStatus(c *coordinator.Claim) views.Status {
 	switch c.State {
 	case model.ClaimActive:
 		if c.Ready {

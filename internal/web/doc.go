@@ -27,5 +27,5 @@
 // cannot keep up with the stream is cut off after a write deadline, and beyond MaxStreams readers are refused with 503:
 // their pages poll instead.
 //
-// Not here: what the numbers mean (service, model), how they look (views, web/static), who a reader is (login).
+// Not here: what the numbers mean (coordinator), how they look (views, web/static), who a reader is (auth).
 package web

@@ -6,8 +6,8 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -48,17 +48,17 @@ func (s *site) drains(r *http.Request, v view) (templ.Component, error) {
 }
 
 // drainsDone is what became of those that were on the page a moment ago.
-func (s *site) drainsDone(v view, sum service.Summary) (views.EventList, error) {
+func (s *site) drainsDone(v view, sum coordinator.Summary) (views.EventList, error) {
 	return s.events(v, sum, eventsOf{
 		types: []string{string(model.EventPeerTerminated), string(model.EventPeerRejoined)},
 		title: "Deadlines and returns",
 	})
 }
 
-func (s *site) drainBoard(v view, sum service.Summary) (views.DrainBoard, error) {
-	q := service.PeerQuery{
-		Page: service.Page{Limit: drainsPerPage, Cursor: v.cursor}, Group: v.group, Q: v.q,
-		Leaving: true, Order: service.OrderUrgency,
+func (s *site) drainBoard(v view, sum coordinator.Summary) (views.DrainBoard, error) {
+	q := coordinator.PeerQuery{
+		Page: model.Page{Limit: drainsPerPage, Cursor: v.cursor}, Group: v.group, Q: v.q,
+		Leaving: true, Order: coordinator.OrderUrgency,
 	}
 	list, err := s.Service.Peers(q)
 	if err != nil {
@@ -88,7 +88,7 @@ func (s *site) drainBoard(v view, sum service.Summary) (views.DrainBoard, error)
 	return b, nil
 }
 
-func (s *site) drainRow(v view, sum service.Summary, p *service.Peer) views.DrainRow {
+func (s *site) drainRow(v view, sum coordinator.Summary, p *coordinator.Peer) views.DrainRow {
 	row := views.DrainRow{
 		ID: elementID("d", p.Group, p.InstanceID), Name: p.InstanceID, Group: p.Group,
 		Href: s.peerURL(v, p.Group, p.InstanceID), Status: peerStatus(p), Version: p.Labels["version"],
@@ -120,7 +120,7 @@ func (s *site) drainRow(v view, sum service.Summary, p *service.Peer) views.Drai
 const inFlightUnits = 60
 
 // inFlightLeft is how much of the announced work is still in flight.
-func inFlightLeft(p *service.Peer) *views.Share {
+func inFlightLeft(p *coordinator.Peer) *views.Share {
 	now, announced := inFlight(p), p.Shutdown.InFlightCount
 	share := &views.Share{Text: strconv.FormatInt(now, 10)}
 	if announced > 0 {

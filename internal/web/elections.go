@@ -6,8 +6,8 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -36,8 +36,8 @@ func (s *site) elections(r *http.Request, v view) (templ.Component, error) {
 	}
 }
 
-func (s *site) electionTable(v view, sum service.Summary) (views.ElectionTable, error) {
-	q := service.ElectionQuery{Page: service.Page{Limit: electionsPerPage, Cursor: v.cursor}, Group: v.group}
+func (s *site) electionTable(v view, sum coordinator.Summary) (views.ElectionTable, error) {
+	q := coordinator.ElectionQuery{Page: model.Page{Limit: electionsPerPage, Cursor: v.cursor}, Group: v.group}
 	q.State, q.ByState = []model.ElectionState{model.ElectionExpired, model.ElectionHeld}, true
 	if v.showAll {
 		q.State = append(q.State, model.ElectionReleased)
@@ -68,7 +68,7 @@ func (s *site) electionTable(v view, sum service.Summary) (views.ElectionTable, 
 	return t, nil
 }
 
-func electionRow(now time.Time, e *service.Election) views.ElectionRow {
+func electionRow(now time.Time, e *coordinator.Election) views.ElectionRow {
 	row := views.ElectionRow{
 		ID: elementID("l", e.Group+"/"+e.Name), Group: e.Group, Name: e.Name, Status: electionStatus(e.State),
 		Holder: e.Leader, Epoch: decimal(e.Epoch),

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -22,12 +22,12 @@ type eventsOf struct {
 }
 
 // events lists the newest ones.
-func (s *site) events(v view, sum service.Summary, of eventsOf) (views.EventList, error) {
-	q := service.EventQuery{
-		Page: service.Page{Limit: eventsPerPage}, Group: v.group, InstanceID: of.instance, Types: of.types,
+func (s *site) events(v view, sum coordinator.Summary, of eventsOf) (views.EventList, error) {
+	q := coordinator.EventQuery{
+		Page: model.Page{Limit: eventsPerPage}, Group: v.group, InstanceID: of.instance, Types: of.types,
 	}
 	if of.journal {
-		q.Page, q.Q = service.Page{Limit: journalPerPage, Cursor: v.cursor}, v.q
+		q.Page, q.Q = model.Page{Limit: journalPerPage, Cursor: v.cursor}, v.q
 	}
 	list, err := s.Service.Events(q)
 	if err != nil {

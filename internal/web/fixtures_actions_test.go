@@ -7,8 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // deeds are what a stage was asked to do, in words; faults answer instead, by the deed's first word.
@@ -48,63 +50,63 @@ func (d *deeds) fail(what string, err error) {
 
 func (s *stage) RequestDrain(
 	_ context.Context, k model.PeerKey, reason string,
-) (service.Directive, bool, error) {
+) (coordinator.Directive, bool, error) {
 	p, err := s.Peer(k)
 	if err != nil {
-		return service.Directive{}, false, err
+		return coordinator.Directive{}, false, err
 	}
 	if p.Shutdown != nil {
-		return service.Directive{}, false, model.ErrLeaving
+		return coordinator.Directive{}, false, model.ErrLeaving
 	}
 	if len(p.Directives) > 0 {
 		return p.Directives[0], false, nil
 	}
-	return service.Directive{Type: "drain", Reason: reason}, true, s.deeds.do("drain", k.InstanceID+" "+reason)
+	return coordinator.Directive{Type: "drain", Reason: reason}, true, s.deeds.do("drain", k.InstanceID+" "+reason)
 }
 
 func (s *stage) WithdrawDrain(_ context.Context, k model.PeerKey) error {
 	return s.deeds.do("withdraw", k.InstanceID)
 }
 
-func (s *stage) CancelDrain(_ context.Context, k model.PeerKey) (service.Peer, error) {
-	return service.Peer{}, s.deeds.do("cancel", k.InstanceID)
+func (s *stage) CancelDrain(_ context.Context, k model.PeerKey) (coordinator.Peer, error) {
+	return coordinator.Peer{}, s.deeds.do("cancel", k.InstanceID)
 }
 
 func (s *stage) RemovePeer(_ context.Context, k model.PeerKey) error {
 	return s.deeds.do("forget", k.InstanceID)
 }
 
-func (s *stage) Orphan(id string) (service.Orphan, error) {
+func (s *stage) Orphan(id string) (coordinator.Orphan, error) {
 	for _, o := range s.orphans {
 		if o.ID == id {
 			return o, nil
 		}
 	}
-	return service.Orphan{}, fmt.Errorf("orphan: %w", model.ErrNotFound)
+	return coordinator.Orphan{}, fmt.Errorf("orphan: %w", model.ErrNotFound)
 }
 
-func (s *stage) DismissOrphan(_ context.Context, id, reason string) (service.Orphan, error) {
-	return service.Orphan{}, s.deeds.do("dismiss", id+" "+reason)
+func (s *stage) DismissOrphan(_ context.Context, id, reason string) (coordinator.Orphan, error) {
+	return coordinator.Orphan{}, s.deeds.do("dismiss", id+" "+reason)
 }
 
-func (s *stage) Assign(_ context.Context, a model.Assignment) (service.Assignment, error) {
+func (s *stage) Assign(_ context.Context, a model.Assignment) (state.Assignment, error) {
 	err := s.deeds.do("assign", fmt.Sprint(a.TargetInstanceID, " ", a.Subscriptions, " from ", a.SourceInstanceID))
-	s.asked = append(s.asked, service.Assignment{
-		Group: a.Group, TargetInstanceID: a.TargetInstanceID, Subscriptions: a.Subscriptions,
+	s.asked = append(s.asked, state.Assignment{
+		Group: a.Group, Target: a.TargetInstanceID, Subscriptions: a.Subscriptions,
 		State: model.AssignmentPending,
 	})
-	return service.Assignment{}, err
+	return state.Assignment{}, err
 }
 
-func (s *stage) MakePlan(_ context.Context, r service.PlanRequest) (service.Plan, error) {
-	p := service.Plan{
+func (s *stage) MakePlan(_ context.Context, r coordinator.PlanRequest) (state.Plan, error) {
+	p := state.Plan{
 		ID: "pln_made", Group: r.Group, Strategy: r.Strategy, CreatedAt: now, ExpiresAt: now.Add(15 * time.Minute),
 	}
 	s.plans = append(s.plans, p)
 	return p, s.deeds.do("plan", r.Group+" "+string(r.Strategy))
 }
 
-func (s *stage) ApplyPlan(ctx context.Context, id string) (service.Plan, error) {
+func (s *stage) ApplyPlan(ctx context.Context, id string) (state.Plan, error) {
 	p, err := s.PlanByID(ctx, id)
 	if err != nil {
 		return p, err
@@ -114,11 +116,11 @@ func (s *stage) ApplyPlan(ctx context.Context, id string) (service.Plan, error) 
 
 func (s *stage) Handoff(context.Context) (bool, error) { return true, s.deeds.do("hand over", "") }
 
-func (h *hooks) Test(_ context.Context, id string) (service.Delivery, error) {
-	return service.Delivery{ID: "msg_test"}, h.stage.deeds.do("test", id)
+func (h *hooks) Test(_ context.Context, id string) (webhook.Delivery, error) {
+	return webhook.Delivery{ID: "msg_test"}, h.stage.deeds.do("test", id)
 }
 
-func (h *hooks) RotateSecret(_ context.Context, id string, req service.RotateSecret) (service.Webhook, error) {
+func (h *hooks) RotateSecret(_ context.Context, id string, req webhook.RotateSecret) (webhook.Webhook, error) {
 	w, err := h.Get(context.Background(), id)
 	if err != nil {
 		return w, err
@@ -129,17 +131,17 @@ func (h *hooks) RotateSecret(_ context.Context, id string, req service.RotateSec
 	return w, h.stage.deeds.do("rotate", id+" "+req.Overlap.String())
 }
 
-func (h *hooks) Patch(_ context.Context, id string, req service.WebhookPatch) (service.Webhook, error) {
-	return service.Webhook{}, h.stage.deeds.do("enable", fmt.Sprint(id, " ", *req.Enabled))
+func (h *hooks) Patch(_ context.Context, id string, req webhook.WebhookPatch) (webhook.Webhook, error) {
+	return webhook.Webhook{}, h.stage.deeds.do("enable", fmt.Sprint(id, " ", *req.Enabled))
 }
 
-func (h *hooks) CreateSilence(_ context.Context, req service.SilenceCreate) (service.Silence, error) {
+func (h *hooks) CreateSilence(_ context.Context, req webhook.SilenceCreate) (webhook.Silence, error) {
 	if req.Group+req.InstanceID+req.Subscription == "" {
-		return service.Silence{}, &model.InvalidError{
+		return webhook.Silence{}, &model.InvalidError{
 			Fields: []model.FieldError{{Pointer: "/group", Detail: "is left out"}},
 		}
 	}
-	made := service.Silence{
+	made := webhook.Silence{
 		ID: "sil_made", Group: req.Group, InstanceID: req.InstanceID, Subscription: req.Subscription,
 	}
 	return made, h.stage.deeds.do("silence",
@@ -148,8 +150,8 @@ func (h *hooks) CreateSilence(_ context.Context, req service.SilenceCreate) (ser
 
 func (h *hooks) EndSilence(_ context.Context, id string) error { return h.stage.deeds.do("end", id) }
 
-func (h *hooks) Retry(_ context.Context, id string) (service.Delivery, error) {
-	return service.Delivery{}, h.stage.deeds.do("retry", id)
+func (h *hooks) Retry(_ context.Context, id string) (webhook.Delivery, error) {
+	return webhook.Delivery{}, h.stage.deeds.do("retry", id)
 }
 
 // requested is a rollout in which one peer was asked to drain.
@@ -157,7 +159,7 @@ func requested() *stage {
 	s := rollout()
 	for i := range s.peers {
 		if s.peers[i].InstanceID == "orders-worker-85c6d-4mmzz" {
-			s.peers[i].Directives = []service.Directive{
+			s.peers[i].Directives = []coordinator.Directive{
 				{
 					Type: "drain", RequestedAt: ago(40 * time.Second),
 					ExpiresAt: now.Add(9*time.Minute + 20*time.Second), Reason: "node pool is replaced",
@@ -178,7 +180,7 @@ func crowded() *stage {
 			fmt.Sprintf("orders.part-%02d", i))
 		p.OpenOrphans = 1
 		s.peers = append(s.peers, p)
-		s.orphans = append(s.orphans, service.Orphan{
+		s.orphans = append(s.orphans, coordinator.Orphan{
 			ID: fmt.Sprintf("orp_%02d", i), Group: "orders", Subscription: p.Subscriptions[0], InstanceID: p.InstanceID,
 			Cause: model.StatusStale, State: model.OrphanOpen, OpenedAt: ago(45 * time.Second),
 		})
@@ -191,7 +193,7 @@ func crowded() *stage {
 // leading is this replica leading two others.
 func leading() *stage {
 	s := replicated()
-	s.summary.Leader = service.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
+	s.summary.Leader = coordinator.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
 	return s
 }
 

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // hung is a rollout in which a peer makes no progress, and another one comes and goes.
@@ -30,9 +31,9 @@ func hung() *stage {
 		}
 	}
 	three := int64(3)
-	s.events = append([]service.JournalEntry{
+	s.events = append([]coordinator.JournalEntry{
 		{
-			Position: service.Position{Revision: 102},
+			Position: coordinator.Position{Revision: 102},
 			Event: model.Event{
 				ID: "evt_stuck", Type: model.EventPeerStuck, Timestamp: ago(72 * time.Second),
 				Data: model.EventData{
@@ -42,7 +43,7 @@ func hung() *stage {
 			},
 		},
 		{
-			Position: service.Position{Revision: 101},
+			Position: coordinator.Position{Revision: 101},
 			Event: model.Event{
 				ID: "evt_flapping", Type: model.EventPeerFlapping, Timestamp: ago(2 * time.Minute),
 				Data: model.EventData{Group: "billing", InstanceID: "billing-consumer-1", Swings: 3},
@@ -67,7 +68,7 @@ func planned() *stage {
 			TargetInstanceID: target, Reason: reason,
 		}
 	}
-	s.plans = []service.Plan{
+	s.plans = []state.Plan{
 		{
 			ID: "pln_new", Group: "orders", Strategy: model.StrategyLeastLoaded,
 			CreatedAt: ago(20 * time.Second),
@@ -112,7 +113,7 @@ func planned() *stage {
 // elected has elections in every state.
 func elected() *stage {
 	s := rollout()
-	s.terms = []service.Election{
+	s.terms = []coordinator.Election{
 		{
 			Group: "billing", Name: "nightly-close", State: model.ElectionHeld, Leader: "billing-consumer-2",
 			Epoch: 4, TTL: 30 * time.Second, Remaining: 21 * time.Second, AcquiredAt: ago(3 * time.Hour),
@@ -138,15 +139,15 @@ func elected() *stage {
 // troubled is a group in mass staleness, a bus that is away, a conflict and grace.
 func troubled() *stage {
 	s := rollout()
-	s.summary.Leader = service.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
-	s.summary.Parts[1] = service.PartHealth{
+	s.summary.Leader = coordinator.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
+	s.summary.Parts[1] = model.PartHealth{
 		Name: "bus", Kind: "rabbitmq",
 		Reason: "connection refused by 10.0.0.7:5672; retrying every 5 s. Heartbeats over HTTP go on.",
 	}
 	s.summary.GraceUntil = now.Add(11 * time.Second)
 	s.summary.Groups[0].MassStaleUntil = now.Add(14 * time.Second)
 	s.summary.Groups[1].Conflicts = 1
-	s.clashes = []service.Conflict{
+	s.clashes = []coordinator.Conflict{
 		{
 			Group: "orders", Subscription: "orders.search",
 			Peers: []string{"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww"}, Since: ago(time.Minute),
@@ -164,8 +165,8 @@ func troubled() *stage {
 // leaderless has nobody who leads.
 func leaderless() *stage {
 	s := rollout()
-	s.summary.Leader = service.Leader{Epoch: 9, Replica: "coordsvc-0"}
-	s.summary.Parts[0] = service.PartHealth{
+	s.summary.Leader = coordinator.Leader{Epoch: 9, Replica: "coordsvc-0"}
+	s.summary.Parts[0] = model.PartHealth{
 		Name: "store", Kind: "bbolt", Reason: "no space left on device; free some, nothing needs a restart",
 	}
 	return s
@@ -174,18 +175,18 @@ func leaderless() *stage {
 // replicated is three replicas, one of which does not reach Consul.
 func replicated() *stage {
 	s := rollout()
-	s.summary.Leader = service.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
-	s.summary.Parts = []service.PartHealth{
+	s.summary.Leader = coordinator.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
+	s.summary.Parts = []model.PartHealth{
 		{Name: "store", Kind: "consul", Ready: true, Since: ago(3 * time.Hour)},
 		{Name: "bus", Kind: "rabbitmq", Ready: true, Since: ago(12 * time.Minute)},
 		{Name: "elector", Kind: "consul", Ready: true, Since: ago(3 * time.Hour)},
 	}
 	lost := slices.Clone(s.summary.Parts)
-	lost[2] = service.PartHealth{
+	lost[2] = model.PartHealth{
 		Name: "elector", Kind: "consul", Reason: "Consul cannot be reached: connection refused",
 		Since: ago(40 * time.Second),
 	}
-	s.summary.Replicas = []service.ReplicaView{
+	s.summary.Replicas = []model.ReplicaView{
 		{
 			Identity: "coordsvc-0", URL: "http://10.0.0.1:8080/", Version: "1.2.3", StartedAt: ago(3 * time.Hour),
 			SeenAt: ago(2 * time.Second), Leading: true, Self: true, Parts: s.summary.Parts,
@@ -212,7 +213,7 @@ func replicated() *stage {
 // manyGroups has more groups than a page lists.
 func manyGroups() *stage {
 	s := newStage()
-	for i := range service.MaxGroups + 1 {
+	for i := range coordinator.MaxGroups + 1 {
 		s.peers = append(s.peers, peer(fmt.Sprintf("group-%d", i), "worker", model.StatusHealthy, time.Second))
 	}
 	return s.settle()
@@ -221,7 +222,7 @@ func manyGroups() *stage {
 // busless is a leader that is cut off from RabbitMQ.
 func busless() *stage {
 	s := replicated()
-	s.summary.Parts[1] = service.PartHealth{
+	s.summary.Parts[1] = model.PartHealth{
 		Name: "bus", Kind: "rabbitmq", Reason: "connection refused by 10.0.0.7:5672; retrying every 5 s",
 		Since: ago(40 * time.Second),
 	}
@@ -234,9 +235,9 @@ func hostileSystem() *stage {
 	s := replicated()
 	evil := `"><script>alert(1)</script>`
 	s.summary.Leader.Identity = evil
-	s.summary.Replicas[0] = service.ReplicaView{
+	s.summary.Replicas[0] = model.ReplicaView{
 		Identity: evil, URL: `javascript:alert(1)`, Version: evil,
-		Parts: []service.PartHealth{{Name: evil, Kind: evil, Reason: evil}},
+		Parts: []model.PartHealth{{Name: evil, Kind: evil, Reason: evil}},
 	}
 	s.summary.Replicas[1].URL = `https://x/"onmouseover="alert(1)`
 	s.settings = []Setting{{evil, evil, evil}}
@@ -256,7 +257,7 @@ func hostile() *stage {
 		p.Incarnation = `<script>`
 		s.peers = append(s.peers, p)
 	}
-	s.terms = []service.Election{
+	s.terms = []coordinator.Election{
 		{
 			Name: `</table><script>alert(7)</script>`, State: model.ElectionHeld,
 			Leader: "\u202e<img src=x>" + strings.Repeat("w", 200), Epoch: 1 << 63, Remaining: time.Hour,
@@ -265,23 +266,23 @@ func hostile() *stage {
 	}
 	s.peers[0] = shutdown(s.peers[0], model.IntentGraceful, time.Minute, 1)
 	s.peers[0].Shutdown.Metadata = []byte(`{"</code><script>alert(6)</script>":"&lt;"}`)
-	s.orphans = []service.Orphan{{
+	s.orphans = []coordinator.Orphan{{
 		ID: `"><script>`, Group: "<b>g</b>", Subscription: `<i>sub</i>`, InstanceID: s.peers[0].InstanceID,
 		Cause: model.StatusDraining, State: model.OrphanOpen, OpenedAt: ago(time.Second),
 		CoveredBy: []string{`<s>x</s>`},
 	}}
-	s.asked = []service.Assignment{{
-		ID: `"><script>`, Group: "<b>g</b>", TargetInstanceID: `"><img src=x onerror=alert(2)>`, SourceInstanceID: "..",
+	s.asked = []state.Assignment{{
+		ID: `"><script>`, Group: "<b>g</b>", Target: `"><img src=x onerror=alert(2)>`, Source: "..",
 		Subscriptions: []string{`<i>sub</i>`, strings.Repeat("w", 255)}, State: `<script>`,
 		AssignedAt: ago(time.Second), ExpiresAt: now.Add(time.Minute),
 	}}
-	s.claimed = []service.Claim{
+	s.claimed = []coordinator.Claim{
 		{
 			ID: "<>", Group: "<b>g</b>", Subscription: `<i>sub</i>`, InstanceID: `<script>alert(1)</script>`,
 			State: model.ClaimActive, ClaimedAt: ago(time.Second),
 		},
 	}
-	s.events = []service.JournalEntry{{Event: model.Event{
+	s.events = []coordinator.JournalEntry{{Event: model.Event{
 		ID: "<>", Type: model.EventOrphanDetected, Timestamp: ago(time.Second),
 		Data: model.EventData{
 			Group: "<b>g</b>", InstanceID: s.peers[0].InstanceID, Uncovered: []string{`<i>sub</i>`},

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // now is the moment at which every fixture stands.
@@ -17,11 +18,11 @@ func ago(d time.Duration) time.Time { return now.Add(-d) }
 
 // settle counts what the peers and orphans of the stage come to.
 func (s *stage) settle() *stage {
-	groups := map[string]*service.GroupSummary{}
+	groups := map[string]*coordinator.GroupSummary{}
 	order := []string{}
-	group := func(name string) *service.GroupSummary {
+	group := func(name string) *coordinator.GroupSummary {
 		if groups[name] == nil {
-			groups[name] = &service.GroupSummary{
+			groups[name] = &coordinator.GroupSummary{
 				Group: name, Peers: map[model.Status]int{}, HeartbeatTimeout: 15 * time.Second,
 			}
 			order = append(order, name)
@@ -71,11 +72,11 @@ func (s *stage) settle() *stage {
 
 func newStage() *stage {
 	s := &stage{
-		notices: make(chan service.Invalidation),
-		summary: service.Summary{
+		notices: make(chan coordinator.Invalidation),
+		summary: coordinator.Summary{
 			Now:    now,
-			Leader: service.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 7, Replica: "coordsvc-0"},
-			Parts: []service.PartHealth{
+			Leader: coordinator.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 7, Replica: "coordsvc-0"},
+			Parts: []model.PartHealth{
 				{Name: "store", Kind: "bbolt", Ready: true},
 				{Name: "bus", Kind: "in-process", Ready: true},
 				{Name: "elector", Kind: "in-memory", Ready: true},
@@ -96,19 +97,19 @@ func beats(n int, mean time.Duration, seed int) []time.Duration {
 	return list
 }
 
-func peer(group, id string, status model.Status, seen time.Duration, subs ...string) service.Peer {
-	return service.Peer{
+func peer(group, id string, status model.Status, seen time.Duration, subs ...string) coordinator.Peer {
+	return coordinator.Peer{
 		Group: group, InstanceID: id, Status: status, LastSeen: ago(seen), FirstSeen: ago(3 * time.Hour),
 		Subscriptions: subs, Labels: map[string]string{"version": "2.14.1", "zone": "eu-west-1a"},
 		Incarnation: "pod-" + id, Intervals: beats(32, 5*time.Second, len(id)*31+int(id[len(id)-1])),
-		LastHeartbeat: &service.HeartbeatView{
+		LastHeartbeat: &coordinator.HeartbeatView{
 			Timestamp: ago(seen), ReceivedAt: ago(seen), Subscriptions: subs, InFlightCount: 3, LoadFactor: 0.42,
 		},
 	}
 }
 
-func shutdown(p service.Peer, i model.Intent, left time.Duration, inFlight int64) service.Peer {
-	p.Shutdown = &service.ShutdownView{
+func shutdown(p coordinator.Peer, i model.Intent, left time.Duration, inFlight int64) coordinator.Peer {
+	p.Shutdown = &coordinator.ShutdownView{
 		Group: p.Group, InstanceID: p.InstanceID, Intent: i, InitiatedAt: ago(20 * time.Second),
 		ReceivedAt: ago(20 * time.Second), ExpectedCompletionAt: now.Add(left), Deadline: now.Add(left),
 		InFlightCount: inFlight, Subscriptions: p.Subscriptions,
@@ -134,7 +135,7 @@ func rollout() *stage {
 	d.OpenOrphans = 1
 	d.Intervals = append(d.Intervals[:30], 9*time.Second, 16*time.Second)
 	e := peer("shipping", "shipping-poller-a", model.StatusStale, 21*time.Second, "shipping.labels")
-	s.peers = []service.Peer{a, b, c, d, e}
+	s.peers = []coordinator.Peer{a, b, c, d, e}
 	for i, id := range []string{"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww", "orders-worker-85c6d-q7t2c"} {
 		p := peer("orders", id, model.StatusHealthy, time.Duration(i+1)*time.Second, "orders.projection",
 			"orders.search", "orders.mail", "orders.audit")
@@ -152,7 +153,7 @@ func rollout() *stage {
 	s.peers[len(s.peers)-1].ClockSkew = &skew
 	gone := shutdown(peer("shipping", "shipping-poller-d", model.StatusTerminated, 12*time.Minute,
 		"shipping.rates"), model.IntentGraceful, -11*time.Minute, 0)
-	fresh := service.Peer{
+	fresh := coordinator.Peer{
 		Group: "shipping", InstanceID: "shipping-poller-e", Status: model.StatusHealthy,
 		FirstSeen: ago(time.Second),
 	}
@@ -167,7 +168,7 @@ func draining() *stage {
 	s := rollout()
 	peer, at := "orders-worker-7d9f4-9bbrt", ago(7*time.Second)
 	s.peers[1].Shutdown.InFlightCount = 40
-	for i, o := range []service.Orphan{
+	for i, o := range []coordinator.Orphan{
 		{
 			Subscription: "orders.mail", State: model.OrphanResolved, Resolution: model.ResolvedTakenOver,
 			ResolvedAt: at, CoveredBy: []string{
@@ -194,31 +195,31 @@ func draining() *stage {
 // takeovers has assignments and claims in every state.
 func takeovers() *stage {
 	s := rollout()
-	s.asked = []service.Assignment{
+	s.asked = []state.Assignment{
 		{
-			ID: "asg_1", Group: "billing", TargetInstanceID: "billing-consumer-3",
-			SourceInstanceID: "billing-consumer-1", Subscriptions: []string{"billing.dunning"}, Priority: 5,
+			ID: "asg_1", Group: "billing", Target: "billing-consumer-3",
+			Source: "billing-consumer-1", Subscriptions: []string{"billing.dunning"}, Priority: 5,
 			State: model.AssignmentPending, AssignedAt: ago(4 * time.Second),
 			ExpiresAt: now.Add(56 * time.Second),
 		},
 		{
-			ID: "asg_2", Group: "orders", TargetInstanceID: "orders-worker-85c6d-4mmzz",
+			ID: "asg_2", Group: "orders", Target: "orders-worker-85c6d-4mmzz",
 			Subscriptions: []string{"orders.audit", "orders.search", "orders.mail", "orders.export", "orders.refunds"},
 			State:         model.AssignmentDelivered, AssignedAt: ago(30 * time.Second),
 			DeliveredAt: ago(25 * time.Second), ExpiresAt: now.Add(5 * time.Minute),
 		},
 		{
-			ID: "asg_3", Group: "orders", TargetInstanceID: "orders-worker-85c6d-kf8ww",
+			ID: "asg_3", Group: "orders", Target: "orders-worker-85c6d-kf8ww",
 			Subscriptions: []string{"orders.stock"}, State: model.AssignmentAcknowledged,
 			AssignedAt: ago(9 * time.Minute), EndedAt: ago(8 * time.Minute),
 		},
 		{
-			ID: "asg_4", Group: "orders", TargetInstanceID: "orders-worker-85c6d-kf8ww",
+			ID: "asg_4", Group: "orders", Target: "orders-worker-85c6d-kf8ww",
 			Subscriptions: []string{"orders.archive"}, State: model.AssignmentCovered,
 			AssignedAt: ago(19 * time.Minute), EndedAt: ago(18 * time.Minute),
 		},
 		{
-			ID: "asg_5", Group: "shipping", TargetInstanceID: "gone-before-it-came",
+			ID: "asg_5", Group: "shipping", Target: "gone-before-it-came",
 			Subscriptions: []string{"shipping.rates"}, State: model.AssignmentExpired,
 			AssignedAt: ago(2 * time.Hour), EndedAt: ago(time.Hour),
 		},
@@ -228,7 +229,7 @@ func takeovers() *stage {
 		model.ClaimReleased, model.ClaimExpired, model.ClaimRevoked,
 	}
 	for i, st := range states {
-		c := service.Claim{
+		c := coordinator.Claim{
 			ID: fmt.Sprintf("clm_%d", i), Group: "orders", Subscription: fmt.Sprintf("orders.part-%d", i),
 			InstanceID: "orders-worker-85c6d-4mmzz", FencingToken: uint64(40 + i), State: st, Ready: i == 1,
 			ClaimedAt: ago(time.Duration(1+i*i*40) * time.Second),
@@ -244,19 +245,19 @@ func takeovers() *stage {
 	return s
 }
 
-func rolloutOrphans() []service.Orphan {
-	ready := &service.Claim{
+func rolloutOrphans() []coordinator.Orphan {
+	ready := &coordinator.Claim{
 		ID: "c1", InstanceID: "orders-worker-85c6d-kf8ww", FencingToken: 41, State: model.ClaimActive,
 		Ready: true,
 	}
-	waiting := &service.Claim{
+	waiting := &coordinator.Claim{
 		ID: "c2", InstanceID: "orders-worker-85c6d-4mmzz", FencingToken: 42, State: model.ClaimActive,
 		NotBefore: now.Add(23 * time.Second),
 	}
-	owner := &service.Claim{
+	owner := &coordinator.Claim{
 		ID: "c3", InstanceID: "billing-consumer-2", FencingToken: 9, State: model.ClaimActive,
 	}
-	return []service.Orphan{
+	return []coordinator.Orphan{
 		{
 			ID: "o1", Group: "orders", Subscription: "orders.invoices", InstanceID: "orders-worker-7d9f4-2xkqp",
 			Cause: model.StatusTerminated, State: model.OrphanOpen, OpenedAt: ago(42 * time.Second),
@@ -291,7 +292,7 @@ func rolloutOrphans() []service.Orphan {
 	}
 }
 
-func rolloutEvents() []service.JournalEntry {
+func rolloutEvents() []coordinator.JournalEntry {
 	three := int64(3)
 	list := []model.Event{
 		{
@@ -378,11 +379,11 @@ func rolloutEvents() []service.JournalEntry {
 			Data: model.EventData{Group: "billing", InstanceID: "older-than-the-page"},
 		},
 	}
-	entries := make([]service.JournalEntry, len(list))
+	entries := make([]coordinator.JournalEntry, len(list))
 	for i, e := range list {
 		e.ID = fmt.Sprintf("evt_%02d", i)
 		e.Timestamp = ago(time.Duration(i*i*i)*time.Second + time.Duration(i*7)*time.Second)
-		entries[i] = service.JournalEntry{Position: service.Position{Revision: uint64(100 - i)}, Event: e}
+		entries[i] = coordinator.JournalEntry{Position: coordinator.Position{Revision: uint64(100 - i)}, Event: e}
 	}
 	return entries
 }

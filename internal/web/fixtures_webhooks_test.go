@@ -8,43 +8,44 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // hooks is the webhooks of a stage; only what pages read is there.
 type hooks struct {
-	service.Webhooks
+	Webhooks
 
 	stage      *stage
-	endpoints  []service.Webhook
-	deliveries []service.Delivery
-	silences   []service.Silence
+	endpoints  []webhook.Webhook
+	deliveries []webhook.Delivery
+	silences   []webhook.Silence
 	// away fails every call.
 	away bool
 }
 
-func (h *hooks) List(_ context.Context, page service.Page) (service.List[service.Webhook], error) {
+func (h *hooks) List(_ context.Context, page model.Page) (model.List[webhook.Webhook], error) {
 	if h.away {
-		return service.List[service.Webhook]{}, fmt.Errorf("webhooks are not loaded yet: %w", service.ErrUnavailable)
+		return model.List[webhook.Webhook]{}, fmt.Errorf("webhooks are not loaded yet: %w", model.ErrUnavailable)
 	}
-	return paged(h.stage, page.Cursor, service.List[service.Webhook]{
+	return paged(h.stage, page.Cursor, model.List[webhook.Webhook]{
 		Items: slices.Clone(h.endpoints), Total: len(h.endpoints),
 	})
 }
 
-func (h *hooks) Get(_ context.Context, id string) (service.Webhook, error) {
+func (h *hooks) Get(_ context.Context, id string) (webhook.Webhook, error) {
 	for _, w := range h.endpoints {
 		if w.ID == id {
 			return w, nil
 		}
 	}
-	return service.Webhook{}, fmt.Errorf("webhook %s: %w", id, model.ErrNotFound)
+	return webhook.Webhook{}, fmt.Errorf("webhook %s: %w", id, model.ErrNotFound)
 }
 
 func (h *hooks) Deliveries(
-	_ context.Context, id string, req service.DeliveriesRequest,
-) (service.List[service.Delivery], error) {
-	var l service.List[service.Delivery]
+	_ context.Context, id string, req webhook.DeliveriesRequest,
+) (model.List[webhook.Delivery], error) {
+	var l model.List[webhook.Delivery]
 	for _, d := range h.deliveries {
 		if d.WebhookID == id && (req.Status == "" || req.Status == d.Status) {
 			l.Items = append(l.Items, d)
@@ -54,32 +55,32 @@ func (h *hooks) Deliveries(
 	return paged(h.stage, req.Cursor, l)
 }
 
-func (h *hooks) Delivery(_ context.Context, id string) (service.Delivery, error) {
+func (h *hooks) Delivery(_ context.Context, id string) (webhook.Delivery, error) {
 	for _, d := range h.deliveries {
 		if d.ID == id {
 			return d, nil
 		}
 	}
-	return service.Delivery{}, fmt.Errorf("delivery %s: %w", id, model.ErrNotFound)
+	return webhook.Delivery{}, fmt.Errorf("delivery %s: %w", id, model.ErrNotFound)
 }
 
-func (h *hooks) ActiveSilences() []service.Silence {
-	return slices.DeleteFunc(slices.Clone(h.silences), func(s service.Silence) bool { return !s.Active })
+func (h *hooks) ActiveSilences() []webhook.Silence {
+	return slices.DeleteFunc(slices.Clone(h.silences), func(s webhook.Silence) bool { return !s.Active })
 }
 
-func (h *hooks) Silence(_ context.Context, id string) (service.Silence, error) {
+func (h *hooks) Silence(_ context.Context, id string) (webhook.Silence, error) {
 	for _, s := range h.silences {
 		if s.ID == id {
 			return s, nil
 		}
 	}
-	return service.Silence{}, fmt.Errorf("silence %s: %w", id, model.ErrNotFound)
+	return webhook.Silence{}, fmt.Errorf("silence %s: %w", id, model.ErrNotFound)
 }
 
 // silencing has two silences, one of them about a hostile name.
 func silencing() *stage {
 	s := hooked()
-	s.hooks.silences = []service.Silence{
+	s.hooks.silences = []webhook.Silence{
 		{
 			ID: "sil_1", Group: "orders", InstanceID: "worker-eu-*", Reason: "new kernel", CreatedAt: ago(time.Hour),
 			Until: now.Add(time.Hour), Active: true, Silenced: 12,
@@ -98,13 +99,13 @@ func hooked() *stage {
 	s := rollout()
 	h := &hooks{stage: s}
 	s.hooks = h
-	h.endpoints = []service.Webhook{
+	h.endpoints = []webhook.Webhook{
 		{
 			ID: "wh_1", URL: "https://automation.example/coordsvc", EventTypes: []string{"orphan.*"},
 			Description: "Scales the fleet", Groups: []string{"orders", "billing"},
 			Headers: map[string]string{"X-Team": "[redacted]", "Authorization": "[redacted]"}, Enabled: true,
 			CreatedAt: ago(90 * time.Hour), UpdatedAt: ago(2 * time.Hour), OldSecretExpiresAt: now.Add(22 * time.Hour),
-			Counts: service.WebhookCounts{
+			Counts: webhook.WebhookCounts{
 				Pending: 2, Delivered: 1204, Dead: 1, NextAttemptAt: now.Add(25 * time.Second),
 			},
 		},
@@ -112,7 +113,7 @@ func hooked() *stage {
 			ID: "wh_2", URL: "https://pager.example/v2/enqueue?routing=eu",
 			EventTypes: []string{"peer.stale", "peer.terminated", "group.*", "subscription.*", "leader.changed"},
 			Enabled:    true, CreatedAt: ago(50 * time.Hour), UpdatedAt: ago(50 * time.Hour),
-			Counts: service.WebhookCounts{
+			Counts: webhook.WebhookCounts{
 				Pending: 31, Delivered: 40, FailingSince: ago(47 * time.Minute),
 				NextAttemptAt: now.Add(4*time.Minute + 8*time.Second),
 			},
@@ -121,20 +122,20 @@ func hooked() *stage {
 			ID: "wh_3", URL: "http://10.0.0.9:9000/hook", EventTypes: []string{"*"}, Enabled: false,
 			DisabledReason: "the endpoint answered 410", DisabledAt: ago(26 * time.Hour),
 			CreatedAt: ago(400 * time.Hour), UpdatedAt: ago(26 * time.Hour),
-			Counts: service.WebhookCounts{Pending: 7, Delivered: 12, Dead: 3, NextAttemptAt: ago(time.Hour)},
+			Counts: webhook.WebhookCounts{Pending: 7, Delivered: 12, Dead: 3, NextAttemptAt: ago(time.Hour)},
 		},
 	}
 	body := json.RawMessage(`{"id":"evt_03","type":"orphan.detected","timestamp":"2026-03-14T12:03:04Z","data":{"group":"orders","instance_id":"orders-worker-7d9f4-9bbrt","uncovered":["orders.audit"]}}`)
-	h.deliveries = []service.Delivery{
+	h.deliveries = []webhook.Delivery{
 		{
 			ID: "msg_1", WebhookID: "wh_1", EventID: "evt_01", EventType: "orphan.claimed",
-			Status: service.DeliveryPending, CreatedAt: ago(time.Second), NextAttemptAt: now,
+			Status: webhook.DeliveryPending, CreatedAt: ago(time.Second), NextAttemptAt: now,
 		},
 		{
 			ID: "msg_2", WebhookID: "wh_1", EventID: "evt_02", EventType: "orphan.detected",
-			Status: service.DeliveryPending, CreatedAt: ago(7 * time.Second), NextAttemptAt: now.Add(25 * time.Second),
+			Status: webhook.DeliveryPending, CreatedAt: ago(7 * time.Second), NextAttemptAt: now.Add(25 * time.Second),
 			AttemptCount: 3,
-			Attempts: []service.Attempt{
+			Attempts: []state.Attempt{
 				{
 					At: ago(7 * time.Second), Error: "dial tcp 10.0.0.7:443: connect: connection refused",
 					Duration: 3 * time.Millisecond,
@@ -149,29 +150,29 @@ func hooked() *stage {
 		},
 		{
 			ID: "msg_3", WebhookID: "wh_1", EventID: "evt_03", EventType: "orphan.detected",
-			Status: service.DeliveryDelivered, CreatedAt: ago(22 * time.Second), FinishedAt: ago(22 * time.Second),
-			AttemptCount: 1, Attempts: []service.Attempt{
+			Status: webhook.DeliveryDelivered, CreatedAt: ago(22 * time.Second), FinishedAt: ago(22 * time.Second),
+			AttemptCount: 1, Attempts: []state.Attempt{
 				{At: ago(22 * time.Second), Status: 204, Duration: 41 * time.Millisecond},
 			},
 		},
 		{
 			ID: "msg_4", WebhookID: "wh_1", EventID: "evt_04", EventType: "orphan.escalated",
-			Status: service.DeliveryDead, Cause: service.CauseExhausted, CreatedAt: ago(80 * time.Hour),
+			Status: webhook.DeliveryDead, Cause: webhook.CauseExhausted, CreatedAt: ago(80 * time.Hour),
 			FinishedAt: ago(4 * time.Hour), AttemptCount: 214,
-			Attempts: []service.Attempt{
+			Attempts: []state.Attempt{
 				{At: ago(4 * time.Hour), Status: 500, Duration: 2 * time.Second, Response: "oops"},
 			},
 		},
 		{
 			ID: "msg_5", WebhookID: "wh_1", EventID: "evt_test_5", EventType: "webhook.test", Test: true,
-			Status: service.DeliveryDelivered, CreatedAt: ago(89 * time.Hour), FinishedAt: ago(89 * time.Hour),
-			AttemptCount: 1, Attempts: []service.Attempt{
+			Status: webhook.DeliveryDelivered, CreatedAt: ago(89 * time.Hour), FinishedAt: ago(89 * time.Hour),
+			AttemptCount: 1, Attempts: []state.Attempt{
 				{At: ago(89 * time.Hour), Status: 200, Duration: 120 * time.Millisecond, Response: "ok"},
 			},
 		},
 		{
 			ID: "msg_6", WebhookID: "wh_3", EventID: "evt_06", EventType: "peer.joined",
-			Status: service.DeliveryPending, CreatedAt: ago(27 * time.Hour), NextAttemptAt: ago(time.Hour),
+			Status: webhook.DeliveryPending, CreatedAt: ago(27 * time.Hour), NextAttemptAt: ago(time.Hour),
 		},
 	}
 	for i := range h.deliveries {
@@ -186,15 +187,15 @@ func hostileHooks() *stage {
 	evil := `"><script>alert(1)</script>`
 	s.hooks = &hooks{
 		stage: s,
-		endpoints: []service.Webhook{{
+		endpoints: []webhook.Webhook{{
 			ID: `"><script>`, URL: `javascript:alert(1)//"><img src=x>`, EventTypes: []string{evil},
 			Groups: []string{evil}, Description: evil, Headers: map[string]string{evil: "[redacted]"},
 			DisabledReason: evil, DisabledAt: ago(time.Minute), CreatedAt: now, UpdatedAt: now,
 		}},
-		deliveries: []service.Delivery{{
+		deliveries: []webhook.Delivery{{
 			ID: `"><i>`, WebhookID: `"><script>`, EventID: evil, EventType: evil, Status: `<u>`, CreatedAt: now,
 			AttemptCount: 1, Event: json.RawMessage(`{"</code><script>":"<img>"}`),
-			Attempts: []service.Attempt{
+			Attempts: []state.Attempt{
 				{At: now, Status: 200, Response: `</code></pre><script>alert(1)</script>`, Error: evil},
 			},
 		}},

@@ -20,7 +20,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/standalone"
 )
 
@@ -39,7 +38,7 @@ func withFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
 		require.NoError(t, err)
 		f := &fleet{t: t}
 		elector := standalone.NewElector("a",
-			func(ctx context.Context, id string, fence service.Fence) (uint64, error) {
+			func(ctx context.Context, id string, fence model.Fence) (uint64, error) {
 				return f.TakeEpoch(ctx, id, fence)
 			}, slog.New(slog.DiscardHandler))
 		f.Coordinator = coordinator.New(coordinator.Options{
@@ -158,7 +157,7 @@ func TestPagesShowDismissedWorkUntilItIsServed(t *testing.T) {
 func TestElectionsShowTheExpiredFirst(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		for name, ttl := range map[string]time.Duration{"a": time.Hour, "ledger-close": time.Second} {
-			_, _, err := f.AcquireElection(t.Context(), service.AcquireRequest{Name: name, Identity: "w", TTL: ttl})
+			_, _, err := f.AcquireElection(t.Context(), coordinator.AcquireRequest{Name: name, Identity: "w", TTL: ttl})
 			require.NoError(t, err)
 		}
 		<-time.After(2 * time.Second)
@@ -171,7 +170,7 @@ func TestPagesShowWhoWasAskedToTakeAnOrphan(t *testing.T) {
 		orphan := f.crash("z")
 		f.beat("a")
 		f.beat("b")
-		plan, err := f.MakePlan(t.Context(), service.PlanRequest{})
+		plan, err := f.MakePlan(t.Context(), coordinator.PlanRequest{})
 		require.NoError(t, err)
 		f.must(f.ApplyPlan(t.Context(), plan.ID))
 		f.shows("/orphans", "asked a valid until 00:10:16")
@@ -183,7 +182,7 @@ func TestPagesShowWhoWasAskedToTakeAnOrphan(t *testing.T) {
 func TestAskReleaseEndsAClaimWhoseHolderDoesNotStart(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.crash("z")
-		claim, _, err := f.Claim(t.Context(), service.ClaimRequest{Subscription: "work-z", InstanceID: "a"})
+		claim, _, err := f.Claim(t.Context(), coordinator.ClaimRequest{Subscription: "work-z", InstanceID: "a"})
 		require.NoError(t, err)
 		for range 3 {
 			f.shows("/?group=default", "claimed a ready", "1 claimed")

@@ -16,7 +16,6 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -192,7 +191,7 @@ func (s *site) failWith(w http.ResponseWriter, r *http.Request, err error) {
 		s.fail(w, r, http.StatusBadRequest, "This address asks for something that cannot be", invalid.Error())
 	case errors.As(err, &gone):
 		s.fail(w, r, http.StatusNotFound, gone.title, gone.text)
-	case errors.Is(err, service.ErrUnavailable):
+	case errors.Is(err, model.ErrUnavailable):
 		w.Header().Set("Retry-After", "5")
 		s.fail(w, r, http.StatusServiceUnavailable, "This cannot be read now",
 			"The store that it is in is away. The page comes back by itself; nothing needs a restart.")

@@ -5,7 +5,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -33,7 +33,7 @@ func (s *site) journal(r *http.Request, v view) (templ.Component, error) {
 	}
 }
 
-func (s *site) journalEvents(v view, sum service.Summary) (views.EventList, error) {
+func (s *site) journalEvents(v view, sum coordinator.Summary) (views.EventList, error) {
 	of := eventsOf{instance: v.instance, title: "Events", journal: true}
 	if v.types != "" {
 		of.types = []string{v.types}

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 const (
@@ -69,11 +69,11 @@ func lastEventID(r *http.Request) string {
 // follow writes until the reader goes, the service ends the feed, or the site stops.
 func (s *site) follow(r *http.Request, out *stream) error {
 	ctx, cancel := context.WithCancel(r.Context())
-	notices := make(chan service.Invalidation)
+	notices := make(chan coordinator.Invalidation)
 	ended := make(chan error, 1)
 	go func() {
 		defer close(ended)
-		ended <- s.Service.Invalidations(ctx, func(i service.Invalidation) error {
+		ended <- s.Service.Invalidations(ctx, func(i coordinator.Invalidation) error {
 			select {
 			case notices <- i:
 				return nil
@@ -140,7 +140,7 @@ func (s *site) knows(r *http.Request) bool {
 
 // batch collects what follows within a moment. Only its last event has an id: whoever did not get that one
 // misses something.
-func (o *stream) batch(first service.Invalidation, notices <-chan service.Invalidation) []byte {
+func (o *stream) batch(first coordinator.Invalidation, notices <-chan coordinator.Invalidation) []byte {
 	scopes, revision := slices.Clone(first.Scopes), first.Revision
 	timer := time.NewTimer(gather)
 	defer timer.Stop()

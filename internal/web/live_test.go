@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 func request(t *testing.T, method, path string) *http.Request {
@@ -98,17 +98,17 @@ func TestAStreamGreetsWithTheClockAndCarriesScopesOnly(t *testing.T) {
 	assert.Equal(t, "no-store", l.response.Header.Get("Cache-Control"))
 	assert.Equal(t, contentSecurityPolicy, l.response.Header.Get("Content-Security-Policy"))
 	assert.Equal(t, `hello {"now":1773489791000,"missed":true}`, l.next(t))
-	s.notices <- service.Invalidation{Scopes: []string{"peers"}, Revision: 12}
+	s.notices <- coordinator.Invalidation{Scopes: []string{"peers"}, Revision: 12}
 	assert.Equal(t, `invalidate {"scope":"peers","revision":12}`, l.next(t))
 }
 
 func TestABurstIsOneWritePerScopeWithOneID(t *testing.T) {
-	notices := make(chan service.Invalidation, 8)
+	notices := make(chan coordinator.Invalidation, 8)
 	for i := range 3 {
-		notices <- service.Invalidation{Scopes: []string{"orphans", "peers"}, Revision: uint64(20 + i)}
+		notices <- coordinator.Invalidation{Scopes: []string{"orphans", "peers"}, Revision: uint64(20 + i)}
 	}
 	out := &stream{boot: "B"}
-	got := string(out.batch(service.Invalidation{Scopes: []string{"peers"}, Revision: 19}, notices))
+	got := string(out.batch(coordinator.Invalidation{Scopes: []string{"peers"}, Revision: 19}, notices))
 	assert.Equal(t, "event: invalidate\ndata: {\"scope\":\"peers\",\"revision\":22}\n\n"+
 		"id: B-22\nevent: invalidate\ndata: {\"scope\":\"orphans\",\"revision\":22}\n\n", got)
 }
@@ -161,7 +161,7 @@ func TestNothingIsToldToAReaderWhoseSessionIsOver(t *testing.T) {
 	l := listen(t, t.Context(), srv.URL)
 	assert.Contains(t, l.next(t), "hello")
 	reader.over.Store(true)
-	stage.notices <- service.Invalidation{Revision: 2, Scopes: []string{"peers"}}
+	stage.notices <- coordinator.Invalidation{Revision: 2, Scopes: []string{"peers"}}
 	rest, err := io.ReadAll(l)
 	require.NoError(t, err, "the stream ends in order")
 	assert.Empty(t, string(rest))

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -180,9 +180,10 @@ func statusOptions() []option {
 }
 
 // peerQuery is the query of a page of peers.
-func (v view) peerQuery() service.PeerQuery {
-	q := service.PeerQuery{
-		Page: service.Page{Limit: peersPerPage, Cursor: v.cursor}, Group: v.group, Q: v.q, Order: service.OrderUrgency,
+func (v view) peerQuery() coordinator.PeerQuery {
+	q := coordinator.PeerQuery{
+		Page: model.Page{Limit: peersPerPage, Cursor: v.cursor}, Group: v.group, Q: v.q,
+		Order:     coordinator.OrderUrgency,
 		Dashboard: true, Overdue: v.flag == flagOverdue,
 	}
 	q.Stuck, q.Flapping = v.flag == flagStuck, v.flag == flagFlapping
@@ -194,23 +195,23 @@ func (v view) peerQuery() service.PeerQuery {
 	}
 	switch {
 	case v.by != "":
-		q.Order, q.OrderLabel = service.OrderLabel, v.by
+		q.Order, q.OrderLabel = coordinator.OrderLabel, v.by
 	case v.sort == "name":
 		q.Order = ""
 	case v.sort == "heartbeat":
-		q.Order = service.OrderLastSeen
+		q.Order = coordinator.OrderLastSeen
 	case v.sort == "load":
-		q.Order = service.OrderLoad
+		q.Order = coordinator.OrderLoad
 	case v.sort == "version":
-		q.Order, q.OrderLabel = service.OrderLabel, "version"
+		q.Order, q.OrderLabel = coordinator.OrderLabel, "version"
 	}
 	return q
 }
 
 // orphanQuery is the query of a page of orphans.
-func (v view) orphanQuery() service.OrphanQuery {
-	q := service.OrphanQuery{
-		Page: service.Page{Limit: orphansListed, Cursor: v.cursor}, Group: v.group, Q: v.q, InstanceID: v.instance,
+func (v view) orphanQuery() coordinator.OrphanQuery {
+	q := coordinator.OrphanQuery{
+		Page: model.Page{Limit: orphansListed, Cursor: v.cursor}, Group: v.group, Q: v.q, InstanceID: v.instance,
 		Cause: model.Status(v.cause), Claimable: v.claim == "no", Claimed: v.claim == "yes", MostUrgent: true,
 	}
 	switch v.state {

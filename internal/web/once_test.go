@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // What leaves no state that a second submission could find is told apart by its form; the answer is the same, secret
@@ -44,7 +44,7 @@ func TestAFormThatFailedMayBeSentAgain(t *testing.T) {
 	s := hooked()
 	h := site1(t, s)
 	action, form := asked(t, get(t, h, "/actions/test?webhook=wh_1").Body.String())
-	s.deeds.fail("test", service.ErrUnavailable)
+	s.deeds.fail("test", model.ErrUnavailable)
 	assert.Equal(t, http.StatusServiceUnavailable, post(t, h, action, form).Code)
 	s.deeds.fail("test", nil)
 	assert.Equal(t, http.StatusSeeOther, post(t, h, action, form).Code)

@@ -12,16 +12,15 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/web/static"
 )
 
 // Options are what the dashboard is made of.
 type Options struct {
 	// Service answers every page. Required.
-	Service service.Coordinator
+	Service Coordinator
 	// Webhooks answers the pages about endpoints and deliveries; nil: there are none.
-	Webhooks service.Webhooks
+	Webhooks Webhooks
 	// Logger defaults to one that discards.
 	Logger *slog.Logger
 	// Now defaults to time.Now.

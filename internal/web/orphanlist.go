@@ -5,7 +5,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -47,7 +47,7 @@ func (s *site) orphanFilter(v view) views.Filter {
 	return f
 }
 
-func (s *site) orphanTable(v view, sum service.Summary) (views.OrphanTable, error) {
+func (s *site) orphanTable(v view, sum coordinator.Summary) (views.OrphanTable, error) {
 	list, err := s.Service.Orphans(v.orphanQuery())
 	if err != nil {
 		return views.OrphanTable{}, err

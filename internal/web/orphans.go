@@ -3,15 +3,15 @@ package web
 import (
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
 // orphans lists the open ones, and the resolved ones when the view asks for them; instance narrows to one peer's.
-func (s *site) orphans(v view, sum service.Summary, instance string) (views.OrphanList, error) {
-	q := service.OrphanQuery{
-		Page: service.Page{Limit: orphansPerPage}, Group: v.group, InstanceID: instance, MostUrgent: true,
+func (s *site) orphans(v view, sum coordinator.Summary, instance string) (views.OrphanList, error) {
+	q := coordinator.OrphanQuery{
+		Page: model.Page{Limit: orphansPerPage}, Group: v.group, InstanceID: instance, MostUrgent: true,
 	}
 	if !v.allOrphans {
 		q.State = unresolved()
@@ -45,7 +45,7 @@ func unresolved() []model.OrphanState {
 	return []model.OrphanState{model.OrphanOpen, model.OrphanHeld}
 }
 
-func (s *site) countOrphans(q service.OrphanQuery) int {
+func (s *site) countOrphans(q coordinator.OrphanQuery) int {
 	q.Limit = 1
 	list, _ := s.Service.Orphans(q) // only a cursor or a limit can be refused
 	return list.Total
@@ -53,7 +53,7 @@ func (s *site) countOrphans(q service.OrphanQuery) int {
 
 // unserved links the subscriptions whose orphans were dismissed, and that no peer serves; nil for none.
 func (s *site) unserved(v view, instance string) *views.Link {
-	n := s.countOrphans(service.OrphanQuery{Group: v.group, InstanceID: instance, Unserved: true})
+	n := s.countOrphans(coordinator.OrphanQuery{Group: v.group, InstanceID: instance, Unserved: true})
 	if n == 0 {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (s *site) orphansURL(v view, instance string) string {
 	return s.url(to)
 }
 
-func (s *site) orphanRow(v view, now time.Time, o *service.Orphan) views.OrphanRow {
+func (s *site) orphanRow(v view, now time.Time, o *coordinator.Orphan) views.OrphanRow {
 	r := views.OrphanRow{
 		ID: elementID("o", o.ID), Subscription: o.Subscription, Group: o.Group,
 		Peer: o.InstanceID, PeerHref: s.peerURL(v, o.Group, o.InstanceID),
@@ -84,7 +84,7 @@ func (s *site) orphanRow(v view, now time.Time, o *service.Orphan) views.OrphanR
 		r.Deadline = countdown(now, o.Deadline, o.Overdue)
 	}
 	if a := o.Assignment; a != nil {
-		r.Asked = &views.Link{Label: a.TargetInstanceID, Href: s.peerURL(v, o.Group, a.TargetInstanceID)}
+		r.Asked = &views.Link{Label: a.Target, Href: s.peerURL(v, o.Group, a.Target)}
 		if a.EndedAt.IsZero() {
 			r.AskedUntil = countdown(now, a.ExpiresAt, false)
 		}
@@ -116,7 +116,7 @@ func resolution(r model.Resolution) string {
 	return string(r)
 }
 
-func (s *site) claim(v view, now time.Time, o *service.Orphan) views.Claim {
+func (s *site) claim(v view, now time.Time, o *coordinator.Orphan) views.Claim {
 	c := o.Claim
 	if c == nil {
 		return views.Claim{State: "none"}
@@ -134,7 +134,7 @@ func (s *site) claim(v view, now time.Time, o *service.Orphan) views.Claim {
 	return m
 }
 
-func start(now time.Time, c *service.Claim) views.Start {
+func start(now time.Time, c *coordinator.Claim) views.Start {
 	if c.IdleAt.IsZero() || now.Before(c.IdleAt) {
 		return views.Start{By: optional(instant(c.IdleAt, ""), c.IdleAt)}
 	}

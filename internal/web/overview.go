@@ -9,8 +9,8 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -58,7 +58,7 @@ func unknownPart(part string) error {
 	}}
 }
 
-func (s *site) overviewModel(r *http.Request, v view, sum service.Summary) (views.Overview, error) {
+func (s *site) overviewModel(r *http.Request, v view, sum coordinator.Summary) (views.Overview, error) {
 	o := views.Overview{
 		Page: s.page(r, v, sum, productTitle), Glance: s.glance(v, sum, productTitle), Filter: s.filter(v),
 	}
@@ -84,14 +84,15 @@ type scope struct {
 	stuck, flapping, claims int
 }
 
-func scopeOf(sum service.Summary, group string) scope {
-	var g service.GroupSummary
+func scopeOf(sum coordinator.Summary, group string) scope {
+	var g coordinator.GroupSummary
 	if group == "" {
-		g = service.GroupSummary{
+		g = coordinator.GroupSummary{
 			Peers: sum.Peers, Due: sum.Due, Overdue: sum.Overdue, OpenOrphans: sum.OpenOrphans, Stuck: sum.Stuck,
 			Flapping: sum.Flapping, OpenClaims: sum.OpenClaims,
 		}
-	} else if i := slices.IndexFunc(sum.Groups, func(g service.GroupSummary) bool { return g.Group == group }); i >= 0 {
+	} else if i := slices.IndexFunc(sum.Groups,
+		func(g coordinator.GroupSummary) bool { return g.Group == group }); i >= 0 {
 		g = sum.Groups[i]
 	}
 	c := scope{map[model.Status]int{}, 0, g.Overdue, g.OpenOrphans, g.Stuck, g.Flapping, g.OpenClaims}
@@ -103,7 +104,7 @@ func scopeOf(sum service.Summary, group string) scope {
 	return c
 }
 
-func (s *site) glance(v view, sum service.Summary, title string) views.Glance {
+func (s *site) glance(v view, sum coordinator.Summary, title string) views.Glance {
 	c := scopeOf(sum, v.group)
 	g := views.Glance{
 		Part: s.partURL(v, "glance"), DocTitle: docTitle(sum.OpenOrphans, title), OpenOrphans: sum.OpenOrphans,
@@ -130,7 +131,7 @@ func (s *site) glance(v view, sum service.Summary, title string) views.Glance {
 	}
 	all.route = "/orphans"
 	orphans := tile("orphan", "Orphans", c.orphans, s.url(all), false)
-	running := s.countOrphans(service.OrphanQuery{Group: v.group, State: unresolved(), Running: true})
+	running := s.countOrphans(coordinator.OrphanQuery{Group: v.group, State: unresolved(), Running: true})
 	if running > 0 {
 		orphans.Note = grouped(max(c.orphans-running, 0)) + " stopped"
 	} else if c.claims > 0 {

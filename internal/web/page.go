@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
 // page is what every page has around its content.
-func (s *site) page(r *http.Request, v view, sum service.Summary, title string) views.Page {
+func (s *site) page(r *http.Request, v view, sum coordinator.Summary, title string) views.Page {
 	utc, local, off := v, v, v.values()
 	utc.localTime, local.localTime = false, true
 	off.Set(paramRefresh, "off")
@@ -46,7 +46,7 @@ func (s *site) page(r *http.Request, v view, sum service.Summary, title string) 
 }
 
 // groupSwitch leads to the same view of another group, on its first page; from a peer to its group's peers.
-func (s *site) groupSwitch(v view, sum service.Summary) *views.GroupSwitch {
+func (s *site) groupSwitch(v view, sum coordinator.Summary) *views.GroupSwitch {
 	to := v
 	switch {
 	case strings.HasPrefix(v.route, "/peers/"):
@@ -58,7 +58,7 @@ func (s *site) groupSwitch(v view, sum service.Summary) *views.GroupSwitch {
 	sw := &views.GroupSwitch{
 		Part: s.partURL(v, "groups"), Action: s.BasePath + to.route, Keep: hidden(to.values()), Group: v.group,
 	}
-	if len(sum.Groups) > service.MaxGroups { // the name is typed then
+	if len(sum.Groups) > coordinator.MaxGroups { // the name is typed then
 		return sw
 	}
 	groups := []option{{"", "All groups"}}
@@ -76,7 +76,7 @@ func docTitle(orphans int, title string) string {
 	return "(" + strconv.Itoa(orphans) + ") " + title
 }
 
-func (s *site) header(sum service.Summary) views.Header {
+func (s *site) header(sum coordinator.Summary) views.Header {
 	h := views.Header{
 		Leader: sum.Leader.Identity, Epoch: sum.Leader.Epoch, Replica: cmp.Or(sum.Leader.Replica, s.Identity),
 		Version: s.Version,
@@ -88,7 +88,7 @@ func (s *site) header(sum service.Summary) views.Header {
 }
 
 // banners are what a reader must know before the numbers, the loudest first. group narrows them; "" is all.
-func (s *site) banners(sum service.Summary, group string) []views.Banner {
+func (s *site) banners(sum coordinator.Summary, group string) []views.Banner {
 	list := s.partBanners(sum)
 	for _, g := range sum.Groups {
 		if group == "" || group == g.Group {
@@ -110,7 +110,7 @@ func until(now, t time.Time) *views.Instant {
 	return &i
 }
 
-func (s *site) partBanners(sum service.Summary) []views.Banner {
+func (s *site) partBanners(sum coordinator.Summary) []views.Banner {
 	var list []views.Banner
 	if sum.Leader.Identity == "" {
 		list = append(list, views.Banner{
@@ -147,7 +147,7 @@ func consequence(part string) string {
 	return ""
 }
 
-func (s *site) groupBanners(now time.Time, g service.GroupSummary) []views.Banner {
+func (s *site) groupBanners(now time.Time, g coordinator.GroupSummary) []views.Banner {
 	var list []views.Banner
 	if !g.MassStaleUntil.IsZero() {
 		list = append(list, views.Banner{
@@ -164,7 +164,7 @@ func (s *site) groupBanners(now time.Time, g service.GroupSummary) []views.Banne
 
 const conflictsNamed = 3
 
-func (s *site) conflictBanner(g service.GroupSummary) views.Banner {
+func (s *site) conflictBanner(g coordinator.GroupSummary) views.Banner {
 	var lines []string
 	for i, c := range s.Service.Conflicts(g.Group, conflictsNamed+1) {
 		if i == conflictsNamed {

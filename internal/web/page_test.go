@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // walk visits every element of a page.
@@ -267,9 +267,9 @@ func TestADrainReadsAsWhatItIs(t *testing.T) {
 	overdue := over
 	overdue.Overdue, overdue.OverdueSince = true, ago(time.Minute)
 	old := draining
-	old.LastHeartbeat = &service.HeartbeatView{ReceivedAt: ago(time.Hour), InFlightCount: 99}
+	old.LastHeartbeat = &coordinator.HeartbeatView{ReceivedAt: ago(time.Hour), InFlightCount: 99}
 
-	assert.Nil(t, drain(now, &service.Peer{}))
+	assert.Nil(t, drain(now, &coordinator.Peer{}))
 	d := drain(now, &draining)
 	assert.Equal(t, "until 12:03:41", d.Deadline.Text)
 	assert.Equal(t, "2026-03-14T12:03:41.000Z", d.Deadline.RFC3339)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -30,7 +30,7 @@ func (s *site) peer(r *http.Request, v view, id string) (templ.Component, error)
 	return s.peerComponent(r, v, &p)
 }
 
-func (s *site) peerComponent(r *http.Request, v view, p *service.Peer) (templ.Component, error) {
+func (s *site) peerComponent(r *http.Request, v view, p *coordinator.Peer) (templ.Component, error) {
 	sum := s.Service.Glance(p.Group)
 	title := p.InstanceID + " · " + productTitle
 	// The lists below are narrowed to the peer's group, named or not.
@@ -57,7 +57,7 @@ func (s *site) peerComponent(r *http.Request, v view, p *service.Peer) (templ.Co
 }
 
 func (s *site) peerPage(
-	r *http.Request, v, in view, sum service.Summary, p *service.Peer, title string,
+	r *http.Request, v, in view, sum coordinator.Summary, p *coordinator.Peer, title string,
 ) (templ.Component, error) {
 	orphans, err := s.orphans(in, sum, p.InstanceID)
 	if err != nil {
@@ -74,13 +74,13 @@ func (s *site) peerPage(
 }
 
 // alerts is the banners without the counts.
-func (s *site) alerts(v view, sum service.Summary, title string) views.Glance {
+func (s *site) alerts(v view, sum coordinator.Summary, title string) views.Glance {
 	g := s.glance(v, sum, title)
 	g.Tiles, g.Summary = nil, ""
 	return g
 }
 
-func (s *site) peerDetail(v view, sum service.Summary, p *service.Peer) views.PeerDetail {
+func (s *site) peerDetail(v view, sum coordinator.Summary, p *coordinator.Peer) views.PeerDetail {
 	d := views.PeerDetail{
 		Part: s.partURL(v, "peer"), Row: s.peerRow(v, sum, p), Subs: p.Subscriptions,
 		Spark: sparkline(p.Intervals, p.HeartbeatTimeout), Facts: facts(sum.Now, p),
@@ -103,7 +103,7 @@ func sortFacts(list []views.Fact) {
 	slices.SortFunc(list, func(a, b views.Fact) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-func facts(now time.Time, p *service.Peer) []views.Fact {
+func facts(now time.Time, p *coordinator.Peer) []views.Fact {
 	list := []views.Fact{{Name: "Last heartbeat", Text: "never"}}
 	if !p.LastSeen.IsZero() {
 		list[0] = views.Fact{Name: "Last heartbeat", At: optional(ageOf(now, p.LastSeen), p.LastSeen), Age: true}

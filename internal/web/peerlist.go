@@ -6,7 +6,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -41,7 +41,7 @@ func (s *site) peerList(r *http.Request, v view) (templ.Component, error) {
 	}
 }
 
-func (s *site) peerListModel(r *http.Request, v view, sum service.Summary, title string) (views.Peers, error) {
+func (s *site) peerListModel(r *http.Request, v view, sum coordinator.Summary, title string) (views.Peers, error) {
 	p := views.Peers{Page: s.page(r, v, sum, title), Glance: s.glance(v, sum, title), Filter: s.peerFilter(v)}
 	if sum.TotalPeers == 0 && !v.narrowed() {
 		p.Empty = &views.Empty{Part: s.partURL(v, "body"), Curl: s.curl(r)}
@@ -88,7 +88,7 @@ func (s *site) labelTable(v view) views.LabelTable {
 	return t
 }
 
-func (s *site) labelRow(v view, c *service.LabelCount, all int) views.LabelRow {
+func (s *site) labelRow(v view, c *coordinator.LabelCount, all int) views.LabelRow {
 	row := views.LabelRow{
 		ID: elementID("l", v.by, c.Value, strconv.FormatBool(c.Without)), Value: c.Value, Total: grouped(c.Total),
 		Width:   strconv.Itoa(max(1, c.Total*shareUnits/max(1, all))),

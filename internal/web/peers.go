@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -19,7 +19,7 @@ const (
 	loadHigh  = 0.8
 )
 
-func (s *site) peers(v view, sum service.Summary) (views.PeerTable, error) {
+func (s *site) peers(v view, sum coordinator.Summary) (views.PeerTable, error) {
 	list, err := s.Service.Peers(v.peerQuery())
 	if err != nil {
 		return views.PeerTable{}, err
@@ -57,7 +57,7 @@ func shown(here, total int) string {
 	return grouped(here) + " of " + grouped(total)
 }
 
-func (s *site) peerRow(v view, sum service.Summary, p *service.Peer) views.PeerRow {
+func (s *site) peerRow(v view, sum coordinator.Summary, p *coordinator.Peer) views.PeerRow {
 	row := views.PeerRow{
 		ID: elementID("p", p.Group, p.InstanceID), Name: p.InstanceID, Group: p.Group,
 		Href: s.peerURL(v, p.Group, p.InstanceID), Status: peerStatus(p), Flags: flags(p),
@@ -80,7 +80,7 @@ func (s *site) peerRow(v view, sum service.Summary, p *service.Peer) views.PeerR
 	return row
 }
 
-func peerStatus(p *service.Peer) views.Status {
+func peerStatus(p *coordinator.Peer) views.Status {
 	if p.Stuck && p.Status == model.StatusHealthy {
 		return views.Status{Key: flagStuck, Label: "Stuck"}
 	}
@@ -102,7 +102,7 @@ func status(st model.Status) views.Status {
 	return views.Status{Key: string(st), Label: statusLabel(st)}
 }
 
-func flags(p *service.Peer) []views.Flag {
+func flags(p *coordinator.Peer) []views.Flag {
 	var list []views.Flag
 	note := func(is bool, text string, warn bool) {
 		if is {
@@ -127,7 +127,7 @@ func countdown(now, end time.Time, overdue bool) *views.Drain {
 	return &views.Drain{Deadline: deadline(now, end)}
 }
 
-func drain(now time.Time, p *service.Peer) *views.Drain {
+func drain(now time.Time, p *coordinator.Peer) *views.Drain {
 	n := p.Shutdown
 	switch {
 	case n == nil:
@@ -145,7 +145,7 @@ func drain(now time.Time, p *service.Peer) *views.Drain {
 }
 
 // inFlight is the newest word on work in flight.
-func inFlight(p *service.Peer) int64 {
+func inFlight(p *coordinator.Peer) int64 {
 	if hb := p.LastHeartbeat; hb != nil && hb.ReceivedAt.After(p.Shutdown.ReceivedAt) {
 		return hb.InFlightCount
 	}

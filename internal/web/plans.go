@@ -10,8 +10,9 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -45,7 +46,7 @@ func (s *site) plan(r *http.Request, v view, id string) (templ.Component, error)
 	}
 }
 
-func (s *site) planDetail(v view, now time.Time, p *service.Plan) views.PlanDetail {
+func (s *site) planDetail(v view, now time.Time, p *state.Plan) views.PlanDetail {
 	d := views.PlanDetail{
 		Part: s.partURL(v, "plan"), Group: p.Group, Status: planStatus(now, p), Facts: planFacts(now, p),
 	}
@@ -64,11 +65,11 @@ func (s *site) planDetail(v view, now time.Time, p *service.Plan) views.PlanDeta
 }
 
 // planOpen: the plan can be applied.
-func planOpen(now time.Time, p *service.Plan) bool {
+func planOpen(now time.Time, p *state.Plan) bool {
 	return p.AppliedAt.IsZero() && now.Before(p.ExpiresAt)
 }
 
-func planStatus(now time.Time, p *service.Plan) views.Status {
+func planStatus(now time.Time, p *state.Plan) views.Status {
 	switch {
 	case !p.AppliedAt.IsZero():
 		return views.Status{Key: "healthy", Label: "Applied"}
@@ -78,7 +79,7 @@ func planStatus(now time.Time, p *service.Plan) views.Status {
 	return views.Status{Key: "terminated", Label: "Expired"}
 }
 
-func planFacts(now time.Time, p *service.Plan) []views.Fact {
+func planFacts(now time.Time, p *state.Plan) []views.Fact {
 	list := []views.Fact{
 		{Name: "Strategy", Text: strategyText(p.Strategy)},
 		{Name: "Made", At: optional(clockOf(now, p.CreatedAt), p.CreatedAt)},
@@ -106,7 +107,7 @@ func strategyText(st model.Strategy) string {
 }
 
 // planTable is the newest plans. The store may be away: then the rest of the page stands nevertheless.
-func (s *site) planTable(ctx context.Context, v view, sum service.Summary) views.PlanTable {
+func (s *site) planTable(ctx context.Context, v view, sum coordinator.Summary) views.PlanTable {
 	t := views.PlanTable{Part: s.partURL(v, "plans"), ShowGroup: v.group == "" && len(sum.Groups) > 1}
 	values := url.Values{}
 	if v.group != "" {
@@ -132,14 +133,14 @@ func (s *site) planTable(ctx context.Context, v view, sum service.Summary) views
 }
 
 // planContent says what a plan gives to how many.
-func planContent(p *service.Plan) string {
+func planContent(p *state.Plan) string {
 	if len(p.Choices) == 0 {
 		return "nothing to give away"
 	}
 	return counted(len(p.Choices), "subscription", "subscriptions") + " to " + counted(len(targets(p)), "peer", "peers")
 }
 
-func targets(p *service.Plan) []string {
+func targets(p *state.Plan) []string {
 	var ids []string
 	for i := range p.Choices {
 		if id := p.Choices[i].TargetInstanceID; !slices.Contains(ids, id) {
@@ -164,7 +165,7 @@ func (s *site) askPlan(_ *http.Request, f *form) (*question, error) {
 		q.page.Blocked, q.page.Fields = "No group is known yet, so there is nothing to plan for.", nil
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		p, err := s.Service.MakePlan(ctx, service.PlanRequest{
+		p, err := s.Service.MakePlan(ctx, coordinator.PlanRequest{
 			Group: f.values.Get(paramIn), Strategy: model.Strategy(f.values.Get(paramStrategy)),
 		})
 		if err != nil {
@@ -184,7 +185,7 @@ func (s *site) planGroupField(f *form) views.Field {
 		Name: paramIn, Kind: views.FieldSelect, Label: "Group", Required: true, Value: f.values.Get(paramGroup),
 	}
 	groups := s.Service.Glance("").Groups
-	if len(groups) > service.MaxGroups { // the name is typed then
+	if len(groups) > coordinator.MaxGroups { // the name is typed then
 		return views.Field{Name: paramIn, Label: field.Label, Required: true, Value: field.Value, Max: "255"}
 	}
 	for i, g := range groups {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -132,7 +132,7 @@ func (s *site) groups(_ *http.Request, v view) (templ.Component, error) {
 func partName(r *http.Request) string { return r.URL.Query().Get(paramPart) }
 
 // navigation links every page, with the group and the modes of the view.
-func (s *site) navigation(v view, sum service.Summary) []views.NavLink {
+func (s *site) navigation(v view, sum coordinator.Summary) []views.NavLink {
 	links := make([]views.NavLink, 0, len(s.pages))
 	for _, page := range s.pages {
 		to := view{route: page.path, localTime: v.localTime}
@@ -150,7 +150,7 @@ func (v view) under(path string) bool {
 }
 
 // known reports whether there is such a group: one from a mistyped address is not carried along.
-func known(sum service.Summary, group string) bool {
+func known(sum coordinator.Summary, group string) bool {
 	for _, g := range sum.Groups {
 		if g.Group == group {
 			return true

@@ -6,15 +6,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // silencesNamed bounds the banners on every page; the panel beside the webhooks has them all.
 const silencesNamed = 3
 
-func (s *site) activeSilences() []service.Silence {
+func (s *site) activeSilences() []webhook.Silence {
 	if s.Webhooks == nil {
 		return nil
 	}
@@ -42,7 +43,7 @@ func (s *site) silenceBanners(now time.Time) []views.Banner {
 }
 
 // silenceScope says what a silence is about.
-func silenceScope(one *service.Silence) string {
+func silenceScope(one *webhook.Silence) string {
 	var parts []string
 	for _, p := range []struct{ noun, text string }{
 		{"group", one.Group}, {"peers", one.InstanceID}, {"subscriptions", one.Subscription},
@@ -84,7 +85,7 @@ func silenceLengths() []views.Choice {
 // silenceGroupField offers the groups that exist, unless they are too many.
 func (s *site) silenceGroupField() views.Field {
 	field, sum := views.Field{Name: paramIn, Label: "Group", Hint: "Empty for any", Max: "255"}, s.Service.Glance("")
-	if len(sum.Groups) > service.MaxGroups {
+	if len(sum.Groups) > coordinator.MaxGroups {
 		return field
 	}
 	field.Kind, field.Choices = views.FieldSelect, []views.Choice{{Label: "Any group"}}
@@ -128,7 +129,7 @@ func (s *site) askSilence(_ *http.Request, f *form) (*question, error) {
 				Fields: []model.FieldError{{Pointer: "/group", Detail: "or peers or subscriptions must be set"}},
 			}
 		}
-		made, err := s.Webhooks.CreateSilence(ctx, service.SilenceCreate{
+		made, err := s.Webhooks.CreateSilence(ctx, webhook.SilenceCreate{
 			Group: f.values.Get(paramIn), InstanceID: f.values.Get(paramPeers), Subscription: f.values.Get(paramSubs),
 			Duration: &length, Reason: f.values.Get(paramReason),
 		})

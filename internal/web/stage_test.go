@@ -8,27 +8,28 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // stage is a coordinator that plays what a fixture says; only what pages read is there.
 type stage struct {
-	service.Coordinator
+	Coordinator
 
 	mu      sync.Mutex
-	summary service.Summary
-	peers   []service.Peer
-	orphans []service.Orphan
-	events  []service.JournalEntry
-	clashes []service.Conflict
-	asked   []service.Assignment
-	claimed []service.Claim
-	terms   []service.Election
-	plans   []service.Plan
+	summary coordinator.Summary
+	peers   []coordinator.Peer
+	orphans []coordinator.Orphan
+	events  []coordinator.JournalEntry
+	clashes []coordinator.Conflict
+	asked   []state.Assignment
+	claimed []coordinator.Claim
+	terms   []coordinator.Election
+	plans   []state.Plan
 	// pageSize cuts pages short, so that paging shows with few peers.
 	pageSize int
-	notices  chan service.Invalidation
+	notices  chan coordinator.Invalidation
 	revision uint64
 	hooks    *hooks
 	deeds    deeds
@@ -36,15 +37,15 @@ type stage struct {
 	settings []Setting
 }
 
-func (s *stage) Summary() service.Summary {
+func (s *stage) Summary() coordinator.Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.summary
 }
 
-func (s *stage) Glance(string) service.Summary { return s.Summary() }
+func (s *stage) Glance(string) coordinator.Summary { return s.Summary() }
 
-func (s *stage) Peer(key model.PeerKey) (service.Peer, error) {
+func (s *stage) Peer(key model.PeerKey) (coordinator.Peer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.peers {
@@ -52,13 +53,13 @@ func (s *stage) Peer(key model.PeerKey) (service.Peer, error) {
 			return s.withTimeout(p), nil
 		}
 	}
-	return service.Peer{}, fmt.Errorf("peer: %w", model.ErrNotFound)
+	return coordinator.Peer{}, fmt.Errorf("peer: %w", model.ErrNotFound)
 }
 
-func (s *stage) Peers(q service.PeerQuery) (service.List[service.Peer], error) {
+func (s *stage) Peers(q coordinator.PeerQuery) (model.List[coordinator.Peer], error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var l service.List[service.Peer]
+	var l model.List[coordinator.Peer]
 	for _, p := range s.peers {
 		if (q.Group == "" || q.Group == p.Group) && (len(q.Status) == 0 || slices.Contains(q.Status, p.Status)) &&
 			(!q.Leaving || p.Overdue || p.Status == model.StatusDraining) &&
@@ -67,14 +68,14 @@ func (s *stage) Peers(q service.PeerQuery) (service.List[service.Peer], error) {
 			l.Items = append(l.Items, s.withTimeout(p))
 		}
 	}
-	slices.SortFunc(l.Items, func(a, b service.Peer) int {
+	slices.SortFunc(l.Items, func(a, b coordinator.Peer) int {
 		return cmp.Or(compareBy(&q, &a, &b), cmp.Compare(a.Group, b.Group), cmp.Compare(a.InstanceID, b.InstanceID))
 	})
 	l.Total = len(l.Items)
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) withTimeout(p service.Peer) service.Peer {
+func (s *stage) withTimeout(p coordinator.Peer) coordinator.Peer {
 	for _, g := range s.summary.Groups {
 		if g.Group == p.Group {
 			p.HeartbeatTimeout = g.HeartbeatTimeout
@@ -83,7 +84,7 @@ func (s *stage) withTimeout(p service.Peer) service.Peer {
 	return p
 }
 
-func labelled(p *service.Peer, labels map[string]string) bool {
+func labelled(p *coordinator.Peer, labels map[string]string) bool {
 	for name, value := range labels {
 		if p.Labels[name] != value {
 			return false
@@ -93,22 +94,22 @@ func labelled(p *service.Peer, labels map[string]string) bool {
 }
 
 // compareBy orders as the service promises to.
-func compareBy(q *service.PeerQuery, a, b *service.Peer) int {
+func compareBy(q *coordinator.PeerQuery, a, b *coordinator.Peer) int {
 	switch q.Order {
-	case service.OrderUrgency:
+	case coordinator.OrderUrgency:
 		return cmp.Compare(urgency(a), urgency(b))
-	case service.OrderLastSeen:
+	case coordinator.OrderLastSeen:
 		return a.LastSeen.Compare(b.LastSeen)
-	case service.OrderLoad:
+	case coordinator.OrderLoad:
 		return -cmp.Compare(loadOf(a), loadOf(b))
-	case service.OrderLabel:
+	case coordinator.OrderLabel:
 		return cmp.Or(cmp.Compare(cmp.Or(a.Labels[q.OrderLabel], "~"), cmp.Or(b.Labels[q.OrderLabel], "~")),
 			cmp.Compare(urgency(a), urgency(b)))
 	}
 	return 0
 }
 
-func urgency(p *service.Peer) int {
+func urgency(p *coordinator.Peer) int {
 	stale := p.Status == model.StatusStale
 	return slices.Index([]bool{
 		stale && p.OpenOrphans > 0, p.Overdue, p.Status == model.StatusDraining, p.Stuck, stale,
@@ -116,14 +117,14 @@ func urgency(p *service.Peer) int {
 	}, true)
 }
 
-func loadOf(p *service.Peer) float64 {
+func loadOf(p *coordinator.Peer) float64 {
 	if p.LastHeartbeat == nil {
 		return 0
 	}
 	return p.LastHeartbeat.LoadFactor
 }
 
-func (s *stage) LabelCounts(group, label string, limit int) (counts []service.LabelCount, others int) {
+func (s *stage) LabelCounts(group, label string, limit int) (counts []coordinator.LabelCount, others int) {
 	at := map[string]int{}
 	for _, p := range s.peers {
 		if group != "" && group != p.Group {
@@ -134,7 +135,7 @@ func (s *stage) LabelCounts(group, label string, limit int) (counts []service.La
 		if !known {
 			i = len(counts)
 			at[value] = i
-			counts = append(counts, service.LabelCount{
+			counts = append(counts, coordinator.LabelCount{
 				Value: value, Without: !found, Peers: map[model.Status]int{},
 			})
 		}
@@ -144,7 +145,7 @@ func (s *stage) LabelCounts(group, label string, limit int) (counts []service.La
 		c.Overdue += map[bool]int{true: 1}[p.Overdue]
 		c.Orphaned += min(1, p.OpenOrphans)
 	}
-	slices.SortFunc(counts, func(a, b service.LabelCount) int {
+	slices.SortFunc(counts, func(a, b coordinator.LabelCount) int {
 		return cmp.Compare(cmp.Or(a.Value, "~"), cmp.Or(b.Value, "~"))
 	})
 	for len(counts) > limit {
@@ -155,12 +156,12 @@ func (s *stage) LabelCounts(group, label string, limit int) (counts []service.La
 }
 
 // paged cuts a list in two.
-func paged[T any](s *stage, cursor string, l service.List[T]) (service.List[T], error) {
+func paged[T any](s *stage, cursor string, l model.List[T]) (model.List[T], error) {
 	switch {
 	case cursor == "page2":
 		l.Items = l.Items[min(s.pageSize, len(l.Items)):]
 	case cursor != "":
-		return service.List[T]{}, &model.InvalidError{
+		return model.List[T]{}, &model.InvalidError{
 			Fields: []model.FieldError{{Pointer: "/cursor", Detail: "is not one of this list"}},
 		}
 	case s.pageSize > 0 && len(l.Items) > s.pageSize:
@@ -169,8 +170,8 @@ func paged[T any](s *stage, cursor string, l service.List[T]) (service.List[T], 
 	return l, nil
 }
 
-func (s *stage) Orphans(q service.OrphanQuery) (service.List[service.Orphan], error) {
-	var l service.List[service.Orphan]
+func (s *stage) Orphans(q coordinator.OrphanQuery) (model.List[coordinator.Orphan], error) {
+	var l model.List[coordinator.Orphan]
 	for _, o := range s.orphans {
 		if (q.Group == "" || q.Group == o.Group) && (q.InstanceID == "" || q.InstanceID == o.InstanceID) &&
 			(len(q.State) == 0 || slices.Contains(q.State, o.State)) && (q.Cause == "" || q.Cause == o.Cause) &&
@@ -187,8 +188,8 @@ func (s *stage) Orphans(q service.OrphanQuery) (service.List[service.Orphan], er
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) PeerOrphans(key model.PeerKey, limit int) service.List[service.Orphan] {
-	var l service.List[service.Orphan]
+func (s *stage) PeerOrphans(key model.PeerKey, limit int) model.List[coordinator.Orphan] {
+	var l model.List[coordinator.Orphan]
 	for _, resolved := range []bool{false, true} {
 		for _, o := range s.orphans {
 			if o.Group == key.Group && o.InstanceID == key.InstanceID &&
@@ -203,8 +204,8 @@ func (s *stage) PeerOrphans(key model.PeerKey, limit int) service.List[service.O
 	return l
 }
 
-func (s *stage) Events(q service.EventQuery) (service.List[service.JournalEntry], error) {
-	var l service.List[service.JournalEntry]
+func (s *stage) Events(q coordinator.EventQuery) (model.List[coordinator.JournalEntry], error) {
+	var l model.List[coordinator.JournalEntry]
 	for _, e := range s.events {
 		if q.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) && len(l.Items) < q.Limit {
 			l.Items = append(l.Items, e)
@@ -217,8 +218,8 @@ func (s *stage) Events(q service.EventQuery) (service.List[service.JournalEntry]
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Conflicts(group string, limit int) []service.Conflict {
-	var list []service.Conflict
+func (s *stage) Conflicts(group string, limit int) []coordinator.Conflict {
+	var list []coordinator.Conflict
 	for _, c := range s.clashes {
 		if (group == "" || c.Group == group) && len(list) < limit {
 			list = append(list, c)
@@ -227,8 +228,8 @@ func (s *stage) Conflicts(group string, limit int) []service.Conflict {
 	return list
 }
 
-func (s *stage) Assignments(q service.AssignmentQuery) (service.List[service.Assignment], error) {
-	var l service.List[service.Assignment]
+func (s *stage) Assignments(q coordinator.AssignmentQuery) (model.List[state.Assignment], error) {
+	var l model.List[state.Assignment]
 	for _, a := range s.asked {
 		if (q.Group == "" || q.Group == a.Group) && (len(q.State) == 0 || slices.Contains(q.State, a.State)) {
 			l.Items = append(l.Items, a)
@@ -238,25 +239,25 @@ func (s *stage) Assignments(q service.AssignmentQuery) (service.List[service.Ass
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Plans(_ context.Context, group string) ([]service.Plan, error) {
+func (s *stage) Plans(_ context.Context, group string) ([]state.Plan, error) {
 	if err := s.deeds.faults["plans"]; err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(slices.Clone(s.plans),
-		func(p service.Plan) bool { return group != "" && p.Group != group }), nil
+		func(p state.Plan) bool { return group != "" && p.Group != group }), nil
 }
 
-func (s *stage) PlanByID(_ context.Context, id string) (service.Plan, error) {
+func (s *stage) PlanByID(_ context.Context, id string) (state.Plan, error) {
 	for _, p := range s.plans {
 		if p.ID == id {
 			return p, nil
 		}
 	}
-	return service.Plan{}, fmt.Errorf("plan: %w", model.ErrNotFound)
+	return state.Plan{}, fmt.Errorf("plan: %w", model.ErrNotFound)
 }
 
-func (s *stage) Claims(q service.ClaimQuery) (service.List[service.Claim], error) {
-	var l service.List[service.Claim]
+func (s *stage) Claims(q coordinator.ClaimQuery) (model.List[coordinator.Claim], error) {
+	var l model.List[coordinator.Claim]
 	for _, c := range s.claimed {
 		if (q.Group == "" || q.Group == c.Group) && (len(q.State) == 0 || slices.Contains(q.State, c.State)) {
 			l.Items = append(l.Items, c)
@@ -266,8 +267,8 @@ func (s *stage) Claims(q service.ClaimQuery) (service.List[service.Claim], error
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Elections(q service.ElectionQuery) (service.List[service.Election], error) {
-	var l service.List[service.Election]
+func (s *stage) Elections(q coordinator.ElectionQuery) (model.List[coordinator.Election], error) {
+	var l model.List[coordinator.Election]
 	for _, e := range s.terms {
 		if (len(q.State) == 0 || slices.Contains(q.State, e.State)) && (q.Group == "" || q.Group == e.Group) {
 			l.Items = append(l.Items, e)
@@ -278,8 +279,8 @@ func (s *stage) Elections(q service.ElectionQuery) (service.List[service.Electio
 }
 
 // Subscription is made of what the peers of the stage report.
-func (s *stage) Subscription(key model.SubscriptionKey) (service.Subscription, error) {
-	sub := service.Subscription{Group: key.Group, Name: key.Subscription}
+func (s *stage) Subscription(key model.SubscriptionKey) (coordinator.Subscription, error) {
+	sub := coordinator.Subscription{Group: key.Group, Name: key.Subscription}
 	for _, p := range s.peers {
 		switch {
 		case p.Group != key.Group || !slices.Contains(p.Subscriptions, key.Subscription):
@@ -308,8 +309,8 @@ func (s *stage) Subscription(key model.SubscriptionKey) (service.Subscription, e
 	return sub, nil
 }
 
-func (s *stage) Subscriptions(q service.SubscriptionQuery) (service.List[service.Subscription], error) {
-	var l service.List[service.Subscription]
+func (s *stage) Subscriptions(q coordinator.SubscriptionQuery) (model.List[coordinator.Subscription], error) {
+	var l model.List[coordinator.Subscription]
 	names := map[model.SubscriptionKey]bool{}
 	for _, p := range s.peers {
 		for _, name := range p.Subscriptions {
@@ -325,16 +326,16 @@ func (s *stage) Subscriptions(q service.SubscriptionQuery) (service.List[service
 		}
 		l.Items = append(l.Items, sub)
 	}
-	slices.SortFunc(l.Items, func(a, b service.Subscription) int {
+	slices.SortFunc(l.Items, func(a, b coordinator.Subscription) int {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Name, b.Name))
 	})
 	l.Total = len(l.Items)
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Invalidations(ctx context.Context, deliver func(service.Invalidation) error) error {
+func (s *stage) Invalidations(ctx context.Context, deliver func(coordinator.Invalidation) error) error {
 	s.mu.Lock()
-	first := service.Invalidation{Revision: s.revision}
+	first := coordinator.Invalidation{Revision: s.revision}
 	s.mu.Unlock()
 	if err := deliver(first); err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 var (
@@ -115,7 +115,7 @@ var stories = []story{
 	{"plans", "/assignments?group=orders", planned},
 	{
 		"plans-away", "/assignments",
-		func() *stage { s := planned(); s.deeds.fail("plans", service.ErrUnavailable); return s },
+		func() *stage { s := planned(); s.deeds.fail("plans", model.ErrUnavailable); return s },
 	},
 	{"plan", "/plans/pln_new", planned},
 	{"plan-applied", "/plans/pln_done", planned},

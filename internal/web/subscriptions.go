@@ -7,8 +7,8 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -44,9 +44,9 @@ func (s *site) subscriptions(r *http.Request, v view) (templ.Component, error) {
 
 // subscriptionTable is one page by name; what is orphaned or served twice stands above the first, whatever its name.
 // A search orders its page by urgency instead: everything that is found is on it.
-func (s *site) subscriptionTable(v view, sum service.Summary) (views.SubscriptionTable, error) {
-	list, err := s.Service.Subscriptions(service.SubscriptionQuery{
-		Page: service.Page{Limit: subscriptionsPerPage, Cursor: v.cursor}, Group: v.group, Q: v.q,
+func (s *site) subscriptionTable(v view, sum coordinator.Summary) (views.SubscriptionTable, error) {
+	list, err := s.Service.Subscriptions(coordinator.SubscriptionQuery{
+		Page: model.Page{Limit: subscriptionsPerPage, Cursor: v.cursor}, Group: v.group, Q: v.q,
 	})
 	if err != nil {
 		return views.SubscriptionTable{}, err
@@ -55,7 +55,7 @@ func (s *site) subscriptionTable(v view, sum service.Summary) (views.Subscriptio
 		Part: s.partURL(v, "subscriptions"), Shown: shown(len(list.Items), list.Total),
 		ShowGroup: v.group == "" && len(sum.Groups) > 1, Partial: list.Partial,
 	}
-	var urgent []service.Subscription
+	var urgent []coordinator.Subscription
 	if v.cursor == "" && v.q == "" {
 		if urgent, err = s.urgentSubscriptions(v); err != nil {
 			return t, err
@@ -88,14 +88,14 @@ func (s *site) subscriptionTable(v view, sum service.Summary) (views.Subscriptio
 	return t, nil
 }
 
-func subscriptionKey(sub *service.Subscription) model.SubscriptionKey {
+func subscriptionKey(sub *coordinator.Subscription) model.SubscriptionKey {
 	return model.SubscriptionKey{Group: sub.Group, Subscription: sub.Name}
 }
 
 // urgentSubscriptions are those with an unresolved orphan, those whose orphan was dismissed, and those served twice.
-func (s *site) urgentSubscriptions(v view) ([]service.Subscription, error) {
+func (s *site) urgentSubscriptions(v view) ([]coordinator.Subscription, error) {
 	var keys []model.SubscriptionKey
-	for _, q := range []service.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unserved: true}} {
+	for _, q := range []coordinator.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unserved: true}} {
 		q.Limit, q.Group = urgentShown, v.group
 		orphans, err := s.Service.Orphans(q)
 		if err != nil {
@@ -109,7 +109,7 @@ func (s *site) urgentSubscriptions(v view) ([]service.Subscription, error) {
 	for _, c := range s.Service.Conflicts(v.group, urgentShown) {
 		keys = append(keys, model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
 	}
-	var list []service.Subscription
+	var list []coordinator.Subscription
 	seen := map[model.SubscriptionKey]bool{}
 	for _, k := range keys {
 		if seen[k] {
@@ -126,7 +126,7 @@ func (s *site) urgentSubscriptions(v view) ([]service.Subscription, error) {
 }
 
 // subscriptionUrgency orders a page: orphaned, served twice, served by nobody, being handed over, the rest.
-func subscriptionUrgency(sub *service.Subscription) int {
+func subscriptionUrgency(sub *coordinator.Subscription) int {
 	switch {
 	case sub.Serving == 0 && sub.Leaving != nil:
 		return 3
@@ -140,11 +140,11 @@ func subscriptionUrgency(sub *service.Subscription) int {
 	return 4
 }
 
-func byUrgency(a, b service.Subscription) int {
+func byUrgency(a, b coordinator.Subscription) int {
 	return subscriptionUrgency(&a) - subscriptionUrgency(&b)
 }
 
-func (s *site) subscriptionRow(v view, sum service.Summary, sub *service.Subscription) views.SubscriptionRow {
+func (s *site) subscriptionRow(v view, sum coordinator.Summary, sub *coordinator.Subscription) views.SubscriptionRow {
 	row := views.SubscriptionRow{
 		ID: elementID("s", sub.Group, sub.Name), Name: sub.Name, Group: sub.Group,
 		ServedBy: s.owners(v, sub.Group, sub.ServedBy, sub.Serving),

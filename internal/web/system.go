@@ -6,7 +6,8 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -35,12 +36,12 @@ func (s *site) system(r *http.Request, v view) (templ.Component, error) {
 	}
 }
 
-func (s *site) leaderEvents(v view, sum service.Summary) (views.EventList, error) {
+func (s *site) leaderEvents(v view, sum coordinator.Summary) (views.EventList, error) {
 	v.group = "" // who leads concerns every group
 	return s.events(v, sum, eventsOf{types: []string{"leader.*", "group.*"}})
 }
 
-func (s *site) systemState(v view, sum service.Summary) views.SystemState {
+func (s *site) systemState(v view, sum coordinator.Summary) views.SystemState {
 	h := s.header(sum)
 	m := views.SystemState{Part: s.partURL(v, "system"), Leader: h.Leader, Epoch: h.Epoch}
 	if sum.Leader.IsLeader {
@@ -55,7 +56,7 @@ func (s *site) systemState(v view, sum service.Summary) views.SystemState {
 	return m
 }
 
-func partRow(sum service.Summary, p *service.PartHealth) views.PartRow {
+func partRow(sum coordinator.Summary, p *model.PartHealth) views.PartRow {
 	row := views.PartRow{
 		Part: part(p), Status: views.Status{Key: "healthy", Label: "Ready"},
 		Since: optional(ageOf(sum.Now, p.Since), p.Since),
@@ -66,11 +67,11 @@ func partRow(sum service.Summary, p *service.PartHealth) views.PartRow {
 	return row
 }
 
-func part(p *service.PartHealth) views.Part {
+func part(p *model.PartHealth) views.Part {
 	return views.Part{Name: p.Name, Kind: p.Kind, Reason: p.Reason, Ready: p.Ready}
 }
 
-func replicaRow(sum service.Summary, r *service.ReplicaView) views.ReplicaRow {
+func replicaRow(sum coordinator.Summary, r *model.ReplicaView) views.ReplicaRow {
 	row := views.ReplicaRow{
 		ID: elementID("r", r.Identity), Identity: r.Identity, URL: r.URL, Linked: isWeb(r.URL), Version: r.Version,
 		Self: r.Self, Status: views.Status{Key: "follows", Label: "Follows"},

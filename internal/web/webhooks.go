@@ -10,8 +10,11 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 const (
@@ -52,13 +55,13 @@ func (s *site) webhooks(r *http.Request, v view) (templ.Component, error) {
 	}
 }
 
-func (s *site) webhookEvents(v view, sum service.Summary) (views.EventList, error) {
+func (s *site) webhookEvents(v view, sum coordinator.Summary) (views.EventList, error) {
 	v.group = "" // what happens to an endpoint belongs to no group
 	return s.events(v, sum, eventsOf{types: []string{"webhook.*"}, none: "No endpoint was disabled lately."})
 }
 
-func (s *site) endpointTable(r *http.Request, v view, sum service.Summary) (views.EndpointTable, error) {
-	list, err := s.Webhooks.List(r.Context(), service.Page{Limit: endpointsPerPage, Cursor: v.cursor})
+func (s *site) endpointTable(r *http.Request, v view, sum coordinator.Summary) (views.EndpointTable, error) {
+	list, err := s.Webhooks.List(r.Context(), model.Page{Limit: endpointsPerPage, Cursor: v.cursor})
 	if err != nil {
 		return views.EndpointTable{}, err
 	}
@@ -86,7 +89,7 @@ func (s *site) endpointURL(v view, id string) string {
 
 func endpointRoute(id string) string { return "/webhooks/" + url.PathEscape(id) }
 
-func (s *site) endpointRow(v view, now time.Time, w *service.Webhook) views.EndpointRow {
+func (s *site) endpointRow(v view, now time.Time, w *webhook.Webhook) views.EndpointRow {
 	row := views.EndpointRow{
 		ID: elementID("w", w.ID), URL: w.URL, Href: s.endpointURL(v, w.ID), Description: w.Description,
 		Status: endpointStatus(w), Events: some(w.EventTypes, patternsNamed), Groups: some(w.Groups, patternsNamed),
@@ -109,7 +112,7 @@ func (s *site) endpointRow(v view, now time.Time, w *service.Webhook) views.Endp
 	return row
 }
 
-func endpointStatus(w *service.Webhook) views.Status {
+func endpointStatus(w *webhook.Webhook) views.Status {
 	switch {
 	case !w.Enabled:
 		return views.Status{Key: "terminated", Label: "Disabled"}
@@ -152,7 +155,7 @@ func (s *site) webhooksURL(v view) string {
 	return s.url(view{route: "/webhooks", localTime: v.localTime})
 }
 
-func (s *site) endpointDetail(v view, sum service.Summary, w *service.Webhook) views.EndpointDetail {
+func (s *site) endpointDetail(v view, sum coordinator.Summary, w *webhook.Webhook) views.EndpointDetail {
 	d := views.EndpointDetail{
 		Part: s.partURL(v, "endpoint"), Row: s.endpointRow(v, sum.Now, w), Patterns: w.EventTypes, Groups: w.Groups,
 	}
@@ -177,9 +180,9 @@ func (s *site) endpointDetail(v view, sum service.Summary, w *service.Webhook) v
 	return d
 }
 
-func (s *site) deliveryLog(r *http.Request, v view, sum service.Summary, id string) (views.DeliveryLog, error) {
-	list, err := s.Webhooks.Deliveries(r.Context(), id, service.DeliveriesRequest{
-		Page: service.Page{Limit: deliveriesPerPage, Cursor: v.cursor}, Status: service.DeliveryStatus(v.state),
+func (s *site) deliveryLog(r *http.Request, v view, sum coordinator.Summary, id string) (views.DeliveryLog, error) {
+	list, err := s.Webhooks.Deliveries(r.Context(), id, webhook.DeliveriesRequest{
+		Page: model.Page{Limit: deliveriesPerPage, Cursor: v.cursor}, Status: webhook.DeliveryStatus(v.state),
 	})
 	if err != nil {
 		return views.DeliveryLog{}, err
@@ -208,7 +211,7 @@ func (s *site) deliveryLog(r *http.Request, v view, sum service.Summary, id stri
 	return l, nil
 }
 
-func (s *site) deliveryRow(v view, now time.Time, d *service.Delivery) views.DeliveryRow {
+func (s *site) deliveryRow(v view, now time.Time, d *webhook.Delivery) views.DeliveryRow {
 	row := views.DeliveryRow{
 		ID: elementID("m", d.ID), Name: d.ID, Event: d.EventType, Test: d.Test,
 		Href:   s.url(view{route: deliveryRoute(d.ID), localTime: v.localTime}),
@@ -216,7 +219,7 @@ func (s *site) deliveryRow(v view, now time.Time, d *service.Delivery) views.Del
 		Created: ageOf(now, d.CreatedAt), Finished: optional(ageOf(now, d.FinishedAt), d.FinishedAt),
 		Attempts: counted(d.AttemptCount, "attempt", "attempts"),
 	}
-	if d.Status == service.DeliveryPending {
+	if d.Status == webhook.DeliveryPending {
 		row.Next = optional(deadline(now, d.NextAttemptAt), d.NextAttemptAt)
 	}
 	if n := len(d.Attempts); n > 0 {
@@ -227,22 +230,22 @@ func (s *site) deliveryRow(v view, now time.Time, d *service.Delivery) views.Del
 
 func deliveryRoute(id string) string { return "/webhooks/deliveries/" + url.PathEscape(id) }
 
-func deliveryStatus(d *service.Delivery) views.Status {
+func deliveryStatus(d *webhook.Delivery) views.Status {
 	switch d.Status {
-	case service.DeliveryPending:
+	case webhook.DeliveryPending:
 		return views.Status{Key: "stale", Label: "Pending"}
-	case service.DeliveryDelivered:
+	case webhook.DeliveryDelivered:
 		return views.Status{Key: "healthy", Label: "Delivered"}
-	case service.DeliveryDead:
+	case webhook.DeliveryDead:
 		return views.Status{Key: "overdue", Label: "Dead"}
 	}
 	return views.Status{Key: "unknown", Label: string(d.Status)}
 }
 
-func deliveryCause(c service.DeliveryCause) string { return strings.ReplaceAll(string(c), "_", " ") }
+func deliveryCause(c webhook.DeliveryCause) string { return strings.ReplaceAll(string(c), "_", " ") }
 
 // attemptText is the outcome of an attempt in a few words, and whether it was good.
-func attemptText(a *service.Attempt) (text string, good bool) {
+func attemptText(a *state.Attempt) (text string, good bool) {
 	if a.Status == 0 {
 		return a.Error, false
 	}
@@ -278,7 +281,7 @@ func (s *site) delivery(r *http.Request, v view, id string) (templ.Component, er
 }
 
 func (s *site) deliveryDetail(
-	r *http.Request, v view, sum service.Summary, d *service.Delivery,
+	r *http.Request, v view, sum coordinator.Summary, d *webhook.Delivery,
 ) (views.DeliveryDetail, error) {
 	m := views.DeliveryDetail{
 		Part: s.partURL(v, "delivery"), Row: s.deliveryRow(v, sum.Now, d), Body: indented(d.Event),
@@ -298,7 +301,7 @@ func (s *site) deliveryDetail(
 			Name: "Finished", At: optional(clockOf(sum.Now, d.FinishedAt), d.FinishedAt),
 		})
 	}
-	if !w.Enabled && d.Status == service.DeliveryPending {
+	if !w.Enabled && d.Status == webhook.DeliveryPending {
 		m.Row.Next, m.Row.Cause = nil, "held: the webhook is disabled"
 	}
 	for i := len(d.Attempts) - 1; i >= 0; i-- {

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -26,7 +25,7 @@ func TestEventIsDeliveredSigned(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, func(_ int, w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("thanks\n")) })
 	r := newRig(t, func(o *Options) { o.UserAgent = "coordsvc/1.2.3" })
-	hook := r.create(service.WebhookCreate{
+	hook := r.create(WebhookCreate{
 		URL:     strings.Replace(rc.URL, "://", "://user:hunter2@", 1) + "/in?token=abc",
 		Headers: map[string]string{"X-Team": "orders"},
 	})
@@ -43,7 +42,7 @@ func TestEventIsDeliveredSigned(t *testing.T) {
 	assert.Equal(t, "orders", got.header.Get("X-Team"))
 	assert.Equal(t, "Basic dXNlcjpodW50ZXIy", got.header.Get("Authorization"))
 
-	d := r.awaitDelivery(id, service.DeliveryDelivered)
+	d := r.awaitDelivery(id, DeliveryDelivered)
 	assert.Equal(t, hook.ID, d.WebhookID)
 	assert.Equal(t, eventID, d.EventID)
 	assert.Equal(t, "orphan.detected", d.EventType)
@@ -55,7 +54,7 @@ func TestEventIsDeliveredSigned(t *testing.T) {
 	assert.True(t, d.NextAttemptAt.IsZero())
 	assert.False(t, d.FinishedAt.IsZero())
 	shown := r.webhook(hook.ID)
-	assert.Equal(t, service.WebhookCounts{Delivered: 1}, shown.Counts)
+	assert.Equal(t, WebhookCounts{Delivered: 1}, shown.Counts)
 	assert.NotContains(t, shown.URL, "hunter2")
 	assert.Equal(t, redacted, shown.Headers["X-Team"])
 
@@ -69,7 +68,7 @@ func TestFailedAttemptsAreRepeatedUnderTheSameID(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500, 302, 200))
 	r := newRig(t, nil)
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	first := rc.next(t)
 	for range 2 {
@@ -78,7 +77,7 @@ func TestFailedAttemptsAreRepeatedUnderTheSameID(t *testing.T) {
 		assert.Equal(t, string(first.body), string(again.body))
 		verifySignature(t, hook.Secret, again)
 	}
-	d := r.awaitDelivery(id, service.DeliveryDelivered)
+	d := r.awaitDelivery(id, DeliveryDelivered)
 	require.Equal(t, 3, d.AttemptCount)
 	assert.Equal(t, []int{500, 302, 200}, []int{d.Attempts[0].Status, d.Attempts[1].Status, d.Attempts[2].Status})
 	assert.True(t, r.webhook(hook.ID).Counts.FailingSince.IsZero(), "a success ends the failing")
@@ -88,18 +87,18 @@ func TestExhaustedDeliveryIsDeadUntilRetriedByHand(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500, 500, 500, 500, 500, 200))
 	r := newRig(t, nil)
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
-	d := r.awaitDelivery(id, service.DeliveryDead)
-	assert.Equal(t, service.CauseExhausted, d.Cause)
+	d := r.awaitDelivery(id, DeliveryDead)
+	assert.Equal(t, CauseExhausted, d.Cause)
 	assert.Equal(t, 4, d.AttemptCount, "one attempt and three retries")
 	assert.False(t, r.webhook(hook.ID).Counts.FailingSince.IsZero())
 	assert.Equal(t, 1, r.webhook(hook.ID).Counts.Dead)
 
 	d, err := r.w.Retry(t.Context(), id)
 	require.NoError(t, err)
-	assert.Equal(t, service.DeliveryPending, d.Status)
-	d = r.awaitDelivery(id, service.DeliveryDelivered)
+	assert.Equal(t, DeliveryPending, d.Status)
+	d = r.awaitDelivery(id, DeliveryDelivered)
 	assert.Equal(t, 6, d.AttemptCount, "a retry begins a fresh schedule and keeps the old attempts")
 	for range 6 {
 		assert.Equal(t, id, rc.next(t).header.Get("webhook-id"))
@@ -110,12 +109,12 @@ func TestGoneDisablesTheEndpoint(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(410, 200))
 	r := newRig(t, nil)
-	hook := r.create(service.WebhookCreate{
+	hook := r.create(WebhookCreate{
 		URL: strings.Replace(rc.URL, "://", "://u:p@", 1) + "/x?token=abc", EventTypes: []string{"orphan.*"},
 	})
 	id := deliveryID(r.raise(1), hook.ID)
-	d := r.awaitDelivery(id, service.DeliveryDead)
-	assert.Equal(t, service.CauseGone, d.Cause)
+	d := r.awaitDelivery(id, DeliveryDead)
+	assert.Equal(t, CauseGone, d.Cause)
 	r.await("webhook.disabled", func() bool { return len(r.events(model.EventWebhookDisabled)) == 1 })
 	event := r.events(model.EventWebhookDisabled)[0]
 	assert.Equal(t, hook.ID, event.Data.WebhookID)
@@ -126,16 +125,16 @@ func TestGoneDisablesTheEndpoint(t *testing.T) {
 	assert.False(t, v.Enabled)
 	assert.Equal(t, "the receiver answered 410 Gone", v.DisabledReason)
 	_, err := r.w.Retry(t.Context(), id)
-	require.ErrorIs(t, err, service.ErrWebhookDisabled)
+	require.ErrorIs(t, err, ErrWebhookDisabled)
 
 	enabled := true
-	v, err = r.w.Patch(t.Context(), hook.ID, service.WebhookPatch{Enabled: &enabled})
+	v, err = r.w.Patch(t.Context(), hook.ID, WebhookPatch{Enabled: &enabled})
 	require.NoError(t, err)
 	assert.True(t, v.Enabled)
 	assert.Empty(t, v.DisabledReason)
 	_, err = r.w.Retry(t.Context(), id)
 	require.NoError(t, err)
-	r.awaitDelivery(id, service.DeliveryDelivered)
+	r.awaitDelivery(id, DeliveryDelivered)
 }
 
 func TestRetryAfterHoldsTheEndpoint(t *testing.T) {
@@ -147,7 +146,7 @@ func TestRetryAfterHoldsTheEndpoint(t *testing.T) {
 		}
 	})
 	r := newRig(t, func(o *Options) { o.AttemptsPerEndpoint = 1 })
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	first := rc.next(t)
 	r.await("the refusal to be recorded", func() bool { return r.delivery(id).AttemptCount == 1 })
@@ -165,9 +164,9 @@ func TestEndpointsDoNotHoldEachOtherUp(t *testing.T) {
 	quick := newReceiver(t, nil)
 	r := newRig(t, func(o *Options) { o.SharedAttempts, o.Timeout = 2, time.Hour })
 	for range 8 {
-		r.create(service.WebhookCreate{URL: slow.URL})
+		r.create(WebhookCreate{URL: slow.URL})
 	}
-	hook := r.create(service.WebhookCreate{URL: quick.URL, Groups: []string{"quick"}})
+	hook := r.create(WebhookCreate{URL: quick.URL, Groups: []string{"quick"}})
 	for n := range 10 {
 		r.raise(n)
 	}
@@ -179,7 +178,7 @@ func TestEndpointsDoNotHoldEachOtherUp(t *testing.T) {
 	event.Data.Group = "quick"
 	id := r.emit(event)
 	quick.next(t)
-	r.awaitDelivery(deliveryID(id, hook.ID), service.DeliveryDelivered)
+	r.awaitDelivery(deliveryID(id, hook.ID), DeliveryDelivered)
 }
 
 func TestAttemptsOfOneEndpointAreBounded(t *testing.T) {
@@ -191,7 +190,7 @@ func TestAttemptsOfOneEndpointAreBounded(t *testing.T) {
 		<-release
 	})
 	r := newRig(t, func(o *Options) { o.AttemptsPerEndpoint = 3 })
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
 	for n := range 8 {
 		r.raise(n)
 	}
@@ -209,31 +208,31 @@ func TestFullQueueStoresDeadDeliveries(t *testing.T) {
 	release := make(chan struct{})
 	rc := newReceiver(t, func(int, http.ResponseWriter, *http.Request) { <-release })
 	r := newRig(t, func(o *Options) { o.QueueLimit = 3 })
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
 	var ids []string
 	for n := range 5 {
 		ids = append(ids, deliveryID(r.raise(n), hook.ID))
 	}
 	for _, id := range ids[3:] {
-		d := r.awaitDelivery(id, service.DeliveryDead)
-		assert.Equal(t, service.CauseQueueFull, d.Cause)
+		d := r.awaitDelivery(id, DeliveryDead)
+		assert.Equal(t, CauseQueueFull, d.Cause)
 		assert.Zero(t, d.AttemptCount)
 		assert.NotEmpty(t, d.Event)
 	}
 	close(release)
 	for _, id := range ids[:3] {
-		r.awaitDelivery(id, service.DeliveryDelivered)
+		r.awaitDelivery(id, DeliveryDelivered)
 	}
 	_, err := r.w.Retry(t.Context(), ids[4])
 	require.NoError(t, err)
-	r.awaitDelivery(ids[4], service.DeliveryDelivered)
+	r.awaitDelivery(ids[4], DeliveryDelivered)
 }
 
 func TestTestSend(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(200, 500))
 	r := newRig(t, nil)
-	hook := r.create(service.WebhookCreate{URL: rc.URL, Disabled: true})
+	hook := r.create(WebhookCreate{URL: rc.URL, Disabled: true})
 	d, err := r.w.Test(t.Context(), hook.ID)
 	require.NoError(t, err)
 	assert.True(t, d.Test)
@@ -241,11 +240,11 @@ func TestTestSend(t *testing.T) {
 	verifySignature(t, hook.Secret, got)
 	assert.Equal(t, d.ID, got.header.Get("webhook-id"))
 	assert.Contains(t, string(got.body), `"type":"webhook.test"`)
-	r.awaitDelivery(d.ID, service.DeliveryDelivered)
+	r.awaitDelivery(d.ID, DeliveryDelivered)
 
 	d, err = r.w.Test(t.Context(), hook.ID)
 	require.NoError(t, err)
-	d = r.awaitDelivery(d.ID, service.DeliveryDead)
+	d = r.awaitDelivery(d.ID, DeliveryDead)
 	assert.Equal(t, 1, d.AttemptCount, "a test is attempted once")
 	assert.True(t, r.webhook(hook.ID).Counts.FailingSince.IsZero(), "a failed test does not count against the endpoint")
 	assert.Empty(t, r.events(model.EventWebhookTest), "tests are in no journal")
@@ -257,8 +256,8 @@ func TestRotatedSecretSignsForTheOverlap(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
-	rotated, err := r.w.RotateSecret(t.Context(), hook.ID, service.RotateSecret{})
+	hook := r.create(WebhookCreate{URL: rc.URL})
+	rotated, err := r.w.RotateSecret(t.Context(), hook.ID, RotateSecret{})
 	require.NoError(t, err)
 	assert.NotEqual(t, hook.Secret, rotated.Secret)
 	assert.WithinDuration(t, time.Now().Add(24*time.Hour), rotated.OldSecretExpiresAt, time.Minute)
@@ -268,7 +267,7 @@ func TestRotatedSecretSignsForTheOverlap(t *testing.T) {
 	verifySignature(t, rotated.Secret, got)
 
 	none := time.Duration(0)
-	last, err := r.w.RotateSecret(t.Context(), hook.ID, service.RotateSecret{Secret: publicSecret, Overlap: &none})
+	last, err := r.w.RotateSecret(t.Context(), hook.ID, RotateSecret{Secret: publicSecret, Overlap: &none})
 	require.NoError(t, err)
 	assert.True(t, last.OldSecretExpiresAt.IsZero())
 	r.raise(2)
@@ -277,7 +276,7 @@ func TestRotatedSecretSignsForTheOverlap(t *testing.T) {
 	assert.Len(t, strings.Fields(got.header.Get("webhook-signature")), 1)
 
 	tooLong := 8 * 24 * time.Hour
-	_, err = r.w.RotateSecret(t.Context(), hook.ID, service.RotateSecret{Overlap: &tooLong, Secret: "x"})
+	_, err = r.w.RotateSecret(t.Context(), hook.ID, RotateSecret{Overlap: &tooLong, Secret: "x"})
 	assert.ElementsMatch(t, []string{"/secret", "/overlap_seconds"}, pointers(err))
 }
 
@@ -294,27 +293,27 @@ func TestDisabledEndpointHoldsItsQueue(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500, 200))
 	r := newRig(t, func(o *Options) { o.RetrySchedule = []time.Duration{time.Second} })
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	rc.next(t)
 	r.await("the failure", func() bool { return r.delivery(id).AttemptCount == 1 })
 	off, on := false, true
-	_, err := r.w.Patch(t.Context(), hook.ID, service.WebhookPatch{Enabled: &off})
+	_, err := r.w.Patch(t.Context(), hook.ID, WebhookPatch{Enabled: &off})
 	require.NoError(t, err)
-	other := r.create(service.WebhookCreate{URL: newReceiver(t, nil).URL})
-	r.awaitDelivery(deliveryID(r.raise(2), other.ID), service.DeliveryDelivered)
+	other := r.create(WebhookCreate{URL: newReceiver(t, nil).URL})
+	r.awaitDelivery(deliveryID(r.raise(2), other.ID), DeliveryDelivered)
 	assert.Len(t, r.deliveries(hook.ID), 1, "no delivery is made for a disabled endpoint")
-	assert.Equal(t, service.DeliveryPending, r.delivery(id).Status, "held although due")
-	_, err = r.w.Patch(t.Context(), hook.ID, service.WebhookPatch{Enabled: &on})
+	assert.Equal(t, DeliveryPending, r.delivery(id).Status, "held although due")
+	_, err = r.w.Patch(t.Context(), hook.ID, WebhookPatch{Enabled: &on})
 	require.NoError(t, err)
-	r.awaitDelivery(id, service.DeliveryDelivered)
+	r.awaitDelivery(id, DeliveryDelivered)
 }
 
 func TestFailingEndpointIsDisabledWithAnEvent(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500))
 	r := newRig(t, func(o *Options) { o.DisableAfter = time.Nanosecond })
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
 	r.raise(1)
 	r.await("the endpoint to be disabled", func() bool { return !r.webhook(hook.ID).Enabled })
 	assert.Contains(t, r.webhook(hook.ID).DisabledReason, "no attempt has succeeded since")

@@ -13,7 +13,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -48,8 +47,6 @@ type Webhooks struct {
 	client *client
 }
 
-var _ service.Webhooks = (*Webhooks)(nil)
-
 // New returns webhooks that send nothing before Run runs.
 func New(l Ledger, opts Options) *Webhooks {
 	opts = opts.withDefaults()
@@ -67,7 +64,7 @@ func (o Options) Sending() rules.Sending {
 }
 
 // Create registers an endpoint.
-func (e *Webhooks) Create(ctx context.Context, req service.WebhookCreate) (service.Webhook, error) {
+func (e *Webhooks) Create(ctx context.Context, req WebhookCreate) (Webhook, error) {
 	var f fields
 	e.checkURL(ctx, req.URL, &f)
 	now := e.opts.Now().UTC()
@@ -81,7 +78,7 @@ func (e *Webhooks) Create(ctx context.Context, req service.WebhookCreate) (servi
 		w.DisabledReason, w.DisabledAt = reasonRequest, now
 	}
 	if err := f.err(); err != nil {
-		return service.Webhook{}, err
+		return Webhook{}, err
 	}
 	err := e.ledger.Change(ctx, func(d *state.Draft) error {
 		if n := d.Webhooks.Len(); n >= e.opts.MaxWebhooks {
@@ -91,7 +88,7 @@ func (e *Webhooks) Create(ctx context.Context, req service.WebhookCreate) (servi
 		return nil
 	})
 	if err != nil {
-		return service.Webhook{}, err
+		return Webhook{}, err
 	}
 	e.log.InfoContext(ctx, "webhook registered", "webhook_id", w.ID)
 	v := e.view(w)
@@ -107,17 +104,17 @@ func find(s *state.State, id string) (*state.Webhook, error) {
 }
 
 // Get reads one endpoint.
-func (e *Webhooks) Get(_ context.Context, id string) (service.Webhook, error) {
+func (e *Webhooks) Get(_ context.Context, id string) (Webhook, error) {
 	w, err := find(e.ledger.View(), id)
 	if err != nil {
-		return service.Webhook{}, err
+		return Webhook{}, err
 	}
 	return e.view(w), nil
 }
 
 // List pages through the endpoints in order of registration.
-func (e *Webhooks) List(_ context.Context, page service.Page) (service.List[service.Webhook], error) {
-	var list service.List[service.Webhook]
+func (e *Webhooks) List(_ context.Context, page model.Page) (model.List[Webhook], error) {
+	var list model.List[Webhook]
 	limit, after, err := page.Read("webhooks")
 	if err != nil {
 		return list, err
@@ -133,7 +130,7 @@ func (e *Webhooks) List(_ context.Context, page service.Page) (service.List[serv
 		case len(list.Items) < limit:
 			list.Items, last = append(list.Items, e.view(w)), id
 		case list.NextCursor == "":
-			list.NextCursor = service.Cursor("webhooks", last)
+			list.NextCursor = model.Cursor("webhooks", last)
 		}
 	}
 	return list, nil
@@ -165,10 +162,10 @@ func (e *Webhooks) change(
 }
 
 // Patch changes the fields that are present.
-func (e *Webhooks) Patch(ctx context.Context, id string, req service.WebhookPatch) (service.Webhook, error) {
+func (e *Webhooks) Patch(ctx context.Context, id string, req WebhookPatch) (Webhook, error) {
 	known, err := find(e.ledger.View(), id)
 	if err != nil {
-		return service.Webhook{}, err
+		return Webhook{}, err
 	}
 	var f fields
 	if req.URL != nil && *req.URL != redactURL(known.URL) {
@@ -181,13 +178,13 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req service.WebhookPatc
 		return f.err()
 	})
 	if err != nil {
-		return service.Webhook{}, err
+		return Webhook{}, err
 	}
 	e.log.InfoContext(ctx, "webhook changed", "webhook_id", id)
 	return e.view(w), nil
 }
 
-func patch(w *state.Webhook, req *service.WebhookPatch, now time.Time, f *fields) {
+func patch(w *state.Webhook, req *WebhookPatch, now time.Time, f *fields) {
 	if req.URL != nil && *req.URL != redactURL(w.URL) {
 		w.URL = *req.URL
 	}
@@ -230,7 +227,7 @@ func (e *Webhooks) Delete(ctx context.Context, id string) error {
 }
 
 // RotateSecret replaces an endpoint's secret.
-func (e *Webhooks) RotateSecret(ctx context.Context, id string, req service.RotateSecret) (service.Webhook, error) {
+func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret) (Webhook, error) {
 	var f fields
 	secret, overlap := checkSecret(req.Secret, &f), e.opts.SecretOverlap
 	if req.Overlap != nil {
@@ -240,7 +237,7 @@ func (e *Webhooks) RotateSecret(ctx context.Context, id string, req service.Rota
 		f.add("/overlap_seconds", "must be 0 to %d", int(maxSecretOverlap/time.Second))
 	}
 	if err := f.err(); err != nil {
-		return service.Webhook{}, err
+		return Webhook{}, err
 	}
 	w, err := e.change(ctx, id, func(w *state.Webhook, now time.Time) error {
 		w.OldSecret, w.OldSecretUntil = w.Secret, now.Add(overlap)
@@ -251,7 +248,7 @@ func (e *Webhooks) RotateSecret(ctx context.Context, id string, req service.Rota
 		return nil
 	})
 	if err != nil {
-		return service.Webhook{}, err
+		return Webhook{}, err
 	}
 	e.log.InfoContext(ctx, "webhook secret rotated", "webhook_id", id)
 	v := e.view(w)
@@ -260,13 +257,13 @@ func (e *Webhooks) RotateSecret(ctx context.Context, id string, req service.Rota
 }
 
 // view is an endpoint as it is shown.
-func (e *Webhooks) view(w *state.Webhook) service.Webhook {
+func (e *Webhooks) view(w *state.Webhook) Webhook {
 	s := e.ledger.View()
-	v := service.Webhook{
+	v := Webhook{
 		ID: w.ID, URL: redactURL(w.URL), EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt,
-		Counts: service.WebhookCounts{
+		Counts: WebhookCounts{
 			Pending: rules.Waiting(s, w.ID), Delivered: s.Deliveries.Count(w.ID, "delivered"),
 			Dead: s.Deliveries.Count(w.ID, "dead"), FailingSince: w.FailingSince,
 		},
@@ -286,7 +283,7 @@ func (e *Webhooks) view(w *state.Webhook) service.Webhook {
 }
 
 // Test queues a webhook.test event.
-func (e *Webhooks) Test(ctx context.Context, id string) (service.Delivery, error) {
+func (e *Webhooks) Test(ctx context.Context, id string) (Delivery, error) {
 	var queued *state.Delivery
 	err := e.ledger.Change(ctx, func(d *state.Draft) error {
 		w, err := find(&d.State, id)
@@ -311,16 +308,16 @@ func (e *Webhooks) Test(ctx context.Context, id string) (service.Delivery, error
 		return nil
 	})
 	if err != nil {
-		return service.Delivery{}, err
+		return Delivery{}, err
 	}
 	return shown(queued), nil
 }
 
 // Retry makes a delivery due at once, with a fresh schedule.
-func (e *Webhooks) Retry(ctx context.Context, id string) (service.Delivery, error) {
+func (e *Webhooks) Retry(ctx context.Context, id string) (Delivery, error) {
 	seen, err := findDelivery(e.ledger.View(), id)
 	if err != nil {
-		return service.Delivery{}, err
+		return Delivery{}, err
 	}
 	var again *state.Delivery
 	err = e.ledger.Change(ctx, func(d *state.Draft) error {
@@ -330,7 +327,7 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (service.Delivery, erro
 		case err != nil:
 			return err
 		case !w.Enabled && !old.Test:
-			return fmt.Errorf("webhook %s: %w", w.ID, service.ErrWebhookDisabled)
+			return fmt.Errorf("webhook %s: %w", w.ID, ErrWebhookDisabled)
 		}
 		one := *old
 		one.Dead, one.FinishedAt, one.NextAttemptAt, one.Manual, one.Series = "", time.Time{}, d.Now.UTC(), true, 0
@@ -341,7 +338,7 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (service.Delivery, erro
 		return nil
 	})
 	if err != nil {
-		return service.Delivery{}, err
+		return Delivery{}, err
 	}
 	return shown(again), nil
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 func TestPatch(t *testing.T) {
@@ -17,12 +16,12 @@ func TestPatch(t *testing.T) {
 	before, after := newReceiver(t, nil), newReceiver(t, nil)
 	r := newRig(t, nil)
 	withPassword := strings.Replace(before.URL, "://", "://u:secret@", 1)
-	hook := r.create(service.WebhookCreate{
+	hook := r.create(WebhookCreate{
 		URL: withPassword, Headers: map[string]string{"X-A": "1", "X-B": "2"}, Description: "d",
 	})
 	shown := r.webhook(hook.ID)
 	headers := map[string]string{"X-A": shown.Headers["X-A"], "X-C": "3"}
-	_, err := r.w.Patch(t.Context(), hook.ID, service.WebhookPatch{URL: &shown.URL, Headers: &headers})
+	_, err := r.w.Patch(t.Context(), hook.ID, WebhookPatch{URL: &shown.URL, Headers: &headers})
 	require.NoError(t, err)
 	r.raise(1)
 	got := before.next(t)
@@ -32,7 +31,7 @@ func TestPatch(t *testing.T) {
 	assert.NotEmpty(t, got.header.Get("Authorization"), "a redacted password sent back stays")
 
 	types, groups, none := []string{"peer.*"}, []string{"orders"}, map[string]string{}
-	v, err := r.w.Patch(t.Context(), hook.ID, service.WebhookPatch{
+	v, err := r.w.Patch(t.Context(), hook.ID, WebhookPatch{
 		URL: &after.URL, EventTypes: &types, Groups: &groups, Headers: &none,
 	})
 	require.NoError(t, err)
@@ -40,10 +39,10 @@ func TestPatch(t *testing.T) {
 	assert.Equal(t, types, v.EventTypes)
 	assert.Empty(t, v.Headers)
 	bad := []string{"nope"}
-	_, err = r.w.Patch(t.Context(), hook.ID, service.WebhookPatch{EventTypes: &bad})
+	_, err = r.w.Patch(t.Context(), hook.ID, WebhookPatch{EventTypes: &bad})
 	assert.Equal(t, []string{"/event_types/0"}, pointers(err))
 	assert.Equal(t, types, r.webhook(hook.ID).EventTypes)
-	_, err = r.w.Patch(t.Context(), "wh_none", service.WebhookPatch{})
+	_, err = r.w.Patch(t.Context(), "wh_none", WebhookPatch{})
 	require.ErrorIs(t, err, model.ErrNotFound)
 }
 
@@ -51,14 +50,14 @@ func TestDeleteTakesTheLogAlong(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500))
 	r := newRig(t, func(o *Options) { o.RetrySchedule = []time.Duration{time.Hour} })
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	rc.next(t)
 	require.NoError(t, r.w.Delete(t.Context(), hook.ID))
 	require.ErrorIs(t, r.w.Delete(t.Context(), hook.ID), model.ErrNotFound)
 	_, err := r.w.Get(t.Context(), hook.ID)
 	require.ErrorIs(t, err, model.ErrNotFound)
-	_, err = r.w.Deliveries(t.Context(), hook.ID, service.DeliveriesRequest{})
+	_, err = r.w.Deliveries(t.Context(), hook.ID, DeliveriesRequest{})
 	require.ErrorIs(t, err, model.ErrNotFound)
 	r.await("the deliveries to go", func() bool {
 		_, err := r.w.Delivery(t.Context(), id)
@@ -71,15 +70,15 @@ func TestLogIsTrimmedToTheNewestFinished(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, func(o *Options) { o.LogLimit, o.AttemptsPerEndpoint = 5, 1 })
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
-	other := r.create(service.WebhookCreate{URL: newReceiver(t, statuses(500)).URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
+	other := r.create(WebhookCreate{URL: newReceiver(t, statuses(500)).URL})
 	const events = 65
 	var raised []string
 	for n := range events {
 		raised = append(raised, r.raise(n))
 	}
 	newest := deliveryID(raised[events-1], hook.ID)
-	r.awaitDelivery(newest, service.DeliveryDelivered)
+	r.awaitDelivery(newest, DeliveryDelivered)
 	r.await("the log to be trimmed", func() bool { return len(r.deliveries(hook.ID)) <= 5 })
 	left := r.deliveries(hook.ID)
 	require.Len(t, left, 5)
@@ -92,9 +91,9 @@ func TestListsArePaged(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(200, 400))
 	r := newRig(t, func(o *Options) { o.RetrySchedule, o.AttemptsPerEndpoint = []time.Duration{}, 1 })
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
-	second := r.create(service.WebhookCreate{URL: rc.URL, EventTypes: []string{"peer.*"}})
-	third := r.create(service.WebhookCreate{URL: rc.URL, EventTypes: []string{"peer.*"}})
+	hook := r.create(WebhookCreate{URL: rc.URL})
+	second := r.create(WebhookCreate{URL: rc.URL, EventTypes: []string{"peer.*"}})
+	third := r.create(WebhookCreate{URL: rc.URL, EventTypes: []string{"peer.*"}})
 	var raised []string // the newest first
 	for n := range 7 {
 		raised = append([]string{r.raise(n)}, raised...)
@@ -104,7 +103,7 @@ func TestListsArePaged(t *testing.T) {
 		return c.Delivered == 1 && c.Dead == 6
 	})
 	var seen []string
-	page := service.DeliveriesRequest{Page: service.Page{Limit: 3}}
+	page := DeliveriesRequest{Page: model.Page{Limit: 3}}
 	for {
 		list, err := r.w.Deliveries(t.Context(), hook.ID, page)
 		require.NoError(t, err)
@@ -117,16 +116,16 @@ func TestListsArePaged(t *testing.T) {
 		}
 	}
 	assert.Equal(t, raised, seen, "newest first")
-	dead, err := r.w.Deliveries(t.Context(), hook.ID, service.DeliveriesRequest{Status: service.DeliveryDead})
+	dead, err := r.w.Deliveries(t.Context(), hook.ID, DeliveriesRequest{Status: DeliveryDead})
 	require.NoError(t, err)
 	assert.Equal(t, 6, dead.Total)
 	assert.Len(t, dead.Items, 6)
 
-	hooks, err := r.w.List(t.Context(), service.Page{Limit: 2})
+	hooks, err := r.w.List(t.Context(), model.Page{Limit: 2})
 	require.NoError(t, err)
 	require.Len(t, hooks.Items, 2)
 	assert.Equal(t, 3, hooks.Total)
-	rest, err := r.w.List(t.Context(), service.Page{Limit: 2, Cursor: hooks.NextCursor})
+	rest, err := r.w.List(t.Context(), model.Page{Limit: 2, Cursor: hooks.NextCursor})
 	require.NoError(t, err)
 	assert.Len(t, rest.Items, 1)
 	assert.Empty(t, rest.NextCursor)
@@ -135,12 +134,12 @@ func TestListsArePaged(t *testing.T) {
 	assert.ElementsMatch(t, []string{hook.ID, second.ID, third.ID}, listed)
 	assert.IsIncreasing(t, listed)
 
-	for _, bad := range []service.Page{{Limit: -1}, {Limit: 1001}, {Cursor: "%"}, {Cursor: "bnVsbA"}} {
+	for _, bad := range []model.Page{{Limit: -1}, {Limit: 1001}, {Cursor: "%"}, {Cursor: "bnVsbA"}} {
 		_, err := r.w.List(t.Context(), bad)
 		require.ErrorIs(t, err, model.ErrInvalid)
-		_, err = r.w.Deliveries(t.Context(), hook.ID, service.DeliveriesRequest{Page: bad})
+		_, err = r.w.Deliveries(t.Context(), hook.ID, DeliveriesRequest{Page: bad})
 		require.ErrorIs(t, err, model.ErrInvalid)
 	}
-	_, err = r.w.Deliveries(t.Context(), hook.ID, service.DeliveriesRequest{Status: "lost"})
+	_, err = r.w.Deliveries(t.Context(), hook.ID, DeliveriesRequest{Status: "lost"})
 	assert.Equal(t, []string{"/status"}, pointers(err))
 }

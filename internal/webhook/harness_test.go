@@ -20,7 +20,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -29,14 +28,14 @@ const patience = time.Minute
 // fakeElector is the elector's port: terms begin and end as the test says.
 type fakeElector struct {
 	mu        sync.Mutex
-	fence     service.Fence
+	fence     model.Fence
 	leading   bool
 	epoch     uint64
 	next      int
-	listeners map[int]func(service.LeaderChange)
+	listeners map[int]func(coordinator.LeaderChange)
 }
 
-func (e *fakeElector) Fence() (service.Fence, bool) {
+func (e *fakeElector) Fence() (model.Fence, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.fence, e.leading
@@ -48,11 +47,11 @@ func (e *fakeElector) Epoch() uint64 {
 	return e.epoch
 }
 
-func (e *fakeElector) OnLeaderChange(listener func(service.LeaderChange)) int {
+func (e *fakeElector) OnLeaderChange(listener func(coordinator.LeaderChange)) int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.listeners == nil {
-		e.listeners = map[int]func(service.LeaderChange){}
+		e.listeners = map[int]func(coordinator.LeaderChange){}
 	}
 	e.next++
 	e.listeners[e.next] = listener
@@ -69,11 +68,11 @@ func (e *fakeElector) set(leading, emit bool) {
 	e.mu.Lock()
 	if leading && !e.leading {
 		e.epoch++
-		e.fence = service.Fence{Session: fmt.Sprintf("term-%d", e.epoch), Epoch: e.epoch}
+		e.fence = model.Fence{Session: fmt.Sprintf("term-%d", e.epoch), Epoch: e.epoch}
 	}
 	e.leading = leading
-	change := service.LeaderChange{Leading: leading, Fence: e.fence}
-	var listeners []func(service.LeaderChange)
+	change := coordinator.LeaderChange{Leading: leading, Fence: e.fence}
+	var listeners []func(coordinator.LeaderChange)
 	for _, l := range e.listeners {
 		listeners = append(listeners, l)
 	}
@@ -87,19 +86,19 @@ func (e *fakeElector) set(leading, emit bool) {
 
 func (e *fakeElector) lead() { e.set(true, true) }
 
-// elector is a service.Elector that does as the test says.
+// elector is a coordinator.Elector that does as the test says.
 type elector struct {
-	service.Elector
+	coordinator.Elector
 	*fakeElector
 }
 
-func (e *elector) Epoch() uint64                { return e.fakeElector.Epoch() }
-func (e *elector) Fence() (service.Fence, bool) { return e.fakeElector.Fence() }
-func (e *elector) IsLeader() bool               { _, leads := e.Fence(); return leads }
-func (*elector) CurrentLeader() string          { return "here" }
-func (*elector) Identity() string               { return "here" }
+func (e *elector) Epoch() uint64              { return e.fakeElector.Epoch() }
+func (e *elector) Fence() (model.Fence, bool) { return e.fakeElector.Fence() }
+func (e *elector) IsLeader() bool             { _, leads := e.Fence(); return leads }
+func (*elector) CurrentLeader() string        { return "here" }
+func (*elector) Identity() string             { return "here" }
 
-func (e *elector) OnLeaderChange(listen func(service.LeaderChange)) int {
+func (e *elector) OnLeaderChange(listen func(coordinator.LeaderChange)) int {
 	return e.fakeElector.OnLeaderChange(listen)
 }
 
@@ -209,7 +208,7 @@ func (r *rig) await(what string, holds func() bool) {
 // events are those of a type, the newest first.
 func (r *rig) events(t model.EventType) (events []model.Event) {
 	r.t.Helper()
-	list, err := r.c.Events(service.EventQuery{Types: []string{string(t)}, Page: service.Page{Limit: 1000}})
+	list, err := r.c.Events(coordinator.EventQuery{Types: []string{string(t)}, Page: model.Page{Limit: 1000}})
 	require.NoError(r.t, err)
 	for _, e := range list.Items {
 		events = append(events, e.Event)
@@ -247,30 +246,30 @@ func heard[T any](t *testing.T, from <-chan T) (events T) {
 	return events
 }
 
-func (r *rig) create(req service.WebhookCreate) service.Webhook {
+func (r *rig) create(req WebhookCreate) Webhook {
 	r.t.Helper()
 	v, err := r.w.Create(r.t.Context(), req)
 	require.NoError(r.t, err)
 	return v
 }
 
-func (r *rig) webhook(id string) service.Webhook {
+func (r *rig) webhook(id string) Webhook {
 	r.t.Helper()
 	v, err := r.w.Get(r.t.Context(), id)
 	require.NoError(r.t, err)
 	return v
 }
 
-func (r *rig) delivery(id string) service.Delivery {
+func (r *rig) delivery(id string) Delivery {
 	r.t.Helper()
 	v, err := r.w.Delivery(r.t.Context(), id)
 	require.NoError(r.t, err)
 	return v
 }
 
-func (r *rig) awaitDelivery(id string, status service.DeliveryStatus) service.Delivery {
+func (r *rig) awaitDelivery(id string, status DeliveryStatus) Delivery {
 	r.t.Helper()
-	var v service.Delivery
+	var v Delivery
 	r.await(fmt.Sprintf("delivery %s to be %s", id, status), func() bool {
 		var err error
 		v, err = r.w.Delivery(r.t.Context(), id)
@@ -279,9 +278,9 @@ func (r *rig) awaitDelivery(id string, status service.DeliveryStatus) service.De
 	return v
 }
 
-func (r *rig) deliveries(webhookID string) []service.Delivery {
+func (r *rig) deliveries(webhookID string) []Delivery {
 	r.t.Helper()
-	list, err := r.w.Deliveries(r.t.Context(), webhookID, service.DeliveriesRequest{Page: service.Page{Limit: 1000}})
+	list, err := r.w.Deliveries(r.t.Context(), webhookID, DeliveriesRequest{Page: model.Page{Limit: 1000}})
 	require.NoError(r.t, err)
 	return list.Items
 }

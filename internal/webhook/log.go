@@ -9,23 +9,18 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // shown is a delivery as readers see it.
-func shown(d *state.Delivery) service.Delivery {
-	v := service.Delivery{
+func shown(d *state.Delivery) Delivery {
+	return Delivery{
 		ID: d.ID, WebhookID: d.WebhookID, EventID: d.EventID, EventType: string(d.EventType),
-		Status: service.DeliveryStatus(d.Status()),
-		Cause:  service.DeliveryCause(d.Dead), Test: d.Test, CreatedAt: d.CreatedAt, NextAttemptAt: d.NextAttemptAt,
-		FinishedAt: d.FinishedAt, AttemptCount: d.AttemptCount, Attempts: make([]service.Attempt, len(d.Attempts)),
+		Status: DeliveryStatus(d.Status()),
+		Cause:  DeliveryCause(d.Dead), Test: d.Test, CreatedAt: d.CreatedAt, NextAttemptAt: d.NextAttemptAt,
+		FinishedAt: d.FinishedAt, AttemptCount: d.AttemptCount, Attempts: d.Attempts,
 		Event: d.Event,
 	}
-	for i, a := range d.Attempts {
-		v.Attempts[i] = service.Attempt(a)
-	}
-	return v
 }
 
 // findDelivery may hash the id of every event that waits for its first attempt. It must not run in the writer.
@@ -44,10 +39,10 @@ func findDelivery(s *state.State, id string) (*state.Delivery, error) {
 }
 
 // Delivery reads one delivery.
-func (e *Webhooks) Delivery(_ context.Context, id string) (service.Delivery, error) {
+func (e *Webhooks) Delivery(_ context.Context, id string) (Delivery, error) {
 	d, err := findDelivery(e.ledger.View(), id)
 	if err != nil {
-		return service.Delivery{}, err
+		return Delivery{}, err
 	}
 	return shown(d), nil
 }
@@ -57,15 +52,15 @@ const first, rest = "1", "2"
 
 // Deliveries pages through an endpoint's log, newest first.
 func (e *Webhooks) Deliveries(
-	_ context.Context, id string, req service.DeliveriesRequest,
-) (service.List[service.Delivery], error) {
-	var list service.List[service.Delivery]
+	_ context.Context, id string, req DeliveriesRequest,
+) (model.List[Delivery], error) {
+	var list model.List[Delivery]
 	limit, after, err := req.Read("deliveries")
 	if err != nil {
 		return list, err
 	}
-	if !slices.Contains([]service.DeliveryStatus{
-		"", service.DeliveryPending, service.DeliveryDelivered, service.DeliveryDead,
+	if !slices.Contains([]DeliveryStatus{
+		"", DeliveryPending, DeliveryDelivered, DeliveryDead,
 	}, req.Status) {
 		f := fields{{Pointer: "/status", Detail: "must be pending, delivered or dead"}}
 		return list, f.err()
@@ -74,20 +69,20 @@ func (e *Webhooks) Deliveries(
 	if _, err := find(s, id); err != nil {
 		return list, err
 	}
-	for _, status := range []service.DeliveryStatus{
-		service.DeliveryPending, service.DeliveryDelivered, service.DeliveryDead,
+	for _, status := range []DeliveryStatus{
+		DeliveryPending, DeliveryDelivered, DeliveryDead,
 	} {
 		if req.Status == "" || req.Status == status {
 			list.Total += s.Deliveries.Count(id, string(status))
 		}
 	}
-	if req.Status == "" || req.Status == service.DeliveryPending {
+	if req.Status == "" || req.Status == DeliveryPending {
 		list.Total += s.Dues.Count(id)
 	}
 	last := ""
 	for place, d := range logged(s, id, req.Status, after) {
 		if len(list.Items) == limit {
-			list.NextCursor = service.Cursor("deliveries", last)
+			list.NextCursor = model.Cursor("deliveries", last)
 			break
 		}
 		list.Items, last = append(list.Items, shown(d)), place
@@ -97,10 +92,10 @@ func (e *Webhooks) Deliveries(
 
 // logged are the deliveries to an endpoint with a status, after a place in its log. "" is any, and the start.
 func logged(
-	s *state.State, webhook string, status service.DeliveryStatus, after string,
+	s *state.State, webhook string, status DeliveryStatus, after string,
 ) iter.Seq2[string, *state.Delivery] {
 	return func(yield func(string, *state.Delivery) bool) {
-		if after < rest && (status == "" || status == service.DeliveryPending) {
+		if after < rest && (status == "" || status == DeliveryPending) {
 			for place := range s.Dues.Before(webhook, cmp.Or(strings.TrimPrefix(after, first), "\xff")) {
 				if !yield(first+place, rules.FirstDelivery(s, webhook, place)) {
 					return

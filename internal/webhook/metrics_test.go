@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
-
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // countingMetrics keeps what it hears.
@@ -47,9 +45,9 @@ func TestMetricsHearOfEveryAttempt(t *testing.T) {
 	metrics := &countingMetrics{}
 	rc := newReceiver(t, statuses(500, 200, 410))
 	r := newRig(t, func(o *Options) { o.Metrics = metrics })
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
-	r.awaitDelivery(deliveryID(r.raise(1), hook.ID), service.DeliveryDelivered)
-	r.awaitDelivery(deliveryID(r.raise(2), hook.ID), service.DeliveryDead)
+	hook := r.create(WebhookCreate{URL: rc.URL})
+	r.awaitDelivery(deliveryID(r.raise(1), hook.ID), DeliveryDelivered)
+	r.awaitDelivery(deliveryID(r.raise(2), hook.ID), DeliveryDead)
 	r.shutDown()
 	metrics.mu.Lock()
 	defer metrics.mu.Unlock()

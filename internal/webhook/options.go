@@ -16,12 +16,12 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Leadership is what the package asks of the elector.
 type Leadership interface {
-	Fence() (service.Fence, bool)
+	Fence() (model.Fence, bool)
 }
 
 // Resolver looks host names up at registration; *net.Resolver is one.

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/service"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Whatever the instant: every event arrives, under one id.
@@ -17,8 +17,8 @@ func TestRestartedAtRandomInstants(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	rc := newReceiver(t, statuses(200, 500, 200, 200, 500, 200))
 	r := newRig(t, func(o *Options) { o.StopGrace = time.Millisecond })
-	hooks := []service.Webhook{
-		r.create(service.WebhookCreate{URL: rc.URL}), r.create(service.WebhookCreate{URL: rc.URL}),
+	hooks := []Webhook{
+		r.create(WebhookCreate{URL: rc.URL}), r.create(WebhookCreate{URL: rc.URL}),
 	}
 	expected := map[string]bool{}
 	for range 8 {
@@ -32,7 +32,7 @@ func TestRestartedAtRandomInstants(t *testing.T) {
 		r.restart()
 	}
 	for id := range expected {
-		r.awaitDelivery(id, service.DeliveryDelivered)
+		r.awaitDelivery(id, DeliveryDelivered)
 	}
 	r.shutDown()
 	seen := map[string]bool{}
@@ -46,7 +46,7 @@ func TestWhatIsCutOffWasNotMadeAndWaitsForTheNextLeader(t *testing.T) {
 	t.Parallel()
 	slow := newReceiver(t, hang)
 	r := newRig(t, func(o *Options) { o.AttemptsPerEndpoint = 1 })
-	hook := r.create(service.WebhookCreate{URL: slow.URL})
+	hook := r.create(WebhookCreate{URL: slow.URL})
 	var events []string
 	for range 5 {
 		events = append([]string{r.raise(1)}, events...)
@@ -55,7 +55,7 @@ func TestWhatIsCutOffWasNotMadeAndWaitsForTheNextLeader(t *testing.T) {
 	r.restart()
 	for _, limit := range []int{1, 2, 100} {
 		var seen []string
-		for req := (service.DeliveriesRequest{Page: service.Page{Limit: limit}}); ; {
+		for req := (DeliveriesRequest{Page: model.Page{Limit: limit}}); ; {
 			list, err := r.w.Deliveries(t.Context(), hook.ID, req)
 			require.NoError(t, err)
 			assert.Equal(t, 5, list.Total)

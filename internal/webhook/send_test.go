@@ -11,7 +11,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -22,11 +21,11 @@ type overloaded struct {
 	calls int
 }
 
-func (l *overloaded) Fence() (service.Fence, bool) { return service.Fence{}, l.calls < 1000 }
+func (l *overloaded) Fence() (model.Fence, bool) { return model.Fence{}, l.calls < 1000 }
 
 func (l *overloaded) RecordAttempt(context.Context, *rules.Sent) (*state.Delivery, error) {
 	l.calls++
-	return nil, service.ErrUnavailable
+	return nil, model.ErrUnavailable
 }
 
 func TestRecordBacksOffFromABusyLedger(t *testing.T) {

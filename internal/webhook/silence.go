@@ -10,9 +10,33 @@ import (
 	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
+
+// SilenceCreate begins a silence. At least one of Group, InstanceID and Subscription is named.
+type SilenceCreate struct {
+	// Group is one group; "": every group.
+	Group string
+	// InstanceID and Subscription are patterns, with * and ?; "": any.
+	InstanceID, Subscription string
+	// Until is the silence's end; the zero time: Duration from now.
+	Until    time.Time
+	Duration *time.Duration
+	Reason   string
+}
+
+// Silence is a silence as it is shown.
+type Silence struct {
+	ID                              string
+	Group, InstanceID, Subscription string
+	Reason                          string
+	CreatedAt, Until                time.Time
+	// EndedAt is when it was ended before its time.
+	EndedAt time.Time
+	Active  bool
+	// Silenced counts the deliveries that were not made.
+	Silenced int
+}
 
 const (
 	maxSilences     = 1000
@@ -21,21 +45,21 @@ const (
 	maxSubscription = 512
 )
 
-func shownSilence(s *state.Silence, now time.Time) service.Silence {
-	return service.Silence{
+func shownSilence(s *state.Silence, now time.Time) Silence {
+	return Silence{
 		ID: s.ID, Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription, Reason: s.Reason,
 		CreatedAt: s.CreatedAt, Until: s.Until, EndedAt: s.EndedAt, Active: now.Before(s.End()), Silenced: s.Silenced,
 	}
 }
 
 // CreateSilence begins a silence: events that happen after it returned are silenced.
-func (e *Webhooks) CreateSilence(ctx context.Context, req service.SilenceCreate) (service.Silence, error) {
+func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (Silence, error) {
 	now := e.opts.Now()
 	var f fields
 	until := checkUntil(now, &req, &f)
 	checkSilence(&req, &f)
 	if err := f.err(); err != nil {
-		return service.Silence{}, err
+		return Silence{}, err
 	}
 	begun := &state.Silence{
 		ID: newSilenceID(now), Group: req.Group, InstanceID: req.InstanceID, Subscription: req.Subscription,
@@ -49,7 +73,7 @@ func (e *Webhooks) CreateSilence(ctx context.Context, req service.SilenceCreate)
 		return nil
 	})
 	if err != nil {
-		return service.Silence{}, err
+		return Silence{}, err
 	}
 	e.log.InfoContext(ctx, "silence began", "silence_id", begun.ID, "group", begun.Group,
 		"instance_id", begun.InstanceID,
@@ -58,8 +82,8 @@ func (e *Webhooks) CreateSilence(ctx context.Context, req service.SilenceCreate)
 }
 
 // Silences lists all that are kept, the newest first.
-func (e *Webhooks) Silences(context.Context) ([]service.Silence, error) {
-	list := []service.Silence{}
+func (e *Webhooks) Silences(context.Context) ([]Silence, error) {
+	list := []Silence{}
 	for _, s := range e.ledger.View().Silences.All() {
 		list = append(list, shownSilence(s, e.opts.Now()))
 	}
@@ -68,8 +92,8 @@ func (e *Webhooks) Silences(context.Context) ([]service.Silence, error) {
 }
 
 // ActiveSilences are those that silence now, the oldest first.
-func (e *Webhooks) ActiveSilences() []service.Silence {
-	var list []service.Silence
+func (e *Webhooks) ActiveSilences() []Silence {
+	var list []Silence
 	for _, s := range e.ledger.View().Silences.All() {
 		if now := e.opts.Now(); now.Before(s.End()) {
 			list = append(list, shownSilence(s, now))
@@ -79,11 +103,11 @@ func (e *Webhooks) ActiveSilences() []service.Silence {
 }
 
 // Silence reads one silence.
-func (e *Webhooks) Silence(_ context.Context, id string) (service.Silence, error) {
+func (e *Webhooks) Silence(_ context.Context, id string) (Silence, error) {
 	if s := e.ledger.View().Silences.Get(id); s != nil {
 		return shownSilence(s, e.opts.Now()), nil
 	}
-	return service.Silence{}, model.NotFound("silence", id)
+	return Silence{}, model.NotFound("silence", id)
 }
 
 // EndSilence ends a silence before its time; one that is over stays as it is.
@@ -110,7 +134,7 @@ func (e *Webhooks) EndSilence(ctx context.Context, id string) error {
 }
 
 // checkUntil tells when a silence is to end.
-func checkUntil(now time.Time, req *service.SilenceCreate, f *fields) time.Time {
+func checkUntil(now time.Time, req *SilenceCreate, f *fields) time.Time {
 	pointer, until := "/until", req.Until
 	switch {
 	case req.Duration != nil && !req.Until.IsZero():
@@ -131,7 +155,7 @@ func checkUntil(now time.Time, req *service.SilenceCreate, f *fields) time.Time 
 	return until.UTC()
 }
 
-func checkSilence(s *service.SilenceCreate, f *fields) {
+func checkSilence(s *SilenceCreate, f *fields) {
 	for _, name := range []struct {
 		pointer, text string
 		most          int

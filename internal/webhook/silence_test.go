@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // leaves has a worker leave something behind.
@@ -30,9 +29,9 @@ func TestASilenceAndWhatItWithholdsSurviveAChangeOfLeader(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)
-	hook := r.create(service.WebhookCreate{URL: rc.URL})
+	hook := r.create(WebhookCreate{URL: rc.URL})
 	hour := time.Hour
-	s, err := r.w.CreateSilence(t.Context(), service.SilenceCreate{
+	s, err := r.w.CreateSilence(t.Context(), SilenceCreate{
 		Group: "orders", Duration: &hour, Reason: "maintenance",
 	})
 	require.NoError(t, err)
@@ -55,7 +54,7 @@ func TestASilenceAndWhatItWithholdsSurviveAChangeOfLeader(t *testing.T) {
 	require.NoError(t, r.w.EndSilence(t.Context(), s.ID))
 	got := rc.next(t)
 	assert.Contains(t, string(got.body), "work-of-two")
-	r.awaitDelivery(got.header.Get("webhook-id"), service.DeliveryDelivered)
+	r.awaitDelivery(got.header.Get("webhook-id"), DeliveryDelivered)
 	assert.Len(t, r.deliveries(hook.ID), 1, "what is over is told to nobody")
 	ended, err := r.w.Silence(t.Context(), s.ID)
 	require.NoError(t, err)
@@ -68,9 +67,9 @@ func TestASilenceEndsAtItsTimeAndTheLogSaysSo(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)
-	r.create(service.WebhookCreate{URL: rc.URL})
+	r.create(WebhookCreate{URL: rc.URL})
 	second := time.Second
-	s, err := r.w.CreateSilence(t.Context(), service.SilenceCreate{
+	s, err := r.w.CreateSilence(t.Context(), SilenceCreate{
 		Group: "orders", Duration: &second, Reason: "a short one",
 	})
 	require.NoError(t, err)

@@ -10,8 +10,6 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
-
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 func TestAttemptsContinueTheTraceOfTheEvent(t *testing.T) {
@@ -23,11 +21,11 @@ func TestAttemptsContinueTheTraceOfTheEvent(t *testing.T) {
 		o.RetrySchedule = []time.Duration{time.Millisecond}
 		o.Tracer = sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans)).Tracer("test")
 	})
-	hook := r.create(service.WebhookCreate{URL: rc.URL + "/secret", EventTypes: []string{"orphan.*"}})
+	hook := r.create(WebhookCreate{URL: rc.URL + "/secret", EventTypes: []string{"orphan.*"}})
 	traced := orphanEvent(1)
 	traced.Traceparent = traceparent
-	r.awaitDelivery(deliveryID(r.emit(traced), hook.ID), service.DeliveryDelivered)
-	r.awaitDelivery(deliveryID(r.raise(2), hook.ID), service.DeliveryDelivered)
+	r.awaitDelivery(deliveryID(r.emit(traced), hook.ID), DeliveryDelivered)
+	r.awaitDelivery(deliveryID(r.raise(2), hook.ID), DeliveryDelivered)
 
 	ended := spans.Ended()
 	require.Len(t, ended, 2, "one an attempt, none where nobody traces")

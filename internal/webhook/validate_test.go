@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 )
 
 // fakeResolver knows a few names.
@@ -46,54 +45,54 @@ func TestRegistrationRefusesWhatCannotWork(t *testing.T) {
 	long := strings.Repeat("x", 5000)
 	many := func(n int) []string { return strings.Split(strings.Repeat("peer.*,", n-1)+"peer.*", ",") }
 	for name, c := range map[string]struct {
-		req  service.WebhookCreate
+		req  WebhookCreate
 		want []string
 	}{
-		"no url":              {service.WebhookCreate{}, []string{"/url"}},
-		"relative url":        {service.WebhookCreate{URL: "/hook"}, []string{"/url"}},
-		"another scheme":      {service.WebhookCreate{URL: "ftp://h/x"}, []string{"/url"}},
-		"a file":              {service.WebhookCreate{URL: "file:///etc/passwd"}, []string{"/url"}},
-		"opaque":              {service.WebhookCreate{URL: "http:h"}, []string{"/url"}},
-		"no host":             {service.WebhookCreate{URL: "http:///x"}, []string{"/url"}},
-		"port 0":              {service.WebhookCreate{URL: "http://h:0/"}, []string{"/url"}},
-		"port too high":       {service.WebhookCreate{URL: "http://h:65536/"}, []string{"/url"}},
-		"empty port":          {service.WebhookCreate{URL: "http://h:/"}, []string{"/url"}},
-		"fragment":            {service.WebhookCreate{URL: "http://h/#x"}, []string{"/url"}},
-		"space":               {service.WebhookCreate{URL: "http://h/a b"}, []string{"/url"}},
-		"line break":          {service.WebhookCreate{URL: "http://h/a\r\nHost: x"}, []string{"/url"}},
-		"too long":            {service.WebhookCreate{URL: "http://h/" + long}, []string{"/url"}},
-		"link-local":          {service.WebhookCreate{URL: "http://169.254.169.254/latest"}, []string{"/url"}},
-		"link-local, mapped":  {service.WebhookCreate{URL: "http://[::ffff:169.254.169.254]/"}, []string{"/url"}},
-		"link-local, v6 zone": {service.WebhookCreate{URL: "http://[fe80::1%25eth0]/"}, []string{"/url"}},
-		"unspecified":         {service.WebhookCreate{URL: "http://0.0.0.0:8080/"}, []string{"/url"}},
-		"multicast":           {service.WebhookCreate{URL: "http://[ff02::1]/"}, []string{"/url"}},
-		"resolves to refused": {service.WebhookCreate{URL: "https://metadata.internal/"}, []string{"/url"}},
+		"no url":              {WebhookCreate{}, []string{"/url"}},
+		"relative url":        {WebhookCreate{URL: "/hook"}, []string{"/url"}},
+		"another scheme":      {WebhookCreate{URL: "ftp://h/x"}, []string{"/url"}},
+		"a file":              {WebhookCreate{URL: "file:///etc/passwd"}, []string{"/url"}},
+		"opaque":              {WebhookCreate{URL: "http:h"}, []string{"/url"}},
+		"no host":             {WebhookCreate{URL: "http:///x"}, []string{"/url"}},
+		"port 0":              {WebhookCreate{URL: "http://h:0/"}, []string{"/url"}},
+		"port too high":       {WebhookCreate{URL: "http://h:65536/"}, []string{"/url"}},
+		"empty port":          {WebhookCreate{URL: "http://h:/"}, []string{"/url"}},
+		"fragment":            {WebhookCreate{URL: "http://h/#x"}, []string{"/url"}},
+		"space":               {WebhookCreate{URL: "http://h/a b"}, []string{"/url"}},
+		"line break":          {WebhookCreate{URL: "http://h/a\r\nHost: x"}, []string{"/url"}},
+		"too long":            {WebhookCreate{URL: "http://h/" + long}, []string{"/url"}},
+		"link-local":          {WebhookCreate{URL: "http://169.254.169.254/latest"}, []string{"/url"}},
+		"link-local, mapped":  {WebhookCreate{URL: "http://[::ffff:169.254.169.254]/"}, []string{"/url"}},
+		"link-local, v6 zone": {WebhookCreate{URL: "http://[fe80::1%25eth0]/"}, []string{"/url"}},
+		"unspecified":         {WebhookCreate{URL: "http://0.0.0.0:8080/"}, []string{"/url"}},
+		"multicast":           {WebhookCreate{URL: "http://[ff02::1]/"}, []string{"/url"}},
+		"resolves to refused": {WebhookCreate{URL: "https://metadata.internal/"}, []string{"/url"}},
 		"unknown pattern": {
-			service.WebhookCreate{
+			WebhookCreate{
 				URL:        "http://good.internal/",
 				EventTypes: []string{"orphan.*", "orphan.lost", "orph*", "", "webhook.test", "**"},
 			},
 			[]string{"/event_types/1", "/event_types/2", "/event_types/3", "/event_types/4", "/event_types/5"},
 		},
 		"too many patterns": {
-			service.WebhookCreate{URL: "http://good.internal/", EventTypes: many(65)}, []string{"/event_types"},
+			WebhookCreate{URL: "http://good.internal/", EventTypes: many(65)}, []string{"/event_types"},
 		},
 		"groups": {
-			service.WebhookCreate{URL: "http://good.internal/", Groups: []string{"a", "", "b\n", "\xff", long}},
+			WebhookCreate{URL: "http://good.internal/", Groups: []string{"a", "", "b\n", "\xff", long}},
 			[]string{"/groups/1", "/groups/2", "/groups/3", "/groups/4"},
 		},
 		"description": {
-			service.WebhookCreate{URL: "http://good.internal/", Description: "a\x00"}, []string{"/description"},
+			WebhookCreate{URL: "http://good.internal/", Description: "a\x00"}, []string{"/description"},
 		},
 		"secret too short": {
-			service.WebhookCreate{URL: "http://good.internal/", Secret: "whsec_AAAA"}, []string{"/secret"},
+			WebhookCreate{URL: "http://good.internal/", Secret: "whsec_AAAA"}, []string{"/secret"},
 		},
 		"secret, no prefix": {
-			service.WebhookCreate{URL: "http://good.internal/", Secret: strings.TrimPrefix(publicSecret, secretPrefix)},
+			WebhookCreate{URL: "http://good.internal/", Secret: strings.TrimPrefix(publicSecret, secretPrefix)},
 			[]string{"/secret"},
 		},
 		"headers": {
-			service.WebhookCreate{URL: "http://good.internal/", Headers: map[string]string{
+			WebhookCreate{URL: "http://good.internal/", Headers: map[string]string{
 				"Host": "x", "content-length": "1", "Connection": "close", "Transfer-Encoding": "chunked", "TE": "x",
 				"Webhook-Id": "x", "webhook-anything": "x", "Proxy-Authorization": "x", "X-Ok": "fine",
 				"X-Bad": "a\r\nX-Injected: b", "X Bad": "x", "": "x", "A~b/c": "x",
@@ -105,11 +104,11 @@ func TestRegistrationRefusesWhatCannotWork(t *testing.T) {
 			},
 		},
 		"header twice": {
-			service.WebhookCreate{URL: "http://good.internal/", Headers: map[string]string{"X-A": "1", "x-a": "2"}},
+			WebhookCreate{URL: "http://good.internal/", Headers: map[string]string{"X-A": "1", "x-a": "2"}},
 			[]string{"/headers/X-A"},
 		},
 		"several": {
-			service.WebhookCreate{URL: "gopher://x", EventTypes: []string{"x"}, Secret: "x"},
+			WebhookCreate{URL: "gopher://x", EventTypes: []string{"x"}, Secret: "x"},
 			[]string{"/url", "/event_types/0", "/secret"},
 		},
 	} {
@@ -122,7 +121,7 @@ func TestRegistrationRefusesWhatCannotWork(t *testing.T) {
 		}
 		assert.ElementsMatch(t, c.want, got, name)
 	}
-	list, err := r.w.List(t.Context(), service.Page{})
+	list, err := r.w.List(t.Context(), model.Page{})
 	require.NoError(t, err)
 	assert.Zero(t, list.Total, "nothing was registered")
 }
@@ -134,10 +133,10 @@ func TestRegistrationAccepts(t *testing.T) {
 		"http://127.0.0.1:1/", "https://[::1]:8443/x?y=z", "http://192.168.1.1", "http://good.internal/",
 		"HTTPS://good.internal/", "https://user:pass@good.internal/a", "https://not-resolvable.invalid/",
 	} {
-		_, err := r.w.Create(t.Context(), service.WebhookCreate{URL: url})
+		_, err := r.w.Create(t.Context(), WebhookCreate{URL: url})
 		assert.NoError(t, err, url)
 	}
-	v := r.create(service.WebhookCreate{
+	v := r.create(WebhookCreate{
 		URL: "http://10.0.0.1/", EventTypes: []string{"*", "peer.stale", "*", "leader.*"},
 		Groups: []string{"a", "a", "b"}, Headers: map[string]string{"authorization": "Bearer x"}, Description: "pager",
 		Disabled: true,
@@ -150,7 +149,7 @@ func TestRegistrationAccepts(t *testing.T) {
 	_, err := secretKey(v.Secret)
 	require.NoError(t, err)
 	assert.Empty(t, r.webhook(v.ID).Secret, "shown once")
-	assert.Equal(t, []string{"orphan.*"}, r.create(service.WebhookCreate{URL: "http://10.0.0.1/"}).EventTypes,
+	assert.Equal(t, []string{"orphan.*"}, r.create(WebhookCreate{URL: "http://10.0.0.1/"}).EventTypes,
 		"the default")
 }
 
@@ -158,8 +157,8 @@ func TestRegistrationsAreLimited(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, func(o *Options) { o.MaxWebhooks = 2 })
 	for range 2 {
-		r.create(service.WebhookCreate{URL: "http://10.0.0.1/"})
+		r.create(WebhookCreate{URL: "http://10.0.0.1/"})
 	}
-	_, err := r.w.Create(t.Context(), service.WebhookCreate{URL: "http://10.0.0.1/"})
+	_, err := r.w.Create(t.Context(), WebhookCreate{URL: "http://10.0.0.1/"})
 	require.ErrorIs(t, err, model.ErrLimit)
 }

@@ -22,7 +22,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -147,7 +146,7 @@ func (w *world) crash(r *replica) {
 
 // seat is a replica's elector.
 type seat struct {
-	service.Elector
+	coordinator.Elector
 
 	w *world
 	r *replica

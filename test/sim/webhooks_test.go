@@ -14,7 +14,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -46,7 +45,7 @@ func (w *world) sending(r *replica) webhook.Options {
 }
 
 // Fence implements webhook.Leadership.
-func (s *seat) Fence() (service.Fence, bool) { return service.Fence{}, s.IsLeader() }
+func (s *seat) Fence() (model.Fence, bool) { return model.Fence{}, s.IsLeader() }
 
 // subscribe registers the receiver, before anything goes wrong.
 func (w *world) subscribe() {

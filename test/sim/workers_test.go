@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/service"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,7 +19,7 @@ type worker struct {
 	hb      model.Heartbeat
 	life    int
 	wants   int // the subscription that it claims
-	has     service.Claim
+	has     coordinator.Claim
 	silent  bool
 	leaving bool // was told that its shutdown is stored
 	// announced is when a replica received its shutdown first; it is sent again whenever an answer is missing.
@@ -125,7 +125,10 @@ func (w *world) claim(i int) {
 	}
 	on := model.SubscriptionKey{Group: "g", Subscription: fmt.Sprintf("sub-%d", k.wants)}
 	w.ask(k, func(ctx context.Context, r *replica) error {
-		c, _, err := r.Claim(ctx, service.ClaimRequest{Group: on.Group, Subscription: on.Subscription, InstanceID: id})
+		c, _, err := r.Claim(ctx, coordinator.ClaimRequest{
+			Group: on.Group, Subscription: on.Subscription,
+			InstanceID: id,
+		})
 		w.logf("%s claims %s: %d %v", id, on.Subscription, c.FencingToken, err)
 		if err == nil {
 			w.once("the token of "+on.Subscription, c.FencingToken, id)
@@ -150,7 +153,7 @@ func (w *world) claim(i int) {
 // release gives back what a worker claimed last.
 func (w *world) release(i int) {
 	k, id, c := w.workers[i], w.workers[i].hb.InstanceID, w.workers[i].has
-	if k.has = (service.Claim{}); c.ID == "" {
+	if k.has = (coordinator.Claim{}); c.ID == "" {
 		return
 	}
 	w.once("the release of "+c.Subscription, c.FencingToken, id)
@@ -164,7 +167,7 @@ func (w *world) release(i int) {
 func (w *world) stand(i int) {
 	id := w.workers[i].hb.InstanceID
 	w.ask(w.workers[i], func(ctx context.Context, r *replica) error {
-		e, won, err := r.AcquireElection(ctx, service.AcquireRequest{
+		e, won, err := r.AcquireElection(ctx, coordinator.AcquireRequest{
 			Group: "g", Name: "report", Identity: id, TTL: 2 * time.Second,
 		})
 		w.logf("%s runs: %t %d %v", id, won, e.Epoch, err)
@@ -179,7 +182,7 @@ func (w *world) stand(i int) {
 func (w *world) restart(i int) {
 	k := w.workers[i]
 	k.life++
-	k.has, k.manner, k.ended = service.Claim{}, manner(w.rnd.IntN(int(manners))), false
+	k.has, k.manner, k.ended = coordinator.Claim{}, manner(w.rnd.IntN(int(manners))), false
 	k.hb.Incarnation, k.hb.InFlightCount, k.hb.Pending, k.hb.HasPending = "1", 1, nil, false
 	k.hb.InstanceID, k.silent, k.leaving, k.announced = fmt.Sprintf("w%d-%d", i, k.life), false, false, time.Time{}
 	w.change(i)

@@ -1,4 +1,4 @@
-package service
+package coordinator
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Orphan is one subscription of one peer's episode.
@@ -30,7 +31,7 @@ type Orphan struct {
 	// Claim is the active claim on the subscription.
 	Claim *Claim
 	// Assignment is one whose target may still begin.
-	Assignment *Assignment
+	Assignment *state.Assignment
 	// Due and Overdue are those of the peer that leaves.
 	Due, Overdue bool
 	// DismissReason is what the person who dismissed it wrote.
@@ -39,7 +40,7 @@ type Orphan struct {
 
 // OrphanQuery filters and pages orphans, newest episode first.
 type OrphanQuery struct {
-	Page
+	model.Page
 	Group        string
 	State        []model.OrphanState
 	Cause        model.Status
@@ -62,7 +63,7 @@ type OrphanQuery struct {
 }
 
 // VersionOf identifies the orphans of a page.
-func VersionOf(list List[Orphan]) string {
+func VersionOf(list model.List[Orphan]) string {
 	h := fnv.New64a()
 	for i := range list.Items {
 		h.Write([]byte(list.Items[i].ID))
@@ -99,31 +100,16 @@ type ClaimRequest struct {
 
 // ClaimQuery filters and pages claims.
 type ClaimQuery struct {
-	Page
+	model.Page
 	Group        string
 	InstanceID   string
 	Subscription string
 	State        []model.ClaimState
 }
 
-// Assignment addresses subscriptions to one target.
-type Assignment struct {
-	ID               string
-	Group            string
-	TargetInstanceID string
-	Subscriptions    []string
-	SourceInstanceID string
-	AssignedAt       time.Time
-	Priority         int64
-	State            model.AssignmentState
-	ExpiresAt        time.Time
-	DeliveredAt      time.Time
-	EndedAt          time.Time
-}
-
 // AssignmentQuery filters and pages assignments.
 type AssignmentQuery struct {
-	Page
+	model.Page
 	Group            string
 	TargetInstanceID string
 	State            []model.AssignmentState

@@ -1,9 +1,10 @@
-package service
+package coordinator
 
 import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // HeartbeatReply is what a worker learns from its heartbeat.
@@ -18,7 +19,7 @@ type HeartbeatReply struct {
 	Leader string
 	// Claims are this peer's active claims, Assignments those it has not acknowledged, by priority.
 	Claims      []Claim
-	Assignments []Assignment
+	Assignments []state.Assignment
 	Directives  []Directive
 	// Lost is what the heartbeat reported although another process has taken it over.
 	Lost []model.Loss
@@ -124,7 +125,7 @@ type Peer struct {
 
 // PeerQuery filters and pages peers.
 type PeerQuery struct {
-	Page
+	model.Page
 	Group        string
 	Status       []model.Status
 	Subscription string
@@ -177,7 +178,7 @@ type Subscription struct {
 
 // SubscriptionQuery filters and pages subscriptions that any peer lists. Order is by group, then name.
 type SubscriptionQuery struct {
-	Page
+	model.Page
 	Group string
 	// Q matches a substring of the name, case-insensitively.
 	Q string

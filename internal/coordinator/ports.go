@@ -1,38 +1,17 @@
-package service
+package coordinator
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Errors that every part knows.
-var (
-	// ErrUnavailable: a part that is needed cannot be asked now. Worth a retry.
-	ErrUnavailable = errors.New("unavailable")
-	// ErrNotLeading is an ErrUnavailable: this replica leads no more, and nothing was done. The one that
-	// does can be asked.
-	ErrNotLeading = fmt.Errorf("%w: this replica does not lead", ErrUnavailable)
-	// ErrGap: what came after a position is not kept any more; read what there is, then go on from there.
-	ErrGap = errors.New("the reader fell behind")
-)
-
-// Fence proves a term of leadership to the store. It is comparable.
-type Fence struct {
-	// Session names the holder's session, unique for every term.
-	Session string
-	// Epoch is the term's fencing token.
-	Epoch uint64
-}
-
 // LeaderChange tells a listener that this replica gained or lost leadership.
 type LeaderChange struct {
 	Leading bool
 	// Fence is the term gained or lost.
-	Fence Fence
+	Fence model.Fence
 }
 
 // Elector is the LeaderElector of the original protocol with fencing added.
@@ -47,7 +26,7 @@ type Elector interface {
 	// Epoch is the epoch of the current term as far as this replica knows; 0 before the first.
 	Epoch() uint64
 	// Fence returns this replica's term while it leads.
-	Fence() (Fence, bool)
+	Fence() (model.Fence, bool)
 	// TryAcquire makes one attempt, bounded by timeout (0: 10 s), and reports whether this replica leads afterwards.
 	TryAcquire(ctx context.Context, timeout time.Duration) (bool, error)
 	// Release gives leadership up; safe when not leading. It survives a cancelled ctx.
@@ -60,25 +39,12 @@ type Elector interface {
 	RemoveLeaderChangeCallback(handle int)
 	// Run campaigns until ctx ends, then releases.
 	Run(ctx context.Context) error
-	Health() PartHealth
+	Health() model.PartHealth
 }
 
 // EpochSource begins a term on what is stored, checked by the session of fence, and answers its epoch. The elector does
 // not report leadership before that.
-type EpochSource func(ctx context.Context, identity string, fence Fence) (uint64, error)
-
-// Receiver takes what a bus delivers; the coordinator is one.
-type Receiver interface {
-	// ReceiveHeartbeat applies a heartbeat that a worker published.
-	ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error
-	// ReceiveShutdown commits a shutdown notification; the message may be acknowledged only after nil.
-	ReceiveShutdown(ctx context.Context, n model.Shutdown) error
-	// ReceiveAssignment hears of an assignment that somebody published on the reserved topic.
-	ReceiveAssignment(ctx context.Context, a model.Assignment) error
-	// BusUp and BusDown tell that consuming (re)started or stopped.
-	BusUp()
-	BusDown(reason error)
-}
+type EpochSource func(ctx context.Context, identity string, fence model.Fence) (uint64, error)
 
 // Bus carries the three messages between replicas and workers. A bus never delivers a replica's own
 // messages back to it.
@@ -89,8 +55,8 @@ type Bus interface {
 	PublishShutdown(ctx context.Context, n model.Shutdown) error
 	PublishAssignment(ctx context.Context, a model.Assignment) error
 	// Run consumes into r until ctx ends; it redials for ever.
-	Run(ctx context.Context, r Receiver) error
-	Health() PartHealth
+	Run(ctx context.Context, r model.Receiver) error
+	Health() model.PartHealth
 }
 
 // NoBus is the Bus where there is no broker: nobody publishes, and nobody listens.
@@ -106,24 +72,12 @@ func (NoBus) PublishShutdown(context.Context, model.Shutdown) error { return nil
 func (NoBus) PublishAssignment(context.Context, model.Assignment) error { return nil }
 
 // Run implements Bus.
-func (NoBus) Run(ctx context.Context, _ Receiver) error {
+func (NoBus) Run(ctx context.Context, _ model.Receiver) error {
 	<-ctx.Done()
 	return nil
 }
 
 // Health implements Bus.
-func (b NoBus) Health() PartHealth {
-	return PartHealth{Name: "bus", Kind: "in-process", Ready: true, Since: b.Since}
-}
-
-// PartHealth is the state of one part as /readyz?verbose and the dashboard show it.
-type PartHealth struct {
-	// Name is store, bus, elector, or one of Options.Parts.
-	Name string
-	// Kind names the engine: bbolt or consul, in-process or rabbitmq, in-memory or consul.
-	Kind  string
-	Ready bool
-	// Reason says what is wrong and what would help; "" while ready.
-	Reason string
-	Since  time.Time
+func (b NoBus) Health() model.PartHealth {
+	return model.PartHealth{Name: "bus", Kind: "in-process", Ready: true, Since: b.Since}
 }

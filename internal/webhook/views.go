@@ -1,45 +1,16 @@
-package service
+package webhook
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // ErrWebhookDisabled says that the webhook takes no deliveries until it is enabled again (HTTP 409).
 var ErrWebhookDisabled = errors.New("webhook is disabled")
-
-// Webhooks is what the API and the dashboard call to manage webhook endpoints and to read their delivery log. A nil
-// error on Create, Patch, Delete, Test, RotateSecret and Retry means the change is durable.
-//
-// Errors: model.ErrNotFound (no such webhook or delivery), *model.InvalidError (field pointers into the
-// request, or /limit, /cursor, /status … for query parameters), model.ErrLimit, ErrWebhookDisabled,
-// ErrUnavailable.
-type Webhooks interface {
-	Silences
-
-	// Create registers an endpoint. Its answer, and RotateSecret's, are the only ones that show the secret.
-	Create(ctx context.Context, req WebhookCreate) (Webhook, error)
-	Get(ctx context.Context, id string) (Webhook, error)
-	// List pages through the endpoints in order of registration.
-	List(ctx context.Context, page Page) (List[Webhook], error)
-	// Patch changes the fields that are present. Enabling a webhook again clears its failure state.
-	Patch(ctx context.Context, id string, req WebhookPatch) (Webhook, error)
-	// Delete removes the endpoint with its delivery log; deliveries that are due are not made any more.
-	Delete(ctx context.Context, id string) error
-	// Test queues one webhook.test event for the endpoint, enabled or not: one attempt, signed and recorded like any
-	// other. The answer is the delivery as queued; Delivery(id) tells what became of it.
-	Test(ctx context.Context, id string) (Delivery, error)
-	// RotateSecret gives the endpoint a new secret; for the overlap both sign.
-	RotateSecret(ctx context.Context, id string, req RotateSecret) (Webhook, error)
-	// Deliveries pages through an endpoint's delivery log, newest first.
-	Deliveries(ctx context.Context, id string, req DeliveriesRequest) (List[Delivery], error)
-	Delivery(ctx context.Context, id string) (Delivery, error)
-	// Retry makes a delivery due at once, with a fresh retry schedule under the same id. ErrWebhookDisabled while its
-	// endpoint is disabled.
-	Retry(ctx context.Context, id string) (Delivery, error)
-}
 
 // WebhookCreate registers an endpoint.
 type WebhookCreate struct {
@@ -142,7 +113,7 @@ const (
 
 // DeliveriesRequest asks for one page of an endpoint's log.
 type DeliveriesRequest struct {
-	Page
+	model.Page
 	// Status narrows to one status; "" for all.
 	Status DeliveryStatus
 }
@@ -164,20 +135,7 @@ type Delivery struct {
 	FinishedAt    time.Time
 	// AttemptCount counts all attempts; Attempts holds the newest hundred, oldest first.
 	AttemptCount int
-	Attempts     []Attempt
+	Attempts     []state.Attempt
 	// Event is the body exactly as it is sent.
 	Event json.RawMessage
-}
-
-// Attempt is one request to an endpoint.
-type Attempt struct {
-	At time.Time
-	// Status is the HTTP status; 0 when no answer came, see Error.
-	Status   int
-	Duration time.Duration
-	// Response is the first kilobyte of the answer's body, control characters escaped.
-	Response string
-	Error    string
-	// RetryAfter is what the receiver asked for, capped.
-	RetryAfter time.Duration
 }

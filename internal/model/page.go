@@ -1,11 +1,9 @@
-package service
+package model
 
 import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-
-	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Page asks for one page of an ordered list.
@@ -33,12 +31,12 @@ const (
 
 // Read is how many items the page of a list has, and the place after which it begins; "" for its begin.
 func (p Page) Read(list string) (limit int, after string, err error) {
-	var wrong []model.FieldError
+	var wrong []FieldError
 	if limit = p.Limit; limit == 0 {
 		limit = defaultLimit
 	}
 	if limit < 1 || limit > MaxLimit {
-		wrong = append(wrong, model.FieldError{
+		wrong = append(wrong, FieldError{
 			Pointer: "/limit", Detail: fmt.Sprintf("is %d; it must be from 1 to %d", limit, MaxLimit),
 		})
 	}
@@ -46,7 +44,7 @@ func (p Page) Read(list string) (limit int, after string, err error) {
 		var parts []string
 		text, err := base64.RawURLEncoding.DecodeString(p.Cursor)
 		if err != nil || json.Unmarshal(text, &parts) != nil || len(parts) != 2 || parts[0] != list || parts[1] == "" {
-			wrong = append(wrong, model.FieldError{
+			wrong = append(wrong, FieldError{
 				Pointer: "/cursor", Detail: "is not a next_cursor of this list; start without one",
 			})
 		} else {
@@ -54,7 +52,7 @@ func (p Page) Read(list string) (limit int, after string, err error) {
 		}
 	}
 	if len(wrong) > 0 {
-		return 0, "", &model.InvalidError{Fields: wrong}
+		return 0, "", &InvalidError{Fields: wrong}
 	}
 	return limit, after, nil
 }

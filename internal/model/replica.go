@@ -1,0 +1,33 @@
+package model
+
+import "time"
+
+// Fence proves a term of leadership to the store. It is comparable.
+type Fence struct {
+	// Session names the holder's session, unique for every term.
+	Session string
+	// Epoch is the term's fencing token.
+	Epoch uint64
+}
+
+// PartHealth is the state of one part as /readyz?verbose and the dashboard show it.
+type PartHealth struct {
+	// Name is store, bus, elector, or one of Options.Parts.
+	Name string
+	// Kind names the engine: bbolt or consul, in-process or rabbitmq, in-memory or consul.
+	Kind  string
+	Ready bool
+	// Reason says what is wrong and what would help; "" while ready.
+	Reason string
+	Since  time.Time
+}
+
+// ReplicaView is one replica as every reader sees it.
+type ReplicaView struct {
+	Identity, URL, Version string
+	StartedAt, SeenAt      time.Time
+	// Leading: it is the one that leads, as far as this replica knows. Self: it is this one.
+	Leading, Self bool
+	// Parts are as that replica sees them.
+	Parts []PartHealth
+}
