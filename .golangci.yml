@@ -67,9 +67,6 @@ linters:
       extra-start-span-signatures:
         - 'internal/amqpbus\.Bus\)\.(sending|processing):opentelemetry'
         - 'internal/api\.API\)\.begin:opentelemetry'
-        - 'internal/app\.tracedStore\)\.begin:opentelemetry'
-        - 'internal/service\.Service\)\.concluding:opentelemetry'
-        - 'internal/standby\.passing\)\.begin:opentelemetry'
         - 'internal/webhook\.client\)\.beginAttempt:opentelemetry'
     forbidigo:
       analyze-types: true

@@ -105,8 +105,21 @@ func (b *Bus) publish(ctx context.Context, topic string, body []byte) error {
 	return err
 }
 
-// Run implements coordinator.Bus. It connects to publish and to consume, for ever, until ctx ends.
-func (b *Bus) Run(ctx context.Context, r model.Receiver) error {
+// Receiver takes what a bus delivers; the coordinator is one.
+type Receiver interface {
+	// ReceiveHeartbeat applies a heartbeat that a worker published.
+	ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error
+	// ReceiveShutdown commits a shutdown notification; the message may be acknowledged only after nil.
+	ReceiveShutdown(ctx context.Context, n model.Shutdown) error
+	// ReceiveAssignment receives an assignment that a worker published on the reserved topic.
+	ReceiveAssignment(ctx context.Context, a model.Assignment) error
+	// BusUp and BusDown report that consuming (re)started or stopped.
+	BusUp()
+	BusDown(reason error)
+}
+
+// Run connects to publish and to consume, for ever, until ctx ends.
+func (b *Bus) Run(ctx context.Context, r Receiver) error {
 	if !b.running.CompareAndSwap(false, true) {
 		return errors.New("amqp bus: Run is running already")
 	}

@@ -3,6 +3,7 @@
 package amqpbus
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"net/url"
@@ -138,6 +139,9 @@ func TestBusConformance(t *testing.T) {
 					t.Fatal(err)
 				}
 				return b
+			},
+			Run: func(ctx context.Context, b coordinator.Bus, r *conformance.Receiver) error {
+				return b.(*Bus).Run(ctx, r)
 			},
 			Cut:     func(*testing.T) { proxy.Refuse() },
 			Restore: func(*testing.T) { proxy.Restore() },

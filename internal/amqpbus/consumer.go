@@ -8,8 +8,6 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
-
-	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const (
@@ -25,7 +23,7 @@ const (
 // consumer is one Run's way in.
 type consumer struct {
 	bus      *Bus
-	receiver model.Receiver
+	receiver Receiver
 	seen     *presence
 }
 

@@ -3,15 +3,13 @@ package amqpbus
 import (
 	"errors"
 	"sync"
-
-	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // presence tells a receiver whether the bus is there: BusUp and BusDown in turn, on edges. It is there while messages
 // are consumed and the broker takes new ones: where it blocks publishers, workers cannot be heard, and that is no fault
 // of theirs, however well the rest is consumed.
 type presence struct {
-	receiver model.Receiver
+	receiver Receiver
 
 	mu sync.Mutex
 	// lost is why nothing is consumed, blocked why the broker takes nothing.
@@ -22,7 +20,7 @@ type presence struct {
 	tried, reported, up, ended bool
 }
 
-func newPresence(r model.Receiver) *presence { return &presence{receiver: r, lost: errNotYet} }
+func newPresence(r Receiver) *presence { return &presence{receiver: r, lost: errNotYet} }
 
 // consuming is called before the first message of a connection.
 func (p *presence) consuming() { p.change(func() { p.tried, p.lost = true, nil }) }

@@ -43,7 +43,7 @@ func onMain(topic, body string) amqp.Delivery {
 	return amqp.Delivery{Exchange: model.TopicPrefix, RoutingKey: topic, Body: []byte(body)}
 }
 
-func consumerOf(b *Bus, r model.Receiver) *consumer {
+func consumerOf(b *Bus, r Receiver) *consumer {
 	return &consumer{bus: b, receiver: r, seen: newPresence(r)}
 }
 

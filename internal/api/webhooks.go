@@ -14,7 +14,7 @@ func (h *handlers) CreateWebhook(
 	ctx context.Context, request apigen.CreateWebhookRequestObject,
 ) (apigen.CreateWebhookResponseObject, error) {
 	b := request.Body
-	made, err := h.opts.Webhooks.Create(ctx, webhook.WebhookCreate{
+	made, err := h.opts.Webhooks.Create(ctx, webhook.Registration{
 		URL:         b.URL,
 		EventTypes:  wire.Value(b.EventTypes),
 		Groups:      wire.Value(b.Groups),
@@ -65,7 +65,7 @@ func (h *handlers) UpdateWebhook(
 	ctx context.Context, request apigen.UpdateWebhookRequestObject,
 ) (apigen.UpdateWebhookResponseObject, error) {
 	b := request.Body
-	w, err := h.opts.Webhooks.Patch(ctx, request.ID, webhook.WebhookPatch{
+	w, err := h.opts.Webhooks.Patch(ctx, request.ID, webhook.Patch{
 		URL: b.URL, EventTypes: b.EventTypes, Groups: b.Groups, Headers: b.Headers, Description: b.Description,
 		Enabled: b.Enabled,
 	})

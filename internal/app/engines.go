@@ -29,6 +29,8 @@ type engines struct {
 	ledger  ledger.Store
 	elector coordinator.Elector
 	bus     coordinator.Bus
+	// broker is the bus if RabbitMQ is configured, else nil.
+	broker *amqpbus.Bus
 	// tracer is nil while tracing is off.
 	tracer trace.Tracer
 
@@ -87,7 +89,7 @@ func (e *engines) openRabbitMQ(o *Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	e.bus = bus
+	e.bus, e.broker = bus, bus
 	e.busStats = func() busStats {
 		s := bus.Stats()
 		return busStats{dropped: s.Dropped, messages: map[string]uint64{

@@ -71,7 +71,7 @@ func (r *running) serveTerm(ctx context.Context, t *term) {
 		if fence, leads := r.elector.Fence(); consuming == nil && leads && r.coordinator.Serves() {
 			began = fence
 			r.registry.Lead()
-			consuming = r.launch(ctx, "bus", func(ctx context.Context) error { return r.bus.Run(ctx, r.coordinator) })
+			consuming = r.launch(ctx, "bus", r.consume)
 			r.leading.Store(t)
 			r.log.Info("this replica answers", "epoch", fence.Epoch)
 		}
@@ -88,4 +88,12 @@ func (r *running) serveTerm(ctx context.Context, t *term) {
 	r.doubt(false)
 	t.endStreams()
 	consuming.stop(busLimit, r.log)
+}
+
+func (p *parts) consume(ctx context.Context) error {
+	if p.broker == nil {
+		<-ctx.Done()
+		return nil
+	}
+	return p.broker.Run(ctx, p.coordinator)
 }

@@ -18,6 +18,8 @@ import (
 type BusBackend struct {
 	// New returns a replica's bus on the exchange.
 	New func(t *testing.T, identity string) coordinator.Bus
+	// Run consumes into r until ctx ends.
+	Run func(ctx context.Context, bus coordinator.Bus, r *Receiver) error
 	// Cut takes the engine away, Restore brings it back.
 	Cut     func(t *testing.T)
 	Restore func(t *testing.T)

@@ -17,8 +17,8 @@ type received struct {
 	assignment *model.Assignment
 }
 
-// receiver records calls. refuse, when set, decides about each first.
-type receiver struct {
+// Receiver records calls. refuse, when set, decides about each first.
+type Receiver struct {
 	calls  chan received
 	states chan error
 	refuse func(received) error
@@ -26,12 +26,12 @@ type receiver struct {
 
 var errUp = errors.New("up")
 
-func newReceiver() *receiver {
+func newReceiver() *Receiver {
 	const room = 10_000
-	return &receiver{calls: make(chan received, room), states: make(chan error, room)}
+	return &Receiver{calls: make(chan received, room), states: make(chan error, room)}
 }
 
-func (r *receiver) take(call received) error {
+func (r *Receiver) take(call received) error {
 	if r.refuse != nil {
 		if err := r.refuse(call); err != nil {
 			return err
@@ -41,36 +41,41 @@ func (r *receiver) take(call received) error {
 	return nil
 }
 
-func (r *receiver) ReceiveHeartbeat(_ context.Context, hb model.Heartbeat) error {
+// ReceiveHeartbeat records the call.
+func (r *Receiver) ReceiveHeartbeat(_ context.Context, hb model.Heartbeat) error {
 	return r.take(received{heartbeat: &hb})
 }
 
-func (r *receiver) ReceiveShutdown(_ context.Context, n model.Shutdown) error {
+// ReceiveShutdown records the call.
+func (r *Receiver) ReceiveShutdown(_ context.Context, n model.Shutdown) error {
 	return r.take(received{shutdown: &n})
 }
 
-func (r *receiver) ReceiveAssignment(_ context.Context, a model.Assignment) error {
+// ReceiveAssignment records the call.
+func (r *Receiver) ReceiveAssignment(_ context.Context, a model.Assignment) error {
 	return r.take(received{assignment: &a})
 }
 
-func (r *receiver) BusUp() { r.states <- errUp }
+// BusUp records the call.
+func (r *Receiver) BusUp() { r.states <- errUp }
 
-func (r *receiver) BusDown(reason error) { r.states <- reason }
+// BusDown records the call.
+func (r *Receiver) BusDown(reason error) { r.states <- reason }
 
 // replica is a bus that consumes.
 type replica struct {
 	coordinator.Bus
-	*receiver
+	*Receiver
 	stop func()
 }
 
 // consume starts a replica and waits until it hears.
 func consume(t *testing.T, b BusBackend, identity string, refuse func(received) error) replica {
 	t.Helper()
-	r := replica{Bus: b.New(t, identity), receiver: newReceiver()}
+	r := replica{Bus: b.New(t, identity), Receiver: newReceiver()}
 	r.refuse = refuse
 	r.stop = background(t, func(ctx context.Context) {
-		if err := r.Run(ctx, r.receiver); err != nil {
+		if err := b.Run(ctx, r.Bus, r.Receiver); err != nil {
 			t.Errorf("%s: run: %v", identity, err)
 		}
 	})

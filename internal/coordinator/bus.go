@@ -8,8 +8,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-var _ model.Receiver = (*Coordinator)(nil)
-
 // ReceiveHeartbeat takes in one that a worker published.
 func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error {
 	_, err := c.beat(ctx, hb, model.EntranceBus)

@@ -54,8 +54,6 @@ type Bus interface {
 	PublishHeartbeat(ctx context.Context, hb model.Heartbeat)
 	PublishShutdown(ctx context.Context, n model.Shutdown) error
 	PublishAssignment(ctx context.Context, a model.Assignment) error
-	// Run consumes into r until ctx ends; it redials for ever.
-	Run(ctx context.Context, r model.Receiver) error
 	Health() model.PartHealth
 }
 
@@ -70,12 +68,6 @@ func (NoBus) PublishShutdown(context.Context, model.Shutdown) error { return nil
 
 // PublishAssignment implements Bus.
 func (NoBus) PublishAssignment(context.Context, model.Assignment) error { return nil }
-
-// Run implements Bus.
-func (NoBus) Run(ctx context.Context, _ model.Receiver) error {
-	<-ctx.Done()
-	return nil
-}
 
 // Health implements Bus.
 func (b NoBus) Health() model.PartHealth {

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"context"
 	"time"
 )
 
@@ -173,16 +172,3 @@ const (
 	// OutcomeMerged: a notification that joined a live drain.
 	OutcomeMerged Outcome = "merged"
 )
-
-// Receiver takes what a bus delivers; the coordinator is one.
-type Receiver interface {
-	// ReceiveHeartbeat applies a heartbeat that a worker published.
-	ReceiveHeartbeat(ctx context.Context, hb Heartbeat) error
-	// ReceiveShutdown commits a shutdown notification; the message may be acknowledged only after nil.
-	ReceiveShutdown(ctx context.Context, n Shutdown) error
-	// ReceiveAssignment hears of an assignment that somebody published on the reserved topic.
-	ReceiveAssignment(ctx context.Context, a Assignment) error
-	// BusUp and BusDown tell that consuming (re)started or stopped.
-	BusUp()
-	BusDown(reason error)
-}

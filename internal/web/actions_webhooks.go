@@ -150,7 +150,7 @@ func (s *site) askDisable(r *http.Request, f *form) (*question, error) {
 }
 
 func (s *site) switchWebhook(ctx context.Context, id string, on bool) (outcome, error) {
-	_, err := s.Webhooks.Patch(ctx, id, webhook.WebhookPatch{Enabled: &on})
+	_, err := s.Webhooks.Patch(ctx, id, webhook.Patch{Enabled: &on})
 	title := "The webhook is disabled"
 	if on {
 		title = "The webhook is enabled"

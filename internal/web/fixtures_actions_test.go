@@ -131,7 +131,7 @@ func (h *hooks) RotateSecret(_ context.Context, id string, req webhook.RotateSec
 	return w, h.stage.deeds.do("rotate", id+" "+req.Overlap.String())
 }
 
-func (h *hooks) Patch(_ context.Context, id string, req webhook.WebhookPatch) (webhook.Webhook, error) {
+func (h *hooks) Patch(_ context.Context, id string, req webhook.Patch) (webhook.Webhook, error) {
 	return webhook.Webhook{}, h.stage.deeds.do("enable", fmt.Sprint(id, " ", *req.Enabled))
 }
 

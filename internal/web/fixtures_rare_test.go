@@ -192,7 +192,7 @@ func replicated() *stage {
 			SeenAt: ago(2 * time.Second), Leading: true, Self: true, Parts: s.summary.Parts,
 		},
 		{
-			Identity: "coordsvc-1", URL: "https://coordsvc-1.internal/model/", Version: "1.2.3",
+			Identity: "coordsvc-1", URL: "https://coordsvc-1.internal/coordination/", Version: "1.2.3",
 			StartedAt: ago(30 * time.Hour), SeenAt: ago(time.Second), Parts: s.summary.Parts,
 		},
 		{

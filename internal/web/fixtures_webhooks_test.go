@@ -105,7 +105,7 @@ func hooked() *stage {
 			Description: "Scales the fleet", Groups: []string{"orders", "billing"},
 			Headers: map[string]string{"X-Team": "[redacted]", "Authorization": "[redacted]"}, Enabled: true,
 			CreatedAt: ago(90 * time.Hour), UpdatedAt: ago(2 * time.Hour), OldSecretExpiresAt: now.Add(22 * time.Hour),
-			Counts: webhook.WebhookCounts{
+			Counts: webhook.Counts{
 				Pending: 2, Delivered: 1204, Dead: 1, NextAttemptAt: now.Add(25 * time.Second),
 			},
 		},
@@ -113,7 +113,7 @@ func hooked() *stage {
 			ID: "wh_2", URL: "https://pager.example/v2/enqueue?routing=eu",
 			EventTypes: []string{"peer.stale", "peer.terminated", "group.*", "subscription.*", "leader.changed"},
 			Enabled:    true, CreatedAt: ago(50 * time.Hour), UpdatedAt: ago(50 * time.Hour),
-			Counts: webhook.WebhookCounts{
+			Counts: webhook.Counts{
 				Pending: 31, Delivered: 40, FailingSince: ago(47 * time.Minute),
 				NextAttemptAt: now.Add(4*time.Minute + 8*time.Second),
 			},
@@ -122,7 +122,7 @@ func hooked() *stage {
 			ID: "wh_3", URL: "http://10.0.0.9:9000/hook", EventTypes: []string{"*"}, Enabled: false,
 			DisabledReason: "the endpoint answered 410", DisabledAt: ago(26 * time.Hour),
 			CreatedAt: ago(400 * time.Hour), UpdatedAt: ago(26 * time.Hour),
-			Counts: webhook.WebhookCounts{Pending: 7, Delivered: 12, Dead: 3, NextAttemptAt: ago(time.Hour)},
+			Counts: webhook.Counts{Pending: 7, Delivered: 12, Dead: 3, NextAttemptAt: ago(time.Hour)},
 		},
 	}
 	body := json.RawMessage(`{"id":"evt_03","type":"orphan.detected","timestamp":"2026-03-14T12:03:04Z","data":{"group":"orders","instance_id":"orders-worker-7d9f4-9bbrt","uncovered":["orders.audit"]}}`)

@@ -49,7 +49,7 @@ type Coordinator interface {
 type Webhooks interface {
 	Get(ctx context.Context, id string) (webhook.Webhook, error)
 	List(ctx context.Context, page model.Page) (model.List[webhook.Webhook], error)
-	Patch(ctx context.Context, id string, req webhook.WebhookPatch) (webhook.Webhook, error)
+	Patch(ctx context.Context, id string, req webhook.Patch) (webhook.Webhook, error)
 	Test(ctx context.Context, id string) (webhook.Delivery, error)
 	RotateSecret(ctx context.Context, id string, req webhook.RotateSecret) (webhook.Webhook, error)
 	Deliveries(ctx context.Context, id string, req webhook.DeliveriesRequest) (model.List[webhook.Delivery], error)

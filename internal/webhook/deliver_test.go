@@ -25,7 +25,7 @@ func TestEventIsDeliveredSigned(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, func(_ int, w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("thanks\n")) })
 	r := newRig(t, func(o *Options) { o.UserAgent = "coordsvc/1.2.3" })
-	hook := r.create(WebhookCreate{
+	hook := r.create(Registration{
 		URL:     strings.Replace(rc.URL, "://", "://user:hunter2@", 1) + "/in?token=abc",
 		Headers: map[string]string{"X-Team": "orders"},
 	})
@@ -54,7 +54,7 @@ func TestEventIsDeliveredSigned(t *testing.T) {
 	assert.True(t, d.NextAttemptAt.IsZero())
 	assert.False(t, d.FinishedAt.IsZero())
 	shown := r.webhook(hook.ID)
-	assert.Equal(t, WebhookCounts{Delivered: 1}, shown.Counts)
+	assert.Equal(t, Counts{Delivered: 1}, shown.Counts)
 	assert.NotContains(t, shown.URL, "hunter2")
 	assert.Equal(t, redacted, shown.Headers["X-Team"])
 
@@ -68,7 +68,7 @@ func TestFailedAttemptsAreRepeatedUnderTheSameID(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500, 302, 200))
 	r := newRig(t, nil)
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	first := rc.next(t)
 	for range 2 {
@@ -87,7 +87,7 @@ func TestExhaustedDeliveryIsDeadUntilRetriedByHand(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500, 500, 500, 500, 500, 200))
 	r := newRig(t, nil)
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	d := r.awaitDelivery(id, DeliveryDead)
 	assert.Equal(t, CauseExhausted, d.Cause)
@@ -109,7 +109,7 @@ func TestGoneDisablesTheEndpoint(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(410, 200))
 	r := newRig(t, nil)
-	hook := r.create(WebhookCreate{
+	hook := r.create(Registration{
 		URL: strings.Replace(rc.URL, "://", "://u:p@", 1) + "/x?token=abc", EventTypes: []string{"orphan.*"},
 	})
 	id := deliveryID(r.raise(1), hook.ID)
@@ -128,7 +128,7 @@ func TestGoneDisablesTheEndpoint(t *testing.T) {
 	require.ErrorIs(t, err, ErrWebhookDisabled)
 
 	enabled := true
-	v, err = r.w.Patch(t.Context(), hook.ID, WebhookPatch{Enabled: &enabled})
+	v, err = r.w.Patch(t.Context(), hook.ID, Patch{Enabled: &enabled})
 	require.NoError(t, err)
 	assert.True(t, v.Enabled)
 	assert.Empty(t, v.DisabledReason)
@@ -146,7 +146,7 @@ func TestRetryAfterHoldsTheEndpoint(t *testing.T) {
 		}
 	})
 	r := newRig(t, func(o *Options) { o.AttemptsPerEndpoint = 1 })
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	first := rc.next(t)
 	r.await("the refusal to be recorded", func() bool { return r.delivery(id).AttemptCount == 1 })
@@ -164,9 +164,9 @@ func TestEndpointsDoNotHoldEachOtherUp(t *testing.T) {
 	quick := newReceiver(t, nil)
 	r := newRig(t, func(o *Options) { o.SharedAttempts, o.Timeout = 2, time.Hour })
 	for range 8 {
-		r.create(WebhookCreate{URL: slow.URL})
+		r.create(Registration{URL: slow.URL})
 	}
-	hook := r.create(WebhookCreate{URL: quick.URL, Groups: []string{"quick"}})
+	hook := r.create(Registration{URL: quick.URL, Groups: []string{"quick"}})
 	for n := range 10 {
 		r.raise(n)
 	}
@@ -190,7 +190,7 @@ func TestAttemptsOfOneEndpointAreBounded(t *testing.T) {
 		<-release
 	})
 	r := newRig(t, func(o *Options) { o.AttemptsPerEndpoint = 3 })
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	for n := range 8 {
 		r.raise(n)
 	}
@@ -208,7 +208,7 @@ func TestFullQueueStoresDeadDeliveries(t *testing.T) {
 	release := make(chan struct{})
 	rc := newReceiver(t, func(int, http.ResponseWriter, *http.Request) { <-release })
 	r := newRig(t, func(o *Options) { o.QueueLimit = 3 })
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	var ids []string
 	for n := range 5 {
 		ids = append(ids, deliveryID(r.raise(n), hook.ID))
@@ -232,7 +232,7 @@ func TestTestSend(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(200, 500))
 	r := newRig(t, nil)
-	hook := r.create(WebhookCreate{URL: rc.URL, Disabled: true})
+	hook := r.create(Registration{URL: rc.URL, Disabled: true})
 	d, err := r.w.Test(t.Context(), hook.ID)
 	require.NoError(t, err)
 	assert.True(t, d.Test)
@@ -256,7 +256,7 @@ func TestRotatedSecretSignsForTheOverlap(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	rotated, err := r.w.RotateSecret(t.Context(), hook.ID, RotateSecret{})
 	require.NoError(t, err)
 	assert.NotEqual(t, hook.Secret, rotated.Secret)
@@ -293,18 +293,18 @@ func TestDisabledEndpointHoldsItsQueue(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500, 200))
 	r := newRig(t, func(o *Options) { o.RetrySchedule = []time.Duration{time.Second} })
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	rc.next(t)
 	r.await("the failure", func() bool { return r.delivery(id).AttemptCount == 1 })
 	off, on := false, true
-	_, err := r.w.Patch(t.Context(), hook.ID, WebhookPatch{Enabled: &off})
+	_, err := r.w.Patch(t.Context(), hook.ID, Patch{Enabled: &off})
 	require.NoError(t, err)
-	other := r.create(WebhookCreate{URL: newReceiver(t, nil).URL})
+	other := r.create(Registration{URL: newReceiver(t, nil).URL})
 	r.awaitDelivery(deliveryID(r.raise(2), other.ID), DeliveryDelivered)
 	assert.Len(t, r.deliveries(hook.ID), 1, "no delivery is made for a disabled endpoint")
 	assert.Equal(t, DeliveryPending, r.delivery(id).Status, "held although due")
-	_, err = r.w.Patch(t.Context(), hook.ID, WebhookPatch{Enabled: &on})
+	_, err = r.w.Patch(t.Context(), hook.ID, Patch{Enabled: &on})
 	require.NoError(t, err)
 	r.awaitDelivery(id, DeliveryDelivered)
 }
@@ -313,7 +313,7 @@ func TestFailingEndpointIsDisabledWithAnEvent(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500))
 	r := newRig(t, func(o *Options) { o.DisableAfter = time.Nanosecond })
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	r.raise(1)
 	r.await("the endpoint to be disabled", func() bool { return !r.webhook(hook.ID).Enabled })
 	assert.Contains(t, r.webhook(hook.ID).DisabledReason, "no attempt has succeeded since")

@@ -64,7 +64,7 @@ func (o Options) Sending() rules.Sending {
 }
 
 // Create registers an endpoint.
-func (e *Webhooks) Create(ctx context.Context, req WebhookCreate) (Webhook, error) {
+func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error) {
 	var f fields
 	e.checkURL(ctx, req.URL, &f)
 	now := e.opts.Now().UTC()
@@ -162,7 +162,7 @@ func (e *Webhooks) change(
 }
 
 // Patch changes the fields that are present.
-func (e *Webhooks) Patch(ctx context.Context, id string, req WebhookPatch) (Webhook, error) {
+func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, error) {
 	known, err := find(e.ledger.View(), id)
 	if err != nil {
 		return Webhook{}, err
@@ -184,7 +184,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req WebhookPatch) (Webh
 	return e.view(w), nil
 }
 
-func patch(w *state.Webhook, req *WebhookPatch, now time.Time, f *fields) {
+func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
 	if req.URL != nil && *req.URL != redactURL(w.URL) {
 		w.URL = *req.URL
 	}
@@ -263,7 +263,7 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 		ID: w.ID, URL: redactURL(w.URL), EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt,
-		Counts: WebhookCounts{
+		Counts: Counts{
 			Pending: rules.Waiting(s, w.ID), Delivered: s.Deliveries.Count(w.ID, "delivered"),
 			Dead: s.Deliveries.Count(w.ID, "dead"), FailingSince: w.FailingSince,
 		},

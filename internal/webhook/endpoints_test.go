@@ -16,12 +16,12 @@ func TestPatch(t *testing.T) {
 	before, after := newReceiver(t, nil), newReceiver(t, nil)
 	r := newRig(t, nil)
 	withPassword := strings.Replace(before.URL, "://", "://u:secret@", 1)
-	hook := r.create(WebhookCreate{
+	hook := r.create(Registration{
 		URL: withPassword, Headers: map[string]string{"X-A": "1", "X-B": "2"}, Description: "d",
 	})
 	shown := r.webhook(hook.ID)
 	headers := map[string]string{"X-A": shown.Headers["X-A"], "X-C": "3"}
-	_, err := r.w.Patch(t.Context(), hook.ID, WebhookPatch{URL: &shown.URL, Headers: &headers})
+	_, err := r.w.Patch(t.Context(), hook.ID, Patch{URL: &shown.URL, Headers: &headers})
 	require.NoError(t, err)
 	r.raise(1)
 	got := before.next(t)
@@ -31,7 +31,7 @@ func TestPatch(t *testing.T) {
 	assert.NotEmpty(t, got.header.Get("Authorization"), "a redacted password sent back stays")
 
 	types, groups, none := []string{"peer.*"}, []string{"orders"}, map[string]string{}
-	v, err := r.w.Patch(t.Context(), hook.ID, WebhookPatch{
+	v, err := r.w.Patch(t.Context(), hook.ID, Patch{
 		URL: &after.URL, EventTypes: &types, Groups: &groups, Headers: &none,
 	})
 	require.NoError(t, err)
@@ -39,10 +39,10 @@ func TestPatch(t *testing.T) {
 	assert.Equal(t, types, v.EventTypes)
 	assert.Empty(t, v.Headers)
 	bad := []string{"nope"}
-	_, err = r.w.Patch(t.Context(), hook.ID, WebhookPatch{EventTypes: &bad})
+	_, err = r.w.Patch(t.Context(), hook.ID, Patch{EventTypes: &bad})
 	assert.Equal(t, []string{"/event_types/0"}, pointers(err))
 	assert.Equal(t, types, r.webhook(hook.ID).EventTypes)
-	_, err = r.w.Patch(t.Context(), "wh_none", WebhookPatch{})
+	_, err = r.w.Patch(t.Context(), "wh_none", Patch{})
 	require.ErrorIs(t, err, model.ErrNotFound)
 }
 
@@ -50,7 +50,7 @@ func TestDeleteTakesTheLogAlong(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500))
 	r := newRig(t, func(o *Options) { o.RetrySchedule = []time.Duration{time.Hour} })
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	rc.next(t)
 	require.NoError(t, r.w.Delete(t.Context(), hook.ID))
@@ -70,8 +70,8 @@ func TestLogIsTrimmedToTheNewestFinished(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, func(o *Options) { o.LogLimit, o.AttemptsPerEndpoint = 5, 1 })
-	hook := r.create(WebhookCreate{URL: rc.URL})
-	other := r.create(WebhookCreate{URL: newReceiver(t, statuses(500)).URL})
+	hook := r.create(Registration{URL: rc.URL})
+	other := r.create(Registration{URL: newReceiver(t, statuses(500)).URL})
 	const events = 65
 	var raised []string
 	for n := range events {
@@ -91,9 +91,9 @@ func TestListsArePaged(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(200, 400))
 	r := newRig(t, func(o *Options) { o.RetrySchedule, o.AttemptsPerEndpoint = []time.Duration{}, 1 })
-	hook := r.create(WebhookCreate{URL: rc.URL})
-	second := r.create(WebhookCreate{URL: rc.URL, EventTypes: []string{"peer.*"}})
-	third := r.create(WebhookCreate{URL: rc.URL, EventTypes: []string{"peer.*"}})
+	hook := r.create(Registration{URL: rc.URL})
+	second := r.create(Registration{URL: rc.URL, EventTypes: []string{"peer.*"}})
+	third := r.create(Registration{URL: rc.URL, EventTypes: []string{"peer.*"}})
 	var raised []string // the newest first
 	for n := range 7 {
 		raised = append([]string{r.raise(n)}, raised...)

@@ -246,7 +246,7 @@ func heard[T any](t *testing.T, from <-chan T) (events T) {
 	return events
 }
 
-func (r *rig) create(req WebhookCreate) Webhook {
+func (r *rig) create(req Registration) Webhook {
 	r.t.Helper()
 	v, err := r.w.Create(r.t.Context(), req)
 	require.NoError(r.t, err)

@@ -45,7 +45,7 @@ func TestMetricsHearOfEveryAttempt(t *testing.T) {
 	metrics := &countingMetrics{}
 	rc := newReceiver(t, statuses(500, 200, 410))
 	r := newRig(t, func(o *Options) { o.Metrics = metrics })
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	r.awaitDelivery(deliveryID(r.raise(1), hook.ID), DeliveryDelivered)
 	r.awaitDelivery(deliveryID(r.raise(2), hook.ID), DeliveryDead)
 	r.shutDown()

@@ -18,7 +18,7 @@ func TestRestartedAtRandomInstants(t *testing.T) {
 	rc := newReceiver(t, statuses(200, 500, 200, 200, 500, 200))
 	r := newRig(t, func(o *Options) { o.StopGrace = time.Millisecond })
 	hooks := []Webhook{
-		r.create(WebhookCreate{URL: rc.URL}), r.create(WebhookCreate{URL: rc.URL}),
+		r.create(Registration{URL: rc.URL}), r.create(Registration{URL: rc.URL}),
 	}
 	expected := map[string]bool{}
 	for range 8 {
@@ -46,7 +46,7 @@ func TestWhatIsCutOffWasNotMadeAndWaitsForTheNextLeader(t *testing.T) {
 	t.Parallel()
 	slow := newReceiver(t, hang)
 	r := newRig(t, func(o *Options) { o.AttemptsPerEndpoint = 1 })
-	hook := r.create(WebhookCreate{URL: slow.URL})
+	hook := r.create(Registration{URL: slow.URL})
 	var events []string
 	for range 5 {
 		events = append([]string{r.raise(1)}, events...)

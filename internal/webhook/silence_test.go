@@ -29,7 +29,7 @@ func TestASilenceAndWhatItWithholdsSurviveAChangeOfLeader(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)
-	hook := r.create(WebhookCreate{URL: rc.URL})
+	hook := r.create(Registration{URL: rc.URL})
 	hour := time.Hour
 	s, err := r.w.CreateSilence(t.Context(), SilenceCreate{
 		Group: "orders", Duration: &hour, Reason: "maintenance",
@@ -67,7 +67,7 @@ func TestASilenceEndsAtItsTimeAndTheLogSaysSo(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)
-	r.create(WebhookCreate{URL: rc.URL})
+	r.create(Registration{URL: rc.URL})
 	second := time.Second
 	s, err := r.w.CreateSilence(t.Context(), SilenceCreate{
 		Group: "orders", Duration: &second, Reason: "a short one",

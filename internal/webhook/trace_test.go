@@ -21,7 +21,7 @@ func TestAttemptsContinueTheTraceOfTheEvent(t *testing.T) {
 		o.RetrySchedule = []time.Duration{time.Millisecond}
 		o.Tracer = sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans)).Tracer("test")
 	})
-	hook := r.create(WebhookCreate{URL: rc.URL + "/secret", EventTypes: []string{"orphan.*"}})
+	hook := r.create(Registration{URL: rc.URL + "/secret", EventTypes: []string{"orphan.*"}})
 	traced := orphanEvent(1)
 	traced.Traceparent = traceparent
 	r.awaitDelivery(deliveryID(r.emit(traced), hook.ID), DeliveryDelivered)

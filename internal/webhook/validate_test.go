@@ -45,54 +45,54 @@ func TestRegistrationRefusesWhatCannotWork(t *testing.T) {
 	long := strings.Repeat("x", 5000)
 	many := func(n int) []string { return strings.Split(strings.Repeat("peer.*,", n-1)+"peer.*", ",") }
 	for name, c := range map[string]struct {
-		req  WebhookCreate
+		req  Registration
 		want []string
 	}{
-		"no url":              {WebhookCreate{}, []string{"/url"}},
-		"relative url":        {WebhookCreate{URL: "/hook"}, []string{"/url"}},
-		"another scheme":      {WebhookCreate{URL: "ftp://h/x"}, []string{"/url"}},
-		"a file":              {WebhookCreate{URL: "file:///etc/passwd"}, []string{"/url"}},
-		"opaque":              {WebhookCreate{URL: "http:h"}, []string{"/url"}},
-		"no host":             {WebhookCreate{URL: "http:///x"}, []string{"/url"}},
-		"port 0":              {WebhookCreate{URL: "http://h:0/"}, []string{"/url"}},
-		"port too high":       {WebhookCreate{URL: "http://h:65536/"}, []string{"/url"}},
-		"empty port":          {WebhookCreate{URL: "http://h:/"}, []string{"/url"}},
-		"fragment":            {WebhookCreate{URL: "http://h/#x"}, []string{"/url"}},
-		"space":               {WebhookCreate{URL: "http://h/a b"}, []string{"/url"}},
-		"line break":          {WebhookCreate{URL: "http://h/a\r\nHost: x"}, []string{"/url"}},
-		"too long":            {WebhookCreate{URL: "http://h/" + long}, []string{"/url"}},
-		"link-local":          {WebhookCreate{URL: "http://169.254.169.254/latest"}, []string{"/url"}},
-		"link-local, mapped":  {WebhookCreate{URL: "http://[::ffff:169.254.169.254]/"}, []string{"/url"}},
-		"link-local, v6 zone": {WebhookCreate{URL: "http://[fe80::1%25eth0]/"}, []string{"/url"}},
-		"unspecified":         {WebhookCreate{URL: "http://0.0.0.0:8080/"}, []string{"/url"}},
-		"multicast":           {WebhookCreate{URL: "http://[ff02::1]/"}, []string{"/url"}},
-		"resolves to refused": {WebhookCreate{URL: "https://metadata.internal/"}, []string{"/url"}},
+		"no url":              {Registration{}, []string{"/url"}},
+		"relative url":        {Registration{URL: "/hook"}, []string{"/url"}},
+		"another scheme":      {Registration{URL: "ftp://h/x"}, []string{"/url"}},
+		"a file":              {Registration{URL: "file:///etc/passwd"}, []string{"/url"}},
+		"opaque":              {Registration{URL: "http:h"}, []string{"/url"}},
+		"no host":             {Registration{URL: "http:///x"}, []string{"/url"}},
+		"port 0":              {Registration{URL: "http://h:0/"}, []string{"/url"}},
+		"port too high":       {Registration{URL: "http://h:65536/"}, []string{"/url"}},
+		"empty port":          {Registration{URL: "http://h:/"}, []string{"/url"}},
+		"fragment":            {Registration{URL: "http://h/#x"}, []string{"/url"}},
+		"space":               {Registration{URL: "http://h/a b"}, []string{"/url"}},
+		"line break":          {Registration{URL: "http://h/a\r\nHost: x"}, []string{"/url"}},
+		"too long":            {Registration{URL: "http://h/" + long}, []string{"/url"}},
+		"link-local":          {Registration{URL: "http://169.254.169.254/latest"}, []string{"/url"}},
+		"link-local, mapped":  {Registration{URL: "http://[::ffff:169.254.169.254]/"}, []string{"/url"}},
+		"link-local, v6 zone": {Registration{URL: "http://[fe80::1%25eth0]/"}, []string{"/url"}},
+		"unspecified":         {Registration{URL: "http://0.0.0.0:8080/"}, []string{"/url"}},
+		"multicast":           {Registration{URL: "http://[ff02::1]/"}, []string{"/url"}},
+		"resolves to refused": {Registration{URL: "https://metadata.internal/"}, []string{"/url"}},
 		"unknown pattern": {
-			WebhookCreate{
+			Registration{
 				URL:        "http://good.internal/",
 				EventTypes: []string{"orphan.*", "orphan.lost", "orph*", "", "webhook.test", "**"},
 			},
 			[]string{"/event_types/1", "/event_types/2", "/event_types/3", "/event_types/4", "/event_types/5"},
 		},
 		"too many patterns": {
-			WebhookCreate{URL: "http://good.internal/", EventTypes: many(65)}, []string{"/event_types"},
+			Registration{URL: "http://good.internal/", EventTypes: many(65)}, []string{"/event_types"},
 		},
 		"groups": {
-			WebhookCreate{URL: "http://good.internal/", Groups: []string{"a", "", "b\n", "\xff", long}},
+			Registration{URL: "http://good.internal/", Groups: []string{"a", "", "b\n", "\xff", long}},
 			[]string{"/groups/1", "/groups/2", "/groups/3", "/groups/4"},
 		},
 		"description": {
-			WebhookCreate{URL: "http://good.internal/", Description: "a\x00"}, []string{"/description"},
+			Registration{URL: "http://good.internal/", Description: "a\x00"}, []string{"/description"},
 		},
 		"secret too short": {
-			WebhookCreate{URL: "http://good.internal/", Secret: "whsec_AAAA"}, []string{"/secret"},
+			Registration{URL: "http://good.internal/", Secret: "whsec_AAAA"}, []string{"/secret"},
 		},
 		"secret, no prefix": {
-			WebhookCreate{URL: "http://good.internal/", Secret: strings.TrimPrefix(publicSecret, secretPrefix)},
+			Registration{URL: "http://good.internal/", Secret: strings.TrimPrefix(publicSecret, secretPrefix)},
 			[]string{"/secret"},
 		},
 		"headers": {
-			WebhookCreate{URL: "http://good.internal/", Headers: map[string]string{
+			Registration{URL: "http://good.internal/", Headers: map[string]string{
 				"Host": "x", "content-length": "1", "Connection": "close", "Transfer-Encoding": "chunked", "TE": "x",
 				"Webhook-Id": "x", "webhook-anything": "x", "Proxy-Authorization": "x", "X-Ok": "fine",
 				"X-Bad": "a\r\nX-Injected: b", "X Bad": "x", "": "x", "A~b/c": "x",
@@ -104,11 +104,11 @@ func TestRegistrationRefusesWhatCannotWork(t *testing.T) {
 			},
 		},
 		"header twice": {
-			WebhookCreate{URL: "http://good.internal/", Headers: map[string]string{"X-A": "1", "x-a": "2"}},
+			Registration{URL: "http://good.internal/", Headers: map[string]string{"X-A": "1", "x-a": "2"}},
 			[]string{"/headers/X-A"},
 		},
 		"several": {
-			WebhookCreate{URL: "gopher://x", EventTypes: []string{"x"}, Secret: "x"},
+			Registration{URL: "gopher://x", EventTypes: []string{"x"}, Secret: "x"},
 			[]string{"/url", "/event_types/0", "/secret"},
 		},
 	} {
@@ -133,10 +133,10 @@ func TestRegistrationAccepts(t *testing.T) {
 		"http://127.0.0.1:1/", "https://[::1]:8443/x?y=z", "http://192.168.1.1", "http://good.internal/",
 		"HTTPS://good.internal/", "https://user:pass@good.internal/a", "https://not-resolvable.invalid/",
 	} {
-		_, err := r.w.Create(t.Context(), WebhookCreate{URL: url})
+		_, err := r.w.Create(t.Context(), Registration{URL: url})
 		assert.NoError(t, err, url)
 	}
-	v := r.create(WebhookCreate{
+	v := r.create(Registration{
 		URL: "http://10.0.0.1/", EventTypes: []string{"*", "peer.stale", "*", "leader.*"},
 		Groups: []string{"a", "a", "b"}, Headers: map[string]string{"authorization": "Bearer x"}, Description: "pager",
 		Disabled: true,
@@ -149,7 +149,7 @@ func TestRegistrationAccepts(t *testing.T) {
 	_, err := secretKey(v.Secret)
 	require.NoError(t, err)
 	assert.Empty(t, r.webhook(v.ID).Secret, "shown once")
-	assert.Equal(t, []string{"orphan.*"}, r.create(WebhookCreate{URL: "http://10.0.0.1/"}).EventTypes,
+	assert.Equal(t, []string{"orphan.*"}, r.create(Registration{URL: "http://10.0.0.1/"}).EventTypes,
 		"the default")
 }
 
@@ -157,8 +157,8 @@ func TestRegistrationsAreLimited(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, func(o *Options) { o.MaxWebhooks = 2 })
 	for range 2 {
-		r.create(WebhookCreate{URL: "http://10.0.0.1/"})
+		r.create(Registration{URL: "http://10.0.0.1/"})
 	}
-	_, err := r.w.Create(t.Context(), WebhookCreate{URL: "http://10.0.0.1/"})
+	_, err := r.w.Create(t.Context(), Registration{URL: "http://10.0.0.1/"})
 	require.ErrorIs(t, err, model.ErrLimit)
 }

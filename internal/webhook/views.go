@@ -12,8 +12,8 @@ import (
 // ErrWebhookDisabled says that the webhook takes no deliveries until it is enabled again (HTTP 409).
 var ErrWebhookDisabled = errors.New("webhook is disabled")
 
-// WebhookCreate registers an endpoint.
-type WebhookCreate struct {
+// Registration registers an endpoint.
+type Registration struct {
 	// URL is http or https. Credentials in it are used and never shown again.
 	URL string
 	// EventTypes are event types or patterns (`orphan.*`, `*`); empty: `orphan.*`.
@@ -30,9 +30,9 @@ type WebhookCreate struct {
 	Disabled bool
 }
 
-// WebhookPatch changes what is not nil. An empty EventTypes sets the default again, an empty Groups every group, an
+// Patch changes what is not nil. An empty EventTypes sets the default again, an empty Groups every group, an
 // empty Headers none. A URL or header value sent back as a view shows it (redacted) stays as it is.
-type WebhookPatch struct {
+type Patch struct {
 	URL         *string
 	EventTypes  *[]string
 	Groups      *[]string
@@ -43,7 +43,7 @@ type WebhookPatch struct {
 
 // RotateSecret asks for a new secret.
 type RotateSecret struct {
-	// Secret as in WebhookCreate; "": one is made.
+	// Secret as in Registration; "": one is made.
 	Secret string
 	// Overlap is how long the old secret goes on signing beside the new one; nil: 24 h, 0: not at all, at most 7 days.
 	Overlap *time.Duration
@@ -70,12 +70,12 @@ type Webhook struct {
 	Secret string
 	// OldSecretExpiresAt is set while two secrets sign.
 	OldSecretExpiresAt time.Time
-	Counts             WebhookCounts
+	Counts             Counts
 }
 
-// WebhookCounts sums up an endpoint's delivery log. Finished deliveries leave the log by age, so delivered and dead
+// Counts sums up an endpoint's delivery log. Finished deliveries leave the log by age, so delivered and dead
 // count what the log still holds.
-type WebhookCounts struct {
+type Counts struct {
 	Pending   int
 	Delivered int
 	Dead      int
