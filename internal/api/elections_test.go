@@ -153,7 +153,7 @@ func TestWaitingRequestsAreBoundedAndEndWithTheService(t *testing.T) {
 	assert.Equal(t, "limit-reached", slug(r.problem(t)))
 	assert.NotEmpty(t, r.header.Get("Retry-After"))
 	h.want(200, "GET", "/v1/orphans?claimable=true", nil)
-	h.api.EndStreams()
+	h.endTerm()
 	r = <-answered
 	assert.Equal(t, http.StatusOK, r.status)
 	assert.Zero(t, h.api.Polls())
@@ -227,6 +227,6 @@ func TestMakeRoomLetsNoGroupKeepAnotherFromWaiting(t *testing.T) {
 	h.want(200, "GET", "/v1/orphans?claimable=true&wait=1ms&group=other", nil)
 	assert.Equal(t, http.StatusOK, (<-newest).status)
 	assert.Empty(t, oldest)
-	h.api.EndStreams()
+	h.endTerm()
 	<-oldest
 }

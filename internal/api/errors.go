@@ -55,7 +55,7 @@ func kinds() []kind {
 }
 
 var (
-	// errStopping: EndStreams was called; there will be no more streams.
+	// errStopping: the term has ended.
 	errStopping = errors.New("shutting down")
 	// errTooManyStreams: Options.MaxStreams clients are connected.
 	errTooManyStreams = errors.New("too many event streams")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -57,8 +58,8 @@ func New(opts Options) (*API, error) {
 		rules:    opts.Calls,
 		jsonType: []string{"application/json"},
 		bodies:   newBodies(opts.MaxBody, opts.MaxBatchBody),
-		streams:  newStreams(opts.MaxStreams, errTooManyStreams),
-		polls:    newStreams(opts.MaxPolls, errTooManyPolls),
+		streams:  newStreams(opts.MaxStreams, errTooManyStreams, opts.Term),
+		polls:    newStreams(opts.MaxPolls, errTooManyPolls, opts.Term),
 		origins:  http.NewCrossOriginProtection(),
 		spec:     spec{text: servedSpec(opts.Spec, opts.BasePath)},
 	}
@@ -89,12 +90,6 @@ func (a *API) newRouter() *echo.Echo {
 
 // Routes lists what is served, as method and echo path.
 func (a *API) Routes() []*echo.Route { return a.router.Routes() }
-
-// EndStreams ends all event streams and refuses new ones, and answers what waits for a change; everything else goes on.
-func (a *API) EndStreams() {
-	a.streams.end()
-	a.polls.end()
-}
 
 // Polls says how many requests wait for a change.
 func (a *API) Polls() int {
@@ -269,7 +264,7 @@ func (a *API) refuse(w http.ResponseWriter, r *http.Request, err error) {
 
 func (a *API) send(w http.ResponseWriter, r *http.Request, out answer, cause error) {
 	if errors.Is(cause, model.ErrNotLeading) {
-		a.opts.MarkUnbegun(w)
+		cluster.MarkNotExecuted(w)
 	}
 	if _, sent := auth.FromHeader(r.Header.Get("Authorization")); sent && out.challenge != "" {
 		out.challenge += `, error="invalid_token"` // RFC 6750, section 3.1

@@ -19,12 +19,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/standalone"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
@@ -44,6 +44,7 @@ type harness struct {
 	url      string
 	client   *http.Client
 	contract *checkedSpec
+	endTerm  func()
 }
 
 // flakyStore is the ledger's store with a switch: while it is away, entries fail as if the engine could not be asked.
@@ -95,9 +96,9 @@ func startWith(t *testing.T, with setup) *harness {
 	h.store = &flakyStore{Store: store}
 	bus := coordinator.NoBus{Since: time.Now()}
 	var c *coordinator.Coordinator
-	elector := standalone.NewElector("node-a",
-		func(ctx context.Context, identity string, fence model.Fence) (uint64, error) {
-			return c.TakeEpoch(ctx, identity, fence)
+	elector := cluster.NewStandalone("node-a", "",
+		func(ctx context.Context, session string) (uint64, error) {
+			return c.Begin(ctx, session)
 		}, slog.New(slog.DiscardHandler))
 	options := coordinator.Options{
 		Store: h.store, StoreKind: "bbolt", Elector: elector, Patience: time.Minute,
@@ -114,6 +115,8 @@ func startWith(t *testing.T, with setup) *harness {
 	run(t, elector.Run, c.Run, hooks.Run)
 
 	apiOptions := Options{Service: h.service, Webhooks: hooks, Calls: calls(t), Spec: h.contract.raw}
+	term, end := context.WithCancel(t.Context())
+	apiOptions.Term, h.endTerm = func() context.Context { return term }, end
 	if with.api != nil {
 		with.api(&apiOptions)
 	}
@@ -152,7 +155,7 @@ func (h *harness) serve(adjust func(*httptest.Server)) {
 	h.url = server.URL
 	h.client = &http.Client{Transport: &checkedTransport{h: h, next: transport}}
 	h.t.Cleanup(func() {
-		h.api.EndStreams()
+		h.endTerm()
 		transport.CloseIdleConnections()
 		server.Close()
 	})

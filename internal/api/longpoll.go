@@ -35,7 +35,7 @@ func (r *routes) GetElection(c echo.Context, name string, params apigen.GetElect
 	return r.api.longPoll(c, params.Wait, func() error { return r.ServerInterface.GetElection(c, name, params) })
 }
 
-// longPoll answers within a context that ends with the wait, with the client, or with EndStreams. Only so many requests
+// longPoll answers within a context that ends with the wait, with the client, or with the term. Only so many requests
 // may wait at once; each holds a connection and a goroutine that sleeps.
 func (a *API) longPoll(c echo.Context, wait *string, answer func() error) error {
 	if wait == nil {

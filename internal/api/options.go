@@ -36,10 +36,8 @@ type Options struct {
 	// Ready says whether this replica should get traffic, and what is missing. Parts of the service that are away are
 	// reported besides. Default: always ready.
 	Ready func() (ready bool, reasons []string)
-	// MarkUnbegun tells the replica that passed a request on that it may ask the next leader.
-	MarkUnbegun func(http.ResponseWriter)
-	// ReceivedAt is when the replica that was asked received a request and passed it on; nil: none did.
-	ReceivedAt func(context.Context) time.Time
+	// Term returns the context with which streams and long polls end. Default: never.
+	Term func() context.Context
 	// Metrics serves /metrics; nil answers 404 there.
 	Metrics http.Handler
 	// Web serves every path that is not the API's; nil answers 404 there. It sees paths without BasePath and may
@@ -77,11 +75,8 @@ func (o Options) withDefaults() Options {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.MarkUnbegun == nil {
-		o.MarkUnbegun = func(http.ResponseWriter) {}
-	}
-	if o.ReceivedAt == nil {
-		o.ReceivedAt = func(context.Context) time.Time { return time.Time{} }
+	if o.Term == nil {
+		o.Term = context.Background
 	}
 	if o.Ready == nil {
 		o.Ready = func() (bool, []string) { return true, nil }

@@ -189,10 +189,8 @@ func TestAFailingStoreRefusesNewsAndStillRenewsLeases(t *testing.T) {
 // Whoever passed a request on to a leader whose term ends under it may ask the next one, whatever the request was.
 func TestWhatALeaderDidNotBeginIsMarked(t *testing.T) {
 	t.Parallel()
-	const mark = "Not-Begun"
-	h := startWith(t, setup{
-		api: func(o *Options) { o.MarkUnbegun = func(w http.ResponseWriter) { w.Header().Set(mark, "1") } },
-	})
+	const mark = "Coordsvc-Not-Begun"
+	h := start(t)
 	h.store.goAway(ledger.ErrDeposed)
 	for _, request := range []struct{ path, body string }{
 		{"/v1/heartbeats", `{"instance_id":"a"}`},

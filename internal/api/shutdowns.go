@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/wire"
@@ -17,7 +18,7 @@ func (h *handlers) PostShutdown(
 	if err != nil {
 		return nil, err
 	}
-	n.ReceivedAt = h.opts.ReceivedAt(ctx)
+	n.ReceivedAt = cluster.ReceivedAt(ctx)
 	reply, err := h.service.Shutdown(ctx, n)
 	if err != nil {
 		return nil, err

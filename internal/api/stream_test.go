@@ -217,13 +217,13 @@ func TestAStreamThatIsTooFarBehindIsToldOfTheGap(t *testing.T) {
 	}
 }
 
-func TestEndStreamsEndsAllAndRefusesMore(t *testing.T) {
+func TestStreamsEndWithTheTerm(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	l := h.listen("")
 	open, _ := h.api.Streams()
 	assert.Equal(t, 1, open)
-	h.api.EndStreams()
+	h.endTerm()
 	for l.next() != nil { //nolint:revive // read to the end
 	}
 	require.NoError(t, l.lines.Err(), "the stream ends in order")
@@ -318,13 +318,14 @@ func TestWhoWantsAStream(t *testing.T) {
 
 func TestStreamsAreRefusedWhenFullOrEnded(t *testing.T) {
 	t.Parallel()
-	s := newStreams(1, errTooManyStreams)
+	term, end := context.WithCancel(t.Context())
+	s := newStreams(1, errTooManyStreams, func() context.Context { return term })
 	_, leave, err := s.join(t.Context(), "")
 	require.NoError(t, err)
 	_, _, err = s.join(t.Context(), "")
 	require.ErrorIs(t, err, errTooManyStreams)
 	leave()
-	s.end()
+	end()
 	_, _, err = s.join(t.Context(), "")
 	require.ErrorIs(t, err, errStopping)
 }

@@ -9,13 +9,13 @@ import (
 // streams knows the open event streams, or the requests that wait, so that they can be bounded, counted and ended.
 type streams struct {
 	limit int
+	term  func() context.Context
 	full  error // what one too many is told
 
 	mu       sync.Mutex
 	next     uint64
 	open     map[uint64]member
 	perGroup map[string]int
-	ended    bool
 	cut      uint64
 }
 
@@ -24,26 +24,29 @@ type member struct {
 	cancel context.CancelFunc
 }
 
-func newStreams(limit int, full error) *streams {
-	return &streams{limit: limit, full: full, open: map[uint64]member{}, perGroup: map[string]int{}}
+func newStreams(limit int, full error, term func() context.Context) *streams {
+	return &streams{limit: limit, full: full, term: term, open: map[uint64]member{}, perGroup: map[string]int{}}
 }
 
 // join registers a stream; leave must be called when it is over.
 func (s *streams) join(ctx context.Context, group string) (_ context.Context, leave func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	term := s.term()
 	switch {
-	case s.ended:
+	case term.Err() != nil:
 		return nil, nil, errStopping
 	case len(s.open) >= s.limit && !s.makeRoom(group):
 		return nil, nil, fmt.Errorf("%w: %d are open", s.full, len(s.open))
 	}
 	ctx, cancel := context.WithCancel(ctx)
+	unwatch := context.AfterFunc(term, cancel)
 	id := s.next
 	s.next++
 	s.open[id] = member{group, cancel}
 	s.perGroup[group]++
 	return ctx, func() {
+		unwatch()
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.remove(id)
@@ -76,15 +79,6 @@ func (s *streams) remove(id uint64) {
 	delete(s.open, id)
 	if s.perGroup[m.group]--; s.perGroup[m.group] == 0 {
 		delete(s.perGroup, m.group)
-	}
-}
-
-func (s *streams) end() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.ended = true
-	for _, m := range s.open {
-		m.cancel()
 	}
 }
 

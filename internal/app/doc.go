@@ -2,14 +2,8 @@
 // them in order.
 //
 // Run builds, in this order: logs and metrics, access, elector and store, the bus, the coordinator and the webhooks,
-// and for the first term the API and the pages. Whatever fails on the way stops the start; what was open by then is
+// the replica, the API and the pages. Whatever fails on the way stops the start; what was open by then is
 // closed again.
-//
-// # Terms
-//
-// A replica serves one term after the other, and answers while it leads. Streams, live pages and requests that wait end
-// with the term, so that their callers come to the next leader. Requests that come while this replica does not lead are
-// passed on, or wait; see internal/standby.
 //
 // # Stopping
 //

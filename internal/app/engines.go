@@ -3,7 +3,6 @@ package app
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"log/slog"
 	"net"
@@ -14,14 +13,12 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/coordsvc/coordsvc/internal/amqpbus"
+	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/consulelector"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/consul"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
-	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/standalone"
-	"github.com/coordsvc/coordsvc/internal/standby"
 )
 
 // engines are the adapters that this replica runs on.
@@ -42,8 +39,6 @@ type engines struct {
 	closeStore func() error
 	// busStats reads what the bus counts.
 	busStats func() busStats
-	// reach is how who leads is reached, as the elector knows it.
-	reach func() standby.Leader
 }
 
 // openEngines chooses the adapters: Consul for store and elector where its address is set, else the embedded ones.
@@ -111,25 +106,18 @@ func timeouts(o *Options) (shortest, longest time.Duration) {
 	return shortest, longest
 }
 
-// epoch is what the electors ask: the coordinator, which takes the ledger up with it, is built after them.
-func (e *engines) epoch(ctx context.Context, identity string, fence model.Fence) (uint64, error) {
-	return e.takeEpoch(ctx, identity, fence)
+// epoch is the electors' EpochSource. The coordinator is built after them.
+func (e *engines) epoch(ctx context.Context, session string) (uint64, error) {
+	return e.takeEpoch(ctx, session)
 }
 
 func (e *engines) openEmbedded(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
-	elector := standalone.NewElector(o.Identity, e.epoch, log)
+	elector := cluster.NewStandalone(o.Identity, o.scheme()+"://"+reachable(listen), e.epoch, log)
 	store, err := file.Open(ctx, file.Options{Dir: o.DataDir})
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
 	e.elector, e.ledger, e.storeKind, e.closeStore = elector, store, "bbolt", store.Close
-	self := standby.Leader{URL: o.scheme() + "://" + reachable(listen), Secret: rand.Text()}
-	e.reach = func() standby.Leader {
-		if !elector.IsLeader() {
-			return standby.Leader{}
-		}
-		return self
-	}
 	return nil
 }
 
@@ -165,7 +153,6 @@ func (e *engines) openConsul(_ context.Context, o *Options, listen net.Addr, log
 		return fmt.Errorf("build the elector: %w", err)
 	}
 	e.ledger, e.elector, e.storeKind = store, elector, "consul"
-	e.reach = func() standby.Leader { return standby.Leader(elector.Reach()) }
 	e.closeStore = func() error {
 		transport.CloseIdleConnections()
 		return nil

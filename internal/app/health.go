@@ -5,16 +5,15 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/standby"
 )
 
 // health is that of the parts besides the store.
 func (p *parts) health() []model.PartHealth {
 	bus, elector := p.bus.Health(), p.elector.Health()
-	if p.clustered() && p.leads() == nil {
+	if p.clustered() && !p.replica.Leads() {
 		bus.Ready, bus.Reason = true, "" // only the leader is on it
 	}
-	if p.registry.HasTwin() {
+	if p.replica.HasTwin() {
 		elector.Ready = false
 		elector.Reason = fmt.Sprintf("another process runs under the identity %q: give each a --identity of its own",
 			p.options.Identity)
@@ -37,39 +36,4 @@ func (p *parts) files() (all []model.PartHealth) {
 		add("certificate", problem, since)
 	}
 	return all
-}
-
-func (p *parts) isStopping() bool {
-	select {
-	case <-p.stopping:
-		return true
-	default:
-		return false
-	}
-}
-
-// hasServed reports whether this replica has known a leader. If Consul fails later, it stays ready: without any ready
-// replica callers would get no Retry-After, and operators no dashboard.
-func (p *parts) hasServed() bool {
-	if !p.serving.Load() && p.leader() != (standby.Leader{}) {
-		p.serving.Store(true)
-	}
-	return p.serving.Load()
-}
-
-// ready says whether this replica should get traffic.
-func (p *parts) ready() (bool, []string) {
-	if p.isStopping() {
-		return false, []string{"stopping"}
-	}
-	if p.coordinator.Loading() {
-		return false, []string{"starting: what the store remembers is not loaded yet"}
-	}
-	if !p.hasServed() {
-		return false, []string{"starting: no leader has answered yet"}
-	}
-	if since, tooLong := p.standby.Unreached(); tooLong {
-		return false, []string{fmt.Sprintf("the leader has not been reached for %v", since.Round(time.Second))}
-	}
-	return true, nil
 }

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/cluster"
 )
 
 // What a client may take of a connection. Streams are endless: what writes to them sets a deadline for each write,
@@ -71,7 +73,7 @@ func behindProxies(next http.Handler, trusted []netip.Prefix) http.Handler {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if fromProxy(r.RemoteAddr, trusted) {
+		if !cluster.IsForwarded(r) && fromProxy(r.RemoteAddr, trusted) {
 			r = forwarded(r, trusted)
 		}
 		next.ServeHTTP(w, r)

@@ -11,9 +11,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc"
-	"github.com/coordsvc/coordsvc/internal/contract"
 )
 
 // The last event's deadline must not break off the end of the answer, which a client takes for a lost connection.
@@ -145,18 +142,4 @@ func TestAPageBehindAProxyIsNoOtherSite(t *testing.T) {
 			assert.Equal(t, c.want, w.Code, "%s, %s", name, path)
 		}
 	}
-}
-
-func TestRepeatableAndAnsweredHereIgnoreTheBasePath(t *testing.T) {
-	t.Parallel()
-	calls, err := contract.Read(coordsvc.OpenAPI)
-	require.NoError(t, err)
-	p := &parts{contract: calls, options: Options{BasePath: "/base"}}
-	request := func(method, path string) *http.Request {
-		return httptest.NewRequestWithContext(t.Context(), method, "/base"+path, http.NoBody)
-	}
-	assert.True(t, p.repeatable(request("POST", "/v1/elections/a%2Fb/renew")))
-	assert.False(t, p.repeatable(request("POST", "/v1/assignments")))
-	assert.True(t, p.answeredHere(request("OPTIONS", "/readyz")), "HAProxy's default check")
-	assert.False(t, p.answeredHere(request("POST", "/v1/leader/handoff")))
 }

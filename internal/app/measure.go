@@ -107,19 +107,14 @@ func (p *parts) observe(method, route string, status int, elapsed time.Duration)
 
 // counted is what the metrics have heard of counters that are read rather than told.
 type counted struct {
-	mu sync.Mutex
-	// slowStreams are those of a term.
-	of                    *term
+	mu                    sync.Mutex
 	slowStreams, busDrops uint64
 }
 
 // catchUp counts what came since the last look.
-func (c *counted) catchUp(m *telemetry.Metrics, of *term, slowStreams, busDrops uint64) {
+func (c *counted) catchUp(m *telemetry.Metrics, slowStreams, busDrops uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.of != of {
-		c.of, c.slowStreams = of, 0
-	}
 	m.Dropped(dropSlowStream, int(slowStreams-c.slowStreams))
 	m.Dropped(dropBus, int(busDrops-c.busDrops))
 	c.slowStreams, c.busDrops = slowStreams, busDrops
@@ -127,23 +122,22 @@ func (c *counted) catchUp(m *telemetry.Metrics, of *term, slowStreams, busDrops 
 
 // state is what the gauges show.
 func (p *parts) state() telemetry.State {
-	t := p.current.Load()
 	summary := p.coordinator.Summary()
-	streams, cut := t.api.Streams()
+	streams, cut := p.api.Streams()
 	bus := p.busStats()
-	p.counted.catchUp(p.metrics, t, cut, bus.dropped)
+	p.counted.catchUp(p.metrics, cut, bus.dropped)
 	s := telemetry.State{
 		Groups:   make([]telemetry.GroupState, len(summary.Groups)),
 		Replicas: p.replicaCount(), CrashDetectionSuspended: summary.CrashDetectionSuspended,
 		Leading: summary.Leader.IsLeader, Epoch: summary.Leader.Epoch,
 		Parts: map[string]bool{}, WebhookQueueDepth: p.webhooks.Pending(), Streams: streams,
 		BusMessages: bus.messages,
-		Elections:   map[string]int{}, LongPolls: t.api.Polls(),
+		Elections:   map[string]int{}, LongPolls: p.api.Polls(),
 	}
 	for _, part := range summary.Parts {
 		s.Parts[part.Name] = part.Ready
 	}
-	if p.leading.Load() != t {
+	if !p.replica.Active() {
 		s.Groups, s.WebhookQueueDepth = nil, 0 // the leader tells of workers, and nobody else
 		return s
 	}
@@ -168,7 +162,7 @@ func (p *parts) replicaCount() int {
 	if !p.clustered() {
 		return 0
 	}
-	return p.registry.Count()
+	return p.replica.Count()
 }
 
 func eventTypes() []string {

@@ -7,20 +7,17 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
-	"sync/atomic"
 	"time"
 
 	"github.com/coordsvc/coordsvc"
 	"github.com/coordsvc/coordsvc/internal/api"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/certs"
+	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/replicas"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/standby"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/web"
 	"github.com/coordsvc/coordsvc/internal/webhook"
@@ -36,21 +33,11 @@ type parts struct {
 	counted     counted
 	coordinator *coordinator.Coordinator
 	webhooks    *webhook.Webhooks
-	registry    *replicas.Registry
+	replica     *cluster.Replica
+	api         *api.API
 
-	itself
 	*engines
 	access
-	traffic
-}
-
-// itself is how this replica is known.
-type itself struct {
-	// url is where people find it.
-	url string
-	// run names this process, which began at started.
-	run     string
-	started time.Time
 }
 
 // access is how others are let in.
@@ -64,25 +51,9 @@ type access struct {
 	gate   *auth.Gate
 }
 
-// traffic is who answers requests, and whether there should be any.
-type traffic struct {
-	standby *standby.Standby
-	handler http.Handler
-	// current is the term that this replica prepares or leads. leading is the same while it answers, else nil.
-	current, leading atomic.Pointer[term]
-	// doubted is since when the term that answered cannot, for Consul is away; nil while it can.
-	doubted atomic.Pointer[time.Time]
-
-	// serving turns readiness on, stopping, once closed, off.
-	serving  atomic.Bool
-	stopping chan struct{}
-}
-
 // build makes the parts in the order in which they need one another. On an error what was opened is closed again.
 func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_ *parts, err error) {
-	p := &parts{options: o, log: log, itself: itself{run: rand.Text(), started: time.Now()}}
-	p.stopping = make(chan struct{})
-	p.url = cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/")
+	p := &parts{options: o, log: log}
 	if p.contract, err = contract.Read(coordsvc.OpenAPI); err != nil {
 		return nil, err
 	}
@@ -109,18 +80,19 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 		return nil, err
 	}
 	p.buildCoordinator()
-	first, err := p.newTerm()
-	if err != nil {
+	p.replica = cluster.New(cluster.Options{
+		Elector: p.elector, Coordinator: p.coordinator, Contract: p.contract, BasePath: o.BasePath,
+		Clustered: p.clustered(), ReadOnly: o.ReadOnly, Wait: o.LeaderWait, DialTLS: p.dialTLS,
+		Logger: log.With("component", "standby"), Tracer: p.tracing.Tracer(), Forwarded: p.metrics.PassedOn,
+		Self: cluster.Status{
+			Identity: o.Identity, Run: rand.Text(), Version: o.Build.Version, StartedAt: time.Now().UTC(),
+			URL: cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/"),
+		},
+	})
+	if err := p.buildHTTP(); err != nil {
 		return nil, err
 	}
-	p.current.Store(first)
-	p.standby = standby.New(standby.Options{
-		Repeatable: p.repeatable,
-		DialTLS:    p.dialTLS, Leader: p.leader, Wait: o.LeaderWait, ReadOnly: o.ReadOnly,
-		Logger: log.With("component", "standby"), Tracer: p.tracing.Tracer(), PassedOn: p.metrics.PassedOn, Word: p.say,
-		Answered: p.answered,
-	})
-	p.handler = p.buildHandler()
+	p.replica.Handler = p.api
 	p.metrics.ReadState(p.state)
 	return p, nil
 }
@@ -189,7 +161,6 @@ func (p *parts) buildAccess(context.Context) (err error) {
 }
 
 func (p *parts) buildCoordinator() {
-	p.registry = replicas.New(p.word, p.log)
 	c := coordinator.Options{
 		Store: p.ledger, StoreKind: p.storeKind, Elector: p.elector, Bus: p.bus,
 		PublishHeartbeats: p.options.AMQP.PublishHeartbeats,
@@ -201,10 +172,10 @@ func (p *parts) buildCoordinator() {
 		Tracer: p.tracing.Tracer(),
 	}
 	if p.clustered() {
-		c.Replicas = p.registry.Views
+		c.Replicas = func() []model.ReplicaView { return p.replica.Views() }
 	}
 	p.coordinator = coordinator.New(c)
-	p.takeEpoch = p.coordinator.TakeEpoch
+	p.takeEpoch = p.coordinator.Begin
 	p.webhooks = webhook.New(p.coordinator, p.webhookOptions())
 }
 
@@ -265,7 +236,7 @@ func (p *parts) webhookOptions() webhook.Options {
 	}
 }
 
-func (p *parts) buildHTTP(t *term) error {
+func (p *parts) buildHTTP() error {
 	var access api.Access
 	var door web.Login
 	if p.gate != nil {
@@ -275,18 +246,17 @@ func (p *parts) buildHTTP(t *term) error {
 		Login: door, Refused: p.metrics.Refused,
 		Service: p.coordinator, Webhooks: p.webhooks, Logger: p.log, BasePath: p.options.BasePath,
 		Version: p.options.Build.Version, Revision: p.options.Build.Revision, GoVersion: p.options.Build.GoVersion,
-		Settings: shown(p.options.Settings), ReadOnly: p.readOnly, AsOf: p.asOf, Acted: p.metrics.DashboardAction,
+		Settings: shown(p.options.Settings), ReadOnly: p.readOnly, AsOf: p.replica.AsOf, Acted: p.metrics.DashboardAction,
 		DirectiveTTL: p.options.DirectiveTTL, Identity: p.options.Identity, MaxStreams: p.options.Limits.SSEClients,
-		Stopping: t.ending,
+		Term: p.replica.Term,
 	})
 	if err != nil {
 		return fmt.Errorf("build the pages: %w", err)
 	}
-	t.api, err = api.New(api.Options{
+	p.api, err = api.New(api.Options{
 		Service: p.coordinator, Webhooks: p.webhooks, Calls: p.contract.Calls, Spec: coordsvc.OpenAPI, Logger: p.log,
-		Ready: p.ready, Metrics: p.metrics.Handler(), Web: pages,
+		Ready: p.replica.Ready, Term: p.replica.Term, Metrics: p.metrics.Handler(), Web: pages,
 		Access: access, Refused: p.metrics.Refused,
-		MarkUnbegun: standby.MarkUnbegun, ReceivedAt: standby.ReceivedAt,
 		Observe:  p.observe,
 		Tracer:   p.tracing.Tracer(),
 		BasePath: p.options.BasePath,
@@ -301,18 +271,7 @@ func (p *parts) buildHTTP(t *term) error {
 
 // readOnly: the replica that was asked shows no actions, or nobody could carry them out.
 func (p *parts) readOnly(ctx context.Context) bool {
-	return p.options.ReadOnly || standby.ReadOnly(ctx) || !p.asOf().IsZero()
-}
-
-// asOf is until when the pages know what is so; zero: until now.
-func (p *parts) asOf() time.Time {
-	if p.leading.Load() == nil || p.elector.IsLeader() {
-		return time.Time{}
-	}
-	if since := p.doubted.Load(); since != nil {
-		return *since
-	}
-	return time.Now()
+	return p.options.ReadOnly || cluster.ReadOnly(ctx) || !p.replica.AsOf().IsZero()
 }
 
 func shown(list []Setting) []web.Setting {

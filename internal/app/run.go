@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/standby"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -50,7 +49,8 @@ func Run(ctx context.Context, o Options) error {
 		}
 		return errors.Join(err, listener.Close())
 	}
-	r := &running{parts: p, listener: listener, server: NewServer(p.handler, log), failed: make(chan error, 1)}
+	handler := behindProxies(atRootToo(p.replica, o.BasePath), o.TrustedProxies)
+	r := &running{parts: p, listener: listener, server: NewServer(handler, log), failed: make(chan error, 1)}
 	r.answer(ctx)
 	fault := r.start(ctx)
 	if fault == nil && ctx.Err() == nil {
@@ -83,7 +83,7 @@ type running struct {
 	server   *http.Server
 
 	// nil until started
-	coordinating, delivering, electing, tenures, passing, admitting *task
+	coordinating, delivering, electing, tracking, admitting *task
 	// failed takes the first part's error that nobody asked for.
 	failed chan error
 }
@@ -162,25 +162,30 @@ func (r *running) answer(ctx context.Context) {
 // start begins to campaign and to answer, and waits a moment until somebody leads, so that the first
 // answers come at once.
 func (r *running) start(ctx context.Context) error {
-	r.passing = r.launch(ctx, "standby", r.standby.Run)
+	hasLeader := r.replica.LeaderChanged()
 	r.coordinating = r.launch(ctx, "coordinator", r.coordinator.Run)
 	r.delivering = r.launch(ctx, "webhooks", r.webhooks.Run)
-	r.tenures = r.launch(ctx, "terms", r.serveTerms)
+	r.tracking = r.launch(ctx, "cluster", func(ctx context.Context) error {
+		return r.replica.Run(ctx, func() func() { return r.consume(ctx) })
+	})
 	r.electing = r.launch(ctx, "elector", r.elector.Run)
-	ctx, cancel := context.WithTimeout(ctx, firstTermLimit)
-	defer cancel()
-	look := time.NewTicker(termLook)
-	defer look.Stop()
-	for r.leader() == (standby.Leader{}) {
-		select {
-		case <-look.C:
-		case fault := <-r.failed:
-			return fault
-		case <-ctx.Done():
-			return nil
-		}
+	select {
+	case fault := <-r.failed:
+		return fault
+	case <-hasLeader:
+	case <-time.After(firstTermLimit):
+	case <-ctx.Done():
 	}
 	return nil
+}
+
+// consume connects to RabbitMQ for one term, because only the leader uses it.
+func (r *running) consume(ctx context.Context) (stop func()) {
+	var consuming *task
+	if r.broker != nil {
+		consuming = r.launch(ctx, "bus", func(ctx context.Context) error { return r.broker.Run(ctx, r.coordinator) })
+	}
+	return func() { consuming.stop(busLimit, r.log) }
 }
 
 func (r *running) wait(ctx context.Context) error {
@@ -231,18 +236,14 @@ func reachable(a net.Addr) string {
 func (r *running) stop() {
 	began := time.Now()
 	r.log.Info("stopping")
-	close(r.stopping)
-	t := r.current.Load()
-	t.endStreams()
-	r.standby.End()
+	r.replica.Stop()
 	r.delivering.stop(webhookLimit, r.log)
 	if r.clustered() {
 		r.release() // the next leader answers from here, also those who are connected to this replica
 	}
 	r.drainHTTP()
-	r.tenures.stop(termLimit, r.log)
+	r.tracking.stop(termLimit, r.log)
 	r.electing.stop(releaseLimit, r.log)
-	r.passing.stop(flushLimit, r.log)
 	r.coordinating.stop(flushLimit, r.log)
 	r.admitting.stop(flushLimit, r.log)
 	r.close(r.log)

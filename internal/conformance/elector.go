@@ -12,13 +12,36 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
+// Candidate is an elector whose single attempts the suite can make.
+type Candidate interface {
+	coordinator.Elector
+	TryAcquire(ctx context.Context) (bool, error)
+}
+
+// WatchTerms reports each gain of leadership that Changed announces, until ctx ends.
+func WatchTerms(ctx context.Context, e coordinator.Elector, gained func(model.Fence)) {
+	var last model.Fence
+	for ctx.Err() == nil {
+		changed := e.Changed()
+		fence, leads := e.Fence()
+		if leads && fence != last {
+			gained(fence)
+		}
+		last = fence
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
 // ElectorBackend is one leader key under test.
 type ElectorBackend struct {
 	// New returns a replica's elector for the key. Epoch may be nil: then the adapter counts epochs itself, or uses
 	// a source of its own.
-	New func(t *testing.T, identity string, epoch coordinator.EpochSource) coordinator.Elector
+	New func(t *testing.T, identity string, epoch coordinator.EpochSource) Candidate
 	// ForceLose ends the elector's term as a revocation would (the session destroyed behind its back).
-	ForceLose func(t *testing.T, e coordinator.Elector)
+	ForceLose func(t *testing.T, e Candidate)
 	// Alone says that electors do not compete: each leads by itself.
 	Alone bool
 	// Within bounds what may take time (5 s): noticing a revocation, taking over after a release.
@@ -44,15 +67,10 @@ func Elector(t *testing.T, factory ElectorFactory) {
 		{"release is safe when not leading", false, releaseIsSafeWhenNotLeading},
 		{"release works with a cancelled context", false, releaseWorksWithACancelledContext},
 		{"every term has its own session and a larger epoch", false, everyTermHasItsOwnSessionAndALargerEpoch},
-		{"renew reports the truth", false, renewReportsTheTruth},
+		{"gain and release close Changed", false, gainAndReleaseCloseChanged},
 		{"a revoked term is lost", false, aRevokedTermIsLost},
 		{"leadership is not reported without an epoch", false, leadershipIsNotReportedWithoutAnEpoch},
 		{"run tries again after an epoch failed", false, runTriesAgainAfterAnEpochFailed},
-		{"listeners hear edges only", false, listenersHearEdgesOnly},
-		{"listeners are called in registration order", false, listenersAreCalledInRegistrationOrder},
-		{"a panicking listener harms nobody", false, aPanickingListenerHarmsNobody},
-		{"a slow listener delays no election", false, aSlowListenerDelaysNoElection},
-		{"a removed listener hears nothing", false, aRemovedListenerHearsNothing},
 		{"an attempt with a cancelled context does not lead", false, anAttemptWithACancelledContextDoesNotLead},
 		{"run leads until its context ends", false, runLeadsUntilItsContextEnds},
 		{"an elector is ready", false, anElectorIsReady},
@@ -76,9 +94,9 @@ func Elector(t *testing.T, factory ElectorFactory) {
 	}
 }
 
-func acquire(t *testing.T, e coordinator.Elector) model.Fence {
+func acquire(t *testing.T, e Candidate) model.Fence {
 	t.Helper()
-	leads, err := e.TryAcquire(t.Context(), 0)
+	leads, err := e.TryAcquire(t.Context())
 	if err != nil || !leads {
 		t.Fatalf("%s: acquire: %t, %v", e.Identity(), leads, err)
 	}
@@ -89,14 +107,14 @@ func acquire(t *testing.T, e coordinator.Elector) model.Fence {
 	return fence
 }
 
-func release(t *testing.T, e coordinator.Elector) {
+func release(t *testing.T, e Candidate) {
 	t.Helper()
 	if err := e.Release(t.Context()); err != nil {
 		t.Fatalf("%s: release: %v", e.Identity(), err)
 	}
 }
 
-func wantNotLeading(t *testing.T, e coordinator.Elector) {
+func wantNotLeading(t *testing.T, e Candidate) {
 	t.Helper()
 	if fence, leading := e.Fence(); e.IsLeader() || leading || e.CurrentLeader() == e.Identity() {
 		t.Fatalf("%s leads (%t, %+v), current leader %q", e.Identity(), e.IsLeader(), fence, e.CurrentLeader())
@@ -173,7 +191,7 @@ func releaseWorksWithACancelledContext(t *testing.T, b ElectorBackend) {
 	wantNotLeading(t, e)
 	other := b.New(t, "replica-b", nil)
 	eventually(t, b.Within, "another replica leads after a release with a cancelled context", func() bool {
-		leads, err := other.TryAcquire(t.Context(), 0)
+		leads, err := other.TryAcquire(t.Context())
 		return err == nil && leads
 	})
 	release(t, other)
@@ -186,7 +204,7 @@ func everyTermHasItsOwnSessionAndALargerEpoch(t *testing.T, b ElectorBackend) {
 	for range 5 {
 		var fence model.Fence
 		eventually(t, b.Within, "the next term", func() bool {
-			leads, err := e.TryAcquire(t.Context(), 0)
+			leads, err := e.TryAcquire(t.Context())
 			fence, _ = e.Fence()
 			return err == nil && leads
 		})
@@ -198,64 +216,45 @@ func everyTermHasItsOwnSessionAndALargerEpoch(t *testing.T, b ElectorBackend) {
 	}
 }
 
-func renewReportsTheTruth(t *testing.T, b ElectorBackend) {
+func gainAndReleaseCloseChanged(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
-	for _, step := range []struct {
-		what   string
-		change func()
-		want   bool
-	}{
-		{"before acquiring", func() {}, false},
-		{"while leading", func() { acquire(t, e) }, true},
-		{"after the release", func() { release(t, e) }, false},
-	} {
-		step.change()
-		if leads, err := e.Renew(t.Context()); err != nil || leads != step.want {
-			t.Errorf("%s: renew says %t (%v), want %t", step.what, leads, err, step.want)
+	for _, change := range []func(){func() { acquire(t, e) }, func() { release(t, e) }} {
+		first, second := e.Changed(), e.Changed()
+		change()
+		receive(t, b.Within, "the first waiter wakes", first)
+		receive(t, b.Within, "the second waiter wakes", second)
+		if known := e.Address().Secret != ""; known != e.IsLeader() {
+			t.Errorf("address known: %t, leading: %t", known, e.IsLeader())
 		}
 	}
 }
 
 func aRevokedTermIsLost(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
-	changes := make(chan coordinator.LeaderChange, 10)
-	e.OnLeaderChange(func(c coordinator.LeaderChange) { changes <- c })
-	fence := acquire(t, e)
+	acquire(t, e)
+	changed := e.Changed()
 	b.ForceLose(t, e)
-	eventually(t, b.Within, "the revocation is noticed", func() bool {
-		leads, err := e.Renew(t.Context())
-		return err == nil && !leads
-	})
+	receive(t, b.Within, "the revocation is noticed", changed)
 	wantNotLeading(t, e)
-	for _, want := range []coordinator.LeaderChange{{Leading: true, Fence: fence}, {Leading: false, Fence: fence}} {
-		if got := receive(t, b.Within, "a leader change", changes); got != want {
-			t.Errorf("heard %+v, want %+v", got, want)
-		}
-	}
 }
 
 func leadershipIsNotReportedWithoutAnEpoch(t *testing.T, b ElectorBackend) {
 	unavailable := errors.New("the store is away")
-	asked := make(chan model.Fence, 10)
+	asked := make(chan string, 10)
 	var broken atomic.Bool
 	broken.Store(true)
-	var e coordinator.Elector
-	e = b.New(t, "replica-a", func(_ context.Context, identity string, fence model.Fence) (uint64, error) {
+	var e Candidate
+	e = b.New(t, "replica-a", func(_ context.Context, session string) (uint64, error) {
 		if e.IsLeader() {
 			t.Error("leadership was reported before the epoch was taken")
 		}
-		if identity != "replica-a" || fence.Epoch != 0 || fence.Session == "" {
-			t.Errorf("the epoch source was asked by %q with %+v", identity, fence)
-		}
-		asked <- fence
+		asked <- session
 		if broken.Load() {
 			return 0, unavailable
 		}
 		return 41, nil
 	})
-	heard := make(chan coordinator.LeaderChange, 10)
-	e.OnLeaderChange(func(c coordinator.LeaderChange) { heard <- c })
-	leads, err := e.TryAcquire(t.Context(), 0)
+	leads, err := e.TryAcquire(t.Context())
 	if leads || !errors.Is(err, unavailable) {
 		t.Fatalf("acquire without an epoch: %t, %v", leads, err)
 	}
@@ -264,15 +263,14 @@ func leadershipIsNotReportedWithoutAnEpoch(t *testing.T, b ElectorBackend) {
 
 	broken.Store(false)
 	eventually(t, b.Within, "leading once the epoch can be taken", func() bool {
-		leads, err := e.TryAcquire(t.Context(), 0)
+		leads, err := e.TryAcquire(t.Context())
 		return err == nil && leads
 	})
 	fence, _ := e.Fence()
-	if change := receive(t, b.Within, "the first edge", heard); !change.Leading || change.Fence != fence ||
-		fence.Epoch != 41 {
-		t.Errorf("the first edge is %+v, the fence %+v; want leading at epoch 41", change, fence)
+	if fence.Epoch != 41 {
+		t.Errorf("the fence is %+v; want epoch 41", fence)
 	}
-	if session := receive(t, b.Within, "the epoch source's second call", asked).Session; session != fence.Session {
+	if session := receive(t, b.Within, "the epoch source's second call", asked); session != fence.Session {
 		t.Errorf("the epoch was taken by session %q, the term has %q", session, fence.Session)
 	}
 	release(t, e)
@@ -280,7 +278,7 @@ func leadershipIsNotReportedWithoutAnEpoch(t *testing.T, b ElectorBackend) {
 
 func runTriesAgainAfterAnEpochFailed(t *testing.T, b ElectorBackend) {
 	var attempts atomic.Uint64
-	e := b.New(t, "replica-a", func(context.Context, string, model.Fence) (uint64, error) {
+	e := b.New(t, "replica-a", func(context.Context, string) (uint64, error) {
 		if n := attempts.Add(1); n > 2 {
 			return n, nil
 		}
@@ -297,7 +295,7 @@ func anAttemptWithACancelledContextDoesNotLead(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	leads, err := e.TryAcquire(ctx, 0)
+	leads, err := e.TryAcquire(ctx)
 	if leads || !errors.Is(err, context.Canceled) {
 		t.Errorf("acquire with a cancelled context: %t, %v", leads, err)
 	}
@@ -306,27 +304,20 @@ func anAttemptWithACancelledContextDoesNotLead(t *testing.T, b ElectorBackend) {
 
 func runLeadsUntilItsContextEnds(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
-	heard := record(e)
+	terms := make(chan model.Fence, 10)
+	background(t, func(ctx context.Context) { WatchTerms(ctx, e, func(f model.Fence) { terms <- f }) })
 	stop := background(t, func(ctx context.Context) {
 		if err := e.Run(ctx); err != nil {
 			t.Errorf("run: %v", err)
 		}
 	})
-	if change := receive(t, b.Within, "leadership by Run", heard); !change.Leading {
-		t.Fatalf("the first edge is %+v", change)
-	}
+	first := receive(t, b.Within, "leadership by Run", terms)
 	b.ForceLose(t, e)
-	if change := receive(t, b.Within, "the loss", heard); change.Leading {
-		t.Fatalf("the second edge is %+v", change)
-	}
-	if change := receive(t, b.Within, "Run's next term", heard); !change.Leading {
-		t.Fatalf("the third edge is %+v", change)
+	if next := receive(t, b.Within, "Run's next term", terms); next.Epoch <= first.Epoch {
+		t.Fatalf("term %+v follows %+v", next, first)
 	}
 	stop()
 	wantNotLeading(t, e)
-	if change := receive(t, b.Within, "the release at the end", heard); change.Leading {
-		t.Fatalf("the last edge is %+v", change)
-	}
 }
 
 func anElectorIsReady(t *testing.T, b ElectorBackend) {

@@ -5,17 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"testing"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func theFirstWins(t *testing.T, b ElectorBackend) {
 	first, second := b.New(t, "replica-a", nil), b.New(t, "replica-b", nil)
 	fence := acquire(t, first)
-	leads, err := second.TryAcquire(t.Context(), 0)
+	changed := second.Changed()
+	leads, err := second.TryAcquire(t.Context())
 	if leads || err != nil {
 		t.Fatalf("the second acquire: %t, %v; want false without an error", leads, err)
 	}
@@ -26,13 +25,17 @@ func theFirstWins(t *testing.T, b ElectorBackend) {
 	if !first.IsLeader() {
 		t.Error("the leader lost by another's attempt")
 	}
+	if second.Address() != first.Address() {
+		t.Error("the follower does not know the leader's address")
+	}
+	receive(t, b.Within, "the follower's waiters wake", changed)
 	release(t, first)
 }
 
 // replicas makes n electors.
-func replicas(t *testing.T, b ElectorBackend, n int) []coordinator.Elector {
+func replicas(t *testing.T, b ElectorBackend, n int) []Candidate {
 	t.Helper()
-	electors := make([]coordinator.Elector, n)
+	electors := make([]Candidate, n)
 	for i := range electors {
 		electors[i] = b.New(t, fmt.Sprintf("replica-%d", i), nil)
 	}
@@ -44,7 +47,7 @@ func onlyOneOfManyLeads(t *testing.T, b ElectorBackend) {
 	won := make([]bool, len(electors))
 	errs := race(len(electors), func(i int) error {
 		var err error
-		won[i], err = electors[i].TryAcquire(t.Context(), 0)
+		won[i], err = electors[i].TryAcquire(t.Context())
 		return err
 	})
 	if err := errors.Join(errs...); err != nil {
@@ -72,7 +75,7 @@ func theNextLeaderTakesOverAfterARelease(t *testing.T, b ElectorBackend) {
 	}
 	last := ""
 	for range 4 {
-		var leader coordinator.Elector
+		var leader Candidate
 		eventually(t, b.Within, "somebody else leads", func() bool {
 			for _, e := range electors {
 				if e.IsLeader() && e.Identity() != last {
@@ -91,19 +94,6 @@ func theNextLeaderTakesOverAfterARelease(t *testing.T, b ElectorBackend) {
 // first, the first is asked before and after: a term never resumes, so that the same term twice was held in between.
 func neverTwoLeaders(t *testing.T, b ElectorBackend) {
 	electors := replicas(t, b, 4)
-	var mu sync.Mutex
-	var terms []model.Fence
-	var heard []<-chan coordinator.LeaderChange
-	for _, e := range electors {
-		e.OnLeaderChange(func(c coordinator.LeaderChange) {
-			if c.Leading {
-				mu.Lock()
-				defer mu.Unlock()
-				terms = append(terms, c.Fence)
-			}
-		})
-		heard = append(heard, record(e))
-	}
 	var stops []func()
 	for _, e := range electors {
 		stops = append(stops, background(t, func(ctx context.Context) { _ = e.Run(ctx) }))
@@ -116,17 +106,14 @@ func neverTwoLeaders(t *testing.T, b ElectorBackend) {
 			}
 		}
 	}))
-	changeHands(t, b, electors)
+	terms := changeHands(t, b, electors)
 	for _, stop := range stops {
 		stop()
 	}
-	checkEdges(t, b, heard)
-	mu.Lock()
-	defer mu.Unlock()
 	checkTerms(t, terms, b.Rounds)
 }
 
-func twoLeaders(electors []coordinator.Elector) string {
+func twoLeaders(electors []Candidate) string {
 	for i, e := range electors {
 		first, leading := e.Fence()
 		if !leading {
@@ -145,16 +132,18 @@ func twoLeaders(electors []coordinator.Elector) string {
 	return ""
 }
 
-func changeHands(t *testing.T, b ElectorBackend, electors []coordinator.Elector) {
+func changeHands(t *testing.T, b ElectorBackend, electors []Candidate) (terms []model.Fence) {
 	t.Helper()
 	for round := range b.Rounds {
-		var leader coordinator.Elector
+		var leader Candidate
 		eventually(t, b.Within, "somebody leads", func() bool {
-			i := slices.IndexFunc(electors, coordinator.Elector.IsLeader)
-			if i >= 0 {
-				leader = electors[i]
-			}
-			return i >= 0
+			return slices.ContainsFunc(electors, func(e Candidate) bool {
+				fence, leads := e.Fence()
+				if leads {
+					leader, terms = e, append(terms, fence)
+				}
+				return leads
+			})
 		})
 		if round%2 == 0 {
 			release(t, leader)
@@ -167,20 +156,7 @@ func changeHands(t *testing.T, b ElectorBackend, electors []coordinator.Elector)
 			})
 		}
 	}
-}
-
-// checkEdges demands that each elector's edges alternate and pair up by term.
-func checkEdges(t *testing.T, b ElectorBackend, heard []<-chan coordinator.LeaderChange) {
-	t.Helper()
-	for i, changes := range heard {
-		for len(changes) > 0 {
-			gained := receive(t, b.Within, "an edge", changes)
-			lost := receive(t, b.Within, "the loss of a term", changes)
-			if !gained.Leading || lost.Leading || gained.Fence != lost.Fence {
-				t.Fatalf("replica %d heard %+v and then %+v", i, gained, lost)
-			}
-		}
-	}
+	return terms
 }
 
 func checkTerms(t *testing.T, terms []model.Fence, atLeast int) {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -87,7 +88,7 @@ func (e *Elector) round(ctx context.Context, retry *time.Duration) error {
 	if err := e.follow(ctx, retry); err != nil || ctx.Err() != nil {
 		return err
 	}
-	_, err := e.TryAcquire(ctx, 0)
+	_, err := e.TryAcquire(ctx)
 	return err
 }
 
@@ -150,17 +151,18 @@ func (e *Elector) observe(seen sight) {
 	if e.term != nil {
 		return
 	}
-	e.leader, e.reach = "", Reach{}
+	e.leader, e.address = "", coordinator.Address{}
 	if seen.session != "" {
-		e.leader, e.reach = seen.value.Identity, seen.value.Reach
+		e.leader, e.address = seen.value.Identity, seen.value.Address
 		if seen.value.Epoch == 0 { // it is still loading the store
-			e.reach = Reach{}
+			e.address = coordinator.Address{}
 		}
 		if seen.value.Identity != e.options.Identity {
 			e.abstainUntil = time.Time{} // the handoff is done
 		}
 	}
 	e.epoch = max(e.epoch, seen.value.Epoch)
+	e.Notify()
 }
 
 // compete makes a session and locks the key with it, unless another holds it. Leadership is reported only after the
@@ -177,10 +179,10 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	fence := model.Fence{Session: session}
-	reach := Reach{URL: e.options.URL(locking), Secret: rand.Text()}
-	held, err := e.lock(locking, fence, reach)
+	address := coordinator.Address{URL: e.options.URL(locking), Secret: rand.Text()}
+	held, err := e.lock(locking, fence, address)
 	if held {
-		if err = e.enter(ctx, &fence, reach); err == nil {
+		if err = e.enter(ctx, &fence, address); err == nil {
 			return true, nil
 		}
 	}
@@ -192,9 +194,9 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-func (e *Elector) lock(ctx context.Context, fence model.Fence, reach Reach) (bool, error) {
+func (e *Elector) lock(ctx context.Context, fence model.Fence, address coordinator.Address) (bool, error) {
 	for {
-		held, err := e.acquire(ctx, fence, reach)
+		held, err := e.acquire(ctx, fence, address)
 		if err != nil || held {
 			return held, err
 		}
@@ -211,7 +213,7 @@ func (e *Elector) lock(ctx context.Context, fence model.Fence, reach Reach) (boo
 }
 
 // enter takes the epoch, tells it to followers in the key, and begins the term.
-func (e *Elector) enter(ctx context.Context, fence *model.Fence, reach Reach) error {
+func (e *Elector) enter(ctx context.Context, fence *model.Fence, address coordinator.Address) error {
 	epoch, err := e.takeEpoch(ctx, *fence)
 	if err != nil {
 		return err
@@ -220,14 +222,14 @@ func (e *Elector) enter(ctx context.Context, fence *model.Fence, reach Reach) er
 	ctx, cancel := within(ctx, defaultAcquireTimeout)
 	defer cancel()
 	seen := elapsed()
-	held, err := e.acquire(ctx, *fence, reach)
+	held, err := e.acquire(ctx, *fence, address)
 	if err != nil {
 		return err
 	}
 	if !held {
 		return errLost
 	}
-	e.begin(*fence, reach, seen)
+	e.begin(*fence, address, seen)
 	return nil
 }
 
@@ -245,7 +247,7 @@ func (e *Elector) takeEpoch(ctx context.Context, fence model.Fence) (uint64, err
 			cancel()
 		}
 	})
-	return e.options.Epoch(ctx, e.options.Identity, fence)
+	return e.options.Epoch(ctx, fence.Session)
 }
 
 // pause waits for d or the end of ctx.

@@ -14,7 +14,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -51,7 +50,7 @@ func keyOf(t *testing.T) string {
 // counter counts epochs of one key.
 func counter() coordinator.EpochSource {
 	var last atomic.Uint64
-	return func(context.Context, string, model.Fence) (uint64, error) { return last.Add(1), nil }
+	return func(context.Context, string) (uint64, error) { return last.Add(1), nil }
 }
 
 func open(t *testing.T, options Options) *Elector {
@@ -68,13 +67,13 @@ func TestElectorConformance(t *testing.T) {
 	conformance.Elector(t, func(t *testing.T) conformance.ElectorBackend {
 		client, key, epochs := clientOf(t), keyOf(t), counter()
 		return conformance.ElectorBackend{
-			New: func(t *testing.T, identity string, epoch coordinator.EpochSource) coordinator.Elector {
+			New: func(t *testing.T, identity string, epoch coordinator.EpochSource) conformance.Candidate {
 				if epoch == nil {
 					epoch = epochs
 				}
 				return open(t, Options{Client: client, Key: key, Identity: identity, Epoch: epoch})
 			},
-			ForceLose: func(t *testing.T, e coordinator.Elector) {
+			ForceLose: func(t *testing.T, e conformance.Candidate) {
 				fence, _ := e.Fence()
 				if _, err := client.Session().Destroy(fence.Session, nil); err != nil {
 					t.Fatal(err)

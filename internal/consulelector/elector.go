@@ -1,7 +1,6 @@
 package consulelector
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
-	"github.com/coordsvc/coordsvc/internal/listeners"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -24,8 +22,9 @@ var errReleased = errors.New("released")
 
 // Elector is the coordinator.Elector on a Consul session.
 type Elector struct {
-	options   Options
-	listeners *listeners.Listeners
+	coordinator.Broadcast
+
+	options Options
 	// attempt serialises TryAcquire and Release; a channel, so that waiting for it ends with the context.
 	attempt chan struct{}
 	health  atomic.Pointer[model.PartHealth]
@@ -39,9 +38,9 @@ type Elector struct {
 	// term is nil while this replica does not hold the key, as far as it knows.
 	term *term
 	// leader and epoch are what the key said last.
-	leader string
-	epoch  uint64
-	reach  Reach
+	leader  string
+	epoch   uint64
+	address coordinator.Address
 	// cancelAttempt ends the running TryAcquire; nil when there is none.
 	cancelAttempt context.CancelCauseFunc
 	// abstainUntil is when Run may compete again after a release.
@@ -56,7 +55,7 @@ func New(options Options) (*Elector, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Elector{options: options, listeners: listeners.New(options.Logger), attempt: make(chan struct{}, 1)}
+	e := &Elector{options: options, attempt: make(chan struct{}, 1)}
 	e.setHealth(errors.New("Consul has not been asked yet")) //nolint:staticcheck // Consul is a name
 	return e, nil
 }
@@ -94,14 +93,14 @@ func (e *Elector) CurrentLeader() string {
 	}
 }
 
-// Reach is how who leads is reached, this replica or another one, as far as this one knows.
-func (e *Elector) Reach() Reach {
+// Address implements coordinator.Elector.
+func (e *Elector) Address() coordinator.Address {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.term != nil && !e.term.trusted() {
-		return Reach{}
+		return coordinator.Address{}
 	}
-	return e.reach
+	return e.address
 }
 
 // Epoch implements coordinator.Elector.
@@ -111,17 +110,13 @@ func (e *Elector) Epoch() uint64 {
 	return e.epoch
 }
 
-// TryAcquire implements coordinator.Elector. It waits out a lock-delay, but not another leader. Without a timeout only
-// the
-// requests to Consul are bounded: taking the epoch loads the store, which takes as long as the store is large.
-func (e *Elector) TryAcquire(ctx context.Context, timeout time.Duration) (bool, error) {
+// TryAcquire makes one attempt. It waits out a lock-delay, but not another leader. Only the requests to Consul time
+// out: taking the epoch loads the store, which may be large.
+func (e *Elector) TryAcquire(ctx context.Context) (bool, error) {
 	ctx, release := context.WithCancelCause(ctx)
 	defer release(nil)
-	bounded, cancel := within(ctx, cmp.Or(timeout, defaultAcquireTimeout))
+	bounded, cancel := within(ctx, defaultAcquireTimeout)
 	defer cancel()
-	if timeout != 0 {
-		ctx = bounded
-	}
 	if err := e.takeTurn(bounded); err != nil {
 		return false, fmt.Errorf("acquire leadership: %w", err)
 	}
@@ -164,8 +159,7 @@ func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
 }
 
 // Release implements coordinator.Elector. This replica stops leading at once; freeing the key takes at most 2 s. Run
-// then
-// stands back for a while. To stop for good, end Run's context instead.
+// then stands back for a while. To stop for good, end Run's context instead.
 func (e *Elector) Release(ctx context.Context) error {
 	ctx, cancel := within(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
@@ -191,28 +185,6 @@ func (e *Elector) Release(ctx context.Context) error {
 	}
 	return nil
 }
-
-// Renew implements coordinator.Elector.
-func (e *Elector) Renew(ctx context.Context) (bool, error) {
-	e.mu.Lock()
-	t := e.term
-	e.mu.Unlock()
-	if t == nil {
-		return false, nil
-	}
-	if err := e.renew(ctx, t); err != nil {
-		return e.IsLeader(), fmt.Errorf("renew leadership: %w", err)
-	}
-	return e.IsLeader(), nil
-}
-
-// OnLeaderChange implements coordinator.Elector.
-func (e *Elector) OnLeaderChange(listener func(coordinator.LeaderChange)) int {
-	return e.listeners.Add(listener)
-}
-
-// RemoveLeaderChangeCallback implements coordinator.Elector.
-func (e *Elector) RemoveLeaderChangeCallback(handle int) { e.listeners.Remove(handle) }
 
 // Health implements coordinator.Elector.
 func (e *Elector) Health() model.PartHealth { return *e.health.Load() }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/conformance"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
@@ -33,7 +33,7 @@ func clientAt(t *testing.T, address, token string) *api.Client {
 	return client
 }
 
-// tenure is one stretch of leading, as the elector's clock and listeners show it.
+// tenure is one stretch of leading, as the elector's clock shows it.
 type tenure struct {
 	fence model.Fence
 	from  time.Time
@@ -48,13 +48,9 @@ func started(t *testing.T, options Options) (e *Elector, gained <-chan tenure, s
 		t.Fatal(err)
 	}
 	gains := make(chan tenure, 100)
-	e.OnLeaderChange(func(c coordinator.LeaderChange) {
-		if c.Leading {
-			gains <- tenure{c.Fence, time.Now()}
-		}
-	})
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	var done sync.WaitGroup
+	done.Go(func() { conformance.WatchTerms(ctx, e, func(f model.Fence) { gains <- tenure{f, time.Now()} }) })
 	done.Go(func() {
 		if err := e.Run(ctx); err != nil {
 			t.Errorf("%s: %v", options.Identity, err)
@@ -179,17 +175,17 @@ func TestEveryReplicaKnowsHowTheLeaderIsReached(t *testing.T) {
 	a, gained, stop := started(t, at("a"))
 	await(t, gained)
 	b, next, _ := started(t, at("b"))
-	first := a.Reach()
+	first := a.Address()
 	if first.URL != "http://a" || first.Secret == "" {
 		t.Fatalf("a does not know how it is reached itself: %+v", first)
 	}
-	until(t, "b knows, too", func() bool { return b.Reach() == first })
+	until(t, "b knows, too", func() bool { return b.Address() == first })
 	stop()
 	await(t, next)
-	if second := b.Reach(); second.URL != "http://b" || second.Secret == "" || second.Secret == first.Secret {
+	if second := b.Address(); second.URL != "http://b" || second.Secret == "" || second.Secret == first.Secret {
 		t.Errorf("b leads, and is reached by %+v", second)
 	}
-	if left := a.Reach(); left.URL == "http://a" {
+	if left := a.Address(); left.URL == "http://a" {
 		t.Error("a still says that it is reached as the leader")
 	}
 }
@@ -252,7 +248,7 @@ func TestTroubleWithConsulIsNamed(t *testing.T) {
 			e := open(t, Options{
 				Client: clientAt(t, test.address, test.token), Key: keyOf(t), Identity: "a", Epoch: counter(),
 			})
-			leads, err := e.TryAcquire(t.Context(), 2*time.Second)
+			leads, err := e.TryAcquire(t.Context())
 			if leads || err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("acquired: %t, %v", leads, err)
 			}

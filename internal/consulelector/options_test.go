@@ -21,7 +21,7 @@ func usable(t *testing.T) Options {
 	}
 	return Options{
 		Client: client, Key: "leader", Identity: "a",
-		Epoch: func(context.Context, string, model.Fence) (uint64, error) { return 1, nil },
+		Epoch: func(context.Context, string) (uint64, error) { return 1, nil },
 	}
 }
 

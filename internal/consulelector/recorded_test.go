@@ -19,8 +19,6 @@ import (
 	"github.com/hashicorp/consul/api"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // refusal is an answer that Consul gives in a state, or a version, that the tests cannot bring about.
@@ -98,23 +96,23 @@ func TestFollowResetsThePauseOnceItSeesALeader(t *testing.T) {
 func TestTakeEpochHasNoDeadlineAndRenewsTheSession(t *testing.T) {
 	r, options := relayed(t)
 	r.refusal.Store(&refusal{"/v1/session/renew", http.StatusInternalServerError, "counted"})
-	options.Epoch = func(ctx context.Context, _ string, fence model.Fence) (uint64, error) {
+	options.Epoch = func(ctx context.Context, session string) (uint64, error) {
 		_, bounded := ctx.Deadline()
 		assert.False(t, bounded)
 		until(t, "two renewals", func() bool { return r.refused.Load() >= 2 })
 		r.refusal.Store(nil)
-		_, err := options.Client.Session().Destroy(fence.Session, new(api.WriteOptions))
+		_, err := options.Client.Session().Destroy(session, new(api.WriteOptions))
 		require.NoError(t, err)
 		until(t, "the load is given up", func() bool { return ctx.Err() != nil })
 		return 0, context.Cause(ctx)
 	}
-	_, err := open(t, options).TryAcquire(t.Context(), 0)
+	_, err := open(t, options).TryAcquire(t.Context())
 	assert.ErrorIs(t, err, errLost)
 }
 
 func TestExplainNamesTheClusterWhenConsulRefusesItsKey(t *testing.T) {
 	r, options := relayed(t)
 	r.refusal.Store(&refusal{"/v1/kv", http.StatusInternalServerError, "invalid key name"})
-	_, err := open(t, options).TryAcquire(t.Context(), 0)
+	_, err := open(t, options).TryAcquire(t.Context())
 	assert.ErrorContains(t, err, "--cluster")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -30,15 +31,7 @@ type holding struct {
 	// Epoch is 0 until it was taken.
 	Epoch uint64 `json:"epoch"`
 
-	Reach
-}
-
-// Reach is how the other replicas reach a leader. It is zero where nobody leads.
-type Reach struct {
-	// URL is where it answers them, without a path.
-	URL string `json:"url,omitempty"`
-	// Secret is new with each term, and known to who may read the leader key: the replicas.
-	Secret string `json:"secret,omitempty"`
+	coordinator.Address
 }
 
 // sight is what a read of the key saw.
@@ -102,8 +95,8 @@ func (e *Elector) createSession(ctx context.Context, checks ...string) (string, 
 }
 
 // acquire locks the key, or writes its value anew where the session holds it already.
-func (e *Elector) acquire(ctx context.Context, fence model.Fence, reach Reach) (bool, error) {
-	value, err := json.Marshal(holding{e.options.Identity, fence.Epoch, reach})
+func (e *Elector) acquire(ctx context.Context, fence model.Fence, address coordinator.Address) (bool, error) {
+	value, err := json.Marshal(holding{e.options.Identity, fence.Epoch, address})
 	if err != nil {
 		return false, fmt.Errorf("encode the leader key: %w", err)
 	}

@@ -17,7 +17,7 @@ type term struct {
 	fence model.Fence
 	// until is when trust ends, on the clock of elapsed.
 	until time.Duration
-	// announced says whether listeners know this replica as the leader.
+	// announced says whether the log last called this replica the leader.
 	announced bool
 	// doubt fires when trust ends.
 	doubt *time.Timer
@@ -35,12 +35,12 @@ func (t *term) stop() {
 }
 
 // begin starts a term whose key was last seen locked at the given moment.
-func (e *Elector) begin(fence model.Fence, reach Reach, seen time.Duration) {
+func (e *Elector) begin(fence model.Fence, address coordinator.Address, seen time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &term{fence: fence, cancel: cancel, done: make(chan struct{})}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.term, e.leader, e.reach, e.epoch = t, e.options.Identity, reach, max(e.epoch, fence.Epoch)
+	e.term, e.leader, e.address, e.epoch = t, e.options.Identity, address, max(e.epoch, fence.Epoch)
 	t.doubt = time.AfterFunc(e.options.TrustWindow, func() { e.expire(t) })
 	e.trust(t, seen)
 	go e.keep(ctx, t)
@@ -89,22 +89,25 @@ func (e *Elector) trust(t *term, seen time.Duration) {
 	if e.term != t {
 		return
 	}
+	if !t.trusted() { // also if a pause kept the timer from firing
+		defer e.Notify()
+	}
 	t.until = max(t.until, seen+e.options.TrustWindow)
 	t.doubt.Reset(t.until - elapsed())
-	e.notify(t)
+	e.announce(t)
 }
 
-// expire notifies listeners when trust has run out.
+// expire reports that trust has run out.
 func (e *Elector) expire(t *term) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.term == t {
-		e.notify(t)
+		e.announce(t)
 	}
 }
 
-// notify notifies listeners when trust was gained or lost. Under the lock, so that edges are queued in their order.
-func (e *Elector) notify(t *term) {
+// announce reports that trust was gained or lost. Under the lock.
+func (e *Elector) announce(t *term) {
 	leading := t.trusted()
 	if leading == t.announced {
 		return
@@ -116,7 +119,7 @@ func (e *Elector) notify(t *term) {
 	} else {
 		logger.Warn("leadership in doubt: no renewal within the trust window", "trust_window", e.options.TrustWindow)
 	}
-	e.listeners.Notify(coordinator.LeaderChange{Leading: leading, Fence: t.fence})
+	e.Notify()
 }
 
 // endTerm ends the term (nil: any) for this replica and returns it; nil when it had ended.
@@ -126,12 +129,10 @@ func (e *Elector) endTerm(t *term) *term {
 	if e.term == nil || t != nil && e.term != t {
 		return nil
 	}
-	t, e.term, e.leader, e.reach = e.term, nil, "", Reach{}
+	t, e.term, e.leader, e.address = e.term, nil, "", coordinator.Address{}
 	t.doubt.Stop()
 	t.cancel()
 	e.options.Logger.Info("leadership lost", "identity", e.options.Identity, "epoch", t.fence.Epoch)
-	if t.announced {
-		e.listeners.Notify(coordinator.LeaderChange{Leading: false, Fence: t.fence})
-	}
+	e.Notify()
 	return t
 }

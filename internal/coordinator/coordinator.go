@@ -51,6 +51,7 @@ type term struct {
 	loading atomic.Pointer[time.Time]
 	// serving: it is led.
 	serving atomic.Bool
+	started Broadcast
 	// announced is the epoch of the last leader.changed.
 	announced uint64
 	// silent are peers that are to be concluded on: a mass of them is more than one entry.
@@ -108,13 +109,7 @@ func New(o Options) *Coordinator {
 	return c
 }
 
-// TakeEpoch begins the term of a replica that holds the leader key, before others hear that it leads: it is a
-// EpochSource.
-func (c *Coordinator) TakeEpoch(ctx context.Context, _ string, fence model.Fence) (uint64, error) {
-	return c.Begin(ctx, fence.Session)
-}
-
-// Begin starts a term: whoever is known has one full timeout to be heard.
+// Begin is the EpochSource. It loads the store and gives every known peer one full timeout.
 func (c *Coordinator) Begin(ctx context.Context, term string) (epoch uint64, err error) {
 	c.term.writing.Lock()
 	defer c.term.writing.Unlock()
@@ -154,15 +149,8 @@ func (c *Coordinator) Begin(ctx context.Context, term string) (epoch uint64, err
 
 // Run leads whenever the elector says so, until ctx ends or the store turns out damaged.
 func (c *Coordinator) Run(ctx context.Context) error {
-	elected := make(chan struct{}, 1)
-	handle := c.opts.Elector.OnLeaderChange(func(LeaderChange) {
-		select {
-		case elected <- struct{}{}:
-		default:
-		}
-	})
-	defer c.opts.Elector.RemoveLeaderChangeCallback(handle)
 	for {
+		elected := c.opts.Elector.Changed()
 		fence, leads := c.opts.Elector.Fence()
 		var again <-chan time.Time
 		if leads {
@@ -207,6 +195,9 @@ func (c *Coordinator) Loading() bool {
 // Serves reports whether this replica leads, and has taken up what is stored.
 func (c *Coordinator) Serves() bool { return c.term.serving.Load() && c.opts.Elector.IsLeader() }
 
+// Started returns a channel that is closed when this replica next begins to serve.
+func (c *Coordinator) Started() <-chan struct{} { return c.term.started.Changed() }
+
 // The writer looks at what is due every tick at least, and presence at the time, by which a pause of this
 // process is noticed.
 const tick, look = 50 * time.Millisecond, 100 * time.Millisecond
@@ -224,6 +215,7 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 	c.term.begun = ""
 	c.term.serving.Store(true)
 	defer c.term.serving.Store(false)
+	c.term.started.Notify()
 	return c.ledger.Lead(ctx, c.untilDue, c.opts.Now)
 }
 

@@ -2,16 +2,44 @@ package coordinator
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// LeaderChange tells a listener that this replica gained or lost leadership.
-type LeaderChange struct {
-	Leading bool
-	// Fence is the term gained or lost.
-	Fence model.Fence
+// Broadcast wakes all goroutines that wait for a change. The zero value is ready for use.
+type Broadcast struct {
+	mu   sync.Mutex
+	next chan struct{}
+}
+
+// Changed returns a channel that the next Notify closes. Call it before reading the state that it stands for.
+func (b *Broadcast) Changed() <-chan struct{} {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.next == nil {
+		b.next = make(chan struct{})
+	}
+	return b.next
+}
+
+// Notify never blocks.
+func (b *Broadcast) Notify() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.next != nil {
+		close(b.next)
+		b.next = nil
+	}
+}
+
+// Address is how other replicas reach the leader. It is zero without a leader.
+type Address struct {
+	// URL has no path.
+	URL string `json:"url,omitempty"`
+	// Secret signs forwarded requests. Only replicas can read it.
+	Secret string `json:"secret,omitempty"`
 }
 
 // Elector is the LeaderElector of the original protocol with fencing added.
@@ -27,24 +55,20 @@ type Elector interface {
 	Epoch() uint64
 	// Fence returns this replica's term while it leads.
 	Fence() (model.Fence, bool)
-	// TryAcquire makes one attempt, bounded by timeout (0: 10 s), and reports whether this replica leads afterwards.
-	TryAcquire(ctx context.Context, timeout time.Duration) (bool, error)
+	// Address is the leader's, which may be this replica.
+	Address() Address
 	// Release gives leadership up; safe when not leading. It survives a cancelled ctx.
 	Release(ctx context.Context) error
-	// Renew extends the lease and reports whether this replica still leads.
-	Renew(ctx context.Context) (bool, error)
-	// OnLeaderChange registers a listener, called on edges only, in registration order; a panic or a slow one
-	// harms nobody. The handle removes it again.
-	OnLeaderChange(listener func(LeaderChange)) (handle int)
-	RemoveLeaderChangeCallback(handle int)
+	// Changed returns a channel that is closed when leader, epoch, fence or address may have changed.
+	Changed() <-chan struct{}
 	// Run campaigns until ctx ends, then releases.
 	Run(ctx context.Context) error
 	Health() model.PartHealth
 }
 
-// EpochSource begins a term on what is stored, checked by the session of fence, and answers its epoch. The elector does
+// EpochSource begins a term on what is stored, checked by the session, and returns its epoch. The elector does
 // not report leadership before that.
-type EpochSource func(ctx context.Context, identity string, fence model.Fence) (uint64, error)
+type EpochSource func(ctx context.Context, session string) (uint64, error)
 
 // Bus carries the three messages between replicas and workers. A bus never delivers a replica's own
 // messages back to it.

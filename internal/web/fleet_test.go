@@ -16,11 +16,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
-	"github.com/coordsvc/coordsvc/internal/standalone"
 )
 
 // fleet is the dashboard on a real coordinator, in virtual time.
@@ -37,15 +37,15 @@ func withFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
 		store, err := file.Open(t.Context(), file.Options{Dir: t.TempDir()})
 		require.NoError(t, err)
 		f := &fleet{t: t}
-		elector := standalone.NewElector("a",
-			func(ctx context.Context, id string, fence model.Fence) (uint64, error) {
-				return f.TakeEpoch(ctx, id, fence)
+		elector := cluster.NewStandalone("a", "",
+			func(ctx context.Context, session string) (uint64, error) {
+				return f.Begin(ctx, session)
 			}, slog.New(slog.DiscardHandler))
 		f.Coordinator = coordinator.New(coordinator.Options{
 			Store: store, Elector: elector, Rules: rules.Rules{Config: model.DefaultConfig()},
 			Limits: model.DefaultLimits(),
 		})
-		f.must(elector.TryAcquire(t.Context(), 0))
+		f.must(elector.TryAcquire(t.Context()))
 		go func() { _ = f.Lead(t.Context()); _ = store.Close() }()
 		f.site, err = New(Options{Service: f})
 		require.NoError(t, err)

@@ -69,6 +69,7 @@ func lastEventID(r *http.Request) string {
 // follow writes until the reader goes, the service ends the feed, or the site stops.
 func (s *site) follow(r *http.Request, out *stream) error {
 	ctx, cancel := context.WithCancel(r.Context())
+	defer context.AfterFunc(s.Term(), cancel)()
 	notices := make(chan coordinator.Invalidation)
 	ended := make(chan error, 1)
 	go func() {
@@ -96,8 +97,6 @@ func (s *site) follow(r *http.Request, out *stream) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-s.Stopping:
-			return nil
 		case err := <-ended:
 			return err
 		case <-ping.C:
@@ -121,8 +120,9 @@ func (s *site) follow(r *http.Request, out *stream) error {
 			if err := out.send(out.batch(first, notices)); err != nil {
 				return err
 			}
-			if !pause(ctx, s.Stopping, pace) {
-				return nil
+			select {
+			case <-time.After(pace):
+			case <-ctx.Done():
 			}
 		}
 	}
@@ -175,20 +175,6 @@ func invalidation(scope string, revision uint64) []byte {
 	b = append(b, `,"revision":`...)
 	b = strconv.AppendUint(b, revision, 10)
 	return append(b, "}\n\n"...)
-}
-
-// pause waits, and reports whether there is a reason to go on.
-func pause(ctx context.Context, stopping <-chan struct{}, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	case <-stopping:
-		return false
-	}
 }
 
 func (o *stream) id(revision uint64) string { return o.boot + "-" + strconv.FormatUint(revision, 10) }

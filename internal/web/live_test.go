@@ -131,11 +131,11 @@ func TestStreamsAreLimitedAndTheirPlaceIsGivenBack(t *testing.T) {
 }
 
 func TestStreamsEndWhenTheSiteStops(t *testing.T) {
-	stopping := make(chan struct{})
-	srv := liveServer(t, Options{Service: rollout(), Stopping: stopping})
+	term, end := context.WithCancel(t.Context())
+	srv := liveServer(t, Options{Service: rollout(), Term: func() context.Context { return term }})
 	l := listen(t, t.Context(), srv.URL)
 	assert.Contains(t, l.next(t), "hello")
-	close(stopping)
+	end()
 	_, err := l.ReadString('\n')
 	assert.Error(t, err, "the stream goes on")
 }

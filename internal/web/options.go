@@ -49,8 +49,8 @@ type Options struct {
 	// Acted, if set, hears of every action that was done, and of how many objects it changed; at the start of every
 	// action that there is, with 0, so that a counter can show it before its first count.
 	Acted func(action string, objects int)
-	// Stopping, when closed, ends every live stream, so that stopping need not wait for them. Nil: never.
-	Stopping <-chan struct{}
+	// Term returns the context with which live streams end. Default: never.
+	Term func() context.Context
 }
 
 // Setting is one setting in force.
@@ -74,6 +74,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.DirectiveTTL == 0 {
 		o.DirectiveTTL = 10 * time.Minute
+	}
+	if o.Term == nil {
+		o.Term = context.Background
 	}
 	if o.AsOf == nil {
 		o.AsOf = func() time.Time { return time.Time{} }

@@ -25,86 +25,15 @@ import (
 
 const patience = time.Minute
 
-// fakeElector is the elector's port: terms begin and end as the test says.
-type fakeElector struct {
-	mu        sync.Mutex
-	fence     model.Fence
-	leading   bool
-	epoch     uint64
-	next      int
-	listeners map[int]func(coordinator.LeaderChange)
-}
+// elector always leads.
+type elector struct{ coordinator.Elector }
 
-func (e *fakeElector) Fence() (model.Fence, bool) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.fence, e.leading
-}
-
-func (e *fakeElector) Epoch() uint64 {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.epoch
-}
-
-func (e *fakeElector) OnLeaderChange(listener func(coordinator.LeaderChange)) int {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.listeners == nil {
-		e.listeners = map[int]func(coordinator.LeaderChange){}
-	}
-	e.next++
-	e.listeners[e.next] = listener
-	return e.next
-}
-
-func (e *fakeElector) RemoveLeaderChangeCallback(handle int) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	delete(e.listeners, handle)
-}
-
-func (e *fakeElector) set(leading, emit bool) {
-	e.mu.Lock()
-	if leading && !e.leading {
-		e.epoch++
-		e.fence = model.Fence{Session: fmt.Sprintf("term-%d", e.epoch), Epoch: e.epoch}
-	}
-	e.leading = leading
-	change := coordinator.LeaderChange{Leading: leading, Fence: e.fence}
-	var listeners []func(coordinator.LeaderChange)
-	for _, l := range e.listeners {
-		listeners = append(listeners, l)
-	}
-	e.mu.Unlock()
-	if emit {
-		for _, l := range listeners {
-			l(change)
-		}
-	}
-}
-
-func (e *fakeElector) lead() { e.set(true, true) }
-
-// elector is a coordinator.Elector that does as the test says.
-type elector struct {
-	coordinator.Elector
-	*fakeElector
-}
-
-func (e *elector) Epoch() uint64              { return e.fakeElector.Epoch() }
-func (e *elector) Fence() (model.Fence, bool) { return e.fakeElector.Fence() }
-func (e *elector) IsLeader() bool             { _, leads := e.Fence(); return leads }
-func (*elector) CurrentLeader() string        { return "here" }
-func (*elector) Identity() string             { return "here" }
-
-func (e *elector) OnLeaderChange(listen func(coordinator.LeaderChange)) int {
-	return e.fakeElector.OnLeaderChange(listen)
-}
-
-func (e *elector) RemoveLeaderChangeCallback(handle int) {
-	e.fakeElector.RemoveLeaderChangeCallback(handle)
-}
+func (*elector) Epoch() uint64              { return 1 }
+func (*elector) Fence() (model.Fence, bool) { return model.Fence{Session: "term-1", Epoch: 1}, true }
+func (*elector) IsLeader() bool             { return true }
+func (*elector) CurrentLeader() string      { return "here" }
+func (*elector) Identity() string           { return "here" }
+func (*elector) Changed() <-chan struct{}   { return nil }
 
 // rig is a replica on a real store: a coordinator and its webhooks.
 type rig struct {
@@ -138,7 +67,7 @@ func (b *lockedBuffer) String() string {
 // newRig starts a leading replica with short waits.
 func newRig(t *testing.T, adapt func(*Options)) *rig {
 	t.Helper()
-	r := &rig{t: t, dir: t.TempDir(), elector: &elector{fakeElector: &fakeElector{}}, logs: &lockedBuffer{}}
+	r := &rig{t: t, dir: t.TempDir(), elector: &elector{}, logs: &lockedBuffer{}}
 	r.opts = Options{
 		RetrySchedule: []time.Duration{20 * time.Millisecond, 20 * time.Millisecond, 20 * time.Millisecond},
 		StopGrace:     50 * time.Millisecond,
@@ -148,7 +77,6 @@ func newRig(t *testing.T, adapt func(*Options)) *rig {
 		adapt(&r.opts)
 	}
 	r.opts.Elector = r.elector
-	r.elector.lead()
 	r.start()
 	t.Cleanup(r.shutDown)
 	return r

@@ -46,7 +46,7 @@ func TestAFollowerWithoutALeaderIsNotLive(t *testing.T) {
 	former.until(connection + ` === "No leader"`)
 	b.until(connection + ` === "Disconnected" && document.body.innerText.includes("No answer from a leader")`)
 	b.do(chromedp.Click(chromedp.CSS(`.asked .primary`)))
-	b.until(`document.getElementById("refused").textContent === "Nothing was done: nobody leads at the moment."`)
+	b.until(`document.getElementById("refused").textContent === "Nothing was done: there is no leader."`)
 	consul.Start(1)
 	b.until(connection + ` === "Live" && document.querySelector(".asked")`)
 }

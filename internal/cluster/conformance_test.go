@@ -1,4 +1,4 @@
-package standalone
+package cluster
 
 import (
 	"context"
@@ -10,20 +10,19 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
-	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestElectorConformance(t *testing.T) {
 	conformance.Elector(t, func(*testing.T) conformance.ElectorBackend {
 		var last atomic.Uint64
 		return conformance.ElectorBackend{
-			New: func(_ *testing.T, identity string, epoch coordinator.EpochSource) coordinator.Elector {
+			New: func(_ *testing.T, identity string, epoch coordinator.EpochSource) conformance.Candidate {
 				if epoch == nil {
-					epoch = func(context.Context, string, model.Fence) (uint64, error) { return last.Add(1), nil }
+					epoch = func(context.Context, string) (uint64, error) { return last.Add(1), nil }
 				}
-				return NewElector(identity, epoch, slog.New(slog.DiscardHandler))
+				return NewStandalone(identity, "", epoch, slog.New(slog.DiscardHandler))
 			},
-			ForceLose: func(t *testing.T, e coordinator.Elector) { require.NoError(t, e.Release(t.Context())) },
+			ForceLose: func(t *testing.T, e conformance.Candidate) { require.NoError(t, e.Release(t.Context())) },
 			Alone:     true,
 		}
 	})

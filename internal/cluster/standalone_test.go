@@ -1,4 +1,4 @@
-package standalone
+package cluster
 
 import (
 	"context"
@@ -13,27 +13,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestAcquiringIsBoundedByItsTimeout(t *testing.T) {
+func TestTryAcquireWaitsForALargeStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := NewElector("a", func(ctx context.Context, _ string, _ model.Fence) (uint64, error) {
-			<-ctx.Done()
-			return 0, context.Cause(ctx)
+		e := NewStandalone("a", "", func(ctx context.Context, _ string) (uint64, error) {
+			time.Sleep(time.Minute)
+			return 1, ctx.Err()
 		}, slog.New(slog.DiscardHandler))
-		for timeout, want := range map[time.Duration]time.Duration{0: 10 * time.Second, time.Minute: time.Minute} {
-			begin := time.Now()
-			leads, err := e.TryAcquire(t.Context(), timeout)
-			assert.False(t, leads)
-			require.ErrorIs(t, err, model.ErrUnavailable)
-			assert.Equal(t, want, time.Since(begin))
-			assert.False(t, e.Health().Ready)
-		}
+		leads, err := e.TryAcquire(t.Context())
+		require.NoError(t, err)
+		assert.True(t, leads)
 	})
 }
 
 func TestATermThatIsReleasedIsFollowedByTheNextAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		epoch := uint64(0)
-		e := NewElector("a", func(context.Context, string, model.Fence) (uint64, error) {
+		e := NewStandalone("a", "", func(context.Context, string) (uint64, error) {
 			epoch++
 			return epoch, nil
 		}, slog.New(slog.DiscardHandler))
@@ -56,7 +51,7 @@ func TestAnEpochIsAskedForLessAndLessOftenWhileItFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var at []time.Duration
 		begin := time.Now()
-		e := NewElector("a", func(context.Context, string, model.Fence) (uint64, error) {
+		e := NewStandalone("a", "", func(context.Context, string) (uint64, error) {
 			at = append(at, time.Since(begin))
 			return 0, model.ErrUnavailable
 		}, slog.New(slog.DiscardHandler))

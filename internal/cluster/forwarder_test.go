@@ -1,4 +1,4 @@
-package standby
+package cluster
 
 import (
 	"bytes"
@@ -18,6 +18,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
+
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -26,8 +28,8 @@ func TestTheLeaderKnowsWhoAskedAndAnswers(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		asked := time.Now()
 		r.set("a", func(w http.ResponseWriter, in *http.Request) {
-			assert.True(t, PassedOn(in))
-			got, ok := r.Accept(in)
+			assert.True(t, IsForwarded(in))
+			got, ok := r.verify(in)
 			if !assert.True(t, ok) {
 				return
 			}
@@ -47,7 +49,7 @@ func TestTheLeaderKnowsWhoAskedAndAnswers(t *testing.T) {
 		in.Header.Set("X-Forwarded-For", "10.0.0.1")
 		in.Header.Set(headerProof, "forged")
 		w := httptest.NewRecorder()
-		r.ServeHTTP(w, in)
+		r.forward(w, in)
 		assert.Equal(t, http.StatusOK, w.Code)
 		assert.Equal(t, "POST /v1/plans?group=a%2Fb body", w.Body.String())
 	})
@@ -55,21 +57,20 @@ func TestTheLeaderKnowsWhoAskedAndAnswers(t *testing.T) {
 
 func TestWhatWasSignedForOneRequestIsWorthNothingForAnother(t *testing.T) {
 	t.Parallel()
-	knows := func(secret string) *Standby {
-		return New(Options{
-			Repeatable: repeatable,
-			Leader:     func() Leader { return Leader{Secret: secret} }, Logger: slog.New(slog.DiscardHandler),
-		})
+	knows := func(secret string) *forwarder {
+		s := newRig(t).forwarder
+		s.setLeader(coordinator.Address{Secret: secret})
+		return s
 	}
 	leader := knows(secret)
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/peers", http.NoBody)
 	who := caller{address: "192.0.2.1:1", receivedAt: time.UnixMicro(1)}.String()
 	r.Header.Set(headerCaller, who)
 	r.Header.Set(headerProof, newSigner(secret).proof(http.MethodGet, "/v1/peers", who))
-	_, ok := leader.Accept(r)
+	_, ok := leader.verify(r)
 	require.True(t, ok)
 	for _, other := range []string{"of the next term", ""} {
-		_, ok = knows(other).Accept(r)
+		_, ok = knows(other).verify(r)
 		assert.False(t, ok, "with the secret %q", other)
 	}
 	for name, change := range map[string]func(r *http.Request){
@@ -79,7 +80,7 @@ func TestWhatWasSignedForOneRequestIsWorthNothingForAnother(t *testing.T) {
 	} {
 		changed := r.Clone(t.Context())
 		change(changed)
-		_, ok := leader.Accept(changed)
+		_, ok := leader.verify(changed)
 		assert.False(t, ok, name)
 	}
 }
@@ -97,7 +98,7 @@ func TestARequestWaitsUntilSomebodyLeads(t *testing.T) {
 		r.pass(time.Second)
 		status, answer, took = r.ask(http.MethodPost, "/v1/plans", "")
 		assert.Equal(t, http.StatusServiceUnavailable, status)
-		assert.Contains(t, answer, "Nothing was done: nobody leads")
+		assert.Contains(t, answer, "Nothing was done: there is no leader")
 		assert.Equal(t, 5*time.Second, took)
 	})
 }
@@ -120,14 +121,14 @@ func TestARefusalIsWellFormedWhateverItQuotes(t *testing.T) {
 	const detail = `switch to "<b>"`
 	in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody)
 	w := httptest.NewRecorder()
-	Refuse(w, in, detail)
+	refuse(w, in, detail)
 	var problem struct{ Detail string }
 	require.NoError(t, json.Unmarshal(w.Body.Bytes(), &problem))
 	assert.Equal(t, detail, problem.Detail)
 
 	in.Header.Set("Accept", "text/html")
 	w = httptest.NewRecorder()
-	Refuse(w, in, detail)
+	refuse(w, in, detail)
 	assert.Contains(t, w.Body.String(), "&lt;b&gt;")
 }
 
@@ -139,7 +140,7 @@ func TestAPageThatNobodyAnswersAsksAgain(t *testing.T) {
 		r.ServeHTTP(w, in)
 		assert.Equal(t, http.StatusServiceUnavailable, w.Code)
 		assert.Equal(t, "2", w.Header().Get("Refresh"))
-		assert.Contains(t, w.Body.String(), "nobody leads at the moment")
+		assert.Contains(t, w.Body.String(), "there is no leader")
 	})
 }
 
@@ -148,18 +149,16 @@ func TestRefusalsAreCountedAndDoNotFloodTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		results := map[bool]int{}
-		s := New(Options{
-			Repeatable: repeatable,
-			Leader:     func() Leader { return Leader{} }, Wait: 100 * time.Millisecond,
-			Logger: slog.New(slog.NewTextHandler(&log, nil)), PassedOn: func(answered bool) { results[answered]++ },
-		})
+		s := newRig(t)
+		s.opts.Wait, s.opts.Logger = 100*time.Millisecond, slog.New(slog.NewTextHandler(&log, nil))
+		s.opts.Forwarded = func(answered bool) { results[answered]++ }
 		time.Sleep(time.Second)
 		for range 300 { // half a minute
 			s.ServeHTTP(httptest.NewRecorder(),
 				httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/heartbeats", http.NoBody))
 		}
 		assert.Equal(t, map[bool]int{false: 300}, results)
-		assert.Equal(t, 3, strings.Count(log.String(), "requests get no answer"), log.String())
+		assert.Equal(t, 3, strings.Count(log.String(), "forwarding failed"), log.String())
 		assert.Contains(t, log.String(), "requests=100")
 	})
 }
@@ -223,7 +222,7 @@ func TestAnswersThatWereLostLeaveADoubt(t *testing.T) {
 
 func TestWhatWasSurelyNotBegunIsAlwaysSentAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
-		r.set("a", func(w http.ResponseWriter, _ *http.Request) { RefuseUnbegun(w) }) // it leads no more, or not yet
+		r.set("a", func(w http.ResponseWriter, _ *http.Request) { refuseNotExecuted(w) }) // it leads no more, or not yet
 		r.leads("a")
 		time.AfterFunc(time.Second, func() { r.set("a", nil) }) // it is gone
 		time.AfterFunc(2*time.Second, func() { r.set("b", answers("b")); r.leads("b") })
@@ -256,7 +255,7 @@ func TestABodyThatIsTooLargeToKeepIsSentOnce(t *testing.T) {
 			assert.NoError(t, err)
 			assert.EqualValues(t, 3*maxKept, n)
 			attempts.Add(1)
-			RefuseUnbegun(w)
+			refuseNotExecuted(w)
 		})
 		r.leads("a")
 		status, _, _ := r.ask(http.MethodPost, "/v1/heartbeats/batch", strings.Repeat("x", 3*maxKept))
@@ -270,39 +269,38 @@ func TestWhatIsReadRightAfterAPauseMayBeOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pauses{began: time.Now()}
 		time.Sleep(time.Second)
-		p.look()
+		p.tick()
 		time.Sleep(pauseAfter)
-		assert.False(t, p.justWoke(), "a busy machine is no pause")
+		assert.False(t, p.recent(), "a busy machine is no pause")
 		held := time.Now()
 		time.Sleep(pauseAfter + 1)
-		assert.True(t, p.justWoke())
+		assert.True(t, p.recent())
 		assert.True(t, p.since(held))
 		time.Sleep(backlog - 1)
-		assert.True(t, p.justWoke())
+		assert.True(t, p.recent())
 		time.Sleep(time.Nanosecond)
-		assert.False(t, p.justWoke())
+		assert.False(t, p.recent())
 		assert.False(t, p.since(time.Now()))
 		assert.True(t, p.since(held), "whatever else was read since")
 	})
 }
 
-func TestAReplicaThatDoesNotReachTheLeaderForLongSaysSo(t *testing.T) {
+func TestReadyFailsWhileTheLeaderIsUnreachable(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
+		reasons := func() []string { _, why := r.Ready(); return why }
 		r.pass(time.Minute + time.Second)
-		_, tooLong := r.Unreached()
-		assert.False(t, tooLong, "nobody leads")
+		assert.Equal(t, []string{"starting: no leader has answered yet"}, reasons())
 		r.leads("a")
-		r.pass(unreadyAfter)
-		_, tooLong = r.Unreached()
-		assert.False(t, tooLong)
+		r.pass(replicaTimeout)
+		assert.Empty(t, reasons())
 		r.pass(time.Second)
-		_, tooLong = r.Unreached()
-		assert.True(t, tooLong)
-		assert.Nil(t, r.said.Load())
+		assert.Equal(t, []string{"the leader has not been reached for 16s"}, reasons())
 		r.set("a", answers("ok"))
-		r.pass(probeEvery)
-		_, tooLong = r.Unreached()
-		assert.False(t, tooLong)
-		assert.Equal(t, "heard b", *r.said.Load(), "it tells the leader of itself")
+		r.pass(statusEvery)
+		assert.Empty(t, reasons())
+		assert.Equal(t, 7, r.Count())
+		r.leads("")
+		r.pass(time.Minute)
+		assert.Empty(t, reasons(), "a lost leader leaves the replica ready")
 	})
 }

@@ -1,4 +1,4 @@
-package standby
+package cluster
 
 import (
 	"context"
@@ -18,11 +18,11 @@ const (
 	// headerCaller carries who asked, and headerProof that a replica says so.
 	headerCaller = "Coordsvc-Caller"
 	headerProof  = "Coordsvc-Proof"
-	// headerNotBegun marks the refusal of a replica that does not lead: nothing was done.
-	headerNotBegun = "Coordsvc-Not-Begun"
+	// headerNotExecuted marks the refusal of a replica that does not lead: nothing was done.
+	headerNotExecuted = "Coordsvc-Not-Begun"
 )
 
-// caller is who sent a request to the replica that passes it on, as that replica knows it.
+// caller is who sent a request to the replica that forwards it, as that replica knows it.
 type caller struct {
 	address    string
 	https      bool
@@ -47,13 +47,10 @@ func parseCaller(text string) (c caller, ok bool) {
 }
 
 // signer signs callers with one secret. It keeps what it has prepared for that.
-type signer struct {
-	secret string
-	macs   sync.Pool
-}
+type signer struct{ macs sync.Pool }
 
 func newSigner(secret string) *signer {
-	return &signer{secret: secret, macs: sync.Pool{New: func() any { return hmac.New(sha256.New, []byte(secret)) }}}
+	return &signer{macs: sync.Pool{New: func() any { return hmac.New(sha256.New, []byte(secret)) }}}
 }
 
 // proof signs a caller for one request.
@@ -68,23 +65,17 @@ func (s *signer) proof(method, uri, caller string) string {
 
 type callerKey struct{}
 
-// PassedOn reports whether a request claims to come from another replica.
-func PassedOn(r *http.Request) bool { return r.Header.Get(headerProof) != "" }
+// IsForwarded reports whether a request claims to come from another replica.
+func IsForwarded(r *http.Request) bool { return len(r.Header[headerProof]) > 0 }
 
-// Accept answers a request that was passed on as its sender made it. It is not ok where no replica signed
-// it for who leads.
-func (s *Standby) Accept(r *http.Request) (_ *http.Request, ok bool) {
-	secret := s.opts.Leader().Secret
-	if secret == "" {
+// verify returns a forwarded request as its caller made it. It is not ok unless a replica signed it for the leader.
+func (s *forwarder) verify(r *http.Request) (_ *http.Request, ok bool) {
+	l := s.leader.Load()
+	if l == nil || l.Secret == "" {
 		return nil, false
 	}
-	check := s.check.Load()
-	if check == nil || check.secret != secret {
-		check = newSigner(secret)
-		s.check.Store(check)
-	}
 	text := r.Header.Get(headerCaller)
-	if !hmac.Equal([]byte(check.proof(r.Method, r.RequestURI, text)), []byte(r.Header.Get(headerProof))) {
+	if !hmac.Equal([]byte(l.signer.proof(r.Method, r.RequestURI, text)), []byte(r.Header.Get(headerProof))) {
 		return nil, false
 	}
 	c, ok := parseCaller(text)
@@ -101,7 +92,7 @@ func (s *Standby) Accept(r *http.Request) (_ *http.Request, ok bool) {
 	return r, true
 }
 
-// ReceivedAt is when another replica received the request, in its own clock; the zero time where none passed it on.
+// ReceivedAt is when another replica received the request, in its own clock; the zero time where none forwarded it.
 func ReceivedAt(ctx context.Context) time.Time {
 	c, _ := ctx.Value(callerKey{}).(caller)
 	return c.receivedAt
@@ -113,11 +104,11 @@ func ReadOnly(ctx context.Context) bool {
 	return c.readOnly
 }
 
-// MarkUnbegun says that nothing was done, as this replica does not lead. Whoever passed the request on sends it again.
-func MarkUnbegun(w http.ResponseWriter) { w.Header().Set(headerNotBegun, "1") }
+// MarkNotExecuted says that nothing was done, as this replica does not lead. The forwarding replica retries.
+func MarkNotExecuted(w http.ResponseWriter) { w.Header().Set(headerNotExecuted, "1") }
 
-// RefuseUnbegun answers a request that was passed on to a replica that does not lead.
-func RefuseUnbegun(w http.ResponseWriter) {
-	MarkUnbegun(w)
+// refuseNotExecuted answers a request that was forwarded to a replica that does not lead.
+func refuseNotExecuted(w http.ResponseWriter) {
+	MarkNotExecuted(w)
 	w.WriteHeader(http.StatusServiceUnavailable)
 }

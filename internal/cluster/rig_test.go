@@ -1,4 +1,4 @@
-package standby
+package cluster
 
 import (
 	"context"
@@ -20,6 +20,7 @@ import (
 
 	"github.com/coordsvc/coordsvc"
 	"github.com/coordsvc/coordsvc/internal/contract"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 // network is the way to the replicas, by host. One without a handler is away.
@@ -42,11 +43,8 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	if replica == nil {
 		return nil, &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 	}
-	if r.URL.Path == WordPath { // what replicas tell one another is no request of a caller
-		word, err := io.ReadAll(r.Body)
-		return &http.Response{
-			StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader("heard " + string(word))),
-		}, err
+	if r.URL.Path == statusPath { // what replicas tell one another is no request of a caller
+		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"replicas":7}`))}, nil
 	}
 	in := r.Clone(r.Context())
 	in.RequestURI = r.URL.RequestURI()
@@ -73,45 +71,64 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 type rig struct {
 	*network
 
-	*Standby
+	*Replica
 
-	t      *testing.T
-	leader atomic.Pointer[Leader]
-	// said is what the one that leads said last.
-	said atomic.Pointer[string]
+	t       *testing.T
+	elector *follower
 }
 
+// follower is the elector of a replica that never leads.
+type follower struct {
+	*Standalone
+
+	leader atomic.Pointer[coordinator.Address]
+}
+
+func (f *follower) Address() coordinator.Address { return *f.leader.Load() }
+
 const secret = "known to replicas"
+
+// newRig returns a standby on real connections. It knows no leader before run.
+func newRig(t *testing.T) *rig {
+	t.Helper()
+	calls, err := readContract()
+	require.NoError(t, err)
+	log := slog.New(slog.NewTextHandler(t.Output(), nil))
+	r := &rig{t: t, elector: &follower{Standalone: NewStandalone("b", "", nil, log)}}
+	r.leads("")
+	r.Replica = New(Options{
+		Elector: r.elector, Coordinator: coordinator.New(coordinator.Options{Elector: r.elector}), Contract: calls,
+		ReadOnly: true, Wait: 5 * time.Second, Logger: log, Forwarded: func(bool) {},
+	})
+	return r
+}
+
+func (r *rig) run() {
+	ended := make(chan error, 1)
+	go func() { ended <- r.Run(r.t.Context(), nil) }()
+	r.t.Cleanup(func() { require.ErrorIs(r.t, <-ended, context.Canceled) })
+}
 
 // bubble runs a test in virtual time.
 func bubble(t *testing.T, test func(t *testing.T, r *rig)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{t: t, network: &network{replicas: map[string]http.HandlerFunc{}}}
-		r.leads("")
-		r.Standby = New(Options{
-			Repeatable: repeatable,
-			Leader:     func() Leader { return *r.leader.Load() }, MaxWaiting: 3, ReadOnly: true, Transport: r.network,
-			Word:     func() []byte { return []byte("b") },
-			Answered: func(answer []byte) { r.said.Store(new(string(answer))) },
-			Logger:   slog.New(slog.NewTextHandler(t.Output(), nil)),
-		})
-		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan error, 1)
-		go func() { ended <- r.Run(ctx) }()
+		r := newRig(t)
+		r.network = &network{replicas: map[string]http.HandlerFunc{}}
+		r.transport, r.maxWaiting = r.network, 3
+		r.run()
 		test(t, r)
-		cancel()
-		require.ErrorIs(t, <-ended, context.Canceled)
 	})
 }
 
-// leads makes a host the leader; "" for nobody.
+// leads makes a host the leader; "" for none.
 func (r *rig) leads(host string) {
-	l := Leader{}
+	var address coordinator.Address
 	if host != "" {
-		l = Leader{URL: "http://" + host, Secret: secret}
+		address = coordinator.Address{URL: "http://" + host, Secret: secret}
 	}
-	r.leader.Store(&l)
+	r.elector.leader.Store(&address)
+	r.elector.Notify()
 }
 
 // pass lets time go by.
@@ -142,8 +159,3 @@ func (r *rig) ask(method, path, body string) (status int, answer string, took ti
 }
 
 var readContract = sync.OnceValues(func() (*contract.Contract, error) { return contract.Read(coordsvc.OpenAPI) })
-
-func repeatable(r *http.Request) bool {
-	c, err := readContract()
-	return err == nil && c.Repeatable(r.Method, r.URL.EscapedPath())
-}

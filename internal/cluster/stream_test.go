@@ -1,10 +1,8 @@
-package standby
+package cluster
 
 import (
 	"bufio"
-	"context"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -23,7 +21,7 @@ func TestAStopAnswersWhoWaitsForAChange(t *testing.T) {
 			_, _ = io.WriteString(w, in.URL.RawQuery)
 		})
 		r.leads("a")
-		time.AfterFunc(time.Second, r.End)
+		time.AfterFunc(time.Second, r.Stop)
 		status, answer, took := r.ask(http.MethodGet, "/v1/orphans?claimable=true&wait=30s", "")
 		assert.Equal(t, http.StatusOK, status)
 		assert.Equal(t, "claimable=true", answer)
@@ -38,7 +36,7 @@ func TestAStopRefusesAStreamThatHasNotBegun(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", hangs)
 		r.leads("a")
-		time.AfterFunc(time.Second, r.End)
+		time.AfterFunc(time.Second, r.Stop)
 		began := time.Now()
 		in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/events", http.NoBody)
 		in.Header.Set("Accept", "text/event-stream")
@@ -70,14 +68,7 @@ func TestAStreamIsPassedOnAsItComesAndEndsWithTheReplica(t *testing.T) {
 		}
 	}))
 	defer behind.Close()
-	s := New(Options{
-		Repeatable: repeatable,
-		Leader:     func() Leader { return Leader{URL: behind.URL, Secret: secret} },
-		Logger:     slog.New(slog.DiscardHandler),
-	})
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- s.Run(ctx) }()
+	s := standbyOf(t, behind)
 	front := httptest.NewServer(s)
 	defer front.Close()
 
@@ -101,10 +92,8 @@ func TestAStreamIsPassedOnAsItComesAndEndsWithTheReplica(t *testing.T) {
 	line, err = lines.ReadString('\n')
 	require.NoError(t, err)
 	assert.Equal(t, "second\n", line)
-	s.End()
+	s.Stop()
 	_, err = lines.ReadString('\n')
 	require.ErrorIs(t, err, io.EOF, "it is not cut off")
-	cancel()
-	require.ErrorIs(t, <-ended, context.Canceled)
 	http.DefaultClient.CloseIdleConnections()
 }

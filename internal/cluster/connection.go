@@ -1,0 +1,146 @@
+package cluster
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"time"
+)
+
+const (
+	// maxIdle is how many connections to a replica wait for their next request, and idleFor how long: its server
+	// waits for longer.
+	maxIdle = 256
+	idleFor = time.Minute
+)
+
+// connections is the transport to the leader. The requesting goroutine writes and reads by itself. http.Transport adds
+// two goroutines to each request, and then BenchmarkHeartbeatsThroughAStandby misses its target.
+type connections struct {
+	dialTLS    func(ctx context.Context, network, address string) (net.Conn, error)
+	repeatable func(*http.Request) bool
+	idle       chan *connection
+}
+
+type connection struct {
+	net.Conn
+
+	r    *bufio.Reader
+	w    *bufio.Writer
+	host string
+	// idleSince is zero for a new one.
+	idleSince time.Time
+}
+
+// RoundTrip implements http.RoundTripper.
+func (cs *connections) RoundTrip(r *http.Request) (*http.Response, error) {
+	c, err := cs.connect(r)
+	if err != nil {
+		return nil, err
+	}
+	unwatch := context.AfterFunc(r.Context(), func() { _ = c.Close() })
+	resp, err := c.exchange(r)
+	if err != nil {
+		unwatch()
+		_ = c.Close()
+		if !c.idleSince.IsZero() { // the other idle ones have probably ended too
+			cs.closeIdle()
+		}
+		return nil, err
+	}
+	resp.Body = &answer{ReadCloser: resp.Body, whole: resp.Body == http.NoBody, end: func(whole bool) {
+		if unwatch() && whole && !resp.Close {
+			cs.put(c)
+		} else {
+			_ = c.Close()
+		}
+	}}
+	return resp, nil
+}
+
+func (c *connection) exchange(r *http.Request) (*http.Response, error) {
+	// The leader may refuse a body before it is written.
+	written := errors.Join(r.Write(c.w), c.w.Flush())
+	for {
+		resp, err := http.ReadResponse(c.r, r)
+		switch {
+		case err != nil:
+			return nil, errors.Join(written, err)
+		case resp.StatusCode >= http.StatusOK:
+			resp.Close = resp.Close || written != nil
+			return resp, nil
+		}
+	}
+}
+
+// connect gives a new connection to a request that is not repeatable, because an idle one may have ended.
+func (cs *connections) connect(r *http.Request) (*connection, error) {
+	if cs.repeatable(r) {
+		for c := cs.take(); c != nil; c = cs.take() {
+			if c.host == r.URL.Host && time.Since(c.idleSince) < idleFor {
+				return c, nil
+			}
+			_ = c.Close()
+		}
+	}
+	dialer := &net.Dialer{Timeout: time.Second, KeepAlive: 5 * time.Second}
+	dial := dialer.DialContext
+	if r.URL.Scheme == "https" {
+		if dial = cs.dialTLS; dial == nil {
+			dial = (&tls.Dialer{NetDialer: dialer}).DialContext
+		}
+	}
+	conn, err := dial(r.Context(), "tcp", r.URL.Host)
+	return &connection{Conn: conn, r: bufio.NewReader(conn), w: bufio.NewWriter(conn), host: r.URL.Host}, err
+}
+
+func (cs *connections) take() (c *connection) {
+	select {
+	case c = <-cs.idle:
+	default:
+	}
+	return c
+}
+
+func (cs *connections) put(c *connection) {
+	c.idleSince = time.Now()
+	select {
+	case cs.idle <- c:
+	default:
+		_ = c.Close()
+	}
+}
+
+func (cs *connections) closeIdle() {
+	for c := cs.take(); c != nil; c = cs.take() {
+		_ = c.Close()
+	}
+}
+
+// answer gives its connection back once it was read to its end.
+type answer struct {
+	io.ReadCloser
+
+	whole bool
+	end   func(whole bool)
+}
+
+// Read implements io.Reader.
+func (a *answer) Read(p []byte) (int, error) {
+	n, err := a.ReadCloser.Read(p)
+	a.whole = a.whole || errors.Is(err, io.EOF)
+	return n, err
+}
+
+// Close implements io.Closer.
+func (a *answer) Close() error {
+	if a.end != nil {
+		a.end(a.whole)
+		a.end = nil
+	}
+	return nil
+}

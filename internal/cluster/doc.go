@@ -1,0 +1,10 @@
+// Package cluster knows which replica leads, and forwards requests to it. Start with Replica.ServeHTTP.
+//
+// Without a leader, a request waits for Options.Wait and then gets 503. If an answer is lost, only the calls that the
+// contract marks as repeatable are retried. Others are retried only if they were certainly not executed.
+//
+// A forwarded request names its caller, signed with a secret that only replicas know. A replica that does not lead
+// refuses it, so requests never loop. A paused replica discards its backlog, or a dead worker would seem to recover.
+//
+// Standalone is the elector of a single replica. The package reads no request bodies and knows nothing of peers.
+package cluster

@@ -1,0 +1,51 @@
+package cluster
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// pauseAfter is the gap between two ticks that counts as a pause. A request that waited less is hardly outdated.
+	pauseAfter = time.Second
+	// backlog is how long after a pause a replica still reads requests that had queued up.
+	backlog = 250 * time.Millisecond
+)
+
+// pauses detects that this process was frozen, swapped out or suspended.
+type pauses struct {
+	began time.Time
+	// ticked and woke count from began. They are 0 for never.
+	ticked, woke atomic.Int64
+}
+
+func (p *pauses) run(ctx context.Context) {
+	for ticks := time.Tick(20 * time.Millisecond); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticks:
+			p.tick()
+		}
+	}
+}
+
+func (p *pauses) tick() {
+	now := int64(time.Since(p.began))
+	if last := p.ticked.Load(); last != 0 && now-last > int64(pauseAfter) {
+		p.woke.Store(now) // before ticked, or another goroutine would see neither the gap nor its end
+	}
+	p.ticked.Store(now)
+}
+
+// since reports whether a pause ended after an instant.
+func (p *pauses) since(at time.Time) bool {
+	if int64(time.Since(p.began))-p.ticked.Load() > int64(pauseAfter) {
+		p.tick()
+	}
+	return p.woke.Load() > max(0, int64(at.Sub(p.began)))
+}
+
+// recent reports whether a request that is read now may have queued up during a pause.
+func (p *pauses) recent() bool { return p.since(time.Now().Add(-backlog)) }

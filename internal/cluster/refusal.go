@@ -1,0 +1,81 @@
+package cluster
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"html"
+	"net/http"
+	"strings"
+)
+
+var (
+	errNoLeader = errors.New("there is no leader")
+	errTooMany  = errors.New("too many requests wait for a leader")
+	errPaused   = errors.New("this replica was paused and discarded the request")
+	errStopping = errors.New("this replica stops")
+	// errLost: the leader may have executed the request.
+	errLost = errors.New("the leader was lost before it answered")
+	// errBody: the caller broke off, or framed the body wrongly.
+	errBody = errors.New("the body could not be read to its end")
+)
+
+// fail answers where no leader did.
+func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
+	if errors.Is(err, errBody) { // as the leader would say it
+		writeProblem(w, http.StatusBadRequest, "malformed-json", "The body is not valid JSON", errBody.Error())
+		return
+	}
+	if r.Context().Err() == nil {
+		s.opts.Forwarded(false)
+		s.failures.Add(1)
+		s.logFailures.Do(func() {
+			s.opts.Logger.Warn("forwarding failed", "requests", s.failures.Swap(0), "method", r.Method,
+				"path", r.URL.Path, "error", err)
+		})
+	}
+	if errors.Is(err, errLost) {
+		refuse(w, r, "The leader was lost before it answered: whether it did what was asked is not known.")
+		return
+	}
+	refuse(w, r, "Nothing was done: "+err.Error()+".")
+}
+
+// refuse answers that the service cannot help now. A page asks again by itself.
+func refuse(w http.ResponseWriter, r *http.Request, detail string) {
+	h := w.Header()
+	h.Set("Retry-After", "1")
+	h.Set("Cache-Control", "no-store")
+	if strings.Contains(r.Header.Get("Accept"), "text/html") {
+		h.Set("Content-Type", "text/html; charset=utf-8")
+		h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+		h.Set("Refresh", "2")
+		w.WriteHeader(http.StatusServiceUnavailable)
+		_, _ = fmt.Fprintf(w, refusalPage, html.EscapeString(detail))
+		return
+	}
+	writeProblem(w, http.StatusServiceUnavailable, "unavailable", "The service is unavailable", detail)
+}
+
+func writeProblem(w http.ResponseWriter, status int, kind, title, detail string) {
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(status)
+	// A caller that went away is no news.
+	_ = json.NewEncoder(w).Encode(struct {
+		Type   string `json:"type"`
+		Title  string `json:"title"`
+		Status int    `json:"status"`
+		Detail string `json:"detail"`
+	}{"urn:coordsvc:problem:" + kind, title, status, detail})
+}
+
+const refusalPage = `<!doctype html>
+<html lang="en">
+<meta name="viewport" content="width=device-width">
+<meta name="color-scheme" content="light dark">
+<title>No answer at the moment · coordsvc</title>
+<h1>No answer at the moment</h1>
+<p>%s</p>
+<p>This page reloads by itself. Workers keep running, and the outage does not mark them stale.</p>
+</html>
+`

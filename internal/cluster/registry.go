@@ -1,0 +1,162 @@
+package cluster
+
+import (
+	"cmp"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// Status is what a replica sends to the leader every few seconds.
+type Status struct {
+	Identity string `json:"identity"`
+	// Run names the process.
+	Run       string             `json:"run"`
+	URL       string             `json:"url,omitempty"`
+	Version   string             `json:"version,omitempty"`
+	StartedAt time.Time          `json:"started_at"`
+	Parts     []model.PartHealth `json:"parts"`
+	// SentAt is by its own clock.
+	SentAt time.Time `json:"said_at"`
+}
+
+// statusReply is the leader's answer.
+type statusReply struct {
+	Replicas int `json:"replicas"`
+	// Twin is where another process answers to the same identity; nil: there is none.
+	Twin *string `json:"twin,omitempty"`
+}
+
+const (
+	// replicaTimeout is how long a replica may be out of contact with the leader.
+	replicaTimeout = 15 * time.Second
+	// maxSkew is the difference of clocks that is logged.
+	maxSkew = time.Second
+)
+
+// registry lists the replicas, and detects two processes with one identity.
+type registry struct {
+	self Status
+	log  *slog.Logger
+
+	mu sync.Mutex
+	// others are keyed by Run.
+	others map[string]received
+	// reply is what the leader said last, at.
+	reply statusReply
+	at    time.Time
+}
+
+type received struct {
+	Status
+	at time.Time
+}
+
+func newRegistry(self Status, log *slog.Logger) *registry {
+	return &registry{self: self, log: log, others: map[string]received{}}
+}
+
+// receive records another replica's status, while this one leads.
+func (r *registry) receive(w Status) statusReply {
+	now, self := time.Now(), r.self
+	if skew := now.Sub(w.SentAt).Abs(); skew > maxSkew {
+		r.log.Warn("the clocks of two replicas differ", "replica", w.Identity, "by_seconds", skew.Seconds())
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if w.Run == self.Run { // the leader reports to itself too
+		return statusReply{Replicas: len(r.others) + 1}
+	}
+	if _, known := r.others[w.Run]; !known {
+		r.log.Info("replica joined", "replica", w.Identity, "its_url", w.URL)
+	}
+	r.others[w.Run] = received{w, now}
+	r.forget(now)
+	a := statusReply{Replicas: len(r.others) + 1}
+	if w.Identity == self.Identity {
+		a.Twin = &self.URL
+	}
+	for run, other := range r.others {
+		if run != w.Run && other.Identity == w.Identity {
+			a.Twin = &other.URL
+		}
+	}
+	return a
+}
+
+func (r *registry) forget(now time.Time) {
+	for run, other := range r.others {
+		if now.Sub(other.at) > replicaTimeout {
+			delete(r.others, run)
+			r.log.Info("replica timed out", "replica", other.Identity, "last_heard", other.at)
+		}
+	}
+}
+
+// recordReply notes what the leader said.
+func (r *registry) recordReply(a statusReply) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if a.Twin != nil && r.reply.Twin == nil {
+		r.log.Error("another process runs under this replica's identity: give each a --identity of its own",
+			"identity", r.self.Identity, "its_url", *a.Twin)
+	}
+	r.reply, r.at = a, time.Now()
+}
+
+// reset forgets earlier terms. Living replicas report within seconds.
+func (r *registry) reset() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.others)
+	r.reply = statusReply{}
+}
+
+// HasTwin reports whether another process answers to this replica's identity.
+func (r *registry) HasTwin() bool {
+	self, now := r.self, time.Now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.reply.Twin != nil && now.Sub(r.at) <= replicaTimeout {
+		return true
+	}
+	for _, other := range r.others {
+		if other.Identity == self.Identity && now.Sub(other.at) <= replicaTimeout {
+			return true
+		}
+	}
+	return false
+}
+
+// Views are the replicas in the order of their names, the leader being this one.
+func (r *registry) Views() []model.ReplicaView {
+	self, now := r.self, time.Now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.forget(now)
+	views := []model.ReplicaView{view(&self, now)}
+	views[0].Self, views[0].Leading = true, true
+	for _, other := range r.others {
+		views = append(views, view(&other.Status, other.at))
+	}
+	slices.SortFunc(views, func(a, b model.ReplicaView) int {
+		return cmp.Or(cmp.Compare(a.Identity, b.Identity), a.StartedAt.Compare(b.StartedAt))
+	})
+	return views
+}
+
+// Count is how many replicas there are, as far as this one knows.
+func (r *registry) Count() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return max(len(r.others)+1, r.reply.Replicas)
+}
+
+func view(w *Status, seen time.Time) model.ReplicaView {
+	return model.ReplicaView{
+		Identity: w.Identity, URL: w.URL, Version: w.Version, StartedAt: w.StartedAt, SeenAt: seen, Parts: w.Parts,
+	}
+}

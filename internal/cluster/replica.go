@@ -1,0 +1,176 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/coordsvc/coordsvc/internal/contract"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// Options configures New. Tracer and DialTLS may be nil.
+type Options struct {
+	Elector     coordinator.Elector
+	Coordinator *coordinator.Coordinator
+	Contract    *contract.Contract
+	BasePath    string
+	// Self describes this replica to the leader.
+	Self Status
+	// Clustered is false for a single replica on the embedded store.
+	Clustered bool
+	// ReadOnly hides the dashboard's actions from the callers of this replica.
+	ReadOnly bool
+	// Wait is how long a request waits for a leader.
+	Wait   time.Duration
+	Logger *slog.Logger
+	Tracer trace.Tracer
+	// Forwarded counts a forwarded request.
+	Forwarded func(answered bool)
+	// DialTLS connects to replicas with https:// URLs.
+	DialTLS func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// Replica answers requests while it leads, and forwards them otherwise.
+type Replica struct {
+	*forwarder
+	*registry
+
+	// Handler is the API with the pages. Set it before the first request.
+	Handler http.Handler
+	// active is true from when this replica serves a term until it learns of a newer one.
+	active atomic.Bool
+	term   atomic.Pointer[context.Context]
+	// doubtedAt is when an active replica stopped leading; nil while it leads.
+	doubtedAt atomic.Pointer[time.Time]
+}
+
+// New returns a replica that knows no leader before Run runs.
+func New(o Options) *Replica {
+	r := &Replica{forwarder: newForwarder(o), registry: newRegistry(o.Self, o.Logger)}
+	r.term.Store(&r.stopping)
+	return r
+}
+
+// ServeHTTP is the one place that decides which replica answers a request.
+func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
+	path := strings.TrimPrefix(in.URL.Path, r.opts.BasePath)
+	readsPage := (in.Method == http.MethodGet || in.Method == http.MethodHead) && !strings.HasPrefix(path, "/v1/")
+	switch {
+	case IsForwarded(in):
+		r.serveForwarded(w, in, path)
+	case r.opts.Contract.Local(path) || strings.HasPrefix(path, "/static/"):
+		r.Handler.ServeHTTP(w, in)
+	case r.opts.Clustered && r.pauses.recent():
+		refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
+	case r.Leads(), readsPage && r.Active() && r.opts.Elector.Address() == coordinator.Address{}: // see AsOf
+		r.Handler.ServeHTTP(w, in)
+	default:
+		r.forward(w, in)
+	}
+}
+
+func (r *Replica) serveForwarded(w http.ResponseWriter, in *http.Request, path string) {
+	original, signed := r.verify(in)
+	switch {
+	case !signed || !r.Leads() || r.pauses.recent():
+		refuseNotExecuted(w)
+	case path == statusPath:
+		r.serveStatus(w, in)
+	default:
+		r.Handler.ServeHTTP(w, original)
+	}
+}
+
+// Active reports whether this replica served the newest term that it knows of.
+func (r *Replica) Active() bool { return r.active.Load() }
+
+// Leads reports whether it still serves that term.
+func (r *Replica) Leads() bool { return r.Active() && r.opts.Elector.IsLeader() }
+
+// Term returns a context that ends with this replica's newest term, or with Stop. Streams and long polls end with it,
+// so that their callers move to the next leader.
+func (r *Replica) Term() context.Context { return *r.term.Load() }
+
+// AsOf is the time of the data that the last leader shows while there is no leader. It is zero otherwise.
+func (r *Replica) AsOf() time.Time {
+	if !r.Active() || r.opts.Elector.IsLeader() {
+		return time.Time{}
+	}
+	return *cmp.Or(r.doubtedAt.Load(), new(time.Now()))
+}
+
+// Run tracks the leader until ctx ends. It calls lead at the start of each own term, and stop at its end.
+func (r *Replica) Run(ctx context.Context, lead func() (stop func())) error {
+	var beside sync.WaitGroup
+	defer r.close()
+	defer beside.Wait()
+	beside.Go(func() { r.pauses.run(ctx) })
+	beside.Go(func() { r.reportStatus(ctx) })
+	for {
+		var fence model.Fence
+		r.trackUntil(ctx, func() (leads bool) {
+			fence, leads = r.opts.Elector.Fence()
+			return leads && r.opts.Coordinator.Serves()
+		})
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		term, end := context.WithCancel(r.stopping)
+		r.term.Store(&term)
+		r.reset()
+		stop := lead()
+		r.active.Store(true)
+		r.log.Info("became active leader", "epoch", fence.Epoch)
+		r.trackUntil(ctx, func() bool { return r.opts.Elector.Epoch() != fence.Epoch })
+		r.active.Store(false)
+		end()
+		stop()
+	}
+}
+
+// trackUntil hands each change of the leader to the forwarder, until a condition holds or ctx ends.
+func (r *Replica) trackUntil(ctx context.Context, done func() bool) {
+	for ctx.Err() == nil {
+		changed, started := r.opts.Elector.Changed(), r.opts.Coordinator.Started()
+		address := r.opts.Elector.Address()
+		if !r.opts.Elector.IsLeader() {
+			r.doubtedAt.CompareAndSwap(nil, new(time.Now()))
+		} else if r.doubtedAt.Store(nil); !r.Active() {
+			address = coordinator.Address{} // elected, but not serving yet
+		}
+		if r.setLeader(address); done() {
+			return
+		}
+		select {
+		case <-changed:
+		case <-started:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// Ready reports whether this replica should get traffic. It stays ready if Consul fails later. Without any ready
+// replica, callers would get no Retry-After and operators no dashboard.
+func (r *Replica) Ready() (bool, []string) {
+	switch since := r.unreachableSince.Load(); {
+	case r.stopping.Err() != nil:
+		return false, []string{"stopping"}
+	case r.opts.Coordinator.Loading():
+		return false, []string{"starting: what the store remembers is not loaded yet"}
+	case r.last.Load() == nil:
+		return false, []string{"starting: no leader has answered yet"}
+	case since != nil && time.Since(*since) > replicaTimeout:
+		return false, []string{"the leader has not been reached for " + time.Since(*since).Round(time.Second).String()}
+	}
+	return true, nil
+}

@@ -1,0 +1,221 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/propagation"
+	"go.opentelemetry.io/otel/trace"
+)
+
+// maxKept is how much of a body is kept to send it again.
+const maxKept = 1 << 20
+
+const retryAfter = 20 * time.Millisecond
+
+// RoundTrip forwards a request in a span between the caller's and the leader's.
+func (s *forwarder) RoundTrip(r *http.Request) (*http.Response, error) {
+	if s.opts.Tracer == nil || isLongLived(r) {
+		return s.retry(r)
+	}
+	ctx := propagation.TraceContext{}.Extract(r.Context(), propagation.HeaderCarrier(r.Header))
+	ctx, span := s.opts.Tracer.Start(ctx, "pass on", trace.WithSpanKind(trace.SpanKindClient))
+	defer span.End()
+	propagation.TraceContext{}.Inject(ctx, propagation.HeaderCarrier(r.Header))
+	resp, err := s.retry(r.WithContext(ctx))
+	if err != nil {
+		span.SetStatus(codes.Error, err.Error())
+	}
+	return resp, err
+}
+
+// retry sends a request to the leader, and again where that is safe.
+func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
+	arrived := time.Now()
+	kept, whole, err := keep(r)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errBody, err)
+	}
+	reason := errNoLeader              // for which no leader answers in time
+	for ; ; r = r.Clone(r.Context()) { // the last attempt may still read what it was given
+		l, err := s.await(r.Context(), arrived.Add(s.opts.Wait))
+		switch {
+		case errors.Is(err, errNoLeader):
+			return nil, reason
+		case err != nil:
+			return nil, err
+		case s.pauses.since(arrived):
+			return nil, errPaused
+		}
+		resp, err := s.send(r, l, kept, whole)
+		switch {
+		case err == nil && resp.Header.Get(headerNotExecuted) == "":
+			s.opts.Forwarded(true)
+			return resp, nil
+		case err == nil:
+			_ = resp.Body.Close()
+		case errors.Is(err, errStopping) && wantsStream(r):
+			return nil, err
+		case errors.Is(err, errStopping):
+			r = withoutWaiting(r)
+			continue
+		case notConnected(err):
+		default:
+			if reason = errLost; r.Context().Err() != nil || !s.repeatable(r) {
+				return nil, fmt.Errorf("%w: %w", errLost, err)
+			}
+		}
+		if !whole {
+			return nil, reason
+		}
+		select {
+		case <-time.After(retryAfter):
+		case <-r.Context().Done():
+			return nil, reason
+		}
+		if time.Since(arrived) >= s.opts.Wait {
+			return nil, reason
+		}
+	}
+}
+
+// await returns the leader as soon as there is one.
+func (s *forwarder) await(ctx context.Context, until time.Time) (*leader, error) {
+	if l := s.leader.Load(); l != nil {
+		return l, nil
+	}
+	defer s.waiting.Add(-1)
+	if s.waiting.Add(1) > s.maxWaiting {
+		return nil, errTooMany
+	}
+	ctx, cancel := context.WithDeadline(ctx, until)
+	defer cancel()
+	for {
+		changed := s.LeaderChanged()
+		if l := s.leader.Load(); l != nil {
+			return l, nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil, errNoLeader
+		}
+	}
+}
+
+// send makes one attempt at one leader. It is given up when that one is replaced.
+func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*http.Response, error) {
+	ctx, cancel := context.WithCancelCause(r.Context())
+	unwatch := context.AfterFunc(l.replaced, func() { cancel(errNoLeader) })
+	if isLongLived(r) {
+		replaced, ending := unwatch, context.AfterFunc(s.stopping, func() { cancel(errStopping) })
+		unwatch = func() bool { ending(); return replaced() }
+	}
+	resp, err := s.transport.RoundTrip(s.addressed(r.WithContext(ctx), l, kept, whole))
+	if err != nil {
+		if errors.Is(context.Cause(ctx), errStopping) {
+			err = errStopping
+		}
+		unwatch()
+		cancel(nil)
+		return nil, err
+	}
+	if !isStream(resp) {
+		unwatch()
+	}
+	resp.Body = &body{ReadCloser: resp.Body, ctx: ctx, end: func() { unwatch(); cancel(nil) }}
+	return resp, nil
+}
+
+// addressed is the request to one leader, signed for it.
+func (s *forwarder) addressed(r *http.Request, l *leader, kept []byte, whole bool) *http.Request {
+	r.URL.Scheme, r.URL.Host, _ = strings.Cut(l.URL, "://")
+	r.Header.Set(headerProof, l.signer.proof(r.Method, r.URL.RequestURI(), r.Header.Get(headerCaller)))
+	switch {
+	case whole && len(kept) == 0:
+		r.Body, r.ContentLength, r.TransferEncoding = http.NoBody, 0, nil
+	case whole:
+		r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(kept)), int64(len(kept)), nil
+	default:
+		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(kept), r.Body))
+	}
+	return r
+}
+
+// body ends in order where this replica ends a stream.
+type body struct {
+	io.ReadCloser
+
+	ctx context.Context //nolint:containedctx // of the answer that is being read
+	end func()
+}
+
+// Read implements io.Reader.
+func (b *body) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err != nil && (errors.Is(context.Cause(b.ctx), errStopping) || errors.Is(context.Cause(b.ctx), errNoLeader)) {
+		err = io.EOF
+	}
+	return n, err
+}
+
+// Close implements io.Closer.
+func (b *body) Close() error {
+	defer b.end()
+	return b.ReadCloser.Close()
+}
+
+// keep reads the body as far as it is kept; whole when that is all of it.
+func keep(r *http.Request) (kept []byte, whole bool, err error) {
+	if r.Body == nil || r.Body == http.NoBody {
+		return nil, true, nil
+	}
+	if r.ContentLength > 0 && r.ContentLength <= maxKept {
+		kept = make([]byte, r.ContentLength)
+		_, err = io.ReadFull(r.Body, kept)
+		return kept, true, err
+	}
+	kept, err = io.ReadAll(io.LimitReader(r.Body, maxKept+1))
+	return kept, len(kept) <= maxKept, err
+}
+
+// notConnected: no connection was made.
+func notConnected(err error) bool {
+	var op *net.OpError
+	return errors.As(err, &op) && op.Op == "dial"
+}
+
+func isStream(resp *http.Response) bool {
+	return strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream")
+}
+
+// paramWait is how long a read waits for a change.
+const paramWait = "wait"
+
+// isLongLived: the answer may take as long as the caller wants.
+func isLongLived(r *http.Request) bool {
+	return wantsStream(r) || r.URL.RawQuery != "" && r.URL.Query().Has(paramWait)
+}
+
+func wantsStream(r *http.Request) bool {
+	return strings.Contains(r.Header.Get("Accept"), "text/event-stream")
+}
+
+// withoutWaiting asks for what there is.
+func withoutWaiting(r *http.Request) *http.Request {
+	query := r.URL.Query()
+	query.Del(paramWait)
+	at := *r.URL
+	at.RawQuery = query.Encode()
+	out := r.WithContext(r.Context())
+	out.URL = &at
+	return out
+}
