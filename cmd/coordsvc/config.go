@@ -99,14 +99,14 @@ func effective(all []*setting, config *loaded) string {
 func groupValues(g app.GroupOptions) [][2]string {
 	var values [][2]string
 	if g.HeartbeatTimeout != 0 {
-		values = append(values, [2]string{"heartbeat_timeout", shortDuration(g.HeartbeatTimeout)})
+		values = append(values, [2]string{"heartbeat_timeout", app.ShortDuration(g.HeartbeatTimeout)})
 	}
 	values = append(values, [2]string{"shared_subscriptions", strconv.FormatBool(g.SharedSubscriptions)})
 	if g.AutoAssign != "" {
 		values = append(values, [2]string{"auto_assign", scalar(g.AutoAssign)})
 	}
 	if g.AutoAssignAfter != 0 {
-		values = append(values, [2]string{"auto_assign_after", shortDuration(g.AutoAssignAfter)})
+		values = append(values, [2]string{"auto_assign_after", app.ShortDuration(g.AutoAssignAfter)})
 	}
 	if g.StuckAfter != nil {
 		values = append(values, [2]string{"stuck_after", durationOrOffText(*g.StuckAfter)})

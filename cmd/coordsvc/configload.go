@@ -194,7 +194,7 @@ func groupSettings() map[string]groupSetting {
 			"<duration>|off",
 			"Work in flight without progress for which a peer of the group is called stuck.",
 			func(g *app.GroupOptions, s string) error {
-				d, err := parseDurationOrOff(offWord(s))
+				d, err := parseDurationOrOff(s)
 				g.StuckAfter = &d
 				return err
 			},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/amqpbus"
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // setting is one setting of `coordsvc serve`, in its three forms: --name, COORDSVC_NAME and the file's key.
@@ -246,11 +247,10 @@ func eventSettings() []*setting {
 	return []*setting{
 		count("journal-size", "Events kept for reading and resuming.",
 			func(o *app.Options) *int { return &o.JournalSize }),
-		{
-			name: "webhook-retry-schedule", kind: "<durations>",
-			usage: "Waits between the attempts of a delivery, comma-separated; after the last one it is given up.",
-			set:   setRetrySchedule, get: retrySchedule,
-		},
+		typed("webhook-retry-schedule", "<durations>",
+			"Waits between the attempts of a delivery, comma-separated; after the last one it is given up.",
+			func(o *app.Options) *[]time.Duration { return &o.Webhooks.RetrySchedule },
+			webhook.ParseRetrySchedule, commaSeparated(app.ShortDuration)),
 		duration("webhook-timeout", "How long a receiver may take to answer.",
 			func(o *app.Options) *time.Duration { return &o.Webhooks.Timeout }),
 		count("webhook-queue-limit", "Deliveries that may wait for one endpoint.",

@@ -12,18 +12,37 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/app"
-	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-func text(name, kind, usage string, field func(*app.Options) *string) *setting {
+// typed makes a setting of a field, its parser and its printer.
+func typed[T any](
+	name, kind, usage string, field func(*app.Options) *T, parse func(string) (T, error), format func(T) string,
+) *setting {
 	return &setting{
 		name: name, kind: kind, usage: usage,
 		set: func(o *app.Options, s string) error {
-			*field(o) = s
-			return nil
+			value, err := parse(s)
+			if err == nil {
+				*field(o) = value
+			}
+			return err
 		},
-		get: func(o *app.Options) string { return *field(o) },
+		get: func(o *app.Options) string { return format(*field(o)) },
 	}
+}
+
+func commaSeparated[T any](format func(T) string) func([]T) string {
+	return func(list []T) string {
+		parts := make([]string, len(list))
+		for i := range list {
+			parts[i] = format(list[i])
+		}
+		return strings.Join(parts, ",")
+	}
+}
+
+func text(name, kind, usage string, field func(*app.Options) *string) *setting {
+	return typed(name, kind, usage, field, func(s string) (string, error) { return s, nil }, strings.Clone)
 }
 
 func secretURL(name, usage string, field func(*app.Options) *string) *setting {
@@ -33,17 +52,7 @@ func secretURL(name, usage string, field func(*app.Options) *string) *setting {
 }
 
 func duration(name, usage string, field func(*app.Options) *time.Duration) *setting {
-	return &setting{
-		name: name, kind: "<duration>", usage: usage,
-		set: func(o *app.Options, s string) error {
-			d, err := parseDuration(s)
-			if err == nil {
-				*field(o) = d
-			}
-			return err
-		},
-		get: func(o *app.Options) string { return shortDuration(*field(o)) },
-	}
+	return typed(name, "<duration>", usage, field, parseDuration, app.ShortDuration)
 }
 
 func parseDuration(s string) (time.Duration, error) {
@@ -56,21 +65,11 @@ func parseDuration(s string) (time.Duration, error) {
 
 // durationOrOff is a duration that can be switched off: then it is 0.
 func durationOrOff(name, usage string, field func(*app.Options) *time.Duration) *setting {
-	return &setting{
-		name: name, kind: "<duration>|off", usage: usage,
-		set: func(o *app.Options, s string) error {
-			d, err := parseDurationOrOff(offWord(s))
-			if err == nil {
-				*field(o) = d
-			}
-			return err
-		},
-		get: func(o *app.Options) string { return durationOrOffText(*field(o)) },
-	}
+	return typed(name, "<duration>|off", usage, field, parseDurationOrOff, durationOrOffText)
 }
 
 func parseDurationOrOff(s string) (time.Duration, error) {
-	if s == "off" {
+	if offWord(s) == "off" {
 		return 0, nil
 	}
 	d, err := time.ParseDuration(s)
@@ -84,51 +83,25 @@ func durationOrOffText(d time.Duration) string {
 	if d == 0 {
 		return "off"
 	}
-	return shortDuration(d)
+	return app.ShortDuration(d)
 }
 
 func count(name, usage string, field func(*app.Options) *int) *setting {
-	return &setting{
-		name: name, kind: "<count>", usage: usage,
-		set: func(o *app.Options, s string) error {
-			n, err := strconv.Atoi(strings.ReplaceAll(s, "_", ""))
-			if err != nil {
-				return fmt.Errorf("%q is not a whole number such as 1000", s)
-			}
-			*field(o) = n
-			return nil
-		},
-		get: func(o *app.Options) string { return strconv.Itoa(*field(o)) },
-	}
+	return typed(name, "<count>", usage, field, func(s string) (int, error) {
+		n, err := strconv.Atoi(strings.ReplaceAll(s, "_", ""))
+		if err != nil {
+			return 0, fmt.Errorf("%q is not a whole number such as 1000", s)
+		}
+		return n, nil
+	}, strconv.Itoa)
 }
 
 func size(name, usage string, field func(*app.Options) *int64) *setting {
-	return &setting{
-		name: name, kind: "<size>", usage: usage,
-		set: func(o *app.Options, s string) error {
-			n, err := parseSize(s)
-			if err != nil {
-				return err
-			}
-			*field(o) = n
-			return nil
-		},
-		get: func(o *app.Options) string { return formatSize(*field(o)) },
-	}
+	return typed(name, "<size>", usage, field, parseSize, formatSize)
 }
 
 func toggle(name, usage string, field func(*app.Options) *bool) *setting {
-	return &setting{
-		name: name, usage: usage,
-		set: func(o *app.Options, s string) error {
-			on, err := parseSwitch(s)
-			if err == nil {
-				*field(o) = on
-			}
-			return err
-		},
-		get: func(o *app.Options) string { return strconv.FormatBool(*field(o)) },
-	}
+	return typed(name, "", usage, field, parseSwitch, strconv.FormatBool)
 }
 
 func parseSwitch(s string) (bool, error) {
@@ -142,24 +115,8 @@ func parseSwitch(s string) (bool, error) {
 }
 
 func networks(name, usage string, field func(*app.Options) *[]netip.Prefix) *setting {
-	return &setting{
-		name: name, kind: "<networks>", usage: usage + " Comma-separated, in CIDR form.",
-		set: func(o *app.Options, s string) error {
-			list, err := parseNetworks(s)
-			if err != nil {
-				return err
-			}
-			*field(o) = list
-			return nil
-		},
-		get: func(o *app.Options) string {
-			parts := make([]string, len(*field(o)))
-			for i, p := range *field(o) {
-				parts[i] = p.String()
-			}
-			return strings.Join(parts, ",")
-		},
-	}
+	return typed(name, "<networks>", usage+" Comma-separated, in CIDR form.", field, parseNetworks,
+		commaSeparated(netip.Prefix.String))
 }
 
 func parseNetworks(s string) ([]netip.Prefix, error) {
@@ -192,23 +149,6 @@ func setLogLevel(o *app.Options, s string) error {
 	return fmt.Errorf("%q is not a level; use debug, info, warn or error", s)
 }
 
-func setRetrySchedule(o *app.Options, s string) error {
-	schedule, err := webhook.ParseRetrySchedule(s)
-	if err != nil {
-		return err
-	}
-	o.Webhooks.RetrySchedule = schedule
-	return nil
-}
-
-func retrySchedule(o *app.Options) string {
-	parts := make([]string, len(o.Webhooks.RetrySchedule))
-	for i, d := range o.Webhooks.RetrySchedule {
-		parts[i] = shortDuration(d)
-	}
-	return strings.Join(parts, ",")
-}
-
 func setWebhookProxy(o *app.Options, s string) error {
 	if s == "" {
 		o.Webhooks.Proxy = nil
@@ -238,27 +178,14 @@ func redactURL(s string) string {
 	return u.Redacted()
 }
 
-// shortDuration leaves out the zeros that Duration.String adds: 24h, not 24h0m0s.
-func shortDuration(d time.Duration) string {
-	s := d.String()
-	if strings.HasSuffix(s, "m0s") {
-		s = strings.TrimSuffix(s, "0s")
-	}
-	if strings.HasSuffix(s, "h0m") {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
+// sizeUnits are binary: 1 KiB is 1024 bytes. Decimal ones would invite mistakes and are refused.
+func sizeUnits() []sizeUnit {
+	return []sizeUnit{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}, {"", 1}}
 }
 
-// sizeUnits are binary: 1 KiB is 1024 bytes. Decimal ones would invite mistakes and are refused.
-func sizeUnits() []struct {
+type sizeUnit struct {
 	suffix string
 	bytes  int64
-} {
-	return []struct {
-		suffix string
-		bytes  int64
-	}{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}, {"", 1}}
 }
 
 func parseSize(s string) (int64, error) {

@@ -8,9 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/labstack/echo/v4"
-
-	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/contract"
 )
@@ -69,16 +66,6 @@ func (a *API) mayCall(operation string, s auth.Scope) bool {
 	return slices.ContainsFunc(a.rules[operation].Scopes, s.Allows)
 }
 
-// authorize is asked before each operation of the strict server.
-func (a *API) authorize(next apigen.StrictHandlerFunc, operation string) apigen.StrictHandlerFunc {
-	return func(c echo.Context, request any) (any, error) {
-		if err := a.may(c.Request(), operation, request); err != nil {
-			return nil, err
-		}
-		return next(c, request)
-	}
-}
-
 // may reports what keeps the request's principal from an operation; nil where nobody is asked who they are.
 func (a *API) may(r *http.Request, operation string, request any) error {
 	p, err := a.inScope(r, operation)
@@ -86,7 +73,7 @@ func (a *API) may(r *http.Request, operation string, request any) error {
 		return err
 	}
 	binding := &a.rules[operation].Binding
-	s, err := a.subjectOf(r.Context(), binding, request)
+	s, err := a.subjectOf(binding, request)
 	if err != nil {
 		return err
 	}

@@ -10,13 +10,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-// CreateAssignment implements apigen.StrictServerInterface.
 func (h *handlers) CreateAssignment(
-	ctx context.Context, request apigen.CreateAssignmentRequestObject,
+	ctx context.Context, r apigen.CreateAssignmentRequestObject,
 ) (apigen.CreateAssignmentResponseObject, error) {
-	b := request.Body
+	b := r.Body
 	if b.Subscriptions == nil {
-		return nil, invalid("/subscriptions", "is required")
+		return nil, model.Invalid("/subscriptions", "is required")
 	}
 	var wrong wire.Fields
 	message := model.Assignment{
@@ -31,63 +30,37 @@ func (h *handlers) CreateAssignment(
 		return nil, err
 	}
 	made, err := h.service.Assign(ctx, message)
-	if err != nil {
-		return nil, err
-	}
 	return apigen.CreateAssignment201JSONResponse{
 		Body:    assignment(made),
 		Headers: apigen.CreateAssignment201ResponseHeaders{Location: h.location("/v1/assignments", made.ID)},
-	}, nil
+	}, err
 }
 
-// ListAssignments implements apigen.StrictServerInterface.
 func (h *handlers) ListAssignments(
-	_ context.Context, request apigen.ListAssignmentsRequestObject,
+	_ context.Context, r apigen.ListAssignmentsRequestObject,
 ) (apigen.ListAssignmentsResponseObject, error) {
-	p := request.Params
-	at, err := page(p.Limit, p.Cursor)
-	if err != nil {
-		return nil, err
-	}
-	states, err := known[model.AssignmentState](
-		"/state", p.State,
-		apigen.AssignmentStatePending, apigen.AssignmentStateDelivered, apigen.AssignmentStateAcknowledged,
-		apigen.AssignmentStateCovered, apigen.AssignmentStateExpired,
-	)
-	if err != nil {
-		return nil, err
-	}
+	p := r.Params
+	states := enums[model.AssignmentState](p.State)
 	list, err := h.service.Assignments(coordinator.AssignmentQuery{
-		Page: at, Group: wire.Value(p.Group), TargetInstanceID: wire.Value(p.TargetInstanceID), State: states,
+		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), TargetInstanceID: wire.Value(p.TargetInstanceID), State: states,
 	})
-	if err != nil {
-		return nil, err
-	}
 	return apigen.ListAssignments200JSONResponse{
-		Items: each(list.Items, assignment), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
-	}, nil
+		Items: each(list.Items, assignment), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
 }
 
-// GetAssignment implements apigen.StrictServerInterface.
 func (h *handlers) GetAssignment(
-	_ context.Context, request apigen.GetAssignmentRequestObject,
+	_ context.Context, r apigen.GetAssignmentRequestObject,
 ) (apigen.GetAssignmentResponseObject, error) {
-	a, err := h.service.AssignmentByID(request.ID)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.GetAssignment200JSONResponse(assignment(a)), nil
+	a, err := h.service.AssignmentByID(r.ID)
+	return apigen.GetAssignment200JSONResponse(assignment(a)), err
 }
 
-// AcknowledgeAssignment implements apigen.StrictServerInterface.
 func (h *handlers) AcknowledgeAssignment(
-	ctx context.Context, request apigen.AcknowledgeAssignmentRequestObject,
+	ctx context.Context, r apigen.AcknowledgeAssignmentRequestObject,
 ) (apigen.AcknowledgeAssignmentResponseObject, error) {
-	a, err := h.service.AcknowledgeAssignment(ctx, request.ID)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.AcknowledgeAssignment200JSONResponse(assignment(a)), nil
+	a, err := h.service.AcknowledgeAssignment(ctx, r.ID)
+	return apigen.AcknowledgeAssignment200JSONResponse(assignment(a)), err
 }
 
 func assignment(a state.Assignment) apigen.Assignment {
@@ -96,13 +69,13 @@ func assignment(a state.Assignment) apigen.Assignment {
 		Group:            a.Group,
 		TargetInstanceID: a.Target,
 		Subscriptions:    orEmpty(a.Subscriptions),
-		SourceInstanceID: textOrNull(a.Source),
+		SourceInstanceID: orNull(a.Source),
 		AssignedAt:       shown(a.AssignedAt),
 		Priority:         a.Priority,
 		State:            apigen.AssignmentState(a.State),
-		ExpiresAt:        orNull(a.ExpiresAt),
-		DeliveredAt:      orNull(a.DeliveredAt),
-		EndedAt:          orNull(a.EndedAt),
+		ExpiresAt:        timeOrNull(a.ExpiresAt),
+		DeliveredAt:      timeOrNull(a.DeliveredAt),
+		EndedAt:          timeOrNull(a.EndedAt),
 	}
 	if a.State == model.AssignmentAcknowledged {
 		out.AcknowledgedAt = out.EndedAt

@@ -11,14 +11,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-// CreateClaim implements apigen.StrictServerInterface.
 func (h *handlers) CreateClaim(
-	ctx context.Context, request apigen.CreateClaimRequestObject,
+	ctx context.Context, r apigen.CreateClaimRequestObject,
 ) (apigen.CreateClaimResponseObject, error) {
 	var wrong wire.Fields
 	asked := coordinator.ClaimRequest{
-		Group: wrong.Group(request.Body.Group), Subscription: request.Body.Subscription,
-		InstanceID: request.Body.InstanceID,
+		Group: wrong.Group(r.Body.Group), Subscription: r.Body.Subscription,
+		InstanceID: r.Body.InstanceID,
 	}
 	if err := wrong.Err(); err != nil {
 		return nil, err
@@ -36,65 +35,42 @@ func (h *handlers) CreateClaim(
 	}, nil
 }
 
-// ListClaims implements apigen.StrictServerInterface.
 func (h *handlers) ListClaims(
-	ctx context.Context, request apigen.ListClaimsRequestObject,
+	ctx context.Context, r apigen.ListClaimsRequestObject,
 ) (apigen.ListClaimsResponseObject, error) {
-	p := request.Params
-	at, err := page(p.Limit, p.Cursor)
-	if err != nil {
-		return nil, err
-	}
-	states, err := known[model.ClaimState](
-		"/state", p.State,
-		apigen.ClaimStateActive, apigen.ClaimStateDone, apigen.ClaimStateReleased, apigen.ClaimStateRevoked,
-		apigen.ClaimStateExpired,
-	)
-	if err != nil {
-		return nil, err
-	}
+	p := r.Params
+	states := enums[model.ClaimState](p.State)
 	read := h.service.Claims
 	if p.Wait != nil {
 		if len(states) > 0 && !slices.Contains(states, model.ClaimActive) {
-			return nil, invalid("/wait", "is for active claims; add state=active, or leave state out")
+			return nil, model.Invalid("/wait", "is for active claims; add state=active, or leave state out")
 		}
 		read = func(q coordinator.ClaimQuery) (model.List[coordinator.Claim], error) {
 			return h.service.AwaitClaims(ctx, q)
 		}
 	}
 	list, err := read(coordinator.ClaimQuery{
-		Page: at, Group: wire.Value(p.Group), InstanceID: wire.Value(p.InstanceID),
+		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), InstanceID: wire.Value(p.InstanceID),
 		Subscription: wire.Value(p.Subscription),
 		State:        states,
 	})
-	if err != nil {
-		return nil, err
-	}
 	return apigen.ListClaims200JSONResponse{
-		Items: each(list.Items, claim), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
-	}, nil
+		Items: each(list.Items, claim), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
 }
 
-// GetClaim implements apigen.StrictServerInterface.
 func (h *handlers) GetClaim(
-	_ context.Context, request apigen.GetClaimRequestObject,
+	_ context.Context, r apigen.GetClaimRequestObject,
 ) (apigen.GetClaimResponseObject, error) {
-	c, err := h.service.ClaimByID(request.ID)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.GetClaim200JSONResponse(claim(c)), nil
+	c, err := h.service.ClaimByID(r.ID)
+	return apigen.GetClaim200JSONResponse(claim(c)), err
 }
 
-// ReleaseClaim implements apigen.StrictServerInterface.
 func (h *handlers) ReleaseClaim(
-	ctx context.Context, request apigen.ReleaseClaimRequestObject,
+	ctx context.Context, r apigen.ReleaseClaimRequestObject,
 ) (apigen.ReleaseClaimResponseObject, error) {
-	c, err := h.service.ReleaseClaim(ctx, request.ID)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.ReleaseClaim200JSONResponse(claim(c)), nil
+	c, err := h.service.ReleaseClaim(ctx, r.ID)
+	return apigen.ReleaseClaim200JSONResponse(claim(c)), err
 }
 
 func claim(c coordinator.Claim) apigen.Claim {
@@ -102,14 +78,14 @@ func claim(c coordinator.Claim) apigen.Claim {
 		ID:           c.ID,
 		Group:        c.Group,
 		Subscription: c.Subscription,
-		InstanceID:   c.InstanceID,
-		FencingToken: signed(c.FencingToken),
+		InstanceID:   c.Holder,
+		FencingToken: signed(c.Token),
 		State:        apigen.ClaimState(c.State),
 		Ready:        c.Ready,
-		NotBefore:    orNull(c.NotBefore),
+		NotBefore:    timeOrNull(c.NotBefore),
 		ClaimedAt:    shown(c.ClaimedAt),
-		EndedAt:      orNull(c.EndedAt),
-		OrphanID:     textOrNull(c.OrphanID),
+		EndedAt:      timeOrNull(c.EndedAt),
+		OrphanID:     orNull(c.OrphanID),
 	}
 }
 

@@ -6,8 +6,6 @@ import (
 	"math"
 	"net/http"
 	"net/url"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -17,31 +15,25 @@ import (
 // shown is a time as answers have it: UTC, to the microsecond.
 func shown(t time.Time) time.Time { return t.UTC().Truncate(time.Microsecond) }
 
-// orNull is null for the zero time.
-func orNull(t time.Time) *time.Time {
-	if t.IsZero() {
+func timeOrNull(t time.Time) *time.Time { return orNull(shown(t)) }
+
+// orNull is null for the zero value.
+func orNull[T comparable](v T) *T {
+	if v == *new(T) {
 		return nil
 	}
-	t = shown(t)
-	return &t
+	return &v
 }
 
-// textOrNull is null for the empty string.
-func textOrNull[T ~string](s T) *T {
-	if s == "" {
+// optional converts a value that may be absent.
+func optional[From, To any](from *From, convert func(From) To) *To {
+	if from == nil {
 		return nil
 	}
-	return &s
+	return new(convert(*from))
 }
 
-// seconds is null for nil.
-func seconds(d *time.Duration) *float64 {
-	if d == nil {
-		return nil
-	}
-	s := d.Seconds()
-	return &s
-}
+func seconds(d *time.Duration) *float64 { return optional(d, time.Duration.Seconds) }
 
 // duration turns seconds into a Duration; what does not fit becomes the nearest that does, for validation to judge.
 func duration(s float64) time.Duration {
@@ -94,44 +86,12 @@ func peerKey(id string, group *string) (model.PeerKey, error) {
 	return key, wrong.Err()
 }
 
-// page is what a list was asked for. The service treats 0 as the default, which an explicit 0 is not.
-func page(limit *int, cursor *string) (model.Page, error) {
-	if limit != nil && *limit == 0 {
-		return model.Page{}, invalid("/limit", "is 0; it must be from 1 to 1000")
-	}
-	return model.Page{Limit: wire.Value(limit), Cursor: wire.Value(cursor)}, nil
+func page(limit *int, cursor *string) model.Page {
+	return model.Page{Limit: wire.Value(limit), Cursor: wire.Value(cursor)}
 }
 
-// known refuses values of an enumerated filter that are not among all: they would find nothing, and nobody sees why.
-func known[To, From ~string](pointer string, values *[]From, all ...From) ([]To, error) {
-	out := make([]To, 0, len(wire.Value(values)))
-	for _, v := range wire.Value(values) {
-		if !slices.Contains(all, v) {
-			return nil, invalid(pointer, fmt.Sprintf("%q is none of %s", string(v), join(all)))
-		}
-		out = append(out, To(v))
-	}
-	return out, nil
-}
-
-func join[S ~string](all []S) string {
-	var names []string
-	for _, one := range all {
-		names = append(names, string(one))
-	}
-	return strings.Join(names, ", ")
-}
-
-// knownOne is known for a filter that takes one value.
-func knownOne[To, From ~string](pointer string, v *From, all ...From) (To, error) {
-	if v == nil {
-		return "", nil
-	}
-	out, err := known[To](pointer, &[]From{*v}, all...)
-	if err != nil {
-		return "", err
-	}
-	return out[0], nil
+func enums[To, From ~string](values *[]From) []To {
+	return each(wire.Value(values), func(v From) To { return To(v) })
 }
 
 // location is where a record that was made can be read.

@@ -46,9 +46,9 @@ func decodeBatch(data []byte, limit int) ([]batchItem, error) {
 	case err != nil:
 		return nil, err
 	case list.items == nil:
-		return nil, invalid("/heartbeats", "is required")
+		return nil, model.Invalid("/heartbeats", "is required")
 	case list.count > limit:
-		return nil, invalid("/heartbeats", fmt.Sprintf("has %d heartbeats; a batch may have %d", list.count, limit))
+		return nil, model.Invalid("/heartbeats", fmt.Sprintf("has %d heartbeats; a batch may have %d", list.count, limit))
 	}
 	return list.items, nil
 }

@@ -6,66 +6,45 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-// ListDeliveries implements apigen.StrictServerInterface.
 func (h *handlers) ListDeliveries(
-	ctx context.Context, request apigen.ListDeliveriesRequestObject,
+	_ context.Context, r apigen.ListDeliveriesRequestObject,
 ) (apigen.ListDeliveriesResponseObject, error) {
-	at, err := page(request.Params.Limit, request.Params.Cursor)
-	if err != nil {
-		return nil, err
-	}
-	status, err := knownOne[webhook.DeliveryStatus](
-		"/status", request.Params.Status,
-		apigen.DeliveryStatusPending, apigen.DeliveryStatusDelivered, apigen.DeliveryStatusDead,
-	)
-	if err != nil {
-		return nil, err
-	}
-	list, err := h.opts.Webhooks.Deliveries(ctx, request.ID, webhook.DeliveriesRequest{Page: at, Status: status})
-	if err != nil {
-		return nil, err
-	}
+	status := string(wire.Value(r.Params.Status))
+	list, err := h.opts.Webhooks.Deliveries(r.ID, webhook.DeliveriesRequest{Page: page(r.Params.Limit, r.Params.Cursor), Status: status})
 	return apigen.ListDeliveries200JSONResponse{
-		Items: each(list.Items, delivery), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
-	}, nil
+		Items: each(list.Items, delivery), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
 }
 
-// GetDelivery implements apigen.StrictServerInterface.
 func (h *handlers) GetDelivery(
-	ctx context.Context, request apigen.GetDeliveryRequestObject,
+	_ context.Context, r apigen.GetDeliveryRequestObject,
 ) (apigen.GetDeliveryResponseObject, error) {
-	d, err := h.opts.Webhooks.Delivery(ctx, request.ID)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.GetDelivery200JSONResponse(delivery(d)), nil
+	d, err := h.opts.Webhooks.Delivery(r.ID)
+	return apigen.GetDelivery200JSONResponse(delivery(d)), err
 }
 
-// RetryDelivery implements apigen.StrictServerInterface.
 func (h *handlers) RetryDelivery(
-	ctx context.Context, request apigen.RetryDeliveryRequestObject,
+	ctx context.Context, r apigen.RetryDeliveryRequestObject,
 ) (apigen.RetryDeliveryResponseObject, error) {
-	d, err := h.opts.Webhooks.Retry(ctx, request.ID)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.RetryDelivery202JSONResponse(delivery(d)), nil
+	d, err := h.opts.Webhooks.Retry(ctx, r.ID)
+	return apigen.RetryDelivery202JSONResponse(delivery(d)), err
 }
 
-func delivery(d webhook.Delivery) apigen.Delivery {
+func delivery(d state.Delivery) apigen.Delivery {
 	out := apigen.Delivery{
 		ID:            d.ID,
 		WebhookID:     d.WebhookID,
 		EventID:       d.EventID,
-		EventType:     d.EventType,
-		Status:        apigen.DeliveryStatus(d.Status),
-		Cause:         textOrNull(string(d.Cause)),
+		EventType:     string(d.EventType),
+		Status:        apigen.DeliveryStatus(d.Status()),
+		Cause:         orNull(d.Dead),
 		Test:          d.Test,
 		CreatedAt:     shown(d.CreatedAt),
-		NextAttemptAt: orNull(d.NextAttemptAt),
-		FinishedAt:    orNull(d.FinishedAt),
+		NextAttemptAt: timeOrNull(d.NextAttemptAt),
+		FinishedAt:    timeOrNull(d.FinishedAt),
 		AttemptCount:  d.AttemptCount,
 		Attempts:      each(d.Attempts, attempt),
 	}
@@ -76,15 +55,8 @@ func delivery(d webhook.Delivery) apigen.Delivery {
 }
 
 func attempt(a state.Attempt) apigen.DeliveryAttempt {
-	out := apigen.DeliveryAttempt{
-		At:                shown(a.At),
-		DurationSeconds:   a.Duration.Seconds(),
-		Error:             textOrNull(a.Error),
-		Response:          textOrNull(a.Response),
-		RetryAfterSeconds: secondsOrNull(a.RetryAfter),
+	return apigen.DeliveryAttempt{
+		At: shown(a.At), DurationSeconds: a.Duration.Seconds(), Status: orNull(a.Status), Error: orNull(a.Error),
+		Response: orNull(a.Response), RetryAfterSeconds: orNull(a.RetryAfter.Seconds()),
 	}
-	if a.Status != 0 {
-		out.Status = &a.Status
-	}
-	return out
 }

@@ -5,23 +5,22 @@ import (
 	"net/url"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-// CreateDirective implements apigen.StrictServerInterface.
 func (h *handlers) CreateDirective(
-	ctx context.Context, request apigen.CreateDirectiveRequestObject,
+	ctx context.Context, r apigen.CreateDirectiveRequestObject,
 ) (apigen.CreateDirectiveResponseObject, error) {
-	key, err := peerKey(request.InstanceID, request.Params.Group)
+	key, err := peerKey(r.InstanceID, r.Params.Group)
 	if err != nil {
 		return nil, err
 	}
-	if !request.Body.Type.Valid() {
-		return nil, invalid("/type", "must be drain")
+	if !r.Body.Type.Valid() {
+		return nil, model.Invalid("/type", "must be drain")
 	}
-	made, created, err := h.service.RequestDrain(ctx, key, wire.Value(request.Body.Reason))
+	made, created, err := h.service.RequestDrain(ctx, key, wire.Value(r.Body.Reason))
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +29,7 @@ func (h *handlers) CreateDirective(
 	}
 	return apigen.CreateDirective201JSONResponse{
 		Body:    directive(made),
-		Headers: apigen.CreateDirective201ResponseHeaders{Location: h.directiveLocation(key, made.Type)},
+		Headers: apigen.CreateDirective201ResponseHeaders{Location: h.directiveLocation(key, string(made.Type))},
 	}, nil
 }
 
@@ -43,11 +42,10 @@ func (a *API) directiveLocation(k model.PeerKey, directiveType string) string {
 	return at
 }
 
-// GetDirective implements apigen.StrictServerInterface.
 func (h *handlers) GetDirective(
-	_ context.Context, request apigen.GetDirectiveRequestObject,
+	_ context.Context, r apigen.GetDirectiveRequestObject,
 ) (apigen.GetDirectiveResponseObject, error) {
-	key, err := peerKey(request.InstanceID, request.Params.Group)
+	key, err := peerKey(r.InstanceID, r.Params.Group)
 	if err != nil {
 		return nil, err
 	}
@@ -56,32 +54,29 @@ func (h *handlers) GetDirective(
 		return nil, err
 	}
 	for i := range p.Directives {
-		if p.Directives[i].Type == request.Type {
+		if string(p.Directives[i].Type) == r.Type {
 			return apigen.GetDirective200JSONResponse(directive(p.Directives[i])), nil
 		}
 	}
-	return nil, model.NotFound("directive", request.InstanceID+"/"+request.Type)
+	return nil, model.NotFound("directive", r.InstanceID+"/"+r.Type)
 }
 
-// WithdrawDirective implements apigen.StrictServerInterface.
 func (h *handlers) WithdrawDirective(
-	ctx context.Context, request apigen.WithdrawDirectiveRequestObject,
+	ctx context.Context, r apigen.WithdrawDirectiveRequestObject,
 ) (apigen.WithdrawDirectiveResponseObject, error) {
-	key, err := peerKey(request.InstanceID, request.Params.Group)
+	key, err := peerKey(r.InstanceID, r.Params.Group)
 	if err != nil {
 		return nil, err
 	}
-	if request.Type != string(model.DirectiveDrain) {
-		return nil, model.NotFound("directive", request.InstanceID+"/"+request.Type)
+	if r.Type != string(model.DirectiveDrain) {
+		return nil, model.NotFound("directive", r.InstanceID+"/"+r.Type)
 	}
-	if err := h.service.WithdrawDrain(ctx, key); err != nil {
-		return nil, err
-	}
-	return apigen.WithdrawDirective204Response{}, nil
+	return apigen.WithdrawDirective204Response{}, h.service.WithdrawDrain(ctx, key)
 }
 
-func directive(d coordinator.Directive) apigen.Directive {
+func directive(d state.Directive) apigen.Directive {
 	return apigen.Directive{
-		Type: d.Type, Reason: textOrNull(d.Reason), RequestedAt: orNull(d.RequestedAt), ExpiresAt: orNull(d.ExpiresAt),
+		Type: string(d.Type), Reason: orNull(d.Reason),
+		RequestedAt: timeOrNull(d.RequestedAt), ExpiresAt: timeOrNull(d.ExpiresAt),
 	}
 }

@@ -1,14 +1,13 @@
-// Package api is the HTTP entrance: it turns requests into calls of *coordinator.Coordinator and *webhook.Webhooks,
-// and what
-// they answer into the JSON that openapi.yaml promises. Types, routes and the strict server's interface are generated
-// from openapi.yaml into apigen; here are one file of thin handlers a resource, and what all of them share:
+// Package api is the HTTP entrance. Types, routes and the handlers' interface are generated from openapi.yaml into
+// apigen. Each resource has a file of thin handlers. If a handler returns an error, its response is ignored.
 //
+//   - call.go, access.go: the contract's rules, applied before each handler
 //   - body.go: request bodies, which package wire decodes
 //   - problem.go, errors.go: the one table from error sentinels to application/problem+json
 //   - handler.go: what stands around every request: panics, cross-site requests, security headers, HEAD
 //   - stream.go: events as text/event-stream
 //   - longpoll.go: reads that wait for a change
-//   - docs.go: the reference page, rendered from the contract at start, without a network
+//   - docs.go: the reference page, rendered from the contract, without a network
 //
 // # Invariants
 //
@@ -22,11 +21,11 @@
 // # Failure
 //
 // A part that is away is a 503 with Retry-After, a panic a logged 500. A stream whose client does not read within the
-// write timeout is cut; it resumes by Last-Event-ID. EndStreams ends all of them so that a server can be drained.
+// write timeout is cut; it resumes by Last-Event-ID. All streams end with the term.
 //
 // # What it does not do
 //
-// It listens on nothing, knows no TLS and no authentication, does not limit the rate of requests, and sets no read
+// It listens on nothing, knows no TLS, does not limit the rate of requests, and sets no read
 // timeout: those are the server's that runs it.
 package api
 

@@ -62,8 +62,3 @@ var (
 	// errTooManyPolls: Options.MaxPolls requests wait.
 	errTooManyPolls = errors.New("too many requests wait for a change")
 )
-
-// invalid is an *model.InvalidError with one field.
-func invalid(pointer, detail string) error {
-	return &model.InvalidError{Fields: []model.FieldError{{Pointer: pointer, Detail: detail}}}
-}

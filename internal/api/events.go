@@ -3,10 +3,12 @@ package api
 import (
 	"encoding/json"
 	"net/http"
+	"reflect"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -22,16 +24,10 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 		}
 		return a.stream(w, r, query, after)
 	}
-	var err error
-	if query.Page, err = page(params.Limit, params.Cursor); err != nil {
+	if err := a.checkParameters(opEvents, reflect.ValueOf(params)); err != nil {
 		return err
 	}
-	if o := params.Order; o != nil {
-		if !o.Valid() {
-			return invalid("/order", "must be newest or oldest")
-		}
-		query.OldestFirst = *o == apigen.Oldest
-	}
+	query.Page, query.OldestFirst = page(params.Limit, params.Cursor), wire.Value(params.Order) == apigen.Oldest
 	return a.eventPage(w, query)
 }
 
@@ -43,7 +39,7 @@ func (a *API) eventPage(w http.ResponseWriter, query coordinator.EventQuery) err
 		return err
 	}
 	return a.sendJSON(w, http.StatusOK, apigen.EventList{
-		Items: each(list.Items, eventBody), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
+		Items: each(list.Items, eventBody), NextCursor: orNull(list.NextCursor), Total: list.Total,
 		Head: head.String(),
 	})
 }
@@ -79,7 +75,7 @@ func resumePosition(params apigen.ListEventsParams) (*coordinator.Position, erro
 func parsePosition(pointer, text string) (*coordinator.Position, error) {
 	p, err := coordinator.ParsePosition(text)
 	if err != nil {
-		return nil, invalid(pointer, "is not a position of this service's stream (<revision>-<position>)")
+		return nil, model.Invalid(pointer, "is not a position of this service's stream (<revision>-<position>)")
 	}
 	return &p, nil
 }

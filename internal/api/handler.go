@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -8,7 +9,9 @@ import (
 	"net/url"
 	"runtime/debug"
 	"strings"
+	"sync"
 
+	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/labstack/echo/v4"
 	"go.opentelemetry.io/otel/trace"
 
@@ -28,29 +31,30 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 
 // API is the HTTP entrance, an http.Handler.
 type API struct {
-	opts     Options
-	service  *coordinator.Coordinator
-	log      *slog.Logger
-	kinds    []kind
-	rules    map[string]*contract.Call
-	bodies   *bodies
-	streams  *streams
-	polls    *streams
-	router   *echo.Echo
-	origins  *http.CrossOriginProtection
-	jsonType []string
-	spec     spec
+	opts       Options
+	service    *coordinator.Coordinator
+	log        *slog.Logger
+	kinds      []kind
+	rules      map[string]*contract.Call
+	parameters map[string]openapi3.Parameters
+	bodies     *bodies
+	streams    *streams
+	polls      *streams
+	router     *echo.Echo
+	origins    *http.CrossOriginProtection
+	jsonType   []string
+	spec       spec
 }
 
 // spec is the contract: openapi.yaml, and a page of it to read.
-type spec struct{ text, page []byte }
+type spec struct {
+	text []byte
+	page func() ([]byte, error)
+}
 
-// New builds the entrance. It fails when an option is wrong or the contract cannot be rendered.
+// New builds the entrance. It fails if the contract cannot be read.
 func New(opts Options) (*API, error) {
 	opts = opts.withDefaults()
-	if err := opts.validate(); err != nil {
-		return nil, err
-	}
 	a := &API{
 		opts: opts, service: opts.Service,
 		log:      opts.Logger.With("component", "api"),
@@ -63,16 +67,11 @@ func New(opts Options) (*API, error) {
 		origins:  http.NewCrossOriginProtection(),
 		spec:     spec{text: servedSpec(opts.Spec, opts.BasePath)},
 	}
-	for _, origin := range opts.TrustedOrigins {
-		if err := a.origins.AddTrustedOrigin(origin); err != nil {
-			return nil, fmt.Errorf("api: trusted origin %q: %w", origin, err)
-		}
-	}
-	page, err := renderDocs(a.spec.text)
+	doc, err := openapi3.NewLoader().LoadFromData(a.spec.text)
 	if err != nil {
-		return nil, fmt.Errorf("api: render the contract: %w", err)
+		return nil, fmt.Errorf("api: read the contract: %w", err)
 	}
-	a.spec.page = page
+	a.parameters, a.spec.page = parametersOf(doc), sync.OnceValues(func() ([]byte, error) { return renderDocs(doc) })
 	a.router = a.newRouter()
 	return a, nil
 }
@@ -83,7 +82,7 @@ func (a *API) newRouter() *echo.Echo {
 	e.Binder = a.bodies
 	e.HTTPErrorHandler = a.handleError
 	apigen.RegisterHandlers(e, &routes{
-		ServerInterface: apigen.NewStrictHandler(&handlers{API: a}, []apigen.StrictMiddlewareFunc{a.authorize}), api: a,
+		ServerInterface: apigen.NewStrictHandler(&handlers{API: a}, []apigen.StrictMiddlewareFunc{a.call}), api: a,
 	})
 	return e
 }
@@ -118,18 +117,18 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // serve answers, and leaves with w which route it was.
 func (a *API) serve(w *recorder, r *http.Request) {
-	r, err := a.admit(r, strings.TrimPrefix(r.URL.Path, a.opts.BasePath))
+	path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath)
+	r, err := a.admit(r, path)
 	if err != nil {
 		secure(w.Header())
 		a.refuse(w, r, err)
 		return
 	}
-	if r.Method == http.MethodPost && r.URL.Path == heartbeatPath && a.opts.BasePath == "" {
+	if r.Method == http.MethodPost && ok && path == heartbeatPath {
 		a.serveHeartbeat(w, r)
 		return
 	}
 	secure(w.Header())
-	path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath)
 	if !ok || path != "" && path[0] != '/' {
 		a.refuse(w, r, echo.ErrNotFound)
 		return
@@ -154,10 +153,6 @@ func (a *API) serve(w *recorder, r *http.Request) {
 	}
 	if a.opts.Web != nil && !isAPI(r.URL.Path) {
 		a.opts.Web.ServeHTTP(w, r)
-		return
-	}
-	if r.Method == http.MethodPost && r.URL.Path == heartbeatPath {
-		a.serveHeartbeat(w, r)
 		return
 	}
 	if r.Method == http.MethodHead {
@@ -213,7 +208,7 @@ func isAPI(path string) bool {
 // withoutBase cuts the base path, from the escaped path too.
 func withoutBase(r *http.Request, base string) *http.Request {
 	out := r.Clone(r.Context())
-	out.URL.Path = orDefault(strings.TrimPrefix(r.URL.Path, base), "/")
+	out.URL.Path = cmp.Or(strings.TrimPrefix(r.URL.Path, base), "/")
 	out.URL.RawPath = strings.TrimPrefix(r.URL.RawPath, base)
 	return out
 }

@@ -164,7 +164,7 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 		ReceivedAt:              shown(reply.ReceivedAt),
 		HeartbeatTimeoutSeconds: reply.HeartbeatTimeout.Seconds(),
 		NextHeartbeatSeconds:    reply.NextHeartbeat.Seconds(),
-		Leader:                  textOrNull(reply.Leader),
+		Leader:                  orNull(reply.Leader),
 		Claims:                  each(reply.Claims, claim),
 		Assignments:             each(reply.Assignments, assignment),
 		Directives:              each(reply.Directives, directive),

@@ -115,7 +115,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 
 func TestCrossSiteWritesAreRefused(t *testing.T) {
 	t.Parallel()
-	h := startWith(t, setup{api: func(o *Options) { o.TrustedOrigins = []string{"https://ops.example"} }})
+	h := start(t)
 	for _, path := range []string{"/v1/heartbeats", "/v1/heartbeats/batch", "/v1/leader/handoff", "/v1/claims"} {
 		for name, header := range map[string][]string{
 			"sec-fetch-site":    {"Sec-Fetch-Site", "cross-site"},
@@ -131,7 +131,6 @@ func TestCrossSiteWritesAreRefused(t *testing.T) {
 	const body = `{"instance_id":"a"}`
 	h.want(200, "POST", "/v1/heartbeats", body, "Sec-Fetch-Site", "same-origin")
 	h.want(200, "POST", "/v1/heartbeats", body, "Origin", h.url)
-	h.want(200, "POST", "/v1/heartbeats", body, "Sec-Fetch-Site", "cross-site", "Origin", "https://ops.example")
 }
 
 func TestAnswersTellABrowserToDoNothingWithThem(t *testing.T) {
@@ -267,13 +266,15 @@ func TestHeartbeatReplyIsEncodedAsTheContractsType(t *testing.T) {
 		"a tiny timeout":  func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 50 * time.Millisecond },
 		"a large timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 1000 * time.Hour },
 		"with a claim": func(r *coordinator.HeartbeatReply) {
-			r.Claims = []coordinator.Claim{{ID: "c", FencingToken: 1, ClaimedAt: at}}
+			r.Claims = []coordinator.Claim{{Claim: state.Claim{
+				ID: "c", Token: 1, ClaimedAt: at,
+			}}}
 		},
 		"an assignment": func(r *coordinator.HeartbeatReply) {
 			r.Assignments = []state.Assignment{{ID: "a", AssignedAt: at}}
 		},
 		"with a directive": func(r *coordinator.HeartbeatReply) {
-			r.Directives = []coordinator.Directive{{Type: "drain", RequestedAt: at, Reason: "x"}}
+			r.Directives = []state.Directive{{Type: "drain", RequestedAt: at, Reason: "x"}}
 		},
 	}
 	for name, change := range tests {
@@ -287,26 +288,6 @@ func TestHeartbeatReplyIsEncodedAsTheContractsType(t *testing.T) {
 			require.NoError(t, err)
 			assert.Equal(t, string(want), string(got))
 		})
-	}
-}
-
-func TestOptionsThatCannotWorkAreNamed(t *testing.T) {
-	t.Parallel()
-	h := start(t)
-	for want, change := range map[string]func(*Options){
-		"Service":        func(o *Options) { o.Service = nil },
-		"Webhooks":       func(o *Options) { o.Webhooks = nil },
-		"Spec":           func(o *Options) { o.Spec = nil },
-		"contract":       func(o *Options) { o.Spec = []byte("openapi: [") },
-		"BasePath":       func(o *Options) { o.BasePath = "coord/" },
-		"limits":         func(o *Options) { o.MaxBody = -1 },
-		"stream times":   func(o *Options) { o.StreamKeepAlive = -1 },
-		"trusted origin": func(o *Options) { o.TrustedOrigins = []string{"ops.example"} },
-	} {
-		o := h.api.opts
-		change(&o)
-		_, err := New(o)
-		require.ErrorContains(t, err, want)
 	}
 }
 

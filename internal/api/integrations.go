@@ -54,11 +54,10 @@ func (e nodeEvent) left(start, now time.Time) time.Duration {
 	return max(leastWindow, ahead)
 }
 
-// PostNodeTermination implements apigen.StrictServerInterface.
 func (h *handlers) PostNodeTermination(
-	ctx context.Context, request apigen.PostNodeTerminationRequestObject,
+	ctx context.Context, r apigen.PostNodeTerminationRequestObject,
 ) (apigen.PostNodeTerminationResponseObject, error) {
-	b := request.Body
+	b := r.Body
 	var wrong wire.Fields
 	event, known := nodeEventOf(b.Kind)
 	if !known {
@@ -77,12 +76,9 @@ func (h *handlers) PostNodeTermination(
 		return nil, err
 	}
 	done, err := h.service.DrainNode(ctx, n)
-	if err != nil {
-		return nil, err
-	}
 	return apigen.PostNodeTermination202JSONResponse{
 		Drained: each(done.Drained, drainedPeer), Total: done.Total, More: done.More,
-	}, nil
+	}, err
 }
 
 func drainedPeer(n coordinator.ShutdownView) apigen.DrainedPeer {

@@ -7,24 +7,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
-// GetLeader implements apigen.StrictServerInterface.
 func (h *handlers) GetLeader(context.Context, apigen.GetLeaderRequestObject) (apigen.GetLeaderResponseObject, error) {
 	return apigen.GetLeader200JSONResponse(leader(h.service.Leader())), nil
 }
 
-// HandOffLeadership implements apigen.StrictServerInterface.
 func (h *handlers) HandOffLeadership(
 	ctx context.Context, _ apigen.HandOffLeadershipRequestObject,
 ) (apigen.HandOffLeadershipResponseObject, error) {
 	released, err := h.service.Handoff(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.HandOffLeadership200JSONResponse{Released: released}, nil
+	return apigen.HandOffLeadership200JSONResponse{Released: released}, err
 }
 
 func leader(l coordinator.Leader) apigen.Leader {
 	return apigen.Leader{
-		Identity: textOrNull(l.Identity), IsLeader: l.IsLeader, Epoch: signed(l.Epoch), Replica: l.Replica,
+		Identity: orNull(l.Identity), IsLeader: l.IsLeader, Epoch: signed(l.Epoch), Replica: l.Replica,
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const (
@@ -20,34 +20,16 @@ const (
 	waitMargin = 10 * time.Second
 )
 
-// ListOrphans implements apigen.ServerInterface.
-func (r *routes) ListOrphans(c echo.Context, params apigen.ListOrphansParams) error {
-	return r.api.longPoll(c, params.Wait, func() error { return r.ServerInterface.ListOrphans(c, params) })
-}
-
-// ListClaims implements apigen.ServerInterface.
-func (r *routes) ListClaims(c echo.Context, params apigen.ListClaimsParams) error {
-	return r.api.longPoll(c, params.Wait, func() error { return r.ServerInterface.ListClaims(c, params) })
-}
-
-// GetElection implements apigen.ServerInterface.
-func (r *routes) GetElection(c echo.Context, name string, params apigen.GetElectionParams) error {
-	return r.api.longPoll(c, params.Wait, func() error { return r.ServerInterface.GetElection(c, name, params) })
-}
-
 // longPoll answers within a context that ends with the wait, with the client, or with the term. Only so many requests
 // may wait at once; each holds a connection and a goroutine that sleeps.
-func (a *API) longPoll(c echo.Context, wait *string, answer func() error) error {
-	if wait == nil {
-		return answer()
-	}
-	d, err := readWait(*wait)
+func (a *API) longPoll(c echo.Context, wait string, answer func() (any, error)) (any, error) {
+	d, err := readWait(wait)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	ctx, leave, err := a.polls.join(c.Request().Context(), c.QueryParam("group"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer leave()
 	ctx, cancel := context.WithTimeout(ctx, d)
@@ -56,7 +38,7 @@ func (a *API) longPoll(c echo.Context, wait *string, answer func() error) error 
 	deadline := time.Now().Add(d + waitMargin)
 	if err := http.NewResponseController(c.Response()).SetWriteDeadline(deadline); err != nil &&
 		!errors.Is(err, http.ErrNotSupported) {
-		return fmt.Errorf("set the write deadline: %w", err)
+		return nil, fmt.Errorf("set the write deadline: %w", err)
 	}
 	c.SetRequest(c.Request().WithContext(ctx))
 	return answer()
@@ -68,12 +50,12 @@ func readWait(text string) (time.Duration, error) {
 	if err != nil {
 		seconds, notNumber := strconv.ParseFloat(text, 64)
 		if notNumber != nil {
-			return 0, invalid("/wait", fmt.Sprintf("%q is not a time; give seconds (30) or a unit (30s, 1m)", text))
+			return 0, model.Invalid("/wait", fmt.Sprintf("%q is not a time; give seconds (30) or a unit (30s, 1m)", text))
 		}
 		d = duration(seconds)
 	}
 	if d < 0 || d > maxWait {
-		return 0, invalid("/wait", fmt.Sprintf("is %q; it must be from 0 to %v seconds", text, maxWait.Seconds()))
+		return 0, model.Invalid("/wait", fmt.Sprintf("is %q; it must be from 0 to %v seconds", text, maxWait.Seconds()))
 	}
 	return d, nil
 }

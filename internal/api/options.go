@@ -1,12 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
-	"strings"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -51,8 +49,6 @@ type Options struct {
 
 	// BasePath is where an ingress mounts the service, like /coordsvc; it is cut from paths and put before Locations.
 	BasePath string
-	// TrustedOrigins may send cross-site requests: scheme://host[:port].
-	TrustedOrigins []string
 
 	// MaxBody and MaxBatchBody bound bodies in bytes: 1 MiB, and 8 MiB for a batch of heartbeats.
 	MaxBody, MaxBatchBody int64
@@ -81,38 +77,12 @@ func (o Options) withDefaults() Options {
 	if o.Ready == nil {
 		o.Ready = func() (bool, []string) { return true, nil }
 	}
-	o.MaxBody = orDefault(o.MaxBody, 1<<20)
-	o.MaxBatchBody = orDefault(o.MaxBatchBody, 8<<20)
-	o.MaxBatch = orDefault(o.MaxBatch, 10_000)
-	o.MaxStreams = orDefault(o.MaxStreams, 1000)
-	o.MaxPolls = orDefault(o.MaxPolls, 1000)
-	o.StreamKeepAlive = orDefault(o.StreamKeepAlive, 15*time.Second)
-	o.StreamWriteTimeout = orDefault(o.StreamWriteTimeout, 10*time.Second)
+	o.MaxBody = cmp.Or(o.MaxBody, 1<<20)
+	o.MaxBatchBody = cmp.Or(o.MaxBatchBody, 8<<20)
+	o.MaxBatch = cmp.Or(o.MaxBatch, 10_000)
+	o.MaxStreams = cmp.Or(o.MaxStreams, 1000)
+	o.MaxPolls = cmp.Or(o.MaxPolls, 1000)
+	o.StreamKeepAlive = cmp.Or(o.StreamKeepAlive, 15*time.Second)
+	o.StreamWriteTimeout = cmp.Or(o.StreamWriteTimeout, 10*time.Second)
 	return o
-}
-
-func orDefault[T comparable](value, otherwise T) T {
-	var zero T
-	if value == zero {
-		return otherwise
-	}
-	return value
-}
-
-func (o Options) validate() error {
-	switch {
-	case o.Service == nil:
-		return errors.New("api: Service is missing")
-	case o.Webhooks == nil:
-		return errors.New("api: Webhooks is missing")
-	case len(o.Spec) == 0:
-		return errors.New("api: Spec is missing")
-	case o.BasePath != "" && (!strings.HasPrefix(o.BasePath, "/") || strings.HasSuffix(o.BasePath, "/")):
-		return fmt.Errorf("api: BasePath %q must begin with a slash and not end with one", o.BasePath)
-	case o.MaxBody < 0 || o.MaxBatchBody < 0 || o.MaxBatch < 0 || o.MaxStreams < 0 || o.MaxPolls < 0:
-		return errors.New("api: limits must be positive")
-	case o.StreamKeepAlive < 0 || o.StreamWriteTimeout < 0:
-		return errors.New("api: stream times must be positive")
-	}
-	return nil
 }

@@ -10,38 +10,23 @@ import (
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-// ListPeers implements apigen.StrictServerInterface.
 func (h *handlers) ListPeers(
-	_ context.Context, request apigen.ListPeersRequestObject,
+	_ context.Context, r apigen.ListPeersRequestObject,
 ) (apigen.ListPeersResponseObject, error) {
-	p := request.Params
-	at, err := page(p.Limit, p.Cursor)
-	if err != nil {
-		return nil, err
-	}
-	statuses, err := known[model.Status](
-		"/status", p.Status,
-		apigen.PeerStatusHealthy, apigen.PeerStatusDraining, apigen.PeerStatusTerminated,
-		apigen.PeerStatusStale, apigen.PeerStatusUnknown,
-	)
-	if err != nil {
-		return nil, err
-	}
+	p := r.Params
+	statuses := enums[model.Status](p.Status)
 	labels, err := labelFilter(wire.Value(p.Label))
 	if err != nil {
 		return nil, err
 	}
 	list, err := h.service.Peers(coordinator.PeerQuery{
-		Page: at, Group: wire.Value(p.Group), Status: statuses, Subscription: wire.Value(p.Subscription),
+		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Status: statuses, Subscription: wire.Value(p.Subscription),
 		Q:      wire.Value(p.Q),
 		Labels: labels, Overdue: wire.Value(p.Overdue), Stuck: wire.Value(p.Stuck), Flapping: wire.Value(p.Flapping),
 	})
-	if err != nil {
-		return nil, err
-	}
 	return apigen.ListPeers200JSONResponse{
-		Items: each(list.Items, peer), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
-	}, nil
+		Items: each(list.Items, peer), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
 }
 
 // labelFilter reads key=value pairs.
@@ -53,58 +38,46 @@ func labelFilter(pairs []string) (map[string]string, error) {
 	for _, pair := range pairs {
 		key, val, ok := strings.Cut(pair, "=")
 		if !ok || key == "" {
-			return nil, invalid("/label", "must be key=value")
+			return nil, model.Invalid("/label", "must be key=value")
 		}
 		if before, twice := labels[key]; twice && before != val {
-			return nil, invalid("/label", "asks for two values of one key, which no peer has")
+			return nil, model.Invalid("/label", "asks for two values of one key, which no peer has")
 		}
 		labels[key] = val
 	}
 	return labels, nil
 }
 
-// GetPeer implements apigen.StrictServerInterface.
 func (h *handlers) GetPeer(
-	_ context.Context, request apigen.GetPeerRequestObject,
+	_ context.Context, r apigen.GetPeerRequestObject,
 ) (apigen.GetPeerResponseObject, error) {
-	key, err := peerKey(request.InstanceID, request.Params.Group)
+	key, err := peerKey(r.InstanceID, r.Params.Group)
 	if err != nil {
 		return nil, err
 	}
 	p, err := h.service.Peer(key)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.GetPeer200JSONResponse(peer(p)), nil
+	return apigen.GetPeer200JSONResponse(peer(p)), err
 }
 
-// DeletePeer implements apigen.StrictServerInterface.
 func (h *handlers) DeletePeer(
-	ctx context.Context, request apigen.DeletePeerRequestObject,
+	ctx context.Context, r apigen.DeletePeerRequestObject,
 ) (apigen.DeletePeerResponseObject, error) {
-	key, err := peerKey(request.InstanceID, request.Params.Group)
+	key, err := peerKey(r.InstanceID, r.Params.Group)
 	if err != nil {
 		return nil, err
 	}
-	if err := h.service.RemovePeer(ctx, key); err != nil {
-		return nil, err
-	}
-	return apigen.DeletePeer204Response{}, nil
+	return apigen.DeletePeer204Response{}, h.service.RemovePeer(ctx, key)
 }
 
-// CancelShutdown implements apigen.StrictServerInterface.
 func (h *handlers) CancelShutdown(
-	ctx context.Context, request apigen.CancelShutdownRequestObject,
+	ctx context.Context, r apigen.CancelShutdownRequestObject,
 ) (apigen.CancelShutdownResponseObject, error) {
-	key, err := peerKey(request.InstanceID, request.Params.Group)
+	key, err := peerKey(r.InstanceID, r.Params.Group)
 	if err != nil {
 		return nil, err
 	}
 	p, err := h.service.CancelDrain(ctx, key)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.CancelShutdown200JSONResponse(peer(p)), nil
+	return apigen.CancelShutdown200JSONResponse(peer(p)), err
 }
 
 func peer(p coordinator.Peer) apigen.Peer {
@@ -114,12 +87,12 @@ func peer(p coordinator.Peer) apigen.Peer {
 		Status:               apigen.PeerStatus(p.Status),
 		Overdue:              p.Overdue,
 		Stuck:                p.Stuck,
-		ProgressAt:           orNull(p.ProgressAt),
+		ProgressAt:           timeOrNull(p.ProgressAt),
 		Flapping:             p.Flapping,
-		FlappingUntil:        orNull(p.FlappingUntil),
-		Incarnation:          textOrNull(p.Incarnation),
-		FirstSeen:            orNull(p.FirstSeen),
-		LastSeen:             orNull(p.LastSeen),
+		FlappingUntil:        timeOrNull(p.FlappingUntil),
+		Incarnation:          orNull(p.Incarnation),
+		FirstSeen:            timeOrNull(p.FirstSeen),
+		LastSeen:             timeOrNull(p.LastSeen),
 		TimeRemainingSeconds: seconds(p.TimeRemaining),
 		Subscriptions:        orEmpty(p.Subscriptions),
 		ClockSkewSeconds:     seconds(p.ClockSkew),

@@ -10,7 +10,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-// CreatePlan implements apigen.StrictServerInterface.
 func (h *handlers) CreatePlan(
 	ctx context.Context, request apigen.CreatePlanRequestObject,
 ) (apigen.CreatePlanResponseObject, error) {
@@ -22,46 +21,31 @@ func (h *handlers) CreatePlan(
 		return nil, err
 	}
 	p, err := h.service.MakePlan(ctx, r)
-	if err != nil {
-		return nil, err
-	}
 	return apigen.CreatePlan201JSONResponse{
 		Body:    plan(p),
 		Headers: apigen.CreatePlan201ResponseHeaders{Location: h.location("/v1/plans", p.ID)},
-	}, nil
+	}, err
 }
 
-// ListPlans implements apigen.StrictServerInterface.
 func (h *handlers) ListPlans(
-	ctx context.Context, request apigen.ListPlansRequestObject,
+	_ context.Context, request apigen.ListPlansRequestObject,
 ) (apigen.ListPlansResponseObject, error) {
-	plans, err := h.service.Plans(ctx, wire.Value(request.Params.Group))
-	if err != nil {
-		return nil, err
-	}
+	plans := h.service.Plans(wire.Value(request.Params.Group))
 	return apigen.ListPlans200JSONResponse{Items: each(plans, plan), Total: len(plans)}, nil
 }
 
-// GetPlan implements apigen.StrictServerInterface.
 func (h *handlers) GetPlan(
-	ctx context.Context, request apigen.GetPlanRequestObject,
+	_ context.Context, request apigen.GetPlanRequestObject,
 ) (apigen.GetPlanResponseObject, error) {
-	p, err := h.service.PlanByID(ctx, request.ID)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.GetPlan200JSONResponse(plan(p)), nil
+	p, err := h.service.PlanByID(request.ID)
+	return apigen.GetPlan200JSONResponse(plan(p)), err
 }
 
-// ApplyPlan implements apigen.StrictServerInterface.
 func (h *handlers) ApplyPlan(
 	ctx context.Context, request apigen.ApplyPlanRequestObject,
 ) (apigen.ApplyPlanResponseObject, error) {
 	p, err := h.service.ApplyPlan(ctx, request.ID)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.ApplyPlan200JSONResponse(plan(p)), nil
+	return apigen.ApplyPlan200JSONResponse(plan(p)), err
 }
 
 func plan(p state.Plan) apigen.Plan {
@@ -73,7 +57,7 @@ func plan(p state.Plan) apigen.Plan {
 		Omitted:       p.Omitted,
 		CreatedAt:     shown(p.CreatedAt),
 		ExpiresAt:     shown(p.ExpiresAt),
-		AppliedAt:     orNull(p.AppliedAt),
+		AppliedAt:     timeOrNull(p.AppliedAt),
 		AssignmentIds: orEmpty(p.AssignmentIDs),
 	}
 }

@@ -7,22 +7,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// GetLivez implements apigen.StrictServerInterface.
 func (h *handlers) GetLivez(context.Context, apigen.GetLivezRequestObject) (apigen.GetLivezResponseObject, error) {
 	return apigen.GetLivez200JSONResponse{Status: apigen.Ok}, nil
 }
 
-// GetHealthz implements apigen.StrictServerInterface.
 func (h *handlers) GetHealthz(
 	context.Context, apigen.GetHealthzRequestObject,
 ) (apigen.GetHealthzResponseObject, error) {
 	return apigen.GetHealthz200JSONResponse{Status: apigen.Ok}, nil
 }
 
-// GetReadyz implements apigen.StrictServerInterface. A part that is away does not make the replica unready: it
+// GetReadyz says whether to send traffic here. A part that is away does not make the replica unready: it
 // answers what it can, and the reasons say what it cannot. They name addresses, which are for those who may read more.
 func (h *handlers) GetReadyz(
-	ctx context.Context, request apigen.GetReadyzRequestObject,
+	ctx context.Context, r apigen.GetReadyzRequestObject,
 ) (apigen.GetReadyzResponseObject, error) {
 	ready, reasons := h.opts.Ready()
 	out := apigen.Readiness{Ready: ready, Reasons: append([]string{}, reasons...)}
@@ -37,7 +35,7 @@ func (h *handlers) GetReadyz(
 			out.Reasons = append(out.Reasons, p.Name+": not ready; ?verbose says why, with a token")
 		}
 	}
-	if v := request.Params.Verbose; v != nil && *v != "false" && *v != "0" {
+	if v := r.Params.Verbose; v != nil && *v != "false" && *v != "0" {
 		shownParts := each(parts, part)
 		out.Parts = &shownParts
 	}

@@ -103,7 +103,7 @@ func (k *kind) answer(err error) answer {
 	}
 	var lost *model.NotHolderError
 	if errors.As(err, &lost) {
-		out.problem.Holder = textOrNull(lost.Holder())
+		out.problem.Holder = orNull(lost.Holder())
 	}
 	return out
 }

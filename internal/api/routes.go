@@ -20,12 +20,10 @@ func (r *routes) PostHeartbeat(c echo.Context) error {
 	return r.api.heartbeat(c.Response(), c.Request())
 }
 
-// PostHeartbeatBatch implements apigen.ServerInterface.
 func (r *routes) PostHeartbeatBatch(c echo.Context) error {
 	return r.api.heartbeatBatch(c.Response(), c.Request())
 }
 
-// ListEvents implements apigen.ServerInterface.
 func (r *routes) ListEvents(c echo.Context, params apigen.ListEventsParams) error {
 	if err := r.api.may(c.Request(), opEvents, apigen.ListEventsRequestObject{Params: params}); err != nil {
 		return err
@@ -33,7 +31,6 @@ func (r *routes) ListEvents(c echo.Context, params apigen.ListEventsParams) erro
 	return r.api.events(c.Response(), c.Request(), params)
 }
 
-// GetMetrics implements apigen.ServerInterface.
 func (r *routes) GetMetrics(c echo.Context) error {
 	if err := r.api.may(c.Request(), opMetrics, apigen.GetMetricsRequestObject{}); err != nil {
 		return err
@@ -45,24 +42,25 @@ func (r *routes) GetMetrics(c echo.Context) error {
 	return nil
 }
 
-// GetOpenAPI implements apigen.ServerInterface.
 func (r *routes) GetOpenAPI(c echo.Context) error {
-	return r.blob(c, opOpenAPI, apigen.GetOpenAPIRequestObject{}, "application/yaml", r.api.spec.text)
+	return r.blob(c, opOpenAPI, "application/yaml", r.api.spec.text)
 }
 
-// GetDocs implements apigen.ServerInterface.
 func (r *routes) GetDocs(c echo.Context) error {
-	return r.blob(c, opDocs, apigen.GetDocsRequestObject{}, "text/html; charset=utf-8", r.api.spec.page)
+	page, err := r.api.spec.page()
+	if err != nil {
+		return err
+	}
+	return r.blob(c, opDocs, "text/html; charset=utf-8", page)
 }
 
-// GetDocsStyle implements apigen.ServerInterface.
 func (r *routes) GetDocsStyle(c echo.Context) error {
-	return r.blob(c, opDocsStyle, apigen.GetDocsStyleRequestObject{}, "text/css; charset=utf-8", docsStyle())
+	return r.blob(c, opDocsStyle, "text/css; charset=utf-8", []byte(docsCSS))
 }
 
 // blob answers with content that is the same for everybody who may have it.
-func (r *routes) blob(c echo.Context, operation string, request any, kind string, content []byte) error {
-	if err := r.api.may(c.Request(), operation, request); err != nil {
+func (r *routes) blob(c echo.Context, operation, kind string, content []byte) error {
+	if err := r.api.may(c.Request(), operation, nil); err != nil {
 		return err
 	}
 	return c.Blob(http.StatusOK, kind, content)
@@ -77,19 +75,15 @@ type handlers struct {
 // bypassed are the operations that routes answers itself. It stays nil: naming them here makes the compiler see that
 // handlers has all others.
 type bypassed interface {
-	PostHeartbeat(
-		ctx context.Context, request apigen.PostHeartbeatRequestObject,
-	) (apigen.PostHeartbeatResponseObject, error)
+	PostHeartbeat(context.Context, apigen.PostHeartbeatRequestObject) (apigen.PostHeartbeatResponseObject, error)
 	PostHeartbeatBatch(
-		ctx context.Context, request apigen.PostHeartbeatBatchRequestObject,
+		context.Context, apigen.PostHeartbeatBatchRequestObject,
 	) (apigen.PostHeartbeatBatchResponseObject, error)
-	ListEvents(ctx context.Context, request apigen.ListEventsRequestObject) (apigen.ListEventsResponseObject, error)
-	GetMetrics(ctx context.Context, request apigen.GetMetricsRequestObject) (apigen.GetMetricsResponseObject, error)
-	GetOpenAPI(ctx context.Context, request apigen.GetOpenAPIRequestObject) (apigen.GetOpenAPIResponseObject, error)
-	GetDocs(ctx context.Context, request apigen.GetDocsRequestObject) (apigen.GetDocsResponseObject, error)
-	GetDocsStyle(
-		ctx context.Context, request apigen.GetDocsStyleRequestObject,
-	) (apigen.GetDocsStyleResponseObject, error)
+	ListEvents(context.Context, apigen.ListEventsRequestObject) (apigen.ListEventsResponseObject, error)
+	GetMetrics(context.Context, apigen.GetMetricsRequestObject) (apigen.GetMetricsResponseObject, error)
+	GetOpenAPI(context.Context, apigen.GetOpenAPIRequestObject) (apigen.GetOpenAPIResponseObject, error)
+	GetDocs(context.Context, apigen.GetDocsRequestObject) (apigen.GetDocsResponseObject, error)
+	GetDocsStyle(context.Context, apigen.GetDocsStyleRequestObject) (apigen.GetDocsStyleResponseObject, error)
 }
 
 // The operations that are answered without the strict server.

@@ -10,11 +10,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-// PostShutdown implements apigen.StrictServerInterface.
 func (h *handlers) PostShutdown(
-	ctx context.Context, request apigen.PostShutdownRequestObject,
+	ctx context.Context, r apigen.PostShutdownRequestObject,
 ) (apigen.PostShutdownResponseObject, error) {
-	n, err := shutdownMessage(request.Body)
+	n, err := shutdownMessage(r.Body)
 	if err != nil {
 		return nil, err
 	}
@@ -68,6 +67,6 @@ func notification(n *coordinator.ShutdownView) apigen.ShutdownNotification {
 		Subscriptions:        orEmpty(n.Subscriptions),
 		InFlightCount:        n.InFlightCount,
 		Metadata:             object(n.Metadata),
-		Incarnation:          textOrNull(n.Incarnation),
+		Incarnation:          orNull(n.Incarnation),
 	}
 }

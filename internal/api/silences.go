@@ -2,18 +2,17 @@ package api
 
 import (
 	"context"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-// CreateSilence implements apigen.StrictServerInterface.
 func (h *handlers) CreateSilence(
-	ctx context.Context, request apigen.CreateSilenceRequestObject,
+	ctx context.Context, r apigen.CreateSilenceRequestObject,
 ) (apigen.CreateSilenceResponseObject, error) {
-	b := request.Body
+	b := r.Body
 	var wrong wire.Fields
 	for _, name := range []struct {
 		pointer string
@@ -29,61 +28,38 @@ func (h *handlers) CreateSilence(
 	}
 	made, err := h.opts.Webhooks.CreateSilence(ctx, webhook.SilenceCreate{
 		Group: wire.Value(b.Group), InstanceID: wire.Value(b.InstanceID), Subscription: wire.Value(b.Subscription),
-		Until: until, Duration: silenceDuration(b.DurationSeconds), Reason: b.Reason,
+		Until: until, Duration: optional(b.DurationSeconds, duration), Reason: b.Reason,
 	})
-	if err != nil {
-		return nil, err
-	}
 	return apigen.CreateSilence201JSONResponse{
-		Body:    silence(made),
+		Body:    h.silence(made),
 		Headers: apigen.CreateSilence201ResponseHeaders{Location: h.location("/v1/silences", made.ID)},
-	}, nil
+	}, err
 }
 
-func silenceDuration(seconds *float64) *time.Duration {
-	if seconds == nil {
-		return nil
-	}
-	d := duration(*seconds)
-	return &d
-}
-
-// ListSilences implements apigen.StrictServerInterface.
 func (h *handlers) ListSilences(
-	ctx context.Context, _ apigen.ListSilencesRequestObject,
+	_ context.Context, _ apigen.ListSilencesRequestObject,
 ) (apigen.ListSilencesResponseObject, error) {
-	list, err := h.opts.Webhooks.Silences(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.ListSilences200JSONResponse{Items: each(list, silence), Total: len(list)}, nil
+	list := h.opts.Webhooks.Silences()
+	return apigen.ListSilences200JSONResponse{Items: each(list, h.silence), Total: len(list)}, nil
 }
 
-// GetSilence implements apigen.StrictServerInterface.
 func (h *handlers) GetSilence(
-	ctx context.Context, request apigen.GetSilenceRequestObject,
+	_ context.Context, r apigen.GetSilenceRequestObject,
 ) (apigen.GetSilenceResponseObject, error) {
-	s, err := h.opts.Webhooks.Silence(ctx, request.ID)
-	if err != nil {
-		return nil, err
-	}
-	return apigen.GetSilence200JSONResponse(silence(s)), nil
+	s, err := h.opts.Webhooks.Silence(r.ID)
+	return apigen.GetSilence200JSONResponse(h.silence(s)), err
 }
 
-// EndSilence implements apigen.StrictServerInterface.
 func (h *handlers) EndSilence(
-	ctx context.Context, request apigen.EndSilenceRequestObject,
+	ctx context.Context, r apigen.EndSilenceRequestObject,
 ) (apigen.EndSilenceResponseObject, error) {
-	if err := h.opts.Webhooks.EndSilence(ctx, request.ID); err != nil {
-		return nil, err
-	}
-	return apigen.EndSilence204Response{}, nil
+	return apigen.EndSilence204Response{}, h.opts.Webhooks.EndSilence(ctx, r.ID)
 }
 
-func silence(s webhook.Silence) apigen.Silence {
+func (h *handlers) silence(s state.Silence) apigen.Silence {
 	return apigen.Silence{
-		ID: s.ID, Group: textOrNull(s.Group), InstanceID: textOrNull(s.InstanceID),
-		Subscription: textOrNull(s.Subscription), Reason: s.Reason, CreatedAt: shown(s.CreatedAt),
-		Until: shown(s.Until), EndedAt: orNull(s.EndedAt), Active: s.Active, SilencedDeliveries: s.Silenced,
+		ID: s.ID, Group: orNull(s.Group), InstanceID: orNull(s.InstanceID),
+		Subscription: orNull(s.Subscription), Reason: s.Reason, CreatedAt: shown(s.CreatedAt),
+		Until: shown(s.Until), EndedAt: timeOrNull(s.EndedAt), Active: s.Active(h.opts.Now()), SilencedDeliveries: s.Silenced,
 	}
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"reflect"
@@ -17,7 +16,7 @@ import (
 type subject struct{ group, instance string }
 
 // subjectOf reads the fields that a binding names from one of the generated request objects.
-func (a *API) subjectOf(ctx context.Context, b *contract.Binding, request any) (subject, error) {
+func (a *API) subjectOf(b *contract.Binding, request any) (subject, error) {
 	if b.Record == "" {
 		return subject{cmp.Or(textField(request, b.Group), b.Default), textField(request, b.Instance)}, nil
 	}
@@ -27,7 +26,7 @@ func (a *API) subjectOf(ctx context.Context, b *contract.Binding, request any) (
 	switch id := textField(request, "path.id"); b.Record {
 	case "claim":
 		c, err := a.service.ClaimByID(id)
-		return subject{c.Group, c.InstanceID}, err
+		return subject{c.Group, c.Holder}, err
 	case "assignment":
 		x, err := a.service.AssignmentByID(id)
 		return subject{x.Group, x.Target}, err
@@ -35,10 +34,10 @@ func (a *API) subjectOf(ctx context.Context, b *contract.Binding, request any) (
 		o, err := a.service.Orphan(id)
 		return subject{o.Group, o.InstanceID}, err
 	case "plan":
-		p, err := a.service.PlanByID(ctx, id)
+		p, err := a.service.PlanByID(id)
 		return subject{group: p.Group}, err
 	case "silence":
-		s, err := a.opts.Webhooks.Silence(ctx, id)
+		s, err := a.opts.Webhooks.Silence(id)
 		return subject{group: s.Group}, err
 	}
 	return subject{}, fmt.Errorf("x-coordsvc-binding names the unknown record %q", b.Record)
@@ -71,14 +70,8 @@ func textField(request any, source string) string {
 			return ""
 		}
 	}
-	for field, value := range part.Fields() {
-		if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); key != name {
-			continue
-		}
-		if value.IsZero() {
-			return ""
-		}
+	if value := jsonField(part, name); !value.IsZero() {
 		return reflect.Indirect(value).String()
 	}
-	panic(fmt.Sprintf("%T has no %s", request, source))
+	return ""
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// GetSummary implements apigen.StrictServerInterface.
 func (h *handlers) GetSummary(
 	context.Context, apigen.GetSummaryRequestObject,
 ) (apigen.GetSummaryResponseObject, error) {
@@ -19,7 +18,7 @@ func (h *handlers) GetSummary(
 		OpenOrphans: s.OpenOrphans,
 		OpenClaims:  s.OpenClaims,
 		Groups:      each(s.Groups, groupSummary),
-		GraceUntil:  orNull(s.GraceUntil),
+		GraceUntil:  timeOrNull(s.GraceUntil),
 		Leader:      leader(s.Leader),
 		Parts:       each(s.Parts, part),
 		Replicas:    each(s.Replicas, replica),
@@ -28,26 +27,18 @@ func (h *handlers) GetSummary(
 	}, nil
 }
 
-// ListGroups implements apigen.StrictServerInterface.
 func (h *handlers) ListGroups(
 	_ context.Context, r apigen.ListGroupsRequestObject,
 ) (apigen.ListGroupsResponseObject, error) {
-	at, err := page(r.Params.Limit, r.Params.Cursor)
-	if err != nil {
-		return nil, err
-	}
-	list, err := h.service.Groups(at)
-	if err != nil {
-		return nil, err
-	}
+	list, err := h.service.Groups(page(r.Params.Limit, r.Params.Cursor))
 	return apigen.ListGroups200JSONResponse{
-		Items: each(list.Items, groupSummary), NextCursor: textOrNull(list.NextCursor), Total: list.Total,
-	}, nil
+		Items: each(list.Items, groupSummary), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
 }
 
 func replica(r model.ReplicaView) apigen.Replica {
 	return apigen.Replica{
-		Identity: r.Identity, URL: textOrNull(r.URL), Version: textOrNull(r.Version),
+		Identity: r.Identity, URL: orNull(r.URL), Version: orNull(r.Version),
 		StartedAt: shown(r.StartedAt), SeenAt: shown(r.SeenAt), Leading: r.Leading, Self: r.Self,
 		Parts: each(r.Parts, part),
 	}
@@ -60,7 +51,7 @@ func groupSummary(g coordinator.GroupSummary) apigen.GroupSummary {
 		OpenOrphans:             g.OpenOrphans,
 		Conflicts:               g.Conflicts,
 		HeartbeatTimeoutSeconds: g.HeartbeatTimeout.Seconds(),
-		MassStalenessUntil:      orNull(g.MassStaleUntil),
+		MassStalenessUntil:      timeOrNull(g.MassStaleUntil),
 		SharedSubscriptions:     g.Shared,
 	}
 }
@@ -81,5 +72,5 @@ func peerCounts(counts map[model.Status]int, overdue, stuck, flapping int) apige
 }
 
 func part(p model.PartHealth) apigen.Part {
-	return apigen.Part{Name: p.Name, Kind: p.Kind, Ready: p.Ready, Reason: textOrNull(p.Reason), Since: orNull(p.Since)}
+	return apigen.Part{Name: p.Name, Kind: p.Kind, Ready: p.Ready, Reason: orNull(p.Reason), Since: timeOrNull(p.Since)}
 }

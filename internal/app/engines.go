@@ -37,8 +37,6 @@ type engines struct {
 	takeEpoch coordinator.EpochSource
 	// closeStore is called last; nil when there is nothing to close.
 	closeStore func() error
-	// busStats reads what the bus counts.
-	busStats func() busStats
 }
 
 // openEngines chooses the adapters: Consul for store and elector where its address is set, else the embedded ones.
@@ -54,19 +52,11 @@ func openEngines(
 		return e, err
 	}
 	if o.AMQP.URL == "" {
-		e.bus, e.busStats = coordinator.NoBus{Since: time.Now()}, func() busStats { return busStats{} }
+		e.bus = coordinator.NoBus{Since: time.Now()}
 	} else if err := e.openRabbitMQ(o, log); err != nil {
 		return e, fmt.Errorf("build the bus: %w", err)
 	}
 	return e, nil
-}
-
-// busStats is what a bus counts.
-type busStats struct {
-	// dropped are heartbeats that could not be published at once.
-	dropped uint64
-	// messages are counted by what became of them; nil without a broker.
-	messages map[string]uint64
 }
 
 func (e *engines) openRabbitMQ(o *Options, log *slog.Logger) error {
@@ -85,13 +75,6 @@ func (e *engines) openRabbitMQ(o *Options, log *slog.Logger) error {
 		return err
 	}
 	e.bus, e.broker = bus, bus
-	e.busStats = func() busStats {
-		s := bus.Stats()
-		return busStats{dropped: s.Dropped, messages: map[string]uint64{
-			"published": s.Published, "confirmed": s.Confirmed, "refused": s.Refused, "consumed": s.Consumed,
-			"own": s.Own, "poison": s.Poison, "poison_lost": s.PoisonLost, "unrecognised": s.Unrecognised,
-		}}
-	}
 	return nil
 }
 

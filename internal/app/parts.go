@@ -60,8 +60,8 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	p.metrics, err = telemetry.NewMetrics(telemetry.Options{
 		Scheme:  o.scheme(),
 		Version: o.Build.Version, Revision: o.Build.Revision, GoVersion: o.Build.GoVersion,
-		EventTypes: eventTypes(), DropReasons: dropReasons(), RefusalReasons: auth.RefusalReasons(),
-		AttemptOutcomes: attemptOutcomes(), Logger: log,
+		DropReasons: dropReasons(), RefusalReasons: auth.RefusalReasons(),
+		AttemptOutcomes: webhook.Outcomes(), Logger: log,
 	})
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	p.replica = cluster.New(cluster.Options{
 		Elector: p.elector, Coordinator: p.coordinator, Contract: p.contract, BasePath: o.BasePath,
 		Clustered: p.clustered(), ReadOnly: o.ReadOnly, Wait: o.LeaderWait, DialTLS: p.dialTLS,
-		Logger: log.With("component", "standby"), Tracer: p.tracing.Tracer(), Forwarded: p.metrics.PassedOn,
+		Logger: log.With("component", "standby"), Tracer: p.tracing.Tracer(), Forwarded: p.metrics.Forwarded,
 		Self: cluster.Status{
 			Identity: o.Identity, Run: rand.Text(), Version: o.Build.Version, StartedAt: time.Now().UTC(),
 			URL: cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/"),
@@ -106,7 +106,7 @@ func (p *parts) close(log *slog.Logger) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), telemetryLimit)
 	defer cancel()
-	if err := p.metrics.Shutdown(ctx); err != nil {
+	if err := p.metrics.Close(ctx); err != nil {
 		log.Error("closing the metrics failed", "error", err)
 	}
 	if err := p.tracing.Shutdown(ctx); err != nil {
@@ -168,7 +168,7 @@ func (p *parts) buildCoordinator() {
 			Config: coreConfig(&p.options), DirectiveTTL: p.options.DirectiveTTL, Sending: p.webhookOptions().Sending(),
 		},
 		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AutoAssign: autoAssign(&p.options),
-		Parts: p.health, Logger: p.log.With("component", "service"), Metrics: serviceMetrics{p.metrics},
+		Parts: p.health, Logger: p.log.With("component", "service"), Metrics: p.metrics,
 		Tracer: p.tracing.Tracer(),
 	}
 	if p.clustered() {
@@ -229,7 +229,7 @@ func messageLimits(o *Options) model.Limits {
 func (p *parts) webhookOptions() webhook.Options {
 	w := p.options.Webhooks
 	return webhook.Options{
-		Elector: p.elector, Logger: p.log, Metrics: webhookMetrics{p.metrics}, Tracer: p.tracing.Tracer(),
+		Elector: p.elector, Logger: p.log, Metrics: p.metrics, Tracer: p.tracing.Tracer(),
 		RetrySchedule: w.RetrySchedule, Timeout: w.Timeout, QueueLimit: w.QueueLimit, StopGrace: webhookGrace,
 		AllowNetworks: w.AllowNetworks, DenyNetworks: w.DenyNetworks, Proxy: w.Proxy,
 		UserAgent: "coordsvc/" + p.options.Build.Version,
@@ -243,10 +243,10 @@ func (p *parts) buildHTTP() error {
 		access, door = p.gate, p.gate
 	}
 	pages, err := web.New(web.Options{
-		Login: door, Refused: p.metrics.Refused,
+		Login: door, Refused: p.metrics.Refusals.Inc,
 		Service: p.coordinator, Webhooks: p.webhooks, Logger: p.log, BasePath: p.options.BasePath,
 		Version: p.options.Build.Version, Revision: p.options.Build.Revision, GoVersion: p.options.Build.GoVersion,
-		Settings: shown(p.options.Settings), ReadOnly: p.readOnly, AsOf: p.replica.AsOf, Acted: p.metrics.DashboardAction,
+		Settings: shown(p.options.Settings), ReadOnly: p.readOnly, AsOf: p.replica.AsOf, Acted: p.metrics.Actions,
 		DirectiveTTL: p.options.DirectiveTTL, Identity: p.options.Identity, MaxStreams: p.options.Limits.SSEClients,
 		Term: p.replica.Term,
 	})
@@ -256,7 +256,7 @@ func (p *parts) buildHTTP() error {
 	p.api, err = api.New(api.Options{
 		Service: p.coordinator, Webhooks: p.webhooks, Calls: p.contract.Calls, Spec: coordsvc.OpenAPI, Logger: p.log,
 		Ready: p.replica.Ready, Term: p.replica.Term, Metrics: p.metrics.Handler(), Web: pages,
-		Access: access, Refused: p.metrics.Refused,
+		Access: access, Refused: p.metrics.Refusals.Inc,
 		Observe:  p.observe,
 		Tracer:   p.tracing.Tracer(),
 		BasePath: p.options.BasePath,

@@ -158,12 +158,12 @@ func (v *validator) liveness(o *Options) {
 
 func (v *validator) between(setting string, d, least, most time.Duration) {
 	if d < least || d > most {
-		v.fault(setting, "%s is out of range, it may be %s to %s", d, short(least), short(most))
+		v.fault(setting, "%s is out of range, it may be %s to %s", d, ShortDuration(least), ShortDuration(most))
 	}
 }
 
-// short prints a duration without the zeros that Duration.String adds: 24h, not 24h0m0s.
-func short(d time.Duration) string {
+// ShortDuration prints a duration without the zeros that Duration.String adds: 24h, not 24h0m0s.
+func ShortDuration(d time.Duration) string {
 	s := d.String()
 	if strings.HasSuffix(s, "m0s") {
 		s = s[:len(s)-2]

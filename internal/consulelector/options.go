@@ -1,6 +1,7 @@
 package consulelector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,11 +54,11 @@ func (o Options) withDefaults() (Options, error) {
 	if o.URL == nil {
 		o.URL = func(context.Context) string { return "" }
 	}
-	orDefault(&o.SessionTTL, 10*time.Second)
-	orDefault(&o.RenewEvery, 250*time.Millisecond)
-	orDefault(&o.TrustWindow, time.Second)
-	orDefault(&o.LockDelay, 1200*time.Millisecond)
-	orDefault(&o.Abstain, 5*time.Second)
+	o.SessionTTL = cmp.Or(o.SessionTTL, 10*time.Second)
+	o.RenewEvery = cmp.Or(o.RenewEvery, 250*time.Millisecond)
+	o.TrustWindow = cmp.Or(o.TrustWindow, time.Second)
+	o.LockDelay = cmp.Or(o.LockDelay, 1200*time.Millisecond)
+	o.Abstain = cmp.Or(o.Abstain, 5*time.Second)
 	switch {
 	case o.SessionTTL < 10*time.Second || o.SessionTTL > 24*time.Hour:
 		return o, fmt.Errorf("consul elector: SessionTTL is %v, it must be 10s to 24h", o.SessionTTL)
@@ -77,10 +78,4 @@ func (o Options) withDefaults() (Options, error) {
 		o.Now = time.Now
 	}
 	return o, nil
-}
-
-func orDefault(field *time.Duration, value time.Duration) {
-	if *field == 0 {
-		*field = value
-	}
 }

@@ -81,7 +81,7 @@ func Read(spec []byte) (*Contract, error) {
 			if len(call.Scopes) == 0 || !call.Binding.complete() {
 				return nil, fmt.Errorf("%s needs x-coordsvc-scopes and a complete x-coordsvc-binding", call.ID)
 			}
-			c.Calls[strings.ToUpper(call.ID[:1])+call.ID[1:]] = call
+			c.Calls[HandlerName(call.ID)] = call
 			if call.Local {
 				c.local[route] = true
 			}
@@ -92,6 +92,9 @@ func Read(spec []byte) (*Contract, error) {
 	}
 	return c, nil
 }
+
+// HandlerName is the name that the generator gives to an operation.
+func HandlerName(id string) string { return strings.ToUpper(id[:1]) + id[1:] }
 
 var parameter = regexp.MustCompile(`\{\w+\}`)
 

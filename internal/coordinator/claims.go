@@ -10,13 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// claim is one as readers see it.
 func (c *Coordinator) claim(v *state.State, r *state.Claim) Claim {
-	return Claim{
-		ID: r.ID, Group: r.Group, Subscription: r.Subscription, InstanceID: r.Holder, FencingToken: r.Token,
-		State: r.State, Ready: r.Ready, NotBefore: c.rules.NotBefore(v, r), ClaimedAt: r.ClaimedAt, EndedAt: r.EndedAt,
-		OrphanID: r.OrphanID,
-	}
+	return Claim{Claim: *r, NotBefore: c.rules.NotBefore(v, r)}
 }
 
 // watchedClaim is claim with what an operator needs besides. A holder has two timeouts to begin.
@@ -47,17 +42,11 @@ func (c *Coordinator) Claim(
 		}
 		return made[Claim]{c.claim(&d.State, given), is}, nil
 	})
-	claim = done.record
-	switch {
-	case err != nil:
-		c.opts.Metrics.Claim("refused")
-	case !done.created:
-		c.opts.Metrics.Claim("repeated")
-	default:
-		c.opts.Metrics.Claim("granted")
+	if claim = done.record; done.created {
+		c.opts.Metrics.ClaimGranted()
 		c.opts.Logger.Info("claim granted", "group", r.Group, "subscription", r.Subscription,
 			"instance_id", r.InstanceID,
-			"claim_id", claim.ID, "fencing_token", claim.FencingToken, "ready", claim.Ready)
+			"claim_id", claim.ID, "fencing_token", claim.Token, "ready", claim.Ready)
 	}
 	return claim, done.created, err
 }
@@ -173,7 +162,7 @@ func (c *Coordinator) Assign(ctx context.Context, a model.Assignment) (state.Ass
 		return state.Assignment{}, err
 	}
 	if len(a.Subscriptions) == 0 {
-		return state.Assignment{}, invalid("/subscriptions", "is empty; name at least one subscription")
+		return state.Assignment{}, model.Invalid("/subscriptions", "is empty; name at least one subscription")
 	}
 	return do(ctx, c, a.Group, func(d *state.Draft) (state.Assignment, error) {
 		if a.AssignedAt.IsZero() {

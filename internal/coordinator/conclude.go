@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -39,7 +40,7 @@ func (c *Coordinator) expect(d *state.Draft) {
 		c.opts.Logger.Info("silence ended", "silence_id", s.ID, "silenced_deliveries", s.Silenced)
 	}
 	c.opts.Metrics.Silenced(d.Silenced)
-	c.opts.Metrics.Refused(d.Refused)
+	c.opts.Metrics.Dropped("webhook_"+rules.DeadQueueFull, d.Refused)
 	for _, a := range d.Assigned() {
 		select {
 		case c.assigned <- a:

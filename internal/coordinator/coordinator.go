@@ -267,7 +267,7 @@ func (c *Coordinator) Look() {
 		if c.presence.Excuse(missed) {
 			c.grantGrace()
 		}
-		c.opts.Metrics.Paused(missed)
+		c.opts.Metrics.Paused()
 		c.opts.Logger.Warn("process was paused", "gap_seconds", missed.Seconds())
 	}
 	c.leases.Look(now)

@@ -134,7 +134,7 @@ const maxReason = 1024
 
 func checkReason(reason string) error {
 	if len(reason) > maxReason {
-		return invalid("/reason", fmt.Sprintf("is %d bytes; at most %d are kept", len(reason), maxReason))
+		return model.Invalid("/reason", fmt.Sprintf("is %d bytes; at most %d are kept", len(reason), maxReason))
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func checkReason(reason string) error {
 // RequestDrain asks a peer to drain; created is false when it is asked already.
 func (c *Coordinator) RequestDrain(
 	ctx context.Context, k model.PeerKey, reason string,
-) (asked Directive, created bool, err error) {
+) (asked state.Directive, created bool, err error) {
 	if err := checkReason(reason); err != nil {
 		return asked, false, err
 	}
@@ -158,7 +158,7 @@ func (c *Coordinator) RequestDrain(
 		c.opts.Logger.Info("drain requested", "group", k.Group, "instance_id", k.InstanceID, "reason", reason,
 			"expires_at", done.record.ExpiresAt)
 	}
-	return directive(done.record), done.created, nil
+	return *done.record, done.created, nil
 }
 
 // WithdrawDrain takes back that a peer was asked to drain.
@@ -172,19 +172,15 @@ func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error 
 	return err
 }
 
-func directive(r *state.Directive) Directive {
-	return Directive{Type: string(r.Type), RequestedAt: r.RequestedAt, ExpiresAt: r.ExpiresAt, Reason: r.Reason}
-}
-
 // directives are what a peer is asked to do.
-func (c *Coordinator) directives(v *state.State, group, id string) []Directive {
+func (c *Coordinator) directives(v *state.State, group, id string) []state.Directive {
 	if v.Directives.Len() == 0 {
 		return nil
 	}
-	var list []Directive
+	var list []state.Directive
 	for _, r := range v.Directives.All(group, id) {
 		if c.opts.Now().Before(r.ExpiresAt) {
-			list = append(list, directive(r))
+			list = append(list, *r)
 		}
 	}
 	return list

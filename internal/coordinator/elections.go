@@ -13,23 +13,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Election is one election of workers.
+// Election is the record with its lease, which runs in memory.
 type Election struct {
-	Group string
-	Name  string
-	State model.ElectionState
-	// Leader holds it now, "" for nobody.
-	Leader string
-	// Epoch is the number of the newest term; it only grows.
-	Epoch uint64
-	TTL   time.Duration
-	// Remaining is the rest of the lease by this replica's clock: 0 when nobody holds it.
-	Remaining  time.Duration
-	AcquiredAt time.Time
-	RenewedAt  time.Time
-	// EndedAt is when the newest term ended, zero while it is held.
-	EndedAt time.Time
-	// Version changes with the holder and with the end of a term, and not at a renewal.
+	state.Election
+
+	// Leader and Remaining are zero unless the election is held.
+	Leader    string
+	Remaining time.Duration
+	// Version changes when the holder does, and not at a renewal.
 	Version string
 }
 
@@ -67,13 +58,9 @@ type ElectionQuery struct {
 // The lease of an election may last this long.
 const minElectionTTL, maxElectionTTL = time.Second, time.Hour
 
-// election is one as readers see it: its lease runs in memory.
 func (c *Coordinator) election(r *state.Election) Election {
-	e := Election{
-		Group: r.Group, Name: r.Name, State: r.State, Epoch: r.Epoch, TTL: r.TTL, AcquiredAt: r.AcquiredAt,
-		RenewedAt: latest(r.AcquiredAt, r.RenewedAt), EndedAt: r.EndedAt,
-		Version: strconv.FormatUint(r.Epoch, 10) + "-" + string(r.State),
-	}
+	e := Election{Election: *r, Version: strconv.FormatUint(r.Epoch, 10) + "-" + string(r.State)}
+	e.RenewedAt = latest(r.AcquiredAt, r.RenewedAt)
 	if r.Held() {
 		name := state.Name(r.Group, r.Name)
 		e.Leader, e.Remaining = r.Identity, c.leases.Left(name)

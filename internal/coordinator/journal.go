@@ -115,7 +115,7 @@ func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
 	after := start
 	if place != "" {
 		if after, err = ParsePosition(place); err != nil {
-			return list, invalid("/cursor", err.Error())
+			return list, model.Invalid("/cursor", err.Error())
 		}
 	}
 	selected := c.View().Events.Select(q.Group, q.InstanceID, q.MatchesType)

@@ -65,7 +65,7 @@ func (o *Options) setDefaults() {
 		o.Bus = NoBus{}
 	}
 	if o.Metrics == nil {
-		o.Metrics = NoMetrics()
+		o.Metrics = noMetrics{}
 	}
 	if o.Parts == nil {
 		o.Parts = func() []model.PartHealth { return nil }

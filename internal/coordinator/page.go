@@ -82,7 +82,3 @@ func byPlace[R any](place string, _ R) string { return place }
 func containsFold(text, part string) bool {
 	return part == "" || strings.Contains(strings.ToLower(text), strings.ToLower(part))
 }
-
-func invalid(pointer, detail string) error {
-	return &model.InvalidError{Fields: []model.FieldError{{Pointer: pointer, Detail: detail}}}
-}

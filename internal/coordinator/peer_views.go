@@ -20,19 +20,9 @@ type HeartbeatReply struct {
 	// Claims are this peer's active claims, Assignments those it has not acknowledged, by priority.
 	Claims      []Claim
 	Assignments []state.Assignment
-	Directives  []Directive
+	Directives  []state.Directive
 	// Lost is what the heartbeat reported although another process has taken it over.
 	Lost []model.Loss
-}
-
-// Directive is an operator's request to a worker, handed out in its heartbeat replies.
-type Directive struct {
-	// Type is "drain".
-	Type        string
-	RequestedAt time.Time
-	// ExpiresAt is until when it is handed out.
-	ExpiresAt time.Time
-	Reason    string
 }
 
 // BatchItem is the fate of one heartbeat of a batch: Err nil means accepted.
@@ -118,7 +108,7 @@ type Peer struct {
 	FlappingUntil time.Time
 	// OpenOrphans counts this peer's open orphans.
 	OpenOrphans int
-	Directives  []Directive
+	Directives  []state.Directive
 	// Assigned counts its open assignments.
 	Assigned int
 }

@@ -33,7 +33,7 @@ func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, 
 		return state.Plan{}, err
 	}
 	if !slices.Contains(model.Strategies(), r.Strategy) {
-		return state.Plan{}, invalid("/strategy",
+		return state.Plan{}, model.Invalid("/strategy",
 			fmt.Sprintf("is %q; it must be one of least_loaded, rendezvous and sticky", r.Strategy))
 	}
 	proposal := c.rules.Propose(c.View(), c.opts.Now(), r.Group, r.Strategy)
@@ -58,7 +58,7 @@ func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (state.Plan, err
 }
 
 // PlanByID reads one plan.
-func (c *Coordinator) PlanByID(_ context.Context, id string) (state.Plan, error) {
+func (c *Coordinator) PlanByID(id string) (state.Plan, error) {
 	if r := c.View().Plans.Get(id); r != nil {
 		return *r, nil
 	}
@@ -66,14 +66,14 @@ func (c *Coordinator) PlanByID(_ context.Context, id string) (state.Plan, error)
 }
 
 // Plans lists the plans of one group, or of all, the newest first.
-func (c *Coordinator) Plans(_ context.Context, group string) ([]state.Plan, error) {
+func (c *Coordinator) Plans(group string) []state.Plan {
 	plans := []state.Plan{}
 	for _, r := range c.View().Plans.Newest() {
 		if group == "" || group == r.Group {
 			plans = append(plans, *r)
 		}
 	}
-	return plans, nil
+	return plans
 }
 
 // autoAssign assigns what nobody takes over in the groups that opted in: each second, and when an assignment expires.

@@ -71,24 +71,14 @@ func VersionOf(list model.List[Orphan]) string {
 	return fmt.Sprintf("%d-%x", list.Total, h.Sum64())
 }
 
-// Claim is one peer's exclusive right to take over one subscription.
+// Claim is the record with what follows from the peers' state.
 type Claim struct {
-	ID           string
-	Group        string
-	Subscription string
-	InstanceID   string
-	// FencingToken is larger than every earlier one for this subscription.
-	FencingToken uint64
-	State        model.ClaimState
-	// Ready: the holder may start now.
-	Ready bool
-	// NotBefore is an estimate of when it turns ready; zero when it may start now or nothing is known.
+	state.Claim
+
+	// NotBefore estimates when it turns ready. It is zero if it is ready, or if that is unknown.
 	NotBefore time.Time
-	// ReadyAt is when an active claim became ready. From IdleAt on, its holder is late to begin; zero while it starts.
-	ReadyAt, IdleAt time.Time
-	ClaimedAt       time.Time
-	EndedAt         time.Time
-	OrphanID        string
+	// IdleAt is when the holder of a ready claim is late to begin. It is zero while the holder starts.
+	IdleAt time.Time
 }
 
 // ClaimRequest asks for the right to take over one subscription.

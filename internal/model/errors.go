@@ -115,3 +115,8 @@ var (
 	// ErrGap: what came after a position is not kept any more; read what there is, then go on from there.
 	ErrGap = errors.New("the reader fell behind")
 )
+
+// Invalid is an *InvalidError with one field.
+func Invalid(pointer, detail string) error {
+	return &InvalidError{Fields: []FieldError{{pointer, detail}}}
+}

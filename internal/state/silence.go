@@ -31,6 +31,9 @@ func (s *Silence) End() time.Time {
 	return s.Until
 }
 
+// Active reports whether it silences at an instant.
+func (s *Silence) Active(now time.Time) bool { return now.Before(s.End()) }
+
 // Silences are those that are kept, in the order of their creation.
 type Silences struct{ Table[Silence] }
 

@@ -129,15 +129,18 @@ func newDeliveries() Deliveries {
 	return Deliveries{t}
 }
 
-// Status is "pending", "delivered" or "dead".
+// The statuses of a delivery. A dead one was given up, and can be retried by hand.
+const DeliveryPending, DeliveryDelivered, DeliveryDead = "pending", "delivered", "dead"
+
+// Status is one of them.
 func (r *Delivery) Status() string {
 	switch {
 	case r.Dead != "":
-		return "dead"
+		return DeliveryDead
 	case r.Pending():
-		return "pending"
+		return DeliveryPending
 	}
-	return "delivered"
+	return DeliveryDelivered
 }
 
 // age orders deliveries, the newest first.

@@ -10,8 +10,7 @@
 //   - No label names a peer or a subscription: the number of series is bounded by the configuration of the
 //     service, not by its load. The label group holds at most MaxGroups values, further groups are summed as
 //     "other".
-//   - Counting never blocks and allocates nothing on the paths of every heartbeat: an atomic addition for a
-//     count, two for a duration. Everything dear (walking groups, encoding) happens when somebody scrapes.
+//   - Counting a heartbeat allocates nothing. So its counter and the histograms are the Prometheus client's.
 //
 // Failure behaviour: a scrape that fails answers 500 and is logged; it disturbs nothing else.
 //

@@ -10,35 +10,23 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
-)
 
-// GroupState counts one group at the moment of a scrape.
-type GroupState struct {
-	Group string
-	// Peers are the counts by status.
-	Peers       map[string]int
-	OpenOrphans int
-	// Stuck, Flapping and Overdue count peers by what is said of them beside their status.
-	Stuck, Flapping, Overdue int
-}
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
 
 // State is what the gauges show, read at every scrape.
 type State struct {
-	Groups  []GroupState
-	Leading bool
-	// Replicas counts those that are registered; CrashDetectionSuspended: who is heard over the bus does not turn
-	// stale meanwhile.
-	Replicas                int
-	CrashDetectionSuspended bool
-	Epoch                   uint64
-	// Parts tells by name who is ready.
-	Parts map[string]bool
+	coordinator.Summary
+
+	// ReplicaCount is 0 with the embedded store.
+	ReplicaCount int
 	// WebhookQueueDepth counts deliveries that are due or waiting for their next attempt.
 	WebhookQueueDepth int
 	// BusMessages counts what became of messages since the start, by result; nil where the bus does not count.
 	BusMessages map[string]uint64
 	// Elections are counted by state.
-	Elections map[string]int
+	Elections map[model.ElectionState]int
 	// LongPolls counts requests that wait for a change.
 	LongPolls int
 	// Streams counts clients that hold an event stream open.
@@ -57,12 +45,12 @@ type groupFolder struct {
 	admitted map[string]bool
 }
 
-func (f *groupFolder) fold(groups []GroupState) []GroupState {
+func (f *groupFolder) fold(groups []coordinator.GroupSummary) []coordinator.GroupSummary {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.admit(groups)
-	folded := make([]GroupState, 0, min(len(groups), MaxGroups+1))
-	rest := GroupState{Group: otherGroups, Peers: map[string]int{}}
+	folded := make([]coordinator.GroupSummary, 0, min(len(groups), MaxGroups+1))
+	rest := coordinator.GroupSummary{Group: otherGroups, Peers: map[model.Status]int{}}
 	overflow := false
 	for _, g := range groups {
 		if f.admitted[g.Group] {
@@ -85,7 +73,7 @@ func (f *groupFolder) fold(groups []GroupState) []GroupState {
 }
 
 // admit drops the groups that are gone and fills the free places in the order of names.
-func (f *groupFolder) admit(groups []GroupState) {
+func (f *groupFolder) admit(groups []coordinator.GroupSummary) {
 	still := make(map[string]bool, MaxGroups)
 	var waiting []string
 	for _, g := range groups {
@@ -119,7 +107,7 @@ func readings() []reading {
 	one := func(of func(s *State) int) func(*State, series) {
 		return func(s *State, show series) { show(int64(of(s))) }
 	}
-	byGroup := func(of func(g *GroupState) int) func(*State, series) {
+	byGroup := func(of func(g *coordinator.GroupSummary) int) func(*State, series) {
 		return func(s *State, show series) {
 			for i := range s.Groups {
 				show(int64(of(&s.Groups[i])), attribute.String("group", s.Groups[i].Group))
@@ -130,29 +118,29 @@ func readings() []reading {
 		{"coordsvc_peers", "Peers, by group and status.", func(s *State, show series) {
 			for _, g := range s.Groups {
 				for status, n := range g.Peers {
-					show(int64(n), attribute.String("group", g.Group), attribute.String("status", status))
+					show(int64(n), attribute.String("group", g.Group), attribute.String("status", string(status)))
 				}
 			}
 		}},
 		{
 			"coordsvc_peers_stuck", "Peers whose work in flight makes no progress, by group.",
-			byGroup(func(g *GroupState) int { return g.Stuck }),
+			byGroup(func(g *coordinator.GroupSummary) int { return g.Stuck }),
 		},
 		{
 			"coordsvc_peers_flapping", "Peers that turned stale and came back again and again, by group.",
-			byGroup(func(g *GroupState) int { return g.Flapping }),
+			byGroup(func(g *coordinator.GroupSummary) int { return g.Flapping }),
 		},
 		{
 			"coordsvc_peers_overdue", "Peers past their drain deadline that still report work, by group.",
-			byGroup(func(g *GroupState) int { return g.Overdue }),
+			byGroup(func(g *coordinator.GroupSummary) int { return g.Overdue }),
 		},
 		{
 			"coordsvc_orphans_open", "Subscriptions that nobody serves any more, by group.",
-			byGroup(func(g *GroupState) int { return g.OpenOrphans }),
+			byGroup(func(g *coordinator.GroupSummary) int { return g.OpenOrphans }),
 		},
 		{"coordsvc_elections", "Elections of workers, by state.", func(s *State, show series) {
 			for state, n := range s.Elections {
-				show(int64(n), attribute.String("state", state))
+				show(int64(n), attribute.String("state", string(state)))
 			}
 		}},
 		{
@@ -162,19 +150,19 @@ func readings() []reading {
 		{
 			"coordsvc_part_ready", "1 while the store, bus, elector, token file or certificate can be used.",
 			func(s *State, show series) {
-				for name, ready := range s.Parts {
-					show(int64(truth(ready)), attribute.String("part", name))
+				for _, p := range s.Parts {
+					show(int64(truth(p.Ready)), attribute.String("part", p.Name))
 				}
 			},
 		},
-		{"coordsvc_leader", "1 while this replica leads.", one(func(s *State) int { return truth(s.Leading) })},
+		{"coordsvc_leader", "1 while this replica leads.", one(func(s *State) int { return truth(s.Leader.IsLeader) })},
 		{
 			"coordsvc_epoch", "The epoch of the current leadership term.",
-			func(s *State, show series) { show(int64(min(s.Epoch, math.MaxInt64))) },
+			func(s *State, show series) { show(int64(min(s.Leader.Epoch, math.MaxInt64))) },
 		},
 		{
 			"coordsvc_replicas", "Replicas that are registered, this one too; 0 with the embedded store.",
-			one(func(s *State) int { return s.Replicas }),
+			one(func(s *State) int { return s.ReplicaCount }),
 		},
 		{
 			"coordsvc_crash_detection_suspended",

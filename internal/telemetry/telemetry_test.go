@@ -16,6 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -25,11 +27,11 @@ func newMetrics(t *testing.T) *telemetry.Metrics {
 	t.Helper()
 	m, err := telemetry.NewMetrics(telemetry.Options{
 		Version: "v1.2.3", Revision: "abc", GoVersion: "go1.26",
-		EventTypes: []string{"peer.joined", "peer.stale"}, DropReasons: []string{"peer_limit"},
+		DropReasons:     []string{"peer_limit"},
 		AttemptOutcomes: []string{"delivered"},
 	})
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, m.Shutdown(t.Context())) })
+	t.Cleanup(func() { require.NoError(t, m.Close(t.Context())) })
 	return m
 }
 
@@ -46,36 +48,37 @@ func scrape(t *testing.T, m *telemetry.Metrics) string {
 
 func TestEveryMetricIsShownUnderItsName(t *testing.T) {
 	m := newMetrics(t)
-	m.Heartbeats("accepted", "http", 3)
-	m.Heartbeats("invented", "carrier pigeon", 1)
+	for range 3 {
+		m.Heartbeat("accepted", "http")
+	}
+	m.Heartbeat("invented", "bus")
 	m.ClaimGranted()
-	m.EventRaised("peer.stale")
-	m.WebhookAttempt("delivered", 20*time.Millisecond)
-	m.WebhookFirstAttempt(30 * time.Millisecond)
-	m.ShutdownReceived("merged")
-	m.PauseMadeUpFor()
+	m.Event("peer.stale")
+	m.Attempt("delivered", 20*time.Millisecond)
+	m.FirstAttempt(30 * time.Millisecond)
+	m.Shutdown("merged")
+	m.Paused()
 	m.Dropped("peer_limit", 4)
-	m.Refused("scope")
-	m.PassedOn(true)
-	m.DashboardAction("drain", 3)
-	m.CommitTook(3 * time.Millisecond)
+	m.Refusals.Inc("scope")
+	m.Forwarded(true)
+	m.Actions("drain", 3)
+	m.Commit(3*time.Millisecond, nil)
 	m.RequestTook("/v1/heartbeats", "POST", 200, 200*time.Microsecond)
 	m.RequestTook("/v1/heartbeats", "BREW", 405, time.Hour)
 	m.ReadState(func() telemetry.State {
-		return telemetry.State{
-			Groups: []telemetry.GroupState{
-				{Group: "orders", Peers: map[string]int{"healthy": 2, "stale": 1}, OpenOrphans: 5, Overdue: 6},
+		return telemetry.State{Summary: coordinator.Summary{
+			Groups: []coordinator.GroupSummary{
+				{Group: "orders", Peers: map[model.Status]int{"healthy": 2, "stale": 1}, OpenOrphans: 5, Overdue: 6},
 			},
-			Leading: true, Epoch: 7, Parts: map[string]bool{"store": true, "bus": false}, WebhookQueueDepth: 9,
-			Streams: 2,
-		}
+			Leader: coordinator.Leader{IsLeader: true, Epoch: 7}, Parts: []model.PartHealth{{Name: "bus"}},
+		}, WebhookQueueDepth: 9, Streams: 2}
 	})
 	text := scrape(t, m)
 	for _, want := range []string{
 		`coordsvc_build_info{go_version="go1.26",revision="abc",version="v1.2.3"} 1`,
 		`coordsvc_heartbeats_total{entrance="http",outcome="accepted"} 3`,
 		`coordsvc_heartbeats_total{entrance="bus",outcome="rejected"} 0`,
-		`coordsvc_heartbeats_total{entrance="other",outcome="other"} 1`,
+		`coordsvc_heartbeats_total{entrance="bus",outcome="invented"} 1`,
 		`coordsvc_claims_total 1`,
 		`coordsvc_events_total{type="peer.stale"} 1`,
 		`coordsvc_events_total{type="peer.joined"} 0`,
@@ -116,24 +119,28 @@ func TestCountingCostsAHeartbeatNoAllocation(t *testing.T) {
 	m := newMetrics(t)
 	m.RequestTook("/v1/heartbeats", "POST", 200, time.Millisecond)
 	assert.Zero(t, testing.AllocsPerRun(100, func() {
-		m.Heartbeats("accepted", "http", 1)
+		m.Heartbeat("accepted", "http")
 		m.RequestTook("/v1/heartbeats", "POST", 200, time.Millisecond)
 	}))
 }
 
 func TestGroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 	m := newMetrics(t)
-	groups := func(from, n int) []telemetry.GroupState {
-		var all []telemetry.GroupState
+	groups := func(from, n int) []coordinator.GroupSummary {
+		var all []coordinator.GroupSummary
 		for i := from; i < from+n; i++ {
-			all = append(all, telemetry.GroupState{
-				Group: fmt.Sprintf("g%04d", i), Peers: map[string]int{"healthy": 1}, OpenOrphans: 2, Overdue: 1,
+			all = append(all, coordinator.GroupSummary{
+				Group: fmt.Sprintf("g%04d", i), Peers: map[model.Status]int{"healthy": 1}, OpenOrphans: 2, Overdue: 1,
 			})
 		}
 		return all
 	}
 	now := groups(0, telemetry.MaxGroups+30)
-	m.ReadState(func() telemetry.State { return telemetry.State{Groups: now} })
+	m.ReadState(func() telemetry.State {
+		return telemetry.State{Summary: coordinator.Summary{
+			Groups: now,
+		}}
+	})
 	text := scrape(t, m)
 	assert.Equal(t, telemetry.MaxGroups+1, strings.Count(text, "\ncoordsvc_peers{"))
 	assert.Contains(t, text, `coordsvc_peers{group="other",status="healthy"} 30`)
@@ -142,8 +149,8 @@ func TestGroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 
 	// New groups that sort first do not push out one that has its series; a place that became free is given away.
 	now = append(groups(0, telemetry.MaxGroups-1),
-		telemetry.GroupState{Group: "aaa", Peers: map[string]int{"healthy": 1}},
-		telemetry.GroupState{Group: "bbb", Peers: map[string]int{"healthy": 1}})
+		coordinator.GroupSummary{Group: "aaa", Peers: map[model.Status]int{"healthy": 1}},
+		coordinator.GroupSummary{Group: "bbb", Peers: map[model.Status]int{"healthy": 1}})
 	text = scrape(t, m)
 	assert.Contains(t, text, `coordsvc_peers{group="g0098",status="healthy"} 1`)
 	assert.Contains(t, text, `coordsvc_peers{group="aaa",status="healthy"} 1`)
@@ -154,7 +161,9 @@ func TestGroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 func TestAGroupNamedOtherSharesTheSeriesOfTheRest(t *testing.T) {
 	m := newMetrics(t)
 	m.ReadState(func() telemetry.State {
-		return telemetry.State{Groups: []telemetry.GroupState{{Group: "other", Peers: map[string]int{"stale": 1}}}}
+		return telemetry.State{Summary: coordinator.Summary{
+			Groups: []coordinator.GroupSummary{{Group: "other", Peers: map[model.Status]int{"stale": 1}}},
+		}}
 	})
 	assert.Contains(t, scrape(t, m), `coordsvc_peers{group="other",status="stale"} 1`)
 }

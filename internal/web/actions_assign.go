@@ -73,7 +73,7 @@ func assignConsequences(o *coordinator.Orphan) []views.Sentence {
 		say(words("The orphan resolves when a healthy peer reports the subscription.")),
 	}
 	if o.Claim != nil {
-		list = append(list, say(named(o.Claim.InstanceID),
+		list = append(list, say(named(o.Claim.Holder),
 			words(" holds the claim on it. Two peers may work at once if both take it.")))
 	} else if o.Cause == model.StatusDraining || o.Due || o.Overdue {
 		list = append(list, say(named(o.InstanceID),
@@ -174,17 +174,11 @@ func (s *site) assign(ctx context.Context, o *coordinator.Orphan, target string,
 	p, err := s.Service.Peer(model.PeerKey{Group: o.Group, InstanceID: target})
 	switch {
 	case target == "":
-		return outcome{}, &model.InvalidError{
-			Fields: []model.FieldError{{Pointer: "/peer", Detail: "must be chosen"}},
-		}
+		return outcome{}, model.Invalid("/peer", "must be chosen")
 	case err != nil:
 		return outcome{}, missing(err, "The chosen peer is gone", "Choose another one.")
 	case p.Status != model.StatusHealthy:
-		return outcome{}, &model.InvalidError{
-			Fields: []model.FieldError{
-				{Pointer: "/peer", Detail: "is " + string(p.Status) + " meanwhile; choose another one"},
-			},
-		}
+		return outcome{}, model.Invalid("/peer", "is "+string(p.Status)+" meanwhile; choose another one")
 	}
 	s.assigning.Lock()
 	defer s.assigning.Unlock()

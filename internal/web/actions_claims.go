@@ -25,16 +25,16 @@ func (s *site) askRelease(_ *http.Request, f *form) (*question, error) {
 		Before: "Release the claim on ", Name: c.Subscription, Group: c.Group, After: "?", Button: "Release",
 		Danger: true,
 		Facts: []views.Fact{
-			{Name: "Holder", Text: c.InstanceID},
+			{Name: "Holder", Text: c.Holder},
 			{Name: "Claimed", At: new(ageOf(s.Now(), c.ClaimedAt)), Age: true},
-			{Name: "Fencing token", Text: decimal(c.FencingToken)},
+			{Name: "Fencing token", Text: decimal(c.Token)},
 		},
 		Consequences: []views.Sentence{
 			say(words("Any peer can claim the subscription then, and gets a larger fencing token.")),
 		},
 	}
 	if c.Ready {
-		q.page.Warning = say(named(c.InstanceID), words(" may have started without reporting it. This does not stop it."))
+		q.page.Warning = say(named(c.Holder), words(" may have started without reporting it. This does not stop it."))
 	}
 	if c.State != model.ClaimActive {
 		q.already = alreadySo("The claim on "+short(c.Subscription)+" has ended already", "")

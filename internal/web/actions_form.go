@@ -62,11 +62,11 @@ func (s *site) readForm(w http.ResponseWriter, r *http.Request, name string) (*f
 	if r.Method == http.MethodPost {
 		if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil ||
 			kind != "application/x-www-form-urlencoded" {
-			return nil, invalidForm("must be sent as application/x-www-form-urlencoded, which is how a page sends it")
+			return nil, model.Invalid("/form", "must be sent as application/x-www-form-urlencoded, which is how a page sends it")
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, maxAction)
 		if err := r.ParseForm(); err != nil {
-			return nil, invalidForm(fmt.Sprintf("cannot be read; it may have at most %d KiB", maxAction>>10))
+			return nil, model.Invalid("/form", fmt.Sprintf("cannot be read; it may have at most %d KiB", maxAction>>10))
 		}
 		values = r.PostForm
 	}
@@ -89,10 +89,6 @@ func (f *form) onceToken() string {
 		return ""
 	}
 	return digest(f.name, f.values.Encode())
-}
-
-func invalidForm(detail string) error {
-	return &model.InvalidError{Fields: []model.FieldError{{Pointer: "/form", Detail: detail}}}
 }
 
 // carriedNames are the fields that name what an action is about, in the order in which forms have them.
@@ -147,11 +143,7 @@ func (f *form) peers() ([]model.PeerKey, error) {
 	for _, value := range f.values[paramPeer] {
 		k, ok := peerOf(value)
 		if !ok {
-			return nil, &model.InvalidError{
-				Fields: []model.FieldError{
-					{Pointer: "/" + paramPeer, Detail: "is not a peer's name as the pages write it"},
-				},
-			}
+			return nil, model.Invalid("/"+paramPeer, "is not a peer's name as the pages write it")
 		}
 		if !slices.Contains(keys, k) {
 			keys = append(keys, k)

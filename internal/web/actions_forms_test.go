@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestAFormThatIsSentTwiceDoesItOnce(t *testing.T) {
@@ -27,7 +27,7 @@ func TestAFormThatIsSentTwiceDoesItOnce(t *testing.T) {
 	// What was asked for is so: that is no error.
 	for path, change := range map[string]func(*stage){
 		"/actions/drain?peer=orders%2Forders-worker-85c6d-kf8ww": func(s *stage) {
-			s.peers[6].Directives = []coordinator.Directive{{Type: "drain", RequestedAt: now, ExpiresAt: now}}
+			s.peers[6].Directives = []state.Directive{{Type: "drain", RequestedAt: now, ExpiresAt: now}}
 		},
 		"/actions/forget?peer=shipping%2Fshipping-poller-d": func(s *stage) { s.peers = s.peers[:12] },
 		"/actions/dismiss?orphan=o3": func(s *stage) {

@@ -122,7 +122,7 @@ func (s *site) orphanFacts(o *coordinator.Orphan) []views.Fact {
 		{Name: "Open for", At: optional(ageOf(now, o.OpenedAt), o.OpenedAt), Age: true},
 	}
 	if o.Claim != nil {
-		list = append(list, views.Fact{Name: "Claimed by", Text: o.Claim.InstanceID})
+		list = append(list, views.Fact{Name: "Claimed by", Text: o.Claim.Holder})
 	}
 	if len(o.CoveredBy) > 0 {
 		list = append(list, views.Fact{Name: "Covered by", Text: some(o.CoveredBy, subscriptionsNamed)})
@@ -175,7 +175,7 @@ func dismissConsequences(c *chosenOrphans) []views.Sentence {
 	}
 	switch o := c.single(); {
 	case o != nil && o.Claim != nil:
-		list = append(list, say(words("The claim of "), named(o.Claim.InstanceID),
+		list = append(list, say(words("The claim of "), named(o.Claim.Holder),
 			words(" is revoked: it must stop serving it.")))
 	case claimed > 0:
 		list = append(list, say(words(counted(claimed, "claim is revoked: its holder must stop.",

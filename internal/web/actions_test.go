@@ -13,7 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/webhook"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestEveryActionIsAskedThenDoneThenTold(t *testing.T) {
@@ -203,7 +203,11 @@ func TestWhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
 		},
 		"somebody claims it": {
 			rollout, "/actions/dismiss?orphan=o5",
-			func(s *stage) { s.orphans[4].Claim = &coordinator.Claim{ID: "c9", InstanceID: "x"} },
+			func(s *stage) {
+				s.orphans[4].Claim = &coordinator.Claim{Claim: state.Claim{
+					ID: "c9", Holder: "x",
+				}}
+			},
 		},
 		"another orphan": {
 			rollout, "/actions/dismiss?all=1", func(s *stage) { s.orphans = append(s.orphans, crowded().orphans[0]) },
@@ -214,7 +218,7 @@ func TestWhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
 		},
 		"the delivery arrived": {
 			hooked, "/actions/retry?delivery=msg_4",
-			func(s *stage) { s.hooks.deliveries[3].Status = webhook.DeliveryDelivered },
+			func(s *stage) { s.hooks.deliveries[3].Dead = "" },
 		},
 		"the webhook was touched": {
 			hooked, "/actions/enable?webhook=wh_3", func(s *stage) { s.hooks.endpoints[2].DisabledAt = now },

@@ -11,7 +11,7 @@ import (
 )
 
 func (s *site) chosenWebhook(r *http.Request, f *form) (webhook.Webhook, error) {
-	w, err := s.Webhooks.Get(r.Context(), f.values.Get(paramWebhook))
+	w, err := s.Webhooks.Get(f.values.Get(paramWebhook))
 	return w, missing(err, "No such webhook", "It was deleted meanwhile, or never registered.")
 }
 
@@ -71,9 +71,7 @@ func (s *site) askRotate(r *http.Request, f *form) (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		overlap, err := time.ParseDuration(f.values.Get(paramOverlap))
 		if err != nil {
-			return outcome{}, &model.InvalidError{
-				Fields: []model.FieldError{{Pointer: "/overlap", Detail: "must be chosen"}},
-			}
+			return outcome{}, model.Invalid("/overlap", "must be chosen")
 		}
 		rotated, err := s.Webhooks.RotateSecret(ctx, w.ID, webhook.RotateSecret{Overlap: &overlap})
 		if err != nil {
@@ -160,17 +158,17 @@ func (s *site) switchWebhook(ctx context.Context, id string, on bool) (outcome, 
 
 // askRetry makes a delivery due at once.
 func (s *site) askRetry(r *http.Request, f *form) (*question, error) {
-	d, err := s.Webhooks.Delivery(r.Context(), f.values.Get(paramMessage))
+	d, err := s.Webhooks.Delivery(f.values.Get(paramMessage))
 	if err != nil {
 		return nil, missing(err, "No such delivery", "It has left the log: finished deliveries go by age.")
 	}
-	w, err := s.Webhooks.Get(r.Context(), d.WebhookID)
+	w, err := s.Webhooks.Get(d.WebhookID)
 	if err != nil {
 		return nil, missing(err, "No such webhook", "It was deleted meanwhile.")
 	}
-	q := &question{seen: digest(d.ID, string(d.Status))}
+	q := &question{seen: digest(d.ID, d.Status())}
 	q.page = views.Confirm{
-		Before: "Deliver ", Name: d.EventType, After: " again?", Button: "Retry now",
+		Before: "Deliver ", Name: string(d.EventType), After: " again?", Button: "Retry now",
 		Facts: []views.Fact{
 			{Name: "To", Text: w.URL},
 			{Name: "Delivery", Text: d.ID},

@@ -185,8 +185,8 @@ func (s *site) claimTable(v view, sum coordinator.Summary) (views.ClaimTable, er
 
 func (s *site) claimRow(v view, now time.Time, c *coordinator.Claim) views.ClaimRow {
 	row := views.ClaimRow{
-		ID: elementID("c", c.ID), Group: c.Group, Subscription: c.Subscription, Token: "#" + decimal(c.FencingToken),
-		Holder: views.Link{Label: c.InstanceID, Href: s.peerURL(v, c.Group, c.InstanceID)}, Status: claimStatus(c),
+		ID: elementID("c", c.ID), Group: c.Group, Subscription: c.Subscription, Token: "#" + decimal(c.Token),
+		Holder: views.Link{Label: c.Holder, Href: s.peerURL(v, c.Group, c.Holder)}, Status: claimStatus(c),
 		Claimed: ageOf(now, c.ClaimedAt), Ended: optional(ageOf(now, c.EndedAt), c.EndedAt),
 	}
 	if row.Start = start(now, c); row.Start.Since != nil {

@@ -50,18 +50,18 @@ func (d *deeds) fail(what string, err error) {
 
 func (s *stage) RequestDrain(
 	_ context.Context, k model.PeerKey, reason string,
-) (coordinator.Directive, bool, error) {
+) (state.Directive, bool, error) {
 	p, err := s.Peer(k)
 	if err != nil {
-		return coordinator.Directive{}, false, err
+		return state.Directive{}, false, err
 	}
 	if p.Shutdown != nil {
-		return coordinator.Directive{}, false, model.ErrLeaving
+		return state.Directive{}, false, model.ErrLeaving
 	}
 	if len(p.Directives) > 0 {
 		return p.Directives[0], false, nil
 	}
-	return coordinator.Directive{Type: "drain", Reason: reason}, true, s.deeds.do("drain", k.InstanceID+" "+reason)
+	return state.Directive{Type: "drain", Reason: reason}, true, s.deeds.do("drain", k.InstanceID+" "+reason)
 }
 
 func (s *stage) WithdrawDrain(_ context.Context, k model.PeerKey) error {
@@ -107,7 +107,7 @@ func (s *stage) MakePlan(_ context.Context, r coordinator.PlanRequest) (state.Pl
 }
 
 func (s *stage) ApplyPlan(ctx context.Context, id string) (state.Plan, error) {
-	p, err := s.PlanByID(ctx, id)
+	p, err := s.PlanByID(id)
 	if err != nil {
 		return p, err
 	}
@@ -116,12 +116,12 @@ func (s *stage) ApplyPlan(ctx context.Context, id string) (state.Plan, error) {
 
 func (s *stage) Handoff(context.Context) (bool, error) { return true, s.deeds.do("hand over", "") }
 
-func (h *hooks) Test(_ context.Context, id string) (webhook.Delivery, error) {
-	return webhook.Delivery{ID: "msg_test"}, h.stage.deeds.do("test", id)
+func (h *hooks) Test(_ context.Context, id string) (state.Delivery, error) {
+	return state.Delivery{ID: "msg_test"}, h.stage.deeds.do("test", id)
 }
 
 func (h *hooks) RotateSecret(_ context.Context, id string, req webhook.RotateSecret) (webhook.Webhook, error) {
-	w, err := h.Get(context.Background(), id)
+	w, err := h.Get(id)
 	if err != nil {
 		return w, err
 	}
@@ -135,13 +135,11 @@ func (h *hooks) Patch(_ context.Context, id string, req webhook.Patch) (webhook.
 	return webhook.Webhook{}, h.stage.deeds.do("enable", fmt.Sprint(id, " ", *req.Enabled))
 }
 
-func (h *hooks) CreateSilence(_ context.Context, req webhook.SilenceCreate) (webhook.Silence, error) {
+func (h *hooks) CreateSilence(_ context.Context, req webhook.SilenceCreate) (state.Silence, error) {
 	if req.Group+req.InstanceID+req.Subscription == "" {
-		return webhook.Silence{}, &model.InvalidError{
-			Fields: []model.FieldError{{Pointer: "/group", Detail: "is left out"}},
-		}
+		return state.Silence{}, model.Invalid("/group", "is left out")
 	}
-	made := webhook.Silence{
+	made := state.Silence{
 		ID: "sil_made", Group: req.Group, InstanceID: req.InstanceID, Subscription: req.Subscription,
 	}
 	return made, h.stage.deeds.do("silence",
@@ -150,8 +148,8 @@ func (h *hooks) CreateSilence(_ context.Context, req webhook.SilenceCreate) (web
 
 func (h *hooks) EndSilence(_ context.Context, id string) error { return h.stage.deeds.do("end", id) }
 
-func (h *hooks) Retry(_ context.Context, id string) (webhook.Delivery, error) {
-	return webhook.Delivery{}, h.stage.deeds.do("retry", id)
+func (h *hooks) Retry(_ context.Context, id string) (state.Delivery, error) {
+	return state.Delivery{}, h.stage.deeds.do("retry", id)
 }
 
 // requested is a rollout in which one peer was asked to drain.
@@ -159,7 +157,7 @@ func requested() *stage {
 	s := rollout()
 	for i := range s.peers {
 		if s.peers[i].InstanceID == "orders-worker-85c6d-4mmzz" {
-			s.peers[i].Directives = []coordinator.Directive{
+			s.peers[i].Directives = []state.Directive{
 				{
 					Type: "drain", RequestedAt: ago(40 * time.Second),
 					ExpiresAt: now.Add(9*time.Minute + 20*time.Second), Reason: "node pool is replaced",

@@ -114,24 +114,26 @@ func planned() *stage {
 func elected() *stage {
 	s := rollout()
 	s.terms = []coordinator.Election{
-		{
-			Group: "billing", Name: "nightly-close", State: model.ElectionHeld, Leader: "billing-consumer-2",
-			Epoch: 4, TTL: 30 * time.Second, Remaining: 21 * time.Second, AcquiredAt: ago(3 * time.Hour),
+		{Election: state.Election{
+			Group: "billing", Name: "nightly-close", State: model.ElectionHeld,
+			Epoch: 4, TTL: 30 * time.Second, AcquiredAt: ago(3 * time.Hour),
 			RenewedAt: ago(9 * time.Second),
-		},
-		{
-			Group: "orders", Name: "compactor", State: model.ElectionHeld, Leader: "orders-worker-85c6d-4mmzz",
-			Epoch: 1207, TTL: 10 * time.Second, Remaining: 800 * time.Millisecond, AcquiredAt: ago(42 * time.Second),
+		}, Leader: "billing-consumer-2", Remaining: 21 * time.Second},
+		{Election: state.Election{
+			Group: "orders", Name: "compactor", State: model.ElectionHeld,
+			Epoch: 1207, TTL: 10 * time.Second, AcquiredAt: ago(42 * time.Second),
 			RenewedAt: ago(9200 * time.Millisecond),
-		},
-		{
-			Group: "orders", Name: "reindex", State: model.ElectionReleased, Epoch: 12, TTL: time.Minute,
-			AcquiredAt: ago(2 * time.Hour), RenewedAt: ago(90 * time.Minute), EndedAt: ago(time.Hour),
-		},
-		{
-			Group: "shipping", Name: "rates", State: model.ElectionExpired, Epoch: 2, TTL: 15 * time.Second,
-			AcquiredAt: ago(20 * time.Minute), RenewedAt: ago(5 * time.Minute), EndedAt: ago(285 * time.Second),
-		},
+		}, Leader: "orders-worker-85c6d-4mmzz", Remaining: 800 * time.Millisecond},
+		{Election: state.Election{
+			Group: "orders", Name: "reindex", State: model.ElectionReleased,
+			Epoch: 12, TTL: time.Minute, AcquiredAt: ago(2 * time.Hour),
+			RenewedAt: ago(90 * time.Minute), EndedAt: ago(time.Hour),
+		}},
+		{Election: state.Election{
+			Group: "shipping", Name: "rates", State: model.ElectionExpired,
+			Epoch: 2, TTL: 15 * time.Second, AcquiredAt: ago(20 * time.Minute),
+			RenewedAt: ago(5 * time.Minute), EndedAt: ago(285 * time.Second),
+		}},
 	}
 	return s
 }
@@ -258,11 +260,10 @@ func hostile() *stage {
 		s.peers = append(s.peers, p)
 	}
 	s.terms = []coordinator.Election{
-		{
-			Name: `</table><script>alert(7)</script>`, State: model.ElectionHeld,
-			Leader: "\u202e<img src=x>" + strings.Repeat("w", 200), Epoch: 1 << 63, Remaining: time.Hour,
+		{Election: state.Election{
+			Name: `</table><script>alert(7)</script>`, State: model.ElectionHeld, Epoch: 1 << 63,
 			AcquiredAt: ago(time.Minute),
-		},
+		}, Leader: "\u202e<img src=x>" + strings.Repeat("w", 200), Remaining: time.Hour},
 	}
 	s.peers[0] = shutdown(s.peers[0], model.IntentGraceful, time.Minute, 1)
 	s.peers[0].Shutdown.Metadata = []byte(`{"</code><script>alert(6)</script>":"&lt;"}`)
@@ -277,10 +278,10 @@ func hostile() *stage {
 		AssignedAt: ago(time.Second), ExpiresAt: now.Add(time.Minute),
 	}}
 	s.claimed = []coordinator.Claim{
-		{
-			ID: "<>", Group: "<b>g</b>", Subscription: `<i>sub</i>`, InstanceID: `<script>alert(1)</script>`,
-			State: model.ClaimActive, ClaimedAt: ago(time.Second),
-		},
+		{Claim: state.Claim{
+			ID: "<>", Group: "<b>g</b>", Subscription: `<i>sub</i>`,
+			Holder: `<script>alert(1)</script>`, State: model.ClaimActive, ClaimedAt: ago(time.Second),
+		}},
 	}
 	s.events = []coordinator.JournalEntry{{Event: model.Event{
 		ID: "<>", Type: model.EventOrphanDetected, Timestamp: ago(time.Second),

@@ -229,11 +229,11 @@ func takeovers() *stage {
 		model.ClaimReleased, model.ClaimExpired, model.ClaimRevoked,
 	}
 	for i, st := range states {
-		c := coordinator.Claim{
+		c := coordinator.Claim{Claim: state.Claim{
 			ID: fmt.Sprintf("clm_%d", i), Group: "orders", Subscription: fmt.Sprintf("orders.part-%d", i),
-			InstanceID: "orders-worker-85c6d-4mmzz", FencingToken: uint64(40 + i), State: st, Ready: i == 1,
-			ClaimedAt: ago(time.Duration(1+i*i*40) * time.Second),
-		}
+			Holder: "orders-worker-85c6d-4mmzz", Token: uint64(40 + i), State: st,
+			Ready: i == 1, ClaimedAt: ago(time.Duration(1+i*i*40) * time.Second),
+		}}
 		if i == 0 {
 			c.NotBefore = now.Add(23 * time.Second)
 		}
@@ -246,17 +246,18 @@ func takeovers() *stage {
 }
 
 func rolloutOrphans() []coordinator.Orphan {
-	ready := &coordinator.Claim{
-		ID: "c1", InstanceID: "orders-worker-85c6d-kf8ww", FencingToken: 41, State: model.ClaimActive,
-		Ready: true,
-	}
-	waiting := &coordinator.Claim{
-		ID: "c2", InstanceID: "orders-worker-85c6d-4mmzz", FencingToken: 42, State: model.ClaimActive,
-		NotBefore: now.Add(23 * time.Second),
-	}
-	owner := &coordinator.Claim{
-		ID: "c3", InstanceID: "billing-consumer-2", FencingToken: 9, State: model.ClaimActive,
-	}
+	ready := &coordinator.Claim{Claim: state.Claim{
+		ID: "c1", Holder: "orders-worker-85c6d-kf8ww", Token: 41,
+		State: model.ClaimActive, Ready: true,
+	}}
+	waiting := &coordinator.Claim{Claim: state.Claim{
+		ID: "c2", Holder: "orders-worker-85c6d-4mmzz", Token: 42,
+		State: model.ClaimActive,
+	}, NotBefore: now.Add(23 * time.Second)}
+	owner := &coordinator.Claim{Claim: state.Claim{
+		ID: "c3", Holder: "billing-consumer-2", Token: 9,
+		State: model.ClaimActive,
+	}}
 	return []coordinator.Orphan{
 		{
 			ID: "o1", Group: "orders", Subscription: "orders.invoices", InstanceID: "orders-worker-7d9f4-2xkqp",

@@ -1,13 +1,13 @@
 package web
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -18,13 +18,13 @@ type hooks struct {
 
 	stage      *stage
 	endpoints  []webhook.Webhook
-	deliveries []webhook.Delivery
-	silences   []webhook.Silence
+	deliveries []state.Delivery
+	silences   []state.Silence
 	// away fails every call.
 	away bool
 }
 
-func (h *hooks) List(_ context.Context, page model.Page) (model.List[webhook.Webhook], error) {
+func (h *hooks) List(page model.Page) (model.List[webhook.Webhook], error) {
 	if h.away {
 		return model.List[webhook.Webhook]{}, fmt.Errorf("webhooks are not loaded yet: %w", model.ErrUnavailable)
 	}
@@ -33,7 +33,7 @@ func (h *hooks) List(_ context.Context, page model.Page) (model.List[webhook.Web
 	})
 }
 
-func (h *hooks) Get(_ context.Context, id string) (webhook.Webhook, error) {
+func (h *hooks) Get(id string) (webhook.Webhook, error) {
 	for _, w := range h.endpoints {
 		if w.ID == id {
 			return w, nil
@@ -43,11 +43,11 @@ func (h *hooks) Get(_ context.Context, id string) (webhook.Webhook, error) {
 }
 
 func (h *hooks) Deliveries(
-	_ context.Context, id string, req webhook.DeliveriesRequest,
-) (model.List[webhook.Delivery], error) {
-	var l model.List[webhook.Delivery]
+	id string, req webhook.DeliveriesRequest,
+) (model.List[state.Delivery], error) {
+	var l model.List[state.Delivery]
 	for _, d := range h.deliveries {
-		if d.WebhookID == id && (req.Status == "" || req.Status == d.Status) {
+		if d.WebhookID == id && (req.Status == "" || req.Status == d.Status()) {
 			l.Items = append(l.Items, d)
 		}
 	}
@@ -55,39 +55,39 @@ func (h *hooks) Deliveries(
 	return paged(h.stage, req.Cursor, l)
 }
 
-func (h *hooks) Delivery(_ context.Context, id string) (webhook.Delivery, error) {
+func (h *hooks) Delivery(id string) (state.Delivery, error) {
 	for _, d := range h.deliveries {
 		if d.ID == id {
 			return d, nil
 		}
 	}
-	return webhook.Delivery{}, fmt.Errorf("delivery %s: %w", id, model.ErrNotFound)
+	return state.Delivery{}, fmt.Errorf("delivery %s: %w", id, model.ErrNotFound)
 }
 
-func (h *hooks) ActiveSilences() []webhook.Silence {
-	return slices.DeleteFunc(slices.Clone(h.silences), func(s webhook.Silence) bool { return !s.Active })
+func (h *hooks) ActiveSilences() []state.Silence {
+	return slices.DeleteFunc(slices.Clone(h.silences), func(s state.Silence) bool { return !s.Active(now) })
 }
 
-func (h *hooks) Silence(_ context.Context, id string) (webhook.Silence, error) {
+func (h *hooks) Silence(id string) (state.Silence, error) {
 	for _, s := range h.silences {
 		if s.ID == id {
 			return s, nil
 		}
 	}
-	return webhook.Silence{}, fmt.Errorf("silence %s: %w", id, model.ErrNotFound)
+	return state.Silence{}, fmt.Errorf("silence %s: %w", id, model.ErrNotFound)
 }
 
 // silencing has two silences, one of them about a hostile name.
 func silencing() *stage {
 	s := hooked()
-	s.hooks.silences = []webhook.Silence{
+	s.hooks.silences = []state.Silence{
 		{
 			ID: "sil_1", Group: "orders", InstanceID: "worker-eu-*", Reason: "new kernel", CreatedAt: ago(time.Hour),
-			Until: now.Add(time.Hour), Active: true, Silenced: 12,
+			Until: now.Add(time.Hour), Silenced: 12,
 		},
 		{
 			ID: "sil_2", Subscription: "<script>alert(1)</script>*", Reason: "<b>disks</b>", CreatedAt: ago(time.Hour),
-			Until: now.Add(50 * time.Hour), Active: true,
+			Until: now.Add(50 * time.Hour),
 		},
 		{ID: "sil_3", Group: "billing", Reason: "over", CreatedAt: ago(2 * time.Hour), Until: ago(time.Hour)},
 	}
@@ -126,14 +126,14 @@ func hooked() *stage {
 		},
 	}
 	body := json.RawMessage(`{"id":"evt_03","type":"orphan.detected","timestamp":"2026-03-14T12:03:04Z","data":{"group":"orders","instance_id":"orders-worker-7d9f4-9bbrt","uncovered":["orders.audit"]}}`)
-	h.deliveries = []webhook.Delivery{
+	h.deliveries = []state.Delivery{
 		{
 			ID: "msg_1", WebhookID: "wh_1", EventID: "evt_01", EventType: "orphan.claimed",
-			Status: webhook.DeliveryPending, CreatedAt: ago(time.Second), NextAttemptAt: now,
+			CreatedAt: ago(time.Second), NextAttemptAt: now,
 		},
 		{
 			ID: "msg_2", WebhookID: "wh_1", EventID: "evt_02", EventType: "orphan.detected",
-			Status: webhook.DeliveryPending, CreatedAt: ago(7 * time.Second), NextAttemptAt: now.Add(25 * time.Second),
+			CreatedAt: ago(7 * time.Second), NextAttemptAt: now.Add(25 * time.Second),
 			AttemptCount: 3,
 			Attempts: []state.Attempt{
 				{
@@ -150,14 +150,14 @@ func hooked() *stage {
 		},
 		{
 			ID: "msg_3", WebhookID: "wh_1", EventID: "evt_03", EventType: "orphan.detected",
-			Status: webhook.DeliveryDelivered, CreatedAt: ago(22 * time.Second), FinishedAt: ago(22 * time.Second),
+			CreatedAt: ago(22 * time.Second), FinishedAt: ago(22 * time.Second),
 			AttemptCount: 1, Attempts: []state.Attempt{
 				{At: ago(22 * time.Second), Status: 204, Duration: 41 * time.Millisecond},
 			},
 		},
 		{
 			ID: "msg_4", WebhookID: "wh_1", EventID: "evt_04", EventType: "orphan.escalated",
-			Status: webhook.DeliveryDead, Cause: webhook.CauseExhausted, CreatedAt: ago(80 * time.Hour),
+			Dead: rules.DeadExhausted, CreatedAt: ago(80 * time.Hour),
 			FinishedAt: ago(4 * time.Hour), AttemptCount: 214,
 			Attempts: []state.Attempt{
 				{At: ago(4 * time.Hour), Status: 500, Duration: 2 * time.Second, Response: "oops"},
@@ -165,14 +165,14 @@ func hooked() *stage {
 		},
 		{
 			ID: "msg_5", WebhookID: "wh_1", EventID: "evt_test_5", EventType: "webhook.test", Test: true,
-			Status: webhook.DeliveryDelivered, CreatedAt: ago(89 * time.Hour), FinishedAt: ago(89 * time.Hour),
+			CreatedAt: ago(89 * time.Hour), FinishedAt: ago(89 * time.Hour),
 			AttemptCount: 1, Attempts: []state.Attempt{
 				{At: ago(89 * time.Hour), Status: 200, Duration: 120 * time.Millisecond, Response: "ok"},
 			},
 		},
 		{
 			ID: "msg_6", WebhookID: "wh_3", EventID: "evt_06", EventType: "peer.joined",
-			Status: webhook.DeliveryPending, CreatedAt: ago(27 * time.Hour), NextAttemptAt: ago(time.Hour),
+			CreatedAt: ago(27 * time.Hour), NextAttemptAt: ago(time.Hour),
 		},
 	}
 	for i := range h.deliveries {
@@ -192,8 +192,9 @@ func hostileHooks() *stage {
 			Groups: []string{evil}, Description: evil, Headers: map[string]string{evil: "[redacted]"},
 			DisabledReason: evil, DisabledAt: ago(time.Minute), CreatedAt: now, UpdatedAt: now,
 		}},
-		deliveries: []webhook.Delivery{{
-			ID: `"><i>`, WebhookID: `"><script>`, EventID: evil, EventType: evil, Status: `<u>`, CreatedAt: now,
+		deliveries: []state.Delivery{{
+			ID: `"><i>`, WebhookID: `"><script>`, EventID: evil,
+			EventType: model.EventType(evil), CreatedAt: now,
 			AttemptCount: 1, Event: json.RawMessage(`{"</code><script>":"<img>"}`),
 			Attempts: []state.Attempt{
 				{At: now, Status: 200, Response: `</code></pre><script>alert(1)</script>`, Error: evil},

@@ -122,8 +122,8 @@ func (s *site) claim(v view, now time.Time, o *coordinator.Orphan) views.Claim {
 		return views.Claim{State: "none"}
 	}
 	m := views.Claim{
-		State: "waiting", Holder: c.InstanceID, HolderHref: s.peerURL(v, o.Group, c.InstanceID),
-		Token: "#" + decimal(c.FencingToken), NotBefore: optional(clockOf(now, c.NotBefore), c.NotBefore),
+		State: "waiting", Holder: c.Holder, HolderHref: s.peerURL(v, o.Group, c.Holder),
+		Token: "#" + decimal(c.Token), NotBefore: optional(clockOf(now, c.NotBefore), c.NotBefore),
 	}
 	if c.Ready {
 		m.State = "ready"

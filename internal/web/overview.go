@@ -53,9 +53,7 @@ func (s *site) overview(r *http.Request, v view) (templ.Component, error) {
 }
 
 func unknownPart(part string) error {
-	return &model.InvalidError{Fields: []model.FieldError{
-		{Pointer: "/" + paramPart, Detail: "this page has no part " + part},
-	}}
+	return model.Invalid("/"+paramPart, "this page has no part "+part)
 }
 
 func (s *site) overviewModel(r *http.Request, v view, sum coordinator.Summary) (views.Overview, error) {

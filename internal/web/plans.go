@@ -23,7 +23,7 @@ func planRoute(id string) string { return "/plans/" + url.PathEscape(id) }
 
 // plan is the page of one plan: who is to take what, and why.
 func (s *site) plan(r *http.Request, v view, id string) (templ.Component, error) {
-	p, err := s.Service.PlanByID(r.Context(), id)
+	p, err := s.Service.PlanByID(id)
 	if err != nil {
 		return nil, missing(err, "No such plan", "Plans are kept for half an hour. Make another one.")
 	}
@@ -114,11 +114,7 @@ func (s *site) planTable(ctx context.Context, v view, sum coordinator.Summary) v
 		values.Set(paramGroup, v.group)
 	}
 	t.Actions = s.link("Plan takeovers", "plan", v, values, false)
-	plans, err := s.Service.Plans(ctx, v.group)
-	if err != nil {
-		t.Fault = "The plans cannot be read now: the store that keeps them is away."
-		return t
-	}
+	plans := s.Service.Plans(v.group)
 	t.Shown = shown(min(len(plans), plansShown), len(plans))
 	for i := range plans[:min(len(plans), plansShown)] {
 		p := &plans[i]
@@ -217,7 +213,7 @@ func strategyField() views.Field {
 
 // askApply turns a plan into assignments.
 func (s *site) askApply(r *http.Request, f *form) (*question, error) {
-	p, err := s.Service.PlanByID(r.Context(), f.values.Get(paramPlan))
+	p, err := s.Service.PlanByID(f.values.Get(paramPlan))
 	if err != nil {
 		return nil, missing(err, "No such plan", "Plans are kept for half an hour. Make another one.")
 	}

@@ -13,7 +13,7 @@ import (
 type Coordinator interface {
 	CancelDrain(ctx context.Context, key model.PeerKey) (coordinator.Peer, error)
 	RemovePeer(ctx context.Context, key model.PeerKey) error
-	RequestDrain(ctx context.Context, key model.PeerKey, reason string) (d coordinator.Directive, created bool,
+	RequestDrain(ctx context.Context, key model.PeerKey, reason string) (d state.Directive, created bool,
 		err error)
 	WithdrawDrain(ctx context.Context, key model.PeerKey) error
 	Peer(key model.PeerKey) (coordinator.Peer, error)
@@ -34,8 +34,8 @@ type Coordinator interface {
 	Assignments(q coordinator.AssignmentQuery) (model.List[state.Assignment], error)
 	MakePlan(ctx context.Context, r coordinator.PlanRequest) (state.Plan, error)
 	ApplyPlan(ctx context.Context, id string) (state.Plan, error)
-	PlanByID(ctx context.Context, id string) (state.Plan, error)
-	Plans(ctx context.Context, group string) ([]state.Plan, error)
+	PlanByID(id string) (state.Plan, error)
+	Plans(group string) []state.Plan
 	Election(k model.ElectionKey) (coordinator.Election, error)
 	Elections(q coordinator.ElectionQuery) (model.List[coordinator.Election], error)
 	Handoff(ctx context.Context) (bool, error)
@@ -47,16 +47,16 @@ type Coordinator interface {
 
 // Webhooks is the same for *webhook.Webhooks.
 type Webhooks interface {
-	Get(ctx context.Context, id string) (webhook.Webhook, error)
-	List(ctx context.Context, page model.Page) (model.List[webhook.Webhook], error)
+	Get(id string) (webhook.Webhook, error)
+	List(page model.Page) (model.List[webhook.Webhook], error)
 	Patch(ctx context.Context, id string, req webhook.Patch) (webhook.Webhook, error)
-	Test(ctx context.Context, id string) (webhook.Delivery, error)
+	Test(ctx context.Context, id string) (state.Delivery, error)
 	RotateSecret(ctx context.Context, id string, req webhook.RotateSecret) (webhook.Webhook, error)
-	Deliveries(ctx context.Context, id string, req webhook.DeliveriesRequest) (model.List[webhook.Delivery], error)
-	Delivery(ctx context.Context, id string) (webhook.Delivery, error)
-	Retry(ctx context.Context, id string) (webhook.Delivery, error)
-	CreateSilence(ctx context.Context, req webhook.SilenceCreate) (webhook.Silence, error)
-	Silence(ctx context.Context, id string) (webhook.Silence, error)
-	ActiveSilences() []webhook.Silence
+	Deliveries(id string, req webhook.DeliveriesRequest) (model.List[state.Delivery], error)
+	Delivery(id string) (state.Delivery, error)
+	Retry(ctx context.Context, id string) (state.Delivery, error)
+	CreateSilence(ctx context.Context, req webhook.SilenceCreate) (state.Silence, error)
+	Silence(id string) (state.Silence, error)
+	ActiveSilences() []state.Silence
 	EndSilence(ctx context.Context, id string) error
 }

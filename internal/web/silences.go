@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -15,7 +16,7 @@ import (
 // silencesNamed bounds the banners on every page; the panel beside the webhooks has them all.
 const silencesNamed = 3
 
-func (s *site) activeSilences() []webhook.Silence {
+func (s *site) activeSilences() []state.Silence {
 	if s.Webhooks == nil {
 		return nil
 	}
@@ -43,7 +44,7 @@ func (s *site) silenceBanners(now time.Time) []views.Banner {
 }
 
 // silenceScope says what a silence is about.
-func silenceScope(one *webhook.Silence) string {
+func silenceScope(one *state.Silence) string {
 	var parts []string
 	for _, p := range []struct{ noun, text string }{
 		{"group", one.Group}, {"peers", one.InstanceID}, {"subscriptions", one.Subscription},
@@ -120,14 +121,10 @@ func (s *site) askSilence(_ *http.Request, f *form) (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		length, err := time.ParseDuration(f.values.Get(paramFor))
 		if err != nil {
-			return outcome{}, &model.InvalidError{
-				Fields: []model.FieldError{{Pointer: "/for", Detail: "must be chosen"}},
-			}
+			return outcome{}, model.Invalid("/for", "must be chosen")
 		}
 		if f.values.Get(paramIn)+f.values.Get(paramPeers)+f.values.Get(paramSubs) == "" {
-			return outcome{}, &model.InvalidError{
-				Fields: []model.FieldError{{Pointer: "/group", Detail: "or peers or subscriptions must be set"}},
-			}
+			return outcome{}, model.Invalid("/group", "or peers or subscriptions must be set")
 		}
 		made, err := s.Webhooks.CreateSilence(ctx, webhook.SilenceCreate{
 			Group: f.values.Get(paramIn), InstanceID: f.values.Get(paramPeers), Subscription: f.values.Get(paramSubs),
@@ -145,7 +142,7 @@ func (s *site) askSilence(_ *http.Request, f *form) (*question, error) {
 
 // askEndSilence ends a silence before its time.
 func (s *site) askEndSilence(r *http.Request, f *form) (*question, error) {
-	one, err := s.Webhooks.Silence(r.Context(), f.values.Get(paramSilence))
+	one, err := s.Webhooks.Silence(f.values.Get(paramSilence))
 	if err != nil {
 		return nil, missing(err, "No such silence", "Silences are kept for a day after their end.")
 	}
@@ -162,7 +159,7 @@ func (s *site) askEndSilence(r *http.Request, f *form) (*question, error) {
 			say(words("Orphans that were silenced and are still open are told within seconds. Nothing else is sent afterwards.")),
 		},
 	}
-	if !one.Active {
+	if !one.Active(now) {
 		q.already = alreadySo("The silence is over already", "")
 	}
 	q.do = func(ctx context.Context) (outcome, error) {

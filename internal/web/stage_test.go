@@ -161,9 +161,7 @@ func paged[T any](s *stage, cursor string, l model.List[T]) (model.List[T], erro
 	case cursor == "page2":
 		l.Items = l.Items[min(s.pageSize, len(l.Items)):]
 	case cursor != "":
-		return model.List[T]{}, &model.InvalidError{
-			Fields: []model.FieldError{{Pointer: "/cursor", Detail: "is not one of this list"}},
-		}
+		return model.List[T]{}, model.Invalid("/cursor", "is not one of this list")
 	case s.pageSize > 0 && len(l.Items) > s.pageSize:
 		l.Items, l.NextCursor = l.Items[:s.pageSize], "page2"
 	}
@@ -239,15 +237,12 @@ func (s *stage) Assignments(q coordinator.AssignmentQuery) (model.List[state.Ass
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Plans(_ context.Context, group string) ([]state.Plan, error) {
-	if err := s.deeds.faults["plans"]; err != nil {
-		return nil, err
-	}
+func (s *stage) Plans(group string) []state.Plan {
 	return slices.DeleteFunc(slices.Clone(s.plans),
-		func(p state.Plan) bool { return group != "" && p.Group != group }), nil
+		func(p state.Plan) bool { return group != "" && p.Group != group })
 }
 
-func (s *stage) PlanByID(_ context.Context, id string) (state.Plan, error) {
+func (s *stage) PlanByID(id string) (state.Plan, error) {
 	for _, p := range s.plans {
 		if p.ID == id {
 			return p, nil

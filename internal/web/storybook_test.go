@@ -14,8 +14,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
-
-	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 var (
@@ -113,10 +111,6 @@ var stories = []story{
 	{"peer-flapping", "/peers/billing-consumer-1?group=billing", hung},
 	{"bad-flag", "/peers?flag=asleep", hung},
 	{"plans", "/assignments?group=orders", planned},
-	{
-		"plans-away", "/assignments",
-		func() *stage { s := planned(); s.deeds.fail("plans", model.ErrUnavailable); return s },
-	},
 	{"plan", "/plans/pln_new", planned},
 	{"plan-applied", "/plans/pln_done", planned},
 	{"plan-expired", "/plans/pln_old", planned},

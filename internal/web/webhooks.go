@@ -61,7 +61,7 @@ func (s *site) webhookEvents(v view, sum coordinator.Summary) (views.EventList, 
 }
 
 func (s *site) endpointTable(r *http.Request, v view, sum coordinator.Summary) (views.EndpointTable, error) {
-	list, err := s.Webhooks.List(r.Context(), model.Page{Limit: endpointsPerPage, Cursor: v.cursor})
+	list, err := s.Webhooks.List(model.Page{Limit: endpointsPerPage, Cursor: v.cursor})
 	if err != nil {
 		return views.EndpointTable{}, err
 	}
@@ -124,7 +124,7 @@ func endpointStatus(w *webhook.Webhook) views.Status {
 
 // endpoint is the page of one endpoint with its delivery log.
 func (s *site) endpoint(r *http.Request, v view, id string) (templ.Component, error) {
-	w, err := s.Webhooks.Get(r.Context(), id)
+	w, err := s.Webhooks.Get(id)
 	if err != nil {
 		return nil, missing(err, "No such webhook", "It was never registered, or it was deleted.")
 	}
@@ -181,8 +181,8 @@ func (s *site) endpointDetail(v view, sum coordinator.Summary, w *webhook.Webhoo
 }
 
 func (s *site) deliveryLog(r *http.Request, v view, sum coordinator.Summary, id string) (views.DeliveryLog, error) {
-	list, err := s.Webhooks.Deliveries(r.Context(), id, webhook.DeliveriesRequest{
-		Page: model.Page{Limit: deliveriesPerPage, Cursor: v.cursor}, Status: webhook.DeliveryStatus(v.state),
+	list, err := s.Webhooks.Deliveries(id, webhook.DeliveriesRequest{
+		Page: model.Page{Limit: deliveriesPerPage, Cursor: v.cursor}, Status: v.state,
 	})
 	if err != nil {
 		return views.DeliveryLog{}, err
@@ -211,15 +211,15 @@ func (s *site) deliveryLog(r *http.Request, v view, sum coordinator.Summary, id 
 	return l, nil
 }
 
-func (s *site) deliveryRow(v view, now time.Time, d *webhook.Delivery) views.DeliveryRow {
+func (s *site) deliveryRow(v view, now time.Time, d *state.Delivery) views.DeliveryRow {
 	row := views.DeliveryRow{
-		ID: elementID("m", d.ID), Name: d.ID, Event: d.EventType, Test: d.Test,
+		ID: elementID("m", d.ID), Name: d.ID, Event: string(d.EventType), Test: d.Test,
 		Href:   s.url(view{route: deliveryRoute(d.ID), localTime: v.localTime}),
-		Status: deliveryStatus(d), Cause: deliveryCause(d.Cause),
+		Status: deliveryStatus(d), Cause: deliveryCause(d.Dead),
 		Created: ageOf(now, d.CreatedAt), Finished: optional(ageOf(now, d.FinishedAt), d.FinishedAt),
 		Attempts: counted(d.AttemptCount, "attempt", "attempts"),
 	}
-	if d.Status == webhook.DeliveryPending {
+	if d.Status() == state.DeliveryPending {
 		row.Next = optional(deadline(now, d.NextAttemptAt), d.NextAttemptAt)
 	}
 	if n := len(d.Attempts); n > 0 {
@@ -230,19 +230,19 @@ func (s *site) deliveryRow(v view, now time.Time, d *webhook.Delivery) views.Del
 
 func deliveryRoute(id string) string { return "/webhooks/deliveries/" + url.PathEscape(id) }
 
-func deliveryStatus(d *webhook.Delivery) views.Status {
-	switch d.Status {
-	case webhook.DeliveryPending:
+func deliveryStatus(d *state.Delivery) views.Status {
+	switch d.Status() {
+	case state.DeliveryPending:
 		return views.Status{Key: "stale", Label: "Pending"}
-	case webhook.DeliveryDelivered:
+	case state.DeliveryDelivered:
 		return views.Status{Key: "healthy", Label: "Delivered"}
-	case webhook.DeliveryDead:
+	case state.DeliveryDead:
 		return views.Status{Key: "overdue", Label: "Dead"}
 	}
-	return views.Status{Key: "unknown", Label: string(d.Status)}
+	return views.Status{Key: "unknown", Label: d.Status()}
 }
 
-func deliveryCause(c webhook.DeliveryCause) string { return strings.ReplaceAll(string(c), "_", " ") }
+func deliveryCause(c string) string { return strings.ReplaceAll(c, "_", " ") }
 
 // attemptText is the outcome of an attempt in a few words, and whether it was good.
 func attemptText(a *state.Attempt) (text string, good bool) {
@@ -254,13 +254,13 @@ func attemptText(a *state.Attempt) (text string, good bool) {
 
 // delivery is the page of one delivery with its attempts.
 func (s *site) delivery(r *http.Request, v view, id string) (templ.Component, error) {
-	d, err := s.Webhooks.Delivery(r.Context(), id)
+	d, err := s.Webhooks.Delivery(id)
 	if err != nil {
 		return nil, missing(err, "No such delivery",
 			"It was never made, or it has left the log: finished deliveries go by age.")
 	}
 	sum := s.Service.Glance(v.group)
-	title := d.EventType + " · " + productTitle
+	title := string(d.EventType) + " · " + productTitle
 	switch part := partName(r); part {
 	case "":
 		detail, err := s.deliveryDetail(r, v, sum, &d)
@@ -281,12 +281,12 @@ func (s *site) delivery(r *http.Request, v view, id string) (templ.Component, er
 }
 
 func (s *site) deliveryDetail(
-	r *http.Request, v view, sum coordinator.Summary, d *webhook.Delivery,
+	r *http.Request, v view, sum coordinator.Summary, d *state.Delivery,
 ) (views.DeliveryDetail, error) {
 	m := views.DeliveryDetail{
 		Part: s.partURL(v, "delivery"), Row: s.deliveryRow(v, sum.Now, d), Body: indented(d.Event),
 	}
-	w, err := s.Webhooks.Get(r.Context(), d.WebhookID)
+	w, err := s.Webhooks.Get(d.WebhookID)
 	if err != nil {
 		return m, missing(err, "No such delivery", "Its webhook was deleted.")
 	}
@@ -301,7 +301,7 @@ func (s *site) deliveryDetail(
 			Name: "Finished", At: optional(clockOf(sum.Now, d.FinishedAt), d.FinishedAt),
 		})
 	}
-	if !w.Enabled && d.Status == webhook.DeliveryPending {
+	if !w.Enabled && d.Status() == state.DeliveryPending {
 		m.Row.Next, m.Row.Cause = nil, "held: the webhook is disabled"
 	}
 	for i := len(d.Attempts) - 1; i >= 0; i-- {

@@ -48,7 +48,7 @@ type client struct {
 
 // verdict is what an attempt means for its delivery and endpoint.
 type verdict struct {
-	outcome Outcome
+	outcome string
 	success bool
 	// gone: the receiver answered 410.
 	gone       bool
@@ -186,7 +186,7 @@ func hint(status int) string {
 	return ""
 }
 
-func failureOutcome(ctx context.Context, err error) Outcome {
+func failureOutcome(ctx context.Context, err error) string {
 	var refused *refusedError
 	var network net.Error
 	switch {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -42,10 +43,10 @@ func TestEventIsDeliveredSigned(t *testing.T) {
 	assert.Equal(t, "orders", got.header.Get("X-Team"))
 	assert.Equal(t, "Basic dXNlcjpodW50ZXIy", got.header.Get("Authorization"))
 
-	d := r.awaitDelivery(id, DeliveryDelivered)
+	d := r.awaitDelivery(id, state.DeliveryDelivered)
 	assert.Equal(t, hook.ID, d.WebhookID)
 	assert.Equal(t, eventID, d.EventID)
-	assert.Equal(t, "orphan.detected", d.EventType)
+	assert.Equal(t, model.EventOrphanDetected, d.EventType)
 	assert.Equal(t, string(got.body), string(d.Event))
 	require.Len(t, d.Attempts, 1)
 	assert.Equal(t, 200, d.Attempts[0].Status)
@@ -77,7 +78,7 @@ func TestFailedAttemptsAreRepeatedUnderTheSameID(t *testing.T) {
 		assert.Equal(t, string(first.body), string(again.body))
 		verifySignature(t, hook.Secret, again)
 	}
-	d := r.awaitDelivery(id, DeliveryDelivered)
+	d := r.awaitDelivery(id, state.DeliveryDelivered)
 	require.Equal(t, 3, d.AttemptCount)
 	assert.Equal(t, []int{500, 302, 200}, []int{d.Attempts[0].Status, d.Attempts[1].Status, d.Attempts[2].Status})
 	assert.True(t, r.webhook(hook.ID).Counts.FailingSince.IsZero(), "a success ends the failing")
@@ -89,16 +90,16 @@ func TestExhaustedDeliveryIsDeadUntilRetriedByHand(t *testing.T) {
 	r := newRig(t, nil)
 	hook := r.create(Registration{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
-	d := r.awaitDelivery(id, DeliveryDead)
-	assert.Equal(t, CauseExhausted, d.Cause)
+	d := r.awaitDelivery(id, state.DeliveryDead)
+	assert.Equal(t, rules.DeadExhausted, d.Dead)
 	assert.Equal(t, 4, d.AttemptCount, "one attempt and three retries")
 	assert.False(t, r.webhook(hook.ID).Counts.FailingSince.IsZero())
 	assert.Equal(t, 1, r.webhook(hook.ID).Counts.Dead)
 
 	d, err := r.w.Retry(t.Context(), id)
 	require.NoError(t, err)
-	assert.Equal(t, DeliveryPending, d.Status)
-	d = r.awaitDelivery(id, DeliveryDelivered)
+	assert.Equal(t, state.DeliveryPending, d.Status())
+	d = r.awaitDelivery(id, state.DeliveryDelivered)
 	assert.Equal(t, 6, d.AttemptCount, "a retry begins a fresh schedule and keeps the old attempts")
 	for range 6 {
 		assert.Equal(t, id, rc.next(t).header.Get("webhook-id"))
@@ -113,8 +114,8 @@ func TestGoneDisablesTheEndpoint(t *testing.T) {
 		URL: strings.Replace(rc.URL, "://", "://u:p@", 1) + "/x?token=abc", EventTypes: []string{"orphan.*"},
 	})
 	id := deliveryID(r.raise(1), hook.ID)
-	d := r.awaitDelivery(id, DeliveryDead)
-	assert.Equal(t, CauseGone, d.Cause)
+	d := r.awaitDelivery(id, state.DeliveryDead)
+	assert.Equal(t, rules.DeadGone, d.Dead)
 	r.await("webhook.disabled", func() bool { return len(r.events(model.EventWebhookDisabled)) == 1 })
 	event := r.events(model.EventWebhookDisabled)[0]
 	assert.Equal(t, hook.ID, event.Data.WebhookID)
@@ -134,7 +135,7 @@ func TestGoneDisablesTheEndpoint(t *testing.T) {
 	assert.Empty(t, v.DisabledReason)
 	_, err = r.w.Retry(t.Context(), id)
 	require.NoError(t, err)
-	r.awaitDelivery(id, DeliveryDelivered)
+	r.awaitDelivery(id, state.DeliveryDelivered)
 }
 
 func TestRetryAfterHoldsTheEndpoint(t *testing.T) {
@@ -178,7 +179,7 @@ func TestEndpointsDoNotHoldEachOtherUp(t *testing.T) {
 	event.Data.Group = "quick"
 	id := r.emit(event)
 	quick.next(t)
-	r.awaitDelivery(deliveryID(id, hook.ID), DeliveryDelivered)
+	r.awaitDelivery(deliveryID(id, hook.ID), state.DeliveryDelivered)
 }
 
 func TestAttemptsOfOneEndpointAreBounded(t *testing.T) {
@@ -214,18 +215,18 @@ func TestFullQueueStoresDeadDeliveries(t *testing.T) {
 		ids = append(ids, deliveryID(r.raise(n), hook.ID))
 	}
 	for _, id := range ids[3:] {
-		d := r.awaitDelivery(id, DeliveryDead)
-		assert.Equal(t, CauseQueueFull, d.Cause)
+		d := r.awaitDelivery(id, state.DeliveryDead)
+		assert.Equal(t, rules.DeadQueueFull, d.Dead)
 		assert.Zero(t, d.AttemptCount)
 		assert.NotEmpty(t, d.Event)
 	}
 	close(release)
 	for _, id := range ids[:3] {
-		r.awaitDelivery(id, DeliveryDelivered)
+		r.awaitDelivery(id, state.DeliveryDelivered)
 	}
 	_, err := r.w.Retry(t.Context(), ids[4])
 	require.NoError(t, err)
-	r.awaitDelivery(ids[4], DeliveryDelivered)
+	r.awaitDelivery(ids[4], state.DeliveryDelivered)
 }
 
 func TestTestSend(t *testing.T) {
@@ -240,11 +241,11 @@ func TestTestSend(t *testing.T) {
 	verifySignature(t, hook.Secret, got)
 	assert.Equal(t, d.ID, got.header.Get("webhook-id"))
 	assert.Contains(t, string(got.body), `"type":"webhook.test"`)
-	r.awaitDelivery(d.ID, DeliveryDelivered)
+	r.awaitDelivery(d.ID, state.DeliveryDelivered)
 
 	d, err = r.w.Test(t.Context(), hook.ID)
 	require.NoError(t, err)
-	d = r.awaitDelivery(d.ID, DeliveryDead)
+	d = r.awaitDelivery(d.ID, state.DeliveryDead)
 	assert.Equal(t, 1, d.AttemptCount, "a test is attempted once")
 	assert.True(t, r.webhook(hook.ID).Counts.FailingSince.IsZero(), "a failed test does not count against the endpoint")
 	assert.Empty(t, r.events(model.EventWebhookTest), "tests are in no journal")
@@ -301,12 +302,12 @@ func TestDisabledEndpointHoldsItsQueue(t *testing.T) {
 	_, err := r.w.Patch(t.Context(), hook.ID, Patch{Enabled: &off})
 	require.NoError(t, err)
 	other := r.create(Registration{URL: newReceiver(t, nil).URL})
-	r.awaitDelivery(deliveryID(r.raise(2), other.ID), DeliveryDelivered)
+	r.awaitDelivery(deliveryID(r.raise(2), other.ID), state.DeliveryDelivered)
 	assert.Len(t, r.deliveries(hook.ID), 1, "no delivery is made for a disabled endpoint")
-	assert.Equal(t, DeliveryPending, r.delivery(id).Status, "held although due")
+	assert.Equal(t, state.DeliveryPending, new(r.delivery(id)).Status(), "held although due")
 	_, err = r.w.Patch(t.Context(), hook.ID, Patch{Enabled: &on})
 	require.NoError(t, err)
-	r.awaitDelivery(id, DeliveryDelivered)
+	r.awaitDelivery(id, state.DeliveryDelivered)
 }
 
 func TestFailingEndpointIsDisabledWithAnEvent(t *testing.T) {

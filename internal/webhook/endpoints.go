@@ -104,7 +104,7 @@ func find(s *state.State, id string) (*state.Webhook, error) {
 }
 
 // Get reads one endpoint.
-func (e *Webhooks) Get(_ context.Context, id string) (Webhook, error) {
+func (e *Webhooks) Get(id string) (Webhook, error) {
 	w, err := find(e.ledger.View(), id)
 	if err != nil {
 		return Webhook{}, err
@@ -113,7 +113,7 @@ func (e *Webhooks) Get(_ context.Context, id string) (Webhook, error) {
 }
 
 // List pages through the endpoints in order of registration.
-func (e *Webhooks) List(_ context.Context, page model.Page) (model.List[Webhook], error) {
+func (e *Webhooks) List(page model.Page) (model.List[Webhook], error) {
 	var list model.List[Webhook]
 	limit, after, err := page.Read("webhooks")
 	if err != nil {
@@ -283,7 +283,7 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 }
 
 // Test queues a webhook.test event.
-func (e *Webhooks) Test(ctx context.Context, id string) (Delivery, error) {
+func (e *Webhooks) Test(ctx context.Context, id string) (state.Delivery, error) {
 	var queued *state.Delivery
 	err := e.ledger.Change(ctx, func(d *state.Draft) error {
 		w, err := find(&d.State, id)
@@ -308,16 +308,16 @@ func (e *Webhooks) Test(ctx context.Context, id string) (Delivery, error) {
 		return nil
 	})
 	if err != nil {
-		return Delivery{}, err
+		return state.Delivery{}, err
 	}
-	return shown(queued), nil
+	return *queued, nil
 }
 
 // Retry makes a delivery due at once, with a fresh schedule.
-func (e *Webhooks) Retry(ctx context.Context, id string) (Delivery, error) {
+func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error) {
 	seen, err := findDelivery(e.ledger.View(), id)
 	if err != nil {
-		return Delivery{}, err
+		return state.Delivery{}, err
 	}
 	var again *state.Delivery
 	err = e.ledger.Change(ctx, func(d *state.Draft) error {
@@ -338,9 +338,9 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (Delivery, error) {
 		return nil
 	})
 	if err != nil {
-		return Delivery{}, err
+		return state.Delivery{}, err
 	}
-	return shown(again), nil
+	return *again, nil
 }
 
 // redactURL hides the password.

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestPatch(t *testing.T) {
@@ -55,12 +56,12 @@ func TestDeleteTakesTheLogAlong(t *testing.T) {
 	rc.next(t)
 	require.NoError(t, r.w.Delete(t.Context(), hook.ID))
 	require.ErrorIs(t, r.w.Delete(t.Context(), hook.ID), model.ErrNotFound)
-	_, err := r.w.Get(t.Context(), hook.ID)
+	_, err := r.w.Get(hook.ID)
 	require.ErrorIs(t, err, model.ErrNotFound)
-	_, err = r.w.Deliveries(t.Context(), hook.ID, DeliveriesRequest{})
+	_, err = r.w.Deliveries(hook.ID, DeliveriesRequest{})
 	require.ErrorIs(t, err, model.ErrNotFound)
 	r.await("the deliveries to go", func() bool {
-		_, err := r.w.Delivery(t.Context(), id)
+		_, err := r.w.Delivery(id)
 		return err != nil
 	})
 	assert.Zero(t, r.w.Pending())
@@ -78,7 +79,7 @@ func TestLogIsTrimmedToTheNewestFinished(t *testing.T) {
 		raised = append(raised, r.raise(n))
 	}
 	newest := deliveryID(raised[events-1], hook.ID)
-	r.awaitDelivery(newest, DeliveryDelivered)
+	r.awaitDelivery(newest, state.DeliveryDelivered)
 	r.await("the log to be trimmed", func() bool { return len(r.deliveries(hook.ID)) <= 5 })
 	left := r.deliveries(hook.ID)
 	require.Len(t, left, 5)
@@ -105,7 +106,7 @@ func TestListsArePaged(t *testing.T) {
 	var seen []string
 	page := DeliveriesRequest{Page: model.Page{Limit: 3}}
 	for {
-		list, err := r.w.Deliveries(t.Context(), hook.ID, page)
+		list, err := r.w.Deliveries(hook.ID, page)
 		require.NoError(t, err)
 		assert.Equal(t, 7, list.Total)
 		for _, d := range list.Items {
@@ -116,16 +117,16 @@ func TestListsArePaged(t *testing.T) {
 		}
 	}
 	assert.Equal(t, raised, seen, "newest first")
-	dead, err := r.w.Deliveries(t.Context(), hook.ID, DeliveriesRequest{Status: DeliveryDead})
+	dead, err := r.w.Deliveries(hook.ID, DeliveriesRequest{Status: state.DeliveryDead})
 	require.NoError(t, err)
 	assert.Equal(t, 6, dead.Total)
 	assert.Len(t, dead.Items, 6)
 
-	hooks, err := r.w.List(t.Context(), model.Page{Limit: 2})
+	hooks, err := r.w.List(model.Page{Limit: 2})
 	require.NoError(t, err)
 	require.Len(t, hooks.Items, 2)
 	assert.Equal(t, 3, hooks.Total)
-	rest, err := r.w.List(t.Context(), model.Page{Limit: 2, Cursor: hooks.NextCursor})
+	rest, err := r.w.List(model.Page{Limit: 2, Cursor: hooks.NextCursor})
 	require.NoError(t, err)
 	assert.Len(t, rest.Items, 1)
 	assert.Empty(t, rest.NextCursor)
@@ -135,11 +136,11 @@ func TestListsArePaged(t *testing.T) {
 	assert.IsIncreasing(t, listed)
 
 	for _, bad := range []model.Page{{Limit: -1}, {Limit: 1001}, {Cursor: "%"}, {Cursor: "bnVsbA"}} {
-		_, err := r.w.List(t.Context(), bad)
+		_, err := r.w.List(bad)
 		require.ErrorIs(t, err, model.ErrInvalid)
-		_, err = r.w.Deliveries(t.Context(), hook.ID, DeliveriesRequest{Page: bad})
+		_, err = r.w.Deliveries(hook.ID, DeliveriesRequest{Page: bad})
 		require.ErrorIs(t, err, model.ErrInvalid)
 	}
-	_, err = r.w.Deliveries(t.Context(), hook.ID, DeliveriesRequest{Status: "lost"})
+	_, err = r.w.Deliveries(hook.ID, DeliveriesRequest{Status: "lost"})
 	assert.Equal(t, []string{"/status"}, pointers(err))
 }

@@ -183,32 +183,32 @@ func (r *rig) create(req Registration) Webhook {
 
 func (r *rig) webhook(id string) Webhook {
 	r.t.Helper()
-	v, err := r.w.Get(r.t.Context(), id)
+	v, err := r.w.Get(id)
 	require.NoError(r.t, err)
 	return v
 }
 
-func (r *rig) delivery(id string) Delivery {
+func (r *rig) delivery(id string) state.Delivery {
 	r.t.Helper()
-	v, err := r.w.Delivery(r.t.Context(), id)
+	v, err := r.w.Delivery(id)
 	require.NoError(r.t, err)
 	return v
 }
 
-func (r *rig) awaitDelivery(id string, status DeliveryStatus) Delivery {
+func (r *rig) awaitDelivery(id string, status string) state.Delivery {
 	r.t.Helper()
-	var v Delivery
+	var v state.Delivery
 	r.await(fmt.Sprintf("delivery %s to be %s", id, status), func() bool {
 		var err error
-		v, err = r.w.Delivery(r.t.Context(), id)
-		return err == nil && v.Status == status
+		v, err = r.w.Delivery(id)
+		return err == nil && v.Status() == status
 	})
 	return v
 }
 
-func (r *rig) deliveries(webhookID string) []Delivery {
+func (r *rig) deliveries(webhookID string) []state.Delivery {
 	r.t.Helper()
-	list, err := r.w.Deliveries(r.t.Context(), webhookID, DeliveriesRequest{Page: model.Page{Limit: 1000}})
+	list, err := r.w.Deliveries(webhookID, DeliveriesRequest{Page: model.Page{Limit: 1000}})
 	require.NoError(r.t, err)
 	return list.Items
 }

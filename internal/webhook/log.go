@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"cmp"
-	"context"
 	"iter"
 	"slices"
 	"strings"
@@ -11,17 +10,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
-
-// shown is a delivery as readers see it.
-func shown(d *state.Delivery) Delivery {
-	return Delivery{
-		ID: d.ID, WebhookID: d.WebhookID, EventID: d.EventID, EventType: string(d.EventType),
-		Status: DeliveryStatus(d.Status()),
-		Cause:  DeliveryCause(d.Dead), Test: d.Test, CreatedAt: d.CreatedAt, NextAttemptAt: d.NextAttemptAt,
-		FinishedAt: d.FinishedAt, AttemptCount: d.AttemptCount, Attempts: d.Attempts,
-		Event: d.Event,
-	}
-}
 
 // findDelivery may hash the id of every event that waits for its first attempt. It must not run in the writer.
 func findDelivery(s *state.State, id string) (*state.Delivery, error) {
@@ -39,12 +27,12 @@ func findDelivery(s *state.State, id string) (*state.Delivery, error) {
 }
 
 // Delivery reads one delivery.
-func (e *Webhooks) Delivery(_ context.Context, id string) (Delivery, error) {
+func (e *Webhooks) Delivery(id string) (state.Delivery, error) {
 	d, err := findDelivery(e.ledger.View(), id)
 	if err != nil {
-		return Delivery{}, err
+		return state.Delivery{}, err
 	}
-	return shown(d), nil
+	return *d, nil
 }
 
 // The lists of which a delivery log consists: what waits for its first attempt, then the rest.
@@ -52,16 +40,14 @@ const first, rest = "1", "2"
 
 // Deliveries pages through an endpoint's log, newest first.
 func (e *Webhooks) Deliveries(
-	_ context.Context, id string, req DeliveriesRequest,
-) (model.List[Delivery], error) {
-	var list model.List[Delivery]
+	id string, req DeliveriesRequest,
+) (model.List[state.Delivery], error) {
+	var list model.List[state.Delivery]
 	limit, after, err := req.Read("deliveries")
 	if err != nil {
 		return list, err
 	}
-	if !slices.Contains([]DeliveryStatus{
-		"", DeliveryPending, DeliveryDelivered, DeliveryDead,
-	}, req.Status) {
+	if !slices.Contains([]string{"", state.DeliveryPending, state.DeliveryDelivered, state.DeliveryDead}, req.Status) {
 		f := fields{{Pointer: "/status", Detail: "must be pending, delivered or dead"}}
 		return list, f.err()
 	}
@@ -69,14 +55,8 @@ func (e *Webhooks) Deliveries(
 	if _, err := find(s, id); err != nil {
 		return list, err
 	}
-	for _, status := range []DeliveryStatus{
-		DeliveryPending, DeliveryDelivered, DeliveryDead,
-	} {
-		if req.Status == "" || req.Status == status {
-			list.Total += s.Deliveries.Count(id, string(status))
-		}
-	}
-	if req.Status == "" || req.Status == DeliveryPending {
+	list.Total = s.Deliveries.Newest(id, strings.Fields(req.Status)...).Len
+	if req.Status == "" || req.Status == state.DeliveryPending {
 		list.Total += s.Dues.Count(id)
 	}
 	last := ""
@@ -85,24 +65,24 @@ func (e *Webhooks) Deliveries(
 			list.NextCursor = model.Cursor("deliveries", last)
 			break
 		}
-		list.Items, last = append(list.Items, shown(d)), place
+		list.Items, last = append(list.Items, *d), place
 	}
 	return list, nil
 }
 
 // logged are the deliveries to an endpoint with a status, after a place in its log. "" is any, and the start.
 func logged(
-	s *state.State, webhook string, status DeliveryStatus, after string,
+	s *state.State, webhook string, status string, after string,
 ) iter.Seq2[string, *state.Delivery] {
 	return func(yield func(string, *state.Delivery) bool) {
-		if after < rest && (status == "" || status == DeliveryPending) {
+		if after < rest && (status == "" || status == state.DeliveryPending) {
 			for place := range s.Dues.Before(webhook, cmp.Or(strings.TrimPrefix(after, first), "\xff")) {
 				if !yield(first+place, rules.FirstDelivery(s, webhook, place)) {
 					return
 				}
 			}
 		}
-		for place, d := range s.Deliveries.Newest(webhook, strings.Fields(string(status))...).Ranked(rest).From(after) {
+		for place, d := range s.Deliveries.Newest(webhook, strings.Fields(status)...).Ranked(rest).From(after) {
 			if place != after && !yield(place, d) {
 				return
 			}

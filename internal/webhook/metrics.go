@@ -2,55 +2,36 @@ package webhook
 
 import "time"
 
-// Outcome labels an attempt in the metrics.
-type Outcome string
-
 // The outcomes of attempts.
 const (
-	OutcomeSuccess Outcome = "success"
+	OutcomeSuccess = "success"
 	// OutcomeStatus: an answer came, with a status that is no success.
-	OutcomeStatus  Outcome = "bad_status"
-	OutcomeTimeout Outcome = "timeout"
+	OutcomeStatus  = "bad_status"
+	OutcomeTimeout = "timeout"
 	// OutcomeRefused: the address may not be called.
-	OutcomeRefused Outcome = "address_refused"
+	OutcomeRefused = "address_refused"
 	// OutcomeError: no answer for any other reason.
-	OutcomeError Outcome = "error"
-	// OutcomeCut: ended by stopping or by a lost term; recorded as not made.
-	OutcomeCut Outcome = "cut"
+	OutcomeError = "error"
+	// OutcomeCut: ended by stopping; recorded as not made.
+	OutcomeCut = "cut"
 )
 
-// DropReason labels deliveries that will not be made (unless by hand) in the metrics.
-type DropReason string
-
-// The reasons.
-const (
-	DropQueueFull DropReason = "queue_full"
-	DropExhausted DropReason = "attempts_exhausted"
-	DropGone      DropReason = "gone"
-)
-
-// DropReasons are all reasons.
-func DropReasons() []DropReason {
-	return []DropReason{DropQueueFull, DropExhausted, DropGone}
+// Outcomes lists all of them.
+func Outcomes() []string {
+	return []string{OutcomeSuccess, OutcomeStatus, OutcomeTimeout, OutcomeRefused, OutcomeError, OutcomeCut}
 }
 
-// Metrics hears what happens. Its methods are called from many goroutines and must not block.
+// Metrics counts what happens. Its methods are called from many goroutines and must not block.
 type Metrics interface {
 	// Attempt: one request ended.
-	Attempt(outcome Outcome, took time.Duration)
+	Attempt(outcome string, took time.Duration)
 	// FirstAttempt: the time from an event's timestamp to the start of a delivery's first attempt.
 	FirstAttempt(delay time.Duration)
-	Dropped(reason DropReason)
+	Dropped(reason string, n int)
 }
 
-// NoMetrics hears nothing.
-type NoMetrics struct{}
+type noMetrics struct{}
 
-// Attempt does nothing.
-func (NoMetrics) Attempt(Outcome, time.Duration) {}
-
-// FirstAttempt does nothing.
-func (NoMetrics) FirstAttempt(time.Duration) {}
-
-// Dropped does nothing.
-func (NoMetrics) Dropped(DropReason) {}
+func (noMetrics) Attempt(string, time.Duration) {}
+func (noMetrics) FirstAttempt(time.Duration)    {}
+func (noMetrics) Dropped(string, int)           {}

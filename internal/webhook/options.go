@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -61,7 +62,7 @@ type Options struct {
 	LogLimit int
 	// SecretOverlap is how long an old secret signs beside its successor unless the request says otherwise (24 h).
 	SecretOverlap time.Duration
-	// StopGrace is how long attempts under way may go on when stopping or when the term is lost (500 ms).
+	// StopGrace is how long attempts under way may go on when stopping (500 ms).
 	StopGrace time.Duration
 
 	// DenyNetworks are refused besides link-local, multicast, unspecified and metadata addresses. AllowNetworks are
@@ -84,17 +85,17 @@ type Options struct {
 const maxSecretOverlap = 7 * 24 * time.Hour
 
 func (o Options) withDefaults() Options {
-	setDefault(&o.Timeout, 15*time.Second)
-	setDefault(&o.RetryAfterLimit, time.Hour)
-	setDefault(&o.DisableAfter, 5*24*time.Hour)
-	setDefault(&o.AttemptsPerEndpoint, 4)
-	setDefault(&o.SharedAttempts, 64)
-	setDefault(&o.MaxWebhooks, 1000)
-	setDefault(&o.QueueLimit, 10_000)
-	setDefault(&o.LogLimit, 1000)
-	setDefault(&o.SecretOverlap, 24*time.Hour)
-	setDefault(&o.StopGrace, 500*time.Millisecond)
-	setDefault(&o.UserAgent, "coordsvc")
+	o.Timeout = cmp.Or(o.Timeout, 15*time.Second)
+	o.RetryAfterLimit = cmp.Or(o.RetryAfterLimit, time.Hour)
+	o.DisableAfter = cmp.Or(o.DisableAfter, 5*24*time.Hour)
+	o.AttemptsPerEndpoint = cmp.Or(o.AttemptsPerEndpoint, 4)
+	o.SharedAttempts = cmp.Or(o.SharedAttempts, 64)
+	o.MaxWebhooks = cmp.Or(o.MaxWebhooks, 1000)
+	o.QueueLimit = cmp.Or(o.QueueLimit, 10_000)
+	o.LogLimit = cmp.Or(o.LogLimit, 1000)
+	o.SecretOverlap = cmp.Or(o.SecretOverlap, 24*time.Hour)
+	o.StopGrace = cmp.Or(o.StopGrace, 500*time.Millisecond)
+	o.UserAgent = cmp.Or(o.UserAgent, "coordsvc")
 	if o.RetrySchedule == nil {
 		o.RetrySchedule = DefaultRetrySchedule()
 	}
@@ -102,7 +103,7 @@ func (o Options) withDefaults() Options {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	if o.Metrics == nil {
-		o.Metrics = NoMetrics{}
+		o.Metrics = noMetrics{}
 	}
 	if o.Tracer == nil {
 		o.Tracer = noop.NewTracerProvider().Tracer("")
@@ -117,13 +118,6 @@ func (o Options) withDefaults() Options {
 		o.Resolver = net.DefaultResolver
 	}
 	return o
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // DefaultRetrySchedule is dense at first: an orphan cannot wait minutes for its second try.

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Whatever the instant: every event arrives, under one id.
@@ -32,7 +33,7 @@ func TestRestartedAtRandomInstants(t *testing.T) {
 		r.restart()
 	}
 	for id := range expected {
-		r.awaitDelivery(id, DeliveryDelivered)
+		r.awaitDelivery(id, state.DeliveryDelivered)
 	}
 	r.shutDown()
 	seen := map[string]bool{}
@@ -56,7 +57,7 @@ func TestWhatIsCutOffWasNotMadeAndWaitsForTheNextLeader(t *testing.T) {
 	for _, limit := range []int{1, 2, 100} {
 		var seen []string
 		for req := (DeliveriesRequest{Page: model.Page{Limit: limit}}); ; {
-			list, err := r.w.Deliveries(t.Context(), hook.ID, req)
+			list, err := r.w.Deliveries(hook.ID, req)
 			require.NoError(t, err)
 			assert.Equal(t, 5, list.Total)
 			for _, d := range list.Items {

@@ -219,7 +219,7 @@ func (e *Webhooks) report(ctx context.Context, d *state.Delivery) {
 	last := d.Attempts[len(d.Attempts)-1]
 	switch log := e.log.With("webhook_id", d.WebhookID, "delivery_id", d.ID, "attempts", d.AttemptCount); {
 	case d.Dead != "":
-		e.opts.Metrics.Dropped(DropReason(d.Dead))
+		e.opts.Metrics.Dropped("webhook_"+d.Dead, 1)
 		log.WarnContext(ctx, "webhook delivery given up", "cause", d.Dead, "error", last.Error)
 	case d.Pending():
 		log.DebugContext(ctx, "webhook attempt failed", "error", last.Error, "next_attempt_at", d.NextAttemptAt)

@@ -25,19 +25,6 @@ type SilenceCreate struct {
 	Reason   string
 }
 
-// Silence is a silence as it is shown.
-type Silence struct {
-	ID                              string
-	Group, InstanceID, Subscription string
-	Reason                          string
-	CreatedAt, Until                time.Time
-	// EndedAt is when it was ended before its time.
-	EndedAt time.Time
-	Active  bool
-	// Silenced counts the deliveries that were not made.
-	Silenced int
-}
-
 const (
 	maxSilences     = 1000
 	maxSilence      = 30 * 24 * time.Hour
@@ -45,21 +32,14 @@ const (
 	maxSubscription = 512
 )
 
-func shownSilence(s *state.Silence, now time.Time) Silence {
-	return Silence{
-		ID: s.ID, Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription, Reason: s.Reason,
-		CreatedAt: s.CreatedAt, Until: s.Until, EndedAt: s.EndedAt, Active: now.Before(s.End()), Silenced: s.Silenced,
-	}
-}
-
 // CreateSilence begins a silence: events that happen after it returned are silenced.
-func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (Silence, error) {
+func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (state.Silence, error) {
 	now := e.opts.Now()
 	var f fields
 	until := checkUntil(now, &req, &f)
 	checkSilence(&req, &f)
 	if err := f.err(); err != nil {
-		return Silence{}, err
+		return state.Silence{}, err
 	}
 	begun := &state.Silence{
 		ID: newSilenceID(now), Group: req.Group, InstanceID: req.InstanceID, Subscription: req.Subscription,
@@ -73,41 +53,41 @@ func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (Silenc
 		return nil
 	})
 	if err != nil {
-		return Silence{}, err
+		return state.Silence{}, err
 	}
 	e.log.InfoContext(ctx, "silence began", "silence_id", begun.ID, "group", begun.Group,
 		"instance_id", begun.InstanceID,
 		"subscription", begun.Subscription, "until", begun.Until, "reason", begun.Reason)
-	return shownSilence(begun, now), nil
+	return *begun, nil
 }
 
 // Silences lists all that are kept, the newest first.
-func (e *Webhooks) Silences(context.Context) ([]Silence, error) {
-	list := []Silence{}
+func (e *Webhooks) Silences() []state.Silence {
+	list := []state.Silence{}
 	for _, s := range e.ledger.View().Silences.All() {
-		list = append(list, shownSilence(s, e.opts.Now()))
+		list = append(list, *s)
 	}
 	slices.Reverse(list)
-	return list, nil
+	return list
 }
 
 // ActiveSilences are those that silence now, the oldest first.
-func (e *Webhooks) ActiveSilences() []Silence {
-	var list []Silence
+func (e *Webhooks) ActiveSilences() []state.Silence {
+	var list []state.Silence
 	for _, s := range e.ledger.View().Silences.All() {
-		if now := e.opts.Now(); now.Before(s.End()) {
-			list = append(list, shownSilence(s, now))
+		if s.Active(e.opts.Now()) {
+			list = append(list, *s)
 		}
 	}
 	return list
 }
 
 // Silence reads one silence.
-func (e *Webhooks) Silence(_ context.Context, id string) (Silence, error) {
+func (e *Webhooks) Silence(id string) (state.Silence, error) {
 	if s := e.ledger.View().Silences.Get(id); s != nil {
-		return shownSilence(s, e.opts.Now()), nil
+		return *s, nil
 	}
-	return Silence{}, model.NotFound("silence", id)
+	return state.Silence{}, model.NotFound("silence", id)
 }
 
 // EndSilence ends a silence before its time; one that is over stays as it is.

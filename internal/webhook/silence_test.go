@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // leaves has a worker leave something behind.
@@ -54,11 +55,11 @@ func TestASilenceAndWhatItWithholdsSurviveAChangeOfLeader(t *testing.T) {
 	require.NoError(t, r.w.EndSilence(t.Context(), s.ID))
 	got := rc.next(t)
 	assert.Contains(t, string(got.body), "work-of-two")
-	r.awaitDelivery(got.header.Get("webhook-id"), DeliveryDelivered)
+	r.awaitDelivery(got.header.Get("webhook-id"), state.DeliveryDelivered)
 	assert.Len(t, r.deliveries(hook.ID), 1, "what is over is told to nobody")
-	ended, err := r.w.Silence(t.Context(), s.ID)
+	ended, err := r.w.Silence(s.ID)
 	require.NoError(t, err)
-	assert.False(t, ended.Active)
+	assert.False(t, ended.Active(ended.EndedAt))
 	assert.Equal(t, 3, ended.Silenced)
 	require.ErrorIs(t, r.w.EndSilence(t.Context(), "sil_none"), model.ErrNotFound)
 }

@@ -10,6 +10,8 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
+
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestAttemptsContinueTheTraceOfTheEvent(t *testing.T) {
@@ -24,8 +26,8 @@ func TestAttemptsContinueTheTraceOfTheEvent(t *testing.T) {
 	hook := r.create(Registration{URL: rc.URL + "/secret", EventTypes: []string{"orphan.*"}})
 	traced := orphanEvent(1)
 	traced.Traceparent = traceparent
-	r.awaitDelivery(deliveryID(r.emit(traced), hook.ID), DeliveryDelivered)
-	r.awaitDelivery(deliveryID(r.raise(2), hook.ID), DeliveryDelivered)
+	r.awaitDelivery(deliveryID(r.emit(traced), hook.ID), state.DeliveryDelivered)
+	r.awaitDelivery(deliveryID(r.raise(2), hook.ID), state.DeliveryDelivered)
 
 	ended := spans.Ended()
 	require.Len(t, ended, 2, "one an attempt, none where nobody traces")

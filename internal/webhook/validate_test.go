@@ -121,7 +121,7 @@ func TestRegistrationRefusesWhatCannotWork(t *testing.T) {
 		}
 		assert.ElementsMatch(t, c.want, got, name)
 	}
-	list, err := r.w.List(t.Context(), model.Page{})
+	list, err := r.w.List(model.Page{})
 	require.NoError(t, err)
 	assert.Zero(t, list.Total, "nothing was registered")
 }

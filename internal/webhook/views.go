@@ -1,12 +1,10 @@
 package webhook
 
 import (
-	"encoding/json"
 	"errors"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // ErrWebhookDisabled says that the webhook takes no deliveries until it is enabled again (HTTP 409).
@@ -85,57 +83,9 @@ type Counts struct {
 	NextAttemptAt time.Time
 }
 
-// DeliveryStatus says where a delivery stands.
-type DeliveryStatus string
-
-// The statuses of a delivery.
-const (
-	// DeliveryPending: due at NextAttemptAt; held while the endpoint is disabled.
-	DeliveryPending DeliveryStatus = "pending"
-	// DeliveryDelivered: the receiver answered 2xx.
-	DeliveryDelivered DeliveryStatus = "delivered"
-	// DeliveryDead: given up, see Cause; can be retried by hand.
-	DeliveryDead DeliveryStatus = "dead"
-)
-
-// DeliveryCause says why a delivery is dead.
-type DeliveryCause string
-
-// The causes.
-const (
-	// CauseExhausted: the last attempt of the retry schedule failed.
-	CauseExhausted DeliveryCause = "attempts_exhausted"
-	// CauseQueueFull: the endpoint had too many pending deliveries when the event came; never attempted.
-	CauseQueueFull DeliveryCause = "queue_full"
-	// CauseGone: the receiver answered 410, which disabled the endpoint.
-	CauseGone DeliveryCause = "gone"
-)
-
 // DeliveriesRequest asks for one page of an endpoint's log.
 type DeliveriesRequest struct {
 	model.Page
-	// Status narrows to one status; "" for all.
-	Status DeliveryStatus
-}
-
-// Delivery is one event on its way to one endpoint.
-type Delivery struct {
-	// ID is the webhook-id header: the event's and endpoint's, the same on every attempt.
-	ID        string
-	WebhookID string
-	EventID   string
-	EventType string
-	Status    DeliveryStatus
-	Cause     DeliveryCause
-	// Test marks a test send.
-	Test      bool
-	CreatedAt time.Time
-	// NextAttemptAt is set while pending.
-	NextAttemptAt time.Time
-	FinishedAt    time.Time
-	// AttemptCount counts all attempts; Attempts holds the newest hundred, oldest first.
-	AttemptCount int
-	Attempts     []state.Attempt
-	// Event is the body exactly as it is sent.
-	Event json.RawMessage
+	// Status is pending, delivered, dead, or "" for all.
+	Status string
 }

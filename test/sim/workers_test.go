@@ -129,19 +129,19 @@ func (w *world) claim(i int) {
 			Group: on.Group, Subscription: on.Subscription,
 			InstanceID: id,
 		})
-		w.logf("%s claims %s: %d %v", id, on.Subscription, c.FencingToken, err)
+		w.logf("%s claims %s: %d %v", id, on.Subscription, c.Token, err)
 		if err == nil {
-			w.once("the token of "+on.Subscription, c.FencingToken, id)
+			w.once("the token of "+on.Subscription, c.Token, id)
 			name := state.Name("g", on.Subscription)
 			stored, justNow := w.store.ever.Claims.Get(name), w.store.last.Writes["claim/g/"+on.Subscription] != nil
-			if stored == nil || stored.Token < c.FencingToken || stored.Token > c.FencingToken && !justNow {
-				w.failf("%s was told that it has token %d, stored is %+v", id, c.FencingToken, stored)
+			if stored == nil || stored.Token < c.Token || stored.Token > c.Token && !justNow {
+				w.failf("%s was told that it has token %d, stored is %+v", id, c.Token, stored)
 			}
 		}
 		if err == nil && k.hb.InstanceID == id {
 			w.mu.Lock()
-			if k.has.ID == "" || c.ID == k.has.ID && c.Ready || c.FencingToken > k.has.FencingToken ||
-				c.FencingToken == k.has.FencingToken && c.Subscription > k.has.Subscription {
+			if k.has.ID == "" || c.ID == k.has.ID && c.Ready || c.Token > k.has.Token ||
+				c.Token == k.has.Token && c.Subscription > k.has.Subscription {
 				k.has = c // of several that are answered at once, always the same one
 			}
 			w.mu.Unlock()
@@ -156,7 +156,7 @@ func (w *world) release(i int) {
 	if k.has = (coordinator.Claim{}); c.ID == "" {
 		return
 	}
-	w.once("the release of "+c.Subscription, c.FencingToken, id)
+	w.once("the release of "+c.Subscription, c.Token, id)
 	w.ask(k, func(ctx context.Context, r *replica) error {
 		_, err := r.ReleaseClaim(ctx, c.ID)
 		w.logf("%s releases %s: %v", id, c.Subscription, err)
