@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func configCommand(s *streams) *cobra.Command {
@@ -38,16 +39,16 @@ func configCommand(s *streams) *cobra.Command {
 
 // shownSettings are the settings in force with the origin of every value, fit for people's eyes. Those of groups come
 // last, named groups.NAME.SETTING.
-func shownSettings(all []*setting, config *loaded) []app.Setting {
-	list := make([]app.Setting, 0, len(all))
+func shownSettings(all []*setting, config *loaded) []model.Setting {
+	list := make([]model.Setting, 0, len(all))
 	for _, s := range all {
-		list = append(list, app.Setting{Name: s.name, Value: s.shown(&config.options), Origin: config.origin(s.name)})
+		list = append(list, model.Setting{Name: s.name, Value: s.shown(&config.options), Origin: config.origin(s.name)})
 	}
 	groups := config.options.Groups
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
 		for _, kv := range groupValues(groups[name]) {
 			key := "groups." + name + "." + strings.ReplaceAll(kv[0], "_", "-")
-			list = append(list, app.Setting{Name: key, Value: kv[1], Origin: config.origin(key)})
+			list = append(list, model.Setting{Name: key, Value: kv[1], Origin: config.origin(key)})
 		}
 	}
 	return list

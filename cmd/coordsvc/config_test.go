@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // execute runs one command line and answers its exit code and what it wrote.
@@ -346,11 +347,11 @@ func TestTheDashboardShowsSettingsWithoutSecretsAndWithTheirOrigin(t *testing.T)
 	for _, s := range shown {
 		assert.NotContains(t, s.Value, "secret", s.Name)
 	}
-	proxy := slices.IndexFunc(shown, func(s app.Setting) bool { return s.Name == "webhook-proxy" })
+	proxy := slices.IndexFunc(shown, func(s model.Setting) bool { return s.Name == "webhook-proxy" })
 	assert.Equal(t, "environment COORDSVC_WEBHOOK_PROXY", shown[proxy].Origin)
 	assert.Contains(t, shown[proxy].Value, "proxy:3128")
-	assert.Contains(t, shown, app.Setting{Name: "identity", Value: "a", Origin: "flag --identity"})
-	assert.Contains(t, shown, app.Setting{Name: "peer-retention", Value: "1h", Origin: "default"})
+	assert.Contains(t, shown, model.Setting{Name: "identity", Value: "a", Origin: "flag --identity"})
+	assert.Contains(t, shown, model.Setting{Name: "peer-retention", Value: "1h", Origin: "default"})
 	last := shown[len(shown)-2]
 	assert.Equal(t, "groups.my orders.heartbeat-timeout", last.Name)
 	assert.Equal(t, "2s", last.Value)

@@ -75,7 +75,7 @@ type Options struct {
 	// Getenv reads OpenTelemetry's own variables; nil: there are none.
 	Getenv func(string) string
 	// Settings are shown on the dashboard, to whoever can open it.
-	Settings []Setting
+	Settings []model.Setting
 	// LogOutput takes the log (standard error).
 	LogOutput io.Writer
 	// Level, when set, is the level the logger looks at; the caller may change it while the service runs.
@@ -114,13 +114,6 @@ type Build struct {
 	Version   string
 	Revision  string
 	GoVersion string
-}
-
-// Setting is one setting in force as people may see it, without secrets.
-type Setting struct {
-	Name, Value string
-	// Origin is where the value comes from; "default" when nobody set it.
-	Origin string
 }
 
 // GroupOptions overrides settings for one group; zero values leave the service's own.

@@ -246,7 +246,7 @@ func (p *parts) buildHTTP() error {
 		Login: door, Refused: p.metrics.Refusals.Inc,
 		Service: p.coordinator, Webhooks: p.webhooks, Logger: p.log, BasePath: p.options.BasePath,
 		Version: p.options.Build.Version, Revision: p.options.Build.Revision, GoVersion: p.options.Build.GoVersion,
-		Settings: shown(p.options.Settings), ReadOnly: p.readOnly, AsOf: p.replica.AsOf, Acted: p.metrics.Actions,
+		Settings: p.options.Settings, ReadOnly: p.readOnly, AsOf: p.replica.AsOf, Acted: p.metrics.Actions,
 		DirectiveTTL: p.options.DirectiveTTL, Identity: p.options.Identity, MaxStreams: p.options.Limits.SSEClients,
 		Term: p.replica.Term,
 	})
@@ -272,12 +272,4 @@ func (p *parts) buildHTTP() error {
 // readOnly: the replica that was asked shows no actions, or nobody could carry them out.
 func (p *parts) readOnly(ctx context.Context) bool {
 	return p.options.ReadOnly || cluster.ReadOnly(ctx) || !p.replica.AsOf().IsZero()
-}
-
-func shown(list []Setting) []web.Setting {
-	out := make([]web.Setting, len(list))
-	for i, s := range list {
-		out[i] = web.Setting(s)
-	}
-	return out
 }

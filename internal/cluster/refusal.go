@@ -1,12 +1,13 @@
 package cluster
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"html"
 	"net/http"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 var (
@@ -23,7 +24,8 @@ var (
 // fail answers where no leader did.
 func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
 	if errors.Is(err, errBody) { // as the leader would say it
-		writeProblem(w, http.StatusBadRequest, "malformed-json", "The body is not valid JSON", errBody.Error())
+		wire.WriteProblem(w, http.StatusBadRequest, "urn:coordsvc:problem:malformed-json",
+			"The body is not valid JSON", errBody.Error())
 		return
 	}
 	if r.Context().Err() == nil {
@@ -54,19 +56,8 @@ func refuse(w http.ResponseWriter, r *http.Request, detail string) {
 		_, _ = fmt.Fprintf(w, refusalPage, html.EscapeString(detail))
 		return
 	}
-	writeProblem(w, http.StatusServiceUnavailable, "unavailable", "The service is unavailable", detail)
-}
-
-func writeProblem(w http.ResponseWriter, status int, kind, title, detail string) {
-	w.Header().Set("Content-Type", "application/problem+json")
-	w.WriteHeader(status)
-	// A caller that went away is no news.
-	_ = json.NewEncoder(w).Encode(struct {
-		Type   string `json:"type"`
-		Title  string `json:"title"`
-		Status int    `json:"status"`
-		Detail string `json:"detail"`
-	}{"urn:coordsvc:problem:" + kind, title, status, detail})
+	wire.WriteProblem(w, http.StatusServiceUnavailable, "urn:coordsvc:problem:unavailable",
+		"The service is unavailable", detail)
 }
 
 const refusalPage = `<!doctype html>

@@ -31,3 +31,6 @@ type ReplicaView struct {
 	// Parts are as that replica sees them.
 	Parts []PartHealth
 }
+
+// Setting is one setting in force, without secrets. Origin is "default" unless it was set.
+type Setting struct{ Name, Value, Origin string }

@@ -29,7 +29,7 @@ const (
 )
 
 // ask says what an action would do to what its form names, as of now.
-type ask func(r *http.Request, f *form) (*question, error)
+type ask func(f *form) (*question, error)
 
 // question is what stands between a person and an action.
 type question struct {
@@ -61,17 +61,13 @@ type outcome struct {
 
 // actions are by the last segment of their address.
 func (s *site) actions() map[string]ask {
-	all := map[string]ask{
+	return map[string]ask{
 		"drain": s.askDrain, "withdraw": s.askWithdraw, "cancel-drain": s.askCancelDrain, "forget": s.askForget,
 		"dismiss": s.askDismiss, "assign": s.askAssign, "hand-over": s.askHandOver,
 		"plan": s.askPlan, "apply-plan": s.askApply, "release": s.askRelease,
+		"test": s.askTest, "rotate-secret": s.askRotate, "retry": s.askRetry, "silence": s.askSilence,
+		"end-silence": s.askEndSilence, "enable": s.askEnable, "disable": s.askDisable,
 	}
-	if s.Webhooks != nil {
-		all["test"], all["rotate-secret"], all["retry"] = s.askTest, s.askRotate, s.askRetry
-		all["silence"], all["end-silence"] = s.askSilence, s.askEndSilence
-		all["enable"], all["disable"] = s.askEnable, s.askDisable
-	}
-	return all
 }
 
 // act answers everything under /actions/.
@@ -107,7 +103,7 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 		s.render(w, r, http.StatusOK, views.HeaderPart(s.page(r, f.view, s.Service.Glance(f.view.group), productTitle)))
 		return
 	}
-	q, err := ask(r, f)
+	q, err := ask(f)
 	if err != nil {
 		s.failAction(w, r, f, nil, err)
 		return

@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strconv"
 
@@ -22,7 +21,7 @@ const (
 )
 
 // askAssign addresses an orphan's subscription, and those that its peer left besides, to a peer that a person chooses.
-func (s *site) askAssign(_ *http.Request, f *form) (*question, error) {
+func (s *site) askAssign(f *form) (*question, error) {
 	o, err := s.Service.Orphan(f.values.Get(paramOrphan))
 	if err != nil {
 		return nil, missing(err, "No such orphan", "It was resolved, and has left the history meanwhile.")
@@ -53,7 +52,7 @@ func (s *site) askAssign(_ *http.Request, f *form) (*question, error) {
 	}
 	switch {
 	case o.State == model.OrphanResolved:
-		q.already = alreadySo(short(o.Subscription)+" is "+resolution(o.Resolution)+" already", "")
+		q.already = alreadySo(short(o.Subscription)+" is "+spaced(o.Resolution)+" already", "")
 	case len(peers) == 0:
 		q.page.Blocked = "No healthy peer is in this group; there is nobody to assign it to. Start one, then come back."
 	}

@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"net/http"
 	"strconv"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
@@ -15,7 +14,7 @@ func (s *site) releaseLink(v view, c *coordinator.Claim) []views.ActionLink {
 }
 
 // askRelease takes a claim from its holder.
-func (s *site) askRelease(_ *http.Request, f *form) (*question, error) {
+func (s *site) askRelease(f *form) (*question, error) {
 	c, err := s.Service.ClaimByID(f.values.Get(paramClaim))
 	if err != nil {
 		return nil, missing(err, "No such claim", "It has ended, or a newer claim has replaced it.")

@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -14,7 +13,7 @@ import (
 )
 
 // askDrain asks peers to drain.
-func (s *site) askDrain(_ *http.Request, f *form) (*question, error) {
+func (s *site) askDrain(f *form) (*question, error) {
 	c, err := s.choosePeers(f)
 	if err != nil {
 		return nil, err
@@ -23,27 +22,22 @@ func (s *site) askDrain(_ *http.Request, f *form) (*question, error) {
 		return nil, missing(model.ErrNotFound, "No such peer",
 			"It was never heard, or it was forgotten meanwhile.")
 	}
-	q := &question{seen: c.seen(drainState), typed: c.typed()}
-	q.page = views.Confirm{
-		Before: "Ask ", After: " to drain?", Button: "Ask to drain", Consequences: s.drainConsequences(&c),
+	q := s.aboutPeers(c, drainState, views.Confirm{
+		Before: "Ask ", After: " to drain?", Button: "Ask to drain", Consequences: s.drainConsequences(c),
 		Fields: []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; the worker is told.", Max: "1024"}},
-	}
-	s.fill(&q.page, f, &c)
-	if emptied := s.emptiedGroups(&c); len(emptied) > 0 {
+	})
+	if emptied := s.emptiedGroups(c); len(emptied) > 0 {
 		q.page.Warning, q.page.Danger = append(emptied, q.page.Warning...), true
 	}
 	if p := c.single(); p != nil {
 		q.already, q.page.Blocked = drainObstacle(s.Now(), p)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return s.eachPeer(ctx, &c, deed{
-			one: "is asked to drain", many: "asked to drain", same: "asked already",
-			do: func(ctx context.Context, k model.PeerKey) (changed bool, err error) {
-				_, created, err := s.Service.RequestDrain(ctx, k, f.values.Get(paramReason))
-				return created, err
-			},
-			harmless:     []error{model.ErrLeaving, model.ErrNotFound},
-			harmlessText: "leaving already, or gone",
+		wording := deed{done: "asked to drain", same: "asked already", moved: "leaving already, or gone"}
+		return c.each(wording, func(p *coordinator.Peer) (bool, error) {
+			key := model.PeerKey{Group: p.Group, InstanceID: p.InstanceID}
+			_, created, err := s.Service.RequestDrain(ctx, key, f.values.Get(paramReason))
+			return created, err
 		})
 	}
 	return q, nil
@@ -119,7 +113,7 @@ func (s *site) drainConsequences(c *chosenPeers) []views.Sentence {
 }
 
 // askWithdraw takes a request to drain back.
-func (s *site) askWithdraw(_ *http.Request, f *form) (*question, error) {
+func (s *site) askWithdraw(f *form) (*question, error) {
 	p, err := s.onePeer(f)
 	if err != nil {
 		return nil, err
@@ -148,7 +142,7 @@ func (s *site) askWithdraw(_ *http.Request, f *form) (*question, error) {
 }
 
 // askCancelDrain takes a shutdown notification back.
-func (s *site) askCancelDrain(_ *http.Request, f *form) (*question, error) {
+func (s *site) askCancelDrain(f *form) (*question, error) {
 	p, err := s.onePeer(f)
 	if err != nil {
 		return nil, err

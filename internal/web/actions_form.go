@@ -49,6 +49,7 @@ const (
 // form is what an action was sent.
 type form struct {
 	name, title string
+	posted      bool
 	values      url.Values
 	// view is the action's own page, with what it must carry in its address.
 	view view
@@ -70,7 +71,7 @@ func (s *site) readForm(w http.ResponseWriter, r *http.Request, name string) (*f
 		}
 		values = r.PostForm
 	}
-	f := &form{name: name, values: values, back: localPath(values.Get(paramBack))}
+	f := &form{name: name, values: values, posted: r.Method == http.MethodPost, back: localPath(values.Get(paramBack))}
 	f.view = view{
 		route: actionsPrefix + name, localTime: values.Get(paramTime) == "local",
 		paused: values.Get(paramRefresh) == "off", reader: s.readerOf(r),

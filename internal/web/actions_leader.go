@@ -2,13 +2,12 @@ package web
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
 // askHandOver gives leadership away.
-func (s *site) askHandOver(*http.Request, *form) (*question, error) {
+func (s *site) askHandOver(*form) (*question, error) {
 	sum := s.Service.Glance("")
 	l := sum.Leader
 	q := &question{seen: digest(l.Identity, decimal(l.Epoch))}

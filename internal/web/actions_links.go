@@ -32,7 +32,7 @@ func (s *site) peerActions(v view, p *coordinator.Peer) []views.ActionLink {
 }
 
 // orphanActions are what can be done to an unresolved orphan, and its name in a bulk action.
-func (s *site) orphanActions(v view, o *coordinator.Orphan) (pick string, list []views.ActionLink) {
+func (s *site) orphanActions(v view, o *coordinator.Orphan) (name string, list []views.ActionLink) {
 	if !s.mayAct(v) {
 		return "", nil
 	}

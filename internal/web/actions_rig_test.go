@@ -40,7 +40,7 @@ func asked(t *testing.T, page string, fill ...string) (action string, form url.V
 		case n.Data == "input" && (attr(n, "type") == "hidden" || attr(n, "type") == "text"):
 			form.Add(attr(n, "name"), attr(n, "value"))
 		case n.Data == "select":
-			form.Set(attr(n, "name"), chosen(n))
+			form.Set(attr(n, "name"), selected(n))
 		}
 	})
 	require.True(t, inside, "there is no form")
@@ -50,7 +50,7 @@ func asked(t *testing.T, page string, fill ...string) (action string, form url.V
 	return action, form
 }
 
-func chosen(sel *html.Node) string {
+func selected(sel *html.Node) string {
 	value := ""
 	for o := range sel.Descendants() {
 		for _, a := range o.Attr {

@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -10,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-func (s *site) chosenWebhook(r *http.Request, f *form) (webhook.Webhook, error) {
+func (s *site) chosenWebhook(f *form) (webhook.Webhook, error) {
 	w, err := s.Webhooks.Get(f.values.Get(paramWebhook))
 	return w, missing(err, "No such webhook", "It was deleted meanwhile, or never registered.")
 }
@@ -26,8 +25,8 @@ func webhookFacts(w *webhook.Webhook) []views.Fact {
 }
 
 // askTest sends one test event.
-func (s *site) askTest(r *http.Request, f *form) (*question, error) {
-	w, err := s.chosenWebhook(r, f)
+func (s *site) askTest(f *form) (*question, error) {
+	w, err := s.chosenWebhook(f)
 	if err != nil {
 		return nil, err
 	}
@@ -49,8 +48,8 @@ func (s *site) askTest(r *http.Request, f *form) (*question, error) {
 }
 
 // askRotate gives an endpoint a new secret, which is shown once.
-func (s *site) askRotate(r *http.Request, f *form) (*question, error) {
-	w, err := s.chosenWebhook(r, f)
+func (s *site) askRotate(f *form) (*question, error) {
+	w, err := s.chosenWebhook(f)
 	if err != nil {
 		return nil, err
 	}
@@ -103,8 +102,8 @@ func overlaps() []views.Choice {
 }
 
 // askEnable lets an endpoint be called again.
-func (s *site) askEnable(r *http.Request, f *form) (*question, error) {
-	w, err := s.chosenWebhook(r, f)
+func (s *site) askEnable(f *form) (*question, error) {
+	w, err := s.chosenWebhook(f)
 	if err != nil {
 		return nil, err
 	}
@@ -127,8 +126,8 @@ func (s *site) askEnable(r *http.Request, f *form) (*question, error) {
 }
 
 // askDisable stops calling an endpoint.
-func (s *site) askDisable(r *http.Request, f *form) (*question, error) {
-	w, err := s.chosenWebhook(r, f)
+func (s *site) askDisable(f *form) (*question, error) {
+	w, err := s.chosenWebhook(f)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +156,7 @@ func (s *site) switchWebhook(ctx context.Context, id string, on bool) (outcome, 
 }
 
 // askRetry makes a delivery due at once.
-func (s *site) askRetry(r *http.Request, f *form) (*question, error) {
+func (s *site) askRetry(f *form) (*question, error) {
 	d, err := s.Webhooks.Delivery(f.values.Get(paramMessage))
 	if err != nil {
 		return nil, missing(err, "No such delivery", "It has left the log: finished deliveries go by age.")

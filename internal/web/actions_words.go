@@ -22,7 +22,7 @@ func (e *refusal) Error() string { return e.title + ": " + e.text }
 // inWords says why something was not done and what to do about it. Nothing of the service's inside is told.
 func inWords(err error) (status int, text string) {
 	var wrong *model.InvalidError
-	var gone *missingError
+	var gone *refusal
 	switch {
 	case errors.As(err, &wrong):
 		parts := make([]string, len(wrong.Fields))
@@ -31,7 +31,7 @@ func inWords(err error) (status int, text string) {
 		}
 		return http.StatusUnprocessableEntity, strings.Join(parts, "; ") + "."
 	case errors.As(err, &gone):
-		return http.StatusNotFound, gone.title + ". " + gone.text
+		return gone.status, gone.title + ". " + gone.text
 	case errors.Is(err, model.ErrNotFound):
 		return http.StatusNotFound,
 			"It is gone: forgotten, deleted or replaced by somebody else meanwhile. Go back to see what is there."

@@ -145,7 +145,7 @@ func TestTheThemeIsKeptInACookieAndLeavesTheAddress(t *testing.T) {
 	page := get(t, h, "/", "Cookie", cookie.Name+"="+cookie.Value)
 	assert.Contains(t, page.Body.String(), `data-theme="dark"`)
 	assert.NotEqual(t, get(t, h, "/").Header().Get("ETag"), page.Header().Get("ETag"))
-	assert.Equal(t, "Accept-Encoding, Cookie", page.Header().Get("Vary"))
+	assert.Equal(t, []string{"Cookie", "Accept-Encoding"}, page.Header().Values("Vary"))
 
 	back := get(t, h, "/?theme=system").Result().Cookies()[0]
 	assert.Negative(t, back.MaxAge)

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"net/http"
 	"strconv"
 	"time"
 
@@ -16,97 +15,29 @@ import (
 const takeoversPerPage = 25
 
 // assignments is the page at /assignments: who was asked to take work over, and who took it.
-func (s *site) assignments(r *http.Request, v view) (templ.Component, error) {
-	const title = "Assignments and claims · " + productTitle
-	sum := s.Service.Glance(v.group)
-	switch part := partName(r); part {
-	case "":
-		return s.assignmentsPage(r, v, sum, title)
-	case "header":
-		return views.HeaderPart(s.page(r, v, sum, title)), nil
-	case "glance":
-		return views.GlancePart(s.alerts(v, sum, title)), nil
-	case "assignments":
-		t, err := s.assignmentTable(v, sum)
-		return views.AssignmentsPart(t), err
-	case "claims":
-		t, err := s.claimTable(v, sum)
-		return views.ClaimsPart(t), err
-	case "plans":
-		return views.PlansPart(s.planTable(r.Context(), v, sum)), nil
-	case "events":
-		l, err := s.takeoverEvents(v, sum)
-		return views.EventsPart(l), err
-	default:
-		return nil, unknownPart(part)
-	}
+func (s *site) assignments(p *screen) (templ.Component, error) {
+	p.title = "Assignments and claims"
+	lists := views.Box("lead stack",
+		p.part("assignments", s.assignmentTable), p.part("claims", s.claimTable), p.part("plans", s.planTable))
+	events := s.events(p, eventsOf{types: "assignment.* orphan.claimed orphan.resolved"})
+	return views.Box("cols", lists, events), nil
 }
 
-func (s *site) assignmentsPage(
-	r *http.Request, v view, sum coordinator.Summary, title string,
-) (templ.Component, error) {
-	p := views.Takeovers{
-		Page: s.page(r, v, sum, title), Glance: s.alerts(v, sum, title),
-	}
-	var err error
-	if p.Assignments, err = s.assignmentTable(v, sum); err != nil {
-		return nil, err
-	}
-	if p.Claims, err = s.claimTable(v, sum); err != nil {
-		return nil, err
-	}
-	p.Plans = s.planTable(r.Context(), v, sum)
-	p.Events, err = s.takeoverEvents(v, sum)
-	return views.TakeoversPage(p), err
-}
-
-func (s *site) takeoverEvents(v view, sum coordinator.Summary) (views.EventList, error) {
-	return s.events(v, sum, eventsOf{
-		types: []string{
-			"assignment.*", string(model.EventOrphanClaimed), string(model.EventOrphanResolved),
-		},
-	})
-}
-
-func (s *site) assignmentTable(v view, sum coordinator.Summary) (views.AssignmentTable, error) {
-	q := coordinator.AssignmentQuery{Page: model.Page{Limit: takeoversPerPage, Cursor: v.cursor}, Group: v.group}
-	if !v.showAll {
+func (s *site) assignmentTable(p *screen) (templ.Component, error) {
+	q := coordinator.AssignmentQuery{Page: p.page(takeoversPerPage), Group: p.v.group}
+	if !p.v.showAll {
 		q.State = []model.AssignmentState{model.AssignmentPending, model.AssignmentDelivered}
 	}
 	list, err := s.Service.Assignments(q)
-	if err != nil {
-		return views.AssignmentTable{}, err
-	}
-	t := views.AssignmentTable{
-		Part: s.partURL(v, "assignments"), Shown: shown(len(list.Items), list.Total),
-		ShowGroup: v.group == "" && len(sum.Groups) > 1, All: v.showAll, Toggle: s.url(v.toggled()),
-		ToggleLabel: toggleLabel(v),
-	}
-	for i := range list.Items {
-		t.Rows = append(t.Rows, s.assignmentRow(v, sum.Now, &list.Items[i]))
-	}
-	first, next := v, v
-	first.cursor, next.cursor = "", list.NextCursor
-	if v.cursor != "" {
-		t.First = s.url(first)
-	}
-	if list.NextCursor != "" {
-		t.Next = s.url(next)
-	}
-	return t, nil
+	t := table(s, p, "assignments", list, s.assignmentRow)
+	t.Toggle, t.ToggleLabel = s.url(p.v.toggled()), pick(t.All, "open only", "with ended")
+	return views.AssignmentsPart(t), err
 }
 
 // toggled is the view with what has ended, or without. It begins anew: a place in one list is none in the other.
 func (v view) toggled() view {
 	v.showAll, v.cursor, v.claimsCursor = !v.showAll, "", ""
 	return v
-}
-
-func toggleLabel(v view) string {
-	if v.showAll {
-		return "open only"
-	}
-	return "with ended"
 }
 
 func (s *site) assignmentRow(v view, now time.Time, a *state.Assignment) views.AssignmentRow {
@@ -141,46 +72,19 @@ func deadline(now, t time.Time) views.Instant {
 }
 
 func assignmentStatus(st model.AssignmentState) views.Status {
-	switch st {
-	case model.AssignmentPending:
-		return views.Status{Key: "stale", Label: "Pending"}
-	case model.AssignmentDelivered:
-		return views.Status{Key: "draining", Label: "Delivered"}
-	case model.AssignmentAcknowledged:
-		return views.Status{Key: "healthy", Label: "Acknowledged"}
-	case model.AssignmentCovered:
-		return views.Status{Key: "healthy", Label: "Covered"}
-	case model.AssignmentExpired:
-		return views.Status{Key: "terminated", Label: "Expired"}
-	}
-	return views.Status{Key: "unknown", Label: string(st)}
+	return badge(st, map[model.AssignmentState]string{
+		model.AssignmentPending: "stale", model.AssignmentDelivered: "draining", model.AssignmentCovered: "healthy",
+		model.AssignmentAcknowledged: "healthy", model.AssignmentExpired: "terminated",
+	})
 }
 
-func (s *site) claimTable(v view, sum coordinator.Summary) (views.ClaimTable, error) {
-	q := coordinator.ClaimQuery{Page: model.Page{Limit: takeoversPerPage, Cursor: v.claimsCursor}, Group: v.group}
-	if !v.showAll {
+func (s *site) claimTable(p *screen) (templ.Component, error) {
+	q := coordinator.ClaimQuery{Page: model.Page{Limit: takeoversPerPage, Cursor: p.v.claimsCursor}, Group: p.v.group}
+	if !p.v.showAll {
 		q.State = []model.ClaimState{model.ClaimActive}
 	}
 	list, err := s.Service.Claims(q)
-	if err != nil {
-		return views.ClaimTable{}, err
-	}
-	t := views.ClaimTable{
-		Part: s.partURL(v, "claims"), Shown: shown(len(list.Items), list.Total),
-		ShowGroup: v.group == "" && len(sum.Groups) > 1, All: v.showAll,
-	}
-	for i := range list.Items {
-		t.Rows = append(t.Rows, s.claimRow(v, sum.Now, &list.Items[i]))
-	}
-	first, next := v, v
-	first.claimsCursor, next.claimsCursor = "", list.NextCursor
-	if v.claimsCursor != "" {
-		t.First = s.url(first)
-	}
-	if list.NextCursor != "" {
-		t.Next = s.url(next)
-	}
-	return t, nil
+	return views.ClaimsPart(table(s, p, "claims", list, s.claimRow)), err
 }
 
 func (s *site) claimRow(v view, now time.Time, c *coordinator.Claim) views.ClaimRow {
@@ -202,20 +106,11 @@ func (s *site) claimRow(v view, now time.Time, c *coordinator.Claim) views.Claim
 }
 
 func claimStatus(c *coordinator.Claim) views.Status {
-	switch c.State {
-	case model.ClaimActive:
-		if c.Ready {
-			return views.Status{Key: "healthy", Label: "Ready"}
-		}
-		return views.Status{Key: "stale", Label: "Waiting"}
-	case model.ClaimDone:
-		return views.Status{Key: "healthy", Label: "Done"}
-	case model.ClaimReleased:
-		return views.Status{Key: "terminated", Label: "Released"}
-	case model.ClaimExpired:
-		return views.Status{Key: "terminated", Label: "Expired"}
-	case model.ClaimRevoked:
-		return views.Status{Key: "terminated", Label: "Revoked"}
+	if c.Active() {
+		return pick(c.Ready, views.Status{Key: "healthy", Label: "Ready"}, views.Status{Key: "stale", Label: "Waiting"})
 	}
-	return views.Status{Key: "unknown", Label: string(c.State)}
+	return badge(c.State, map[model.ClaimState]string{
+		model.ClaimDone: "healthy", model.ClaimReleased: "terminated", model.ClaimExpired: "terminated",
+		model.ClaimRevoked: "terminated",
+	})
 }

@@ -2,61 +2,69 @@ package web
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// eventsOf narrows a list of events.
-type eventsOf struct {
-	instance string
-	// types are patterns; none means all.
-	types       []string
-	title, none string
-	// journal: the list is the page's own, with its filters and pages.
-	journal bool
+const journalPerPage = 50
+
+// journal is the page at /events: what happened, newest first.
+func (s *site) journal(p *screen) (templ.Component, error) {
+	filter := s.filter(p.v, searchPeers, selectOf(paramType, "Type", p.v.types, typeOptions()))
+	return templ.Join(filter, s.events(p, eventsOf{instance: p.v.instance, types: p.v.types, title: "Events"})), nil
 }
 
-// events lists the newest ones.
-func (s *site) events(v view, sum coordinator.Summary, of eventsOf) (views.EventList, error) {
-	q := coordinator.EventQuery{
-		Page: model.Page{Limit: eventsPerPage}, Group: v.group, InstanceID: of.instance, Types: of.types,
-	}
-	if of.journal {
-		q.Page, q.Q = model.Page{Limit: journalPerPage, Cursor: v.cursor}, v.q
-	}
-	list, err := s.Service.Events(q)
-	if err != nil {
-		return views.EventList{}, err
-	}
-	l := views.EventList{
-		Title: cmp.Or(of.title, "Recent events"), Part: s.partURL(v, "events"),
-		ShowGroup: v.group == "" && len(sum.Groups) > 1, None: cmp.Or(of.none, "No events in the journal."),
-	}
-	for i := range list.Items {
-		e := &list.Items[i].Event
-		row := views.EventRow{
-			ID: elementID("e", e.ID), Type: string(e.Type), Tone: tone(e.Type), At: clockOf(sum.Now, e.Timestamp),
-			Group: e.Data.Group, Text: eventText(e),
+// eventsOf narrows a list of events.
+type eventsOf struct {
+	// types are patterns with spaces between them; none means all.
+	types, instance string
+	title, none     string
+	// allGroups is for events that belong to no group.
+	allGroups bool
+}
+
+// events is the part with the newest ones. Outside the journal it is an extract, without filters and pages.
+func (s *site) events(of *screen, only eventsOf) templ.Component {
+	return of.part("events", func(*screen) (templ.Component, error) {
+		p, journal := *of, ""
+		p.v.group = pick(only.allGroups, "", p.v.group)
+		q := coordinator.EventQuery{Group: p.v.group, InstanceID: only.instance, Types: strings.Fields(only.types)}
+		if q.Limit = eventsPerPage; p.v.route == "/events" {
+			q.Page, q.Q = p.page(journalPerPage), p.v.q
 		}
-		if e.Type == model.EventPeerTerminated && s.stillLeaving(e) {
-			row.Tone, row.Text = "stale", "deadline passed, may still be working"
+		list, err := s.Service.Events(q)
+		t := table(s, &p, "events", list, func(v view, now time.Time, e *coordinator.JournalEntry) views.EventRow {
+			return s.eventRow(v, now, &e.Event, only.instance)
+		})
+		if p.v.route != "/events" {
+			t.Shown, t.First, t.Next, t.Clear = "", "", "", ""
+			journal = pick(len(t.Rows) > 0, s.url(p.v.listAt("/events", only.instance)), "")
 		}
-		if e.Data.InstanceID != "" && e.Data.InstanceID != of.instance {
-			row.Peer, row.PeerHref = e.Data.InstanceID, s.peerURL(v, e.Data.Group, e.Data.InstanceID)
-		}
-		l.Rows = append(l.Rows, row)
+		none := cmp.Or(only.none, "No events in the journal.")
+		return views.EventsPart(t, cmp.Or(only.title, "Recent events"), none, journal), err
+	})
+}
+
+func (s *site) eventRow(v view, now time.Time, e *model.Event, ofInstance string) views.EventRow {
+	row := views.EventRow{
+		ID: elementID("e", e.ID), Type: string(e.Type), Tone: tone(e.Type), At: clockOf(now, e.Timestamp),
+		Group: e.Data.Group, Text: eventText(e),
 	}
-	if of.journal {
-		s.journalPages(v, &l, list.NextCursor, list.Total)
-	} else if len(l.Rows) > 0 {
-		l.All = s.journalURL(v, of.instance)
+	if e.Type == model.EventPeerTerminated && s.stillLeaving(e) {
+		row.Tone, row.Text = "stale", "deadline passed, may still be working"
 	}
-	return l, nil
+	if e.Data.InstanceID != "" && e.Data.InstanceID != ofInstance {
+		row.Peer, row.PeerHref = e.Data.InstanceID, s.peerURL(v, e.Data.Group, e.Data.InstanceID)
+	}
+	return row
 }
 
 // stillLeaving reports whether the drain that an event is about goes on past its deadline.
@@ -92,7 +100,7 @@ func eventText(e *model.Event) string {
 	d := &e.Data
 	switch e.Type {
 	case model.EventPeerDraining:
-		return joined(intent(d.Intent), inFlightText(d.InFlightCount))
+		return joined(spaced(d.Intent), inFlightText(d.InFlightCount))
 	case model.EventPeerIDConflict:
 		return "incarnations " + some(d.Incarnations, namesInEvent)
 	case model.EventOrphanDetected, model.EventOrphanEscalated:
@@ -100,7 +108,7 @@ func eventText(e *model.Event) string {
 	case model.EventOrphanClaimed:
 		return joined(some(d.Subscriptions, namesInEvent), prefixed("by ", d.Claimant))
 	case model.EventOrphanResolved:
-		return joined(some(d.Subscriptions, namesInEvent), resolution(d.Resolution)+prefixed(" by ", d.Claimant))
+		return joined(some(d.Subscriptions, namesInEvent), spaced(d.Resolution)+prefixed(" by ", d.Claimant))
 	case model.EventSubscriptionConflict, model.EventSubscriptionConflictResolved:
 		return joined(d.Subscription, prefixed("by ", some(d.Peers, namesInEvent)))
 	case model.EventGroupMassStaleness, model.EventGroupMassStalenessEnded:
@@ -146,17 +154,7 @@ func prefixed(prefix, s string) string {
 
 // joined puts a middle dot between what is there.
 func joined(parts ...string) string {
-	var b strings.Builder
-	for _, p := range parts {
-		if p == "" {
-			continue
-		}
-		if b.Len() > 0 {
-			b.WriteString(" · ")
-		}
-		b.WriteString(p)
-	}
-	return b.String()
+	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), " · ")
 }
 
 func decimal(n uint64) string { return strconv.FormatUint(n, 10) }

@@ -202,7 +202,7 @@ func replicated() *stage {
 			Parts: lost,
 		},
 	}
-	s.settings = []Setting{
+	s.settings = []model.Setting{
 		{"listen", "0.0.0.0:8080", "flag --listen"},
 		{"heartbeat-timeout", "15s", "default"},
 		{"amqp-url", "amqps://coordsvc:xxxxx@rabbitmq.internal:5671/", "environment COORDSVC_AMQP_URL"},
@@ -242,7 +242,7 @@ func hostileSystem() *stage {
 		Parts: []model.PartHealth{{Name: evil, Kind: evil, Reason: evil}},
 	}
 	s.summary.Replicas[1].URL = `https://x/"onmouseover="alert(1)`
-	s.settings = []Setting{{evil, evil, evil}}
+	s.settings = []model.Setting{{evil, evil, evil}}
 	return s
 }
 

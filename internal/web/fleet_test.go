@@ -47,7 +47,7 @@ func withFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
 		})
 		f.must(elector.TryAcquire(t.Context()))
 		go func() { _ = f.Lead(t.Context()); _ = store.Close() }()
-		f.site, err = New(Options{Service: f})
+		f.site, err = New(Options{Service: f, Webhooks: &hooks{}})
 		require.NoError(t, err)
 		test(t, f)
 	})

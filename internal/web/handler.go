@@ -2,21 +2,23 @@ package web
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
+
+	"github.com/klauspost/compress/gzhttp"
 
 	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // contentSecurityPolicy allows this server's own files; nothing inline, nothing from elsewhere, no framing.
@@ -46,7 +48,7 @@ func (s *site) handler() http.Handler {
 		case p == logoutPath:
 			s.logout(w, r)
 		case r.Method != http.MethodGet && r.Method != http.MethodHead && (!acts || r.Method != http.MethodPost):
-			w.Header().Set("Allow", allowed(acts))
+			w.Header().Set("Allow", pick(acts, "GET, HEAD, POST", "GET, HEAD"))
 			s.fail(w, r, http.StatusMethodNotAllowed, "This page can only be read",
 				"The method "+r.Method+" is not known here.")
 		case acts:
@@ -57,13 +59,6 @@ func (s *site) handler() http.Handler {
 	})
 }
 
-func allowed(acts bool) string {
-	if acts {
-		return "GET, HEAD, POST"
-	}
-	return "GET, HEAD"
-}
-
 func (s *site) secure(h http.Header) {
 	h.Set("Content-Security-Policy", contentSecurityPolicy)
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -71,14 +66,8 @@ func (s *site) secure(h http.Header) {
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 }
 
-// render sends a component with an ETag over its bytes, or 304 when the reader has them.
 func (s *site) render(w http.ResponseWriter, r *http.Request, status int, c templ.Component) {
-	p := draw(r.Context(), c)
-	if p.err != nil {
-		s.undrawn(w, r, p.err)
-		return
-	}
-	s.send(w, r, status, p)
+	s.send(w, r, status, draw(r.Context(), c))
 }
 
 func draw(ctx context.Context, c templ.Component) picture {
@@ -90,84 +79,51 @@ func draw(ctx context.Context, c templ.Component) picture {
 	return picture{body: b.Bytes(), tag: hex.EncodeToString(sum[:16])}
 }
 
-func (s *site) undrawn(w http.ResponseWriter, r *http.Request, err error) {
-	if !errors.Is(err, context.Canceled) {
-		s.Logger.Error("rendering failed", slog.String("path", r.URL.Path), slog.Any("error", err))
-	}
-	http.Error(w, "rendering failed", http.StatusInternalServerError)
-}
-
-// renderShared sends a fragment that many readers may want at once.
-func (s *site) renderShared(w http.ResponseWriter, r *http.Request, v view, compose compose) {
-	p := s.sharing.get(r.Context(), s.shareKey(r), func(ctx context.Context) picture {
-		c, err := compose(r, v)
-		if err != nil {
-			return picture{err: err}
-		}
-		return draw(ctx, c)
-	})
-	switch {
-	case p.err == nil:
-		s.send(w, r, http.StatusOK, p)
-	case r.Context().Err() == nil:
-		s.failWith(w, r, p.err)
-	}
-}
-
-// renderOnce sends what nothing may keep.
+// renderOnce sends a page that may hold a secret. It is neither cached nor compressed.
 func (s *site) renderOnce(w http.ResponseWriter, r *http.Request, status int, c templ.Component) {
-	p := draw(r.Context(), c)
-	if p.err != nil {
-		s.undrawn(w, r, p.err)
-		return
-	}
-	h := w.Header()
-	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Cache-Control", "no-store")
-	h.Set(headerNow, strconv.FormatInt(s.Now().UnixMilli(), 10))
-	h.Set("Content-Length", strconv.Itoa(len(p.body)))
-	w.WriteHeader(status)
-	// A reader that went away is no news.
-	_, _ = w.Write(p.body)
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set(headerNow, strconv.FormatInt(s.Now().UnixMilli(), 10))
+	templ.Handler(c, templ.WithStatus(status)).ServeHTTP(w, r)
 }
 
-// send compresses whole pages only: parts are fetched every second by every reader, and are small.
 func (s *site) send(w http.ResponseWriter, r *http.Request, status int, p picture) {
-	body, tag := p.body, p.tag
-	zip := !r.URL.Query().Has(paramPart) && acceptsGzip(r.Header.Get("Accept-Encoding"))
-	if zip {
-		tag += "-gzip"
-	}
-	tag = `"` + tag + `"`
-	h := w.Header()
-	h.Set("ETag", tag)
-	h.Set("Cache-Control", "private, no-cache")
-	h.Set("Vary", "Accept-Encoding, Cookie")
-	h.Set(headerNow, strconv.FormatInt(s.Now().UnixMilli(), 10))
-	if status == http.StatusOK && matches(r.Header.Get("If-None-Match"), tag) {
-		w.WriteHeader(http.StatusNotModified)
+	if p.err != nil {
+		if r.Context().Err() == nil {
+			s.Logger.Error("rendering failed", slog.String("path", r.URL.Path), slog.Any("error", p.err))
+		}
+		http.Error(w, "rendering failed", http.StatusInternalServerError)
 		return
 	}
+	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	if zip {
-		if zipped, err := compress(body, gzip.BestSpeed); err == nil {
-			h.Set("Content-Encoding", "gzip")
-			body = zipped
+	h.Set("Cache-Control", "private, no-cache")
+	h.Set("Vary", "Cookie")
+	h.Set(headerNow, strconv.FormatInt(s.Now().UnixMilli(), 10))
+	p.serve(w, r, status)
+}
+
+// serve answers 304 if the reader has the bytes. Parts are small and fetched every second, so they are not compressed.
+func (p picture) serve(w http.ResponseWriter, r *http.Request, status int) {
+	send := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if status != http.StatusOK {
+			w.WriteHeader(status)
+			_, _ = w.Write(p.body) // the reader may have left
+			return
 		}
+		w.Header().Set("ETag", `W/"`+p.tag+`"`) // weak, because it stands for each encoding
+		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(p.body))
+	})
+	if partName(r) == "" {
+		send = gzhttp.GzipHandler(send)
 	}
-	h.Set("Content-Length", strconv.Itoa(len(body)))
-	w.WriteHeader(status)
-	if r.Method != http.MethodHead {
-		// A reader that went away is no news.
-		_, _ = w.Write(body)
-	}
+	send(w, r)
 }
 
 // fail renders an error page, or a problem (RFC 9457) for a client that does not read HTML.
 func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, text string) {
 	// htmx accepts */*, and shows the answer in place of the page.
 	if !readsHTML(r) && (r.Header.Get("Hx-Request") == "" || partName(r) != "") {
-		s.problem(w, r, status, title, text)
+		wire.WriteProblem(w, status, "about:blank", title, text)
 		return
 	}
 	v := view{route: "/"}
@@ -176,21 +132,18 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 	for i := range page.Nav {
 		page.Nav[i].Current = false
 	}
-	s.render(w, r, status, views.FailurePage(views.Failure{Page: page, Status: status, Title: title, Text: text}))
+	s.render(w, r, status, views.FailurePage(page, title, text))
 }
 
 // failWith maps an error of the service to its page.
 func (s *site) failWith(w http.ResponseWriter, r *http.Request, err error) {
 	var invalid *model.InvalidError
-	var gone *missingError
 	var no *refusal
 	switch {
 	case errors.As(err, &no):
 		s.fail(w, r, no.status, no.title, no.text)
 	case errors.As(err, &invalid):
 		s.fail(w, r, http.StatusBadRequest, "This address asks for something that cannot be", invalid.Error())
-	case errors.As(err, &gone):
-		s.fail(w, r, http.StatusNotFound, gone.title, gone.text)
 	case errors.Is(err, model.ErrUnavailable):
 		w.Header().Set("Retry-After", "5")
 		s.fail(w, r, http.StatusServiceUnavailable, "This cannot be read now",
@@ -201,40 +154,12 @@ func (s *site) failWith(w http.ResponseWriter, r *http.Request, err error) {
 	}
 }
 
-// missingError is about something that is not there, in words for its page.
-type missingError struct{ title, text string }
-
-func (e *missingError) Error() string { return e.title }
-
 // missing puts words in the place of a bare not-found; other errors stay as they are.
 func missing(err error, title, text string) error {
 	if errors.Is(err, model.ErrNotFound) {
-		return &missingError{title, text}
+		return &refusal{http.StatusNotFound, title, text}
 	}
 	return err
 }
 
 func readsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }
-
-func (s *site) problem(w http.ResponseWriter, r *http.Request, status int, title, text string) {
-	body, err := json.Marshal(struct {
-		Type   string `json:"type"`
-		Title  string `json:"title"`
-		Status int    `json:"status"`
-		Detail string `json:"detail"`
-	}{"about:blank", title, status, text})
-	if err != nil {
-		s.Logger.Error("problem failed", slog.String("path", r.URL.Path), slog.Any("error", err))
-		http.Error(w, title, status)
-		return
-	}
-	h := w.Header()
-	h.Set("Content-Type", "application/problem+json")
-	h.Set("Cache-Control", "no-store")
-	h.Set("Content-Length", strconv.Itoa(len(body)))
-	w.WriteHeader(status)
-	if r.Method != http.MethodHead {
-		// A reader that went away is no news.
-		_, _ = w.Write(body)
-	}
-}

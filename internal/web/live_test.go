@@ -102,15 +102,16 @@ func TestAStreamGreetsWithTheClockAndCarriesScopesOnly(t *testing.T) {
 	assert.Equal(t, `invalidate {"scope":"peers","revision":12}`, l.next(t))
 }
 
-func TestABurstIsOneWritePerScopeWithOneID(t *testing.T) {
-	notices := make(chan coordinator.Invalidation, 8)
-	for i := range 3 {
-		notices <- coordinator.Invalidation{Scopes: []string{"orphans", "peers"}, Revision: uint64(20 + i)}
-	}
-	out := &stream{boot: "B"}
-	got := string(out.batch(coordinator.Invalidation{Scopes: []string{"peers"}, Revision: 19}, notices))
-	assert.Equal(t, "event: invalidate\ndata: {\"scope\":\"peers\",\"revision\":22}\n\n"+
-		"id: B-22\nevent: invalidate\ndata: {\"scope\":\"orphans\",\"revision\":22}\n\n", got)
+func TestInvalidationsGiveAnIDToTheLastScopeOnly(t *testing.T) {
+	s := rollout()
+	l := listen(t, t.Context(), liveServer(t, Options{Service: s}).URL)
+	l.next(t)
+	greeting := l.id
+	s.notices <- coordinator.Invalidation{Scopes: []string{"peers", "orphans"}, Revision: 22}
+	assert.Equal(t, `invalidate {"scope":"peers","revision":22}`, l.next(t))
+	assert.Equal(t, greeting, l.id)
+	assert.Equal(t, `invalidate {"scope":"orphans","revision":22}`, l.next(t))
+	assert.Regexp(t, `-22$`, l.id)
 }
 
 func TestStreamsAreLimitedAndTheirPlaceIsGivenBack(t *testing.T) {

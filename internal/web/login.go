@@ -9,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/web/views"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // Login knows who reads the pages, and lets people in and out.
@@ -54,7 +55,7 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 		s.refuse(auth.RefusedUnknown)
 		w.Header().Set("HX-Refresh", "true") // the whole page leads to the login
 		w.Header().Set("WWW-Authenticate", `Bearer realm="coordsvc"`)
-		s.problem(w, r, http.StatusUnauthorized, "Log in first",
+		wire.WriteProblem(w, http.StatusUnauthorized, "about:blank", "Log in first",
 			"This page is for people who logged in at "+s.BasePath+loginPath+".")
 		return r, false
 	case !reader.Scope.Allows(auth.Viewer) || len(reader.Groups)+len(reader.Instances) > 0:

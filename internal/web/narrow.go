@@ -1,28 +1,16 @@
 package web
 
 import (
-	"net/url"
+	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
-
-// narrowing is what single pages can be asked beyond group, status and search.
-type narrowing struct {
-	// sort is how peers are ordered; by is the label that they are compared by.
-	sort, by string
-	// label keeps peers with one label, as name=value.
-	label string
-	// types is a pattern of event types, instance the one peer that events are about.
-	types, instance string
-	// claim and cause narrow orphans.
-	claim, cause string
-	// flag keeps peers of which something is said beside their status.
-	flag string
-}
 
 // The flags by which peers can be kept.
 const (
@@ -30,24 +18,6 @@ const (
 	flagStuck    = "stuck"
 	flagFlapping = "flapping"
 )
-
-func narrowingOf(q url.Values) narrowing {
-	return narrowing{
-		sort: q.Get(paramSort), by: q.Get(paramBy), label: q.Get(paramLabel), types: q.Get(paramType),
-		instance: q.Get(paramInstance), claim: q.Get(paramClaim), cause: q.Get(paramCause), flag: q.Get(paramFlag),
-	}
-}
-
-func (n *narrowing) write(set func(name, value string)) {
-	set(paramSort, n.sort)
-	set(paramBy, n.by)
-	set(paramLabel, n.label)
-	set(paramType, n.types)
-	set(paramInstance, n.instance)
-	set(paramClaim, n.claim)
-	set(paramCause, n.cause)
-	set(paramFlag, n.flag)
-}
 
 // option is one value that a parameter may have, with its words; the default has no value.
 type option struct{ value, label string }
@@ -143,18 +113,11 @@ func (v *view) wrongNarrowing() []model.FieldError {
 
 // alternatives are the values in words: "a, b or c".
 func alternatives(options []option) string {
-	var b strings.Builder
-	for i, o := range options[1:] {
-		switch {
-		case i == 0:
-		case i == len(options)-2:
-			b.WriteString(" or ")
-		default:
-			b.WriteString(", ")
-		}
-		b.WriteString(o.value)
+	var values []string
+	for _, o := range options[1:] {
+		values = append(values, o.value)
 	}
-	return b.String()
+	return strings.Join(values[:len(values)-1], ", ") + " or " + values[len(values)-1]
 }
 
 // selectOf is a control of a filter form. A value that is none of the options stays in the form as it is.
@@ -188,7 +151,7 @@ func (v view) peerQuery() coordinator.PeerQuery {
 	}
 	q.Stuck, q.Flapping = v.flag == flagStuck, v.flag == flagFlapping
 	if v.status != "" {
-		q.Status = []model.Status{v.status}
+		q.Status = []model.Status{model.Status(v.status)}
 	}
 	if name, value, found := strings.Cut(v.label, "="); found {
 		q.Labels = map[string]string{name: value}
@@ -222,4 +185,33 @@ func (v view) orphanQuery() coordinator.OrphanQuery {
 		q.State = []model.OrphanState{model.OrphanState(v.state)}
 	}
 	return q
+}
+
+// narrowed reports whether the view leaves anything out that its page shows by default.
+func (v *view) narrowed() bool {
+	return cmp.Or(v.q, v.group, v.status, v.state, v.label, v.types, v.instance, v.claim, v.cause, v.flag) != ""
+}
+
+// listAt is another list of the same group, optionally about one peer.
+func (v view) listAt(route, instance string) view {
+	return view{route: route, group: v.group, instance: instance, localTime: v.localTime}
+}
+
+const searchPeers = "Search peers, or name a subscription"
+
+// filter is the form above a list. A label or a peer in the address is shown as a chip.
+func (s *site) filter(v view, placeholder string, selects ...views.Select) templ.Component {
+	f := views.Filter{Action: s.BasePath + v.route, Q: v.q, Placeholder: placeholder, Selects: selects}
+	rest := v.listAt(v.route, v.instance)
+	rest.allOrphans, rest.showAll, rest.label = v.allOrphans, v.showAll, v.label
+	f.Keep, f.Clear = hidden(rest.values()), pick(v.narrowed(), s.plainURL(v), "")
+	name, value := "Peer", &v.instance
+	if v.route == "/peers" {
+		name, value = "Label", &v.label
+	}
+	if was := *value; was != "" && slices.Contains([]string{"/peers", "/events", "/orphans"}, v.route) {
+		*value, v.cursor = "", ""
+		f.Chips = []views.Chip{{Name: name, Value: was, Without: s.url(v)}}
+	}
+	return views.FilterForm(f)
 }

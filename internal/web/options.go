@@ -3,15 +3,14 @@ package web
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/url"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/web/static"
 )
 
@@ -19,7 +18,7 @@ import (
 type Options struct {
 	// Service answers every page. Required.
 	Service Coordinator
-	// Webhooks answers the pages about endpoints and deliveries; nil: there are none.
+	// Webhooks answers the pages about endpoints and deliveries. Required.
 	Webhooks Webhooks
 	// Logger defaults to one that discards.
 	Logger *slog.Logger
@@ -31,7 +30,7 @@ type Options struct {
 	// Version is shown in the footer; Revision and GoVersion beside it on the system page.
 	Version, Revision, GoVersion string
 	// Settings are shown as they are: whoever passes them has taken secrets out.
-	Settings []Setting
+	Settings []model.Setting
 	// Identity is this replica's, shown in the footer.
 	Identity string
 	// MaxStreams limits open live streams; default 1,000.
@@ -51,13 +50,6 @@ type Options struct {
 	Acted func(action string, objects int)
 	// Term returns the context with which live streams end. Default: never.
 	Term func() context.Context
-}
-
-// Setting is one setting in force.
-type Setting struct {
-	Name, Value string
-	// Origin is where the value comes from; "default" when nobody set it.
-	Origin string
 }
 
 const defaultMaxStreams = 1000
@@ -91,31 +83,12 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-func (o Options) validate() error {
-	if o.Service == nil {
-		return errors.New("web: Service is required")
-	}
-	if o.MaxStreams < 0 {
-		return fmt.Errorf("web: MaxStreams must not be negative: %d", o.MaxStreams)
-	}
-	if o.BasePath == "" {
-		return nil
-	}
-	u, err := url.Parse(o.BasePath)
-	if err != nil || u.Path != o.BasePath || !strings.HasPrefix(o.BasePath, "/") ||
-		strings.HasPrefix(o.BasePath, "//") {
-		return fmt.Errorf("web: BasePath must be a path like /coordsvc: %q", o.BasePath)
-	}
-	return nil
-}
-
 // site is the dashboard.
 type site struct {
 	Options
 
 	assets  *assets
 	pages   []route
-	things  []branch
 	streams chan struct{}
 	sharing sharing
 	asks    map[string]ask
@@ -126,12 +99,9 @@ type site struct {
 	boot string
 }
 
-// New builds the dashboard. It serves the pages of routes and branches, /live and /static/.
+// New builds the dashboard. It serves the pages of routes, /live and /static/.
 func New(o Options) (http.Handler, error) {
 	o = o.withDefaults()
-	if err := o.validate(); err != nil {
-		return nil, err
-	}
 	a, err := loadAssets(static.Files(), o.BasePath)
 	if err != nil {
 		return nil, fmt.Errorf("load static files: %w", err)
@@ -141,7 +111,7 @@ func New(o Options) (http.Handler, error) {
 		Options: o, assets: a, streams: make(chan struct{}, o.MaxStreams), boot: rand.Text()[:8],
 		sharing: sharing{turns: map[string]*turn{}}, once: once{sent: map[string]*sending{}},
 	}
-	s.pages, s.things, s.asks = s.routes(), s.branches(), s.actions()
+	s.pages, s.asks = s.routes(), s.actions()
 	if s.Acted != nil {
 		for name := range s.asks {
 			s.Acted(name, 0)

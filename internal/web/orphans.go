@@ -3,42 +3,48 @@ package web
 import (
 	"time"
 
+	"github.com/a-h/templ"
+
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// orphans lists the open ones, and the resolved ones when the view asks for them; instance narrows to one peer's.
-func (s *site) orphans(v view, sum coordinator.Summary, instance string) (views.OrphanList, error) {
-	q := coordinator.OrphanQuery{
-		Page: model.Page{Limit: orphansPerPage}, Group: v.group, InstanceID: instance, MostUrgent: true,
+const orphansListed = 50
+
+// orphanList is the page at /orphans: unserved subscriptions, their age, and the peers that take them over.
+func (s *site) orphanList(p *screen) (templ.Component, error) {
+	filter := s.filter(p.v, "Search subscriptions",
+		selectOf(paramState, "State", p.v.state, orphanStateOptions()),
+		selectOf(paramClaim, "Claim", p.v.claim, claimOptions()),
+		selectOf(paramCause, "Cause", p.v.cause, causeOptions()))
+	return templ.Join(filter, p.part("orphans", s.orphanTable)), nil
+}
+
+func (s *site) orphanTable(p *screen) (templ.Component, error) {
+	list, err := s.Service.Orphans(p.v.orphanQuery())
+	t := table(s, p, "orphans", list, s.orphanRow)
+	t.Bulk = s.orphanBulk(p.v, list.Total)
+	return views.OrphanTablePart(t, s.unserved(p.v, p.v.instance)), err
+}
+
+// orphans is the extract beside the overview, or beside one peer.
+func (s *site) orphans(p *screen) (templ.Component, error) {
+	v := p.v
+	list, err := s.Service.Orphans(coordinator.OrphanQuery{
+		Page: model.Page{Limit: orphansPerPage}, Group: v.group, InstanceID: p.id, MostUrgent: true,
+		State: pick(v.allOrphans, nil, unresolved()),
+	})
+	var more *views.Link
+	if n := list.Total - len(list.Items); n > 0 {
+		all := v.listAt("/orphans", p.id)
+		all.state = pick(v.allOrphans, "all", "")
+		more = &views.Link{Label: "and " + grouped(n) + " more", Href: s.url(all)}
 	}
-	if !v.allOrphans {
-		q.State = unresolved()
-	}
-	list, err := s.Service.Orphans(q)
-	if err != nil {
-		return views.OrphanList{}, err
-	}
-	other := v
-	other.allOrphans = !v.allOrphans
-	l := views.OrphanList{
-		Part: s.partURL(v, "orphans"), Total: grouped(list.Total), ShowGroup: v.group == "" && len(sum.Groups) > 1,
-		Toggle: s.url(other), ToggleLabel: "with resolved", Unserved: s.unserved(v, instance),
-	}
-	if v.allOrphans {
-		l.ToggleLabel = "open only"
-	}
-	if instance != "" {
-		l.ShowGroup, l.OfPeer = false, true
-	}
-	for i := range list.Items {
-		l.Rows = append(l.Rows, s.orphanRow(v, sum.Now, &list.Items[i]))
-	}
-	if more := list.Total - len(list.Items); more > 0 {
-		l.More, l.MoreHref = "and "+grouped(more)+" more", s.orphansURL(v, instance)
-	}
-	return l, nil
+	t := table(s, p, "orphans", list, s.orphanRow)
+	v.allOrphans = !v.allOrphans
+	t.Shown, t.Toggle, t.ToggleLabel = grouped(list.Total), s.url(v), pick(v.allOrphans, "with resolved", "open only")
+	return views.OrphansPart(t, p.id != "", s.unserved(v, p.id), more), err
 }
 
 func unresolved() []model.OrphanState {
@@ -63,22 +69,12 @@ func (s *site) unserved(v view, instance string) *views.Link {
 	}
 }
 
-// orphansURL is the page of the orphans that a list beside something else shows the first of.
-func (s *site) orphansURL(v view, instance string) string {
-	to := view{route: "/orphans", group: v.group, localTime: v.localTime}
-	to.instance = instance
-	if v.allOrphans {
-		to.state = "all"
-	}
-	return s.url(to)
-}
-
 func (s *site) orphanRow(v view, now time.Time, o *coordinator.Orphan) views.OrphanRow {
 	r := views.OrphanRow{
 		ID: elementID("o", o.ID), Subscription: o.Subscription, Group: o.Group,
 		Peer: o.InstanceID, PeerHref: s.peerURL(v, o.Group, o.InstanceID),
 		Cause: leavingStatus(o.Cause, o.Due, o.Overdue), Opened: ageOf(now, o.OpenedAt), Claim: s.claim(v, now, o),
-		Intent: intent(o.Intent), Reason: o.DismissReason, CoveredBy: some(o.CoveredBy, subscriptionsNamed),
+		Intent: spaced(o.Intent), Reason: o.DismissReason, CoveredBy: some(o.CoveredBy, subscriptionsNamed),
 	}
 	if (o.Cause == model.StatusDraining || o.Overdue) && !o.Deadline.IsZero() {
 		r.Deadline = countdown(now, o.Deadline, o.Overdue)
@@ -92,7 +88,7 @@ func (s *site) orphanRow(v view, now time.Time, o *coordinator.Orphan) views.Orp
 	switch o.State {
 	case model.OrphanResolved:
 		r.State = views.Status{Key: "healthy", Label: "Resolved"}
-		r.Resolution = resolution(o.Resolution)
+		r.Resolution = spaced(o.Resolution)
 		r.Resolved = optional(ageOf(now, o.ResolvedAt), o.ResolvedAt)
 	case model.OrphanHeld:
 		r.State = views.Status{Key: "stale", Label: "Held"}
@@ -107,13 +103,6 @@ func (s *site) orphanRow(v view, now time.Time, o *coordinator.Orphan) views.Orp
 		r.Pick, r.Actions = s.orphanActions(v, o)
 	}
 	return r
-}
-
-func resolution(r model.Resolution) string {
-	if r == model.ResolvedTakenOver {
-		return "taken over"
-	}
-	return string(r)
 }
 
 func (s *site) claim(v view, now time.Time, o *coordinator.Orphan) views.Claim {

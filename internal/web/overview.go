@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 
 	"github.com/a-h/templ"
@@ -25,54 +26,20 @@ const (
 const productTitle = "coordsvc"
 
 // overview is the page at /.
-func (s *site) overview(r *http.Request, v view) (templ.Component, error) {
-	sum := s.Service.Glance(v.group)
-	switch part := partName(r); part {
-	case "":
-		o, err := s.overviewModel(r, v, sum)
-		return views.OverviewPage(o), err
-	case "body":
-		o, err := s.overviewModel(r, v, sum)
-		return views.BodyPart(o), err
-	case "header":
-		return views.HeaderPart(s.page(r, v, sum, productTitle)), nil
-	case "glance":
-		return views.GlancePart(s.glance(v, sum, productTitle)), nil
-	case "peers":
-		t, err := s.peers(v, sum)
-		return views.PeersPart(t), err
-	case "orphans":
-		l, err := s.orphans(v, sum, "")
-		return views.OrphansPart(l), err
-	case "events":
-		l, err := s.events(v, sum, eventsOf{})
-		return views.EventsPart(l), err
-	default:
-		return nil, unknownPart(part)
-	}
+func (s *site) overview(p *screen) (templ.Component, error) {
+	p.title = ""
+	filter := s.filter(p.v, searchPeers, selectOf(paramStatus, "Status", p.v.status, statusOptions()))
+	peers := views.Box("lead", filter, p.part("peers", s.peers))
+	return s.fleet(p, views.Body("cols", peers, p.part("orphans", s.orphans), s.events(p, eventsOf{}))), nil
 }
 
-func unknownPart(part string) error {
-	return model.Invalid("/"+paramPart, "this page has no part "+part)
-}
-
-func (s *site) overviewModel(r *http.Request, v view, sum coordinator.Summary) (views.Overview, error) {
-	o := views.Overview{
-		Page: s.page(r, v, sum, productTitle), Glance: s.glance(v, sum, productTitle), Filter: s.filter(v),
+// fleet shows the tiles and the lists, or how to begin while there is no peer.
+func (s *site) fleet(p *screen, lists templ.Component) templ.Component {
+	if p.tiles = true; p.sum.TotalPeers == 0 && !p.v.narrowed() {
+		curl := s.curlPost(p.r, "/v1/heartbeats", `{"instance_id": "worker-1", "subscriptions": ["orders"]}`)
+		lists = views.EmptyBody(s.partURL(p.v, "body"), curl)
 	}
-	if sum.TotalPeers == 0 && sum.OpenOrphans == 0 && v.group == "" && v.q == "" && v.status == "" && v.flag == "" {
-		o.Empty = &views.Empty{Part: s.partURL(v, "body"), Curl: s.curl(r)}
-		return o, nil
-	}
-	var err error
-	if o.Peers, err = s.peers(v, sum); err != nil {
-		return o, err
-	}
-	if o.Orphans, err = s.orphans(v, sum, ""); err != nil {
-		return o, err
-	}
-	o.Events, err = s.events(v, sum, eventsOf{})
-	return o, err
+	return p.fixed("body", lists)
 }
 
 // scope is what the counts cover: one group, or all. Peers that may still work are not among the terminated.
@@ -102,13 +69,17 @@ func scopeOf(sum coordinator.Summary, group string) scope {
 	return c
 }
 
-func (s *site) glance(v view, sum coordinator.Summary, title string) views.Glance {
-	c := scopeOf(sum, v.group)
+func (s *site) glance(p *screen, title string) templ.Component {
+	v, sum := p.v, p.sum
 	g := views.Glance{
 		Part: s.partURL(v, "glance"), DocTitle: docTitle(sum.OpenOrphans, title), OpenOrphans: sum.OpenOrphans,
-		Summary: summaryText(c), Banners: s.banners(sum, v.group),
+		Banners: s.banners(sum, v.group),
 	}
-	all := view{route: v.route, group: v.group, localTime: v.localTime}
+	if !p.tiles {
+		return views.GlancePart(g)
+	}
+	c, all := scopeOf(sum, v.group), v.listAt(v.route, "")
+	g.Summary = summaryText(c)
 	ended := c.peers[model.StatusTerminated]
 	g.Tiles = append(g.Tiles, tile("all", "Peers", c.total-ended, s.url(all), v.status == "" && v.flag == ""))
 	if ended > 0 {
@@ -116,8 +87,8 @@ func (s *site) glance(v view, sum coordinator.Summary, title string) views.Glanc
 	}
 	for _, st := range statuses() {
 		to := all
-		to.status = st
-		g.Tiles = append(g.Tiles, tile(string(st), statusLabel(st), c.peers[st], s.url(to), v.status == st))
+		to.status = string(st)
+		g.Tiles = append(g.Tiles, tile(string(st), statusLabel(st), c.peers[st], s.url(to), v.status == to.status))
 	}
 	for _, f := range []struct {
 		flag, label string
@@ -136,7 +107,7 @@ func (s *site) glance(v view, sum coordinator.Summary, title string) views.Glanc
 		orphans.Note = grouped(c.claims) + " claimed"
 	}
 	g.Tiles = append(g.Tiles, orphans)
-	return g
+	return views.GlancePart(g)
 }
 
 func tile(key, label string, n int, href string, active bool) views.Tile {
@@ -155,42 +126,7 @@ func summaryText(c scope) string {
 	return text + counted(c.orphans, "open orphan", "open orphans") + "."
 }
 
-func statusLabel(st model.Status) string {
-	switch st {
-	case model.StatusHealthy:
-		return "Healthy"
-	case model.StatusDraining:
-		return "Draining"
-	case model.StatusStale:
-		return "Stale"
-	case model.StatusTerminated:
-		return "Terminated"
-	case model.StatusUnknown: // no peer has it
-	case model.CauseDropped:
-		return "Dropped"
-	}
-	return string(st)
-}
-
-// filter is the form for peers, with their statuses.
-func (s *site) filter(v view) views.Filter {
-	f := s.groupFilter(v, "Search peers, or name a subscription")
-	f.Selects = append(f.Selects, selectOf(paramStatus, "Status", string(v.status), statusOptions()))
-	return f
-}
-
-// groupFilter is the form for what has a name in a group; placeholder says what is searched.
-func (s *site) groupFilter(v view, placeholder string) views.Filter {
-	f := views.Filter{Action: s.BasePath + v.route, Q: v.q, Placeholder: placeholder}
-	rest := view{allOrphans: v.allOrphans, showAll: v.showAll, localTime: v.localTime}
-	rest.label, rest.instance = v.label, v.instance
-	rest.group = v.group
-	f.Keep = hidden(rest.values())
-	if v.narrowed() {
-		f.Clear = s.plainURL(v)
-	}
-	return f
-}
+func statusLabel(st model.Status) string { return capital(string(st)) }
 
 // hidden carries the values of an address through a form, in an order that does not change.
 func hidden(q url.Values) []views.Hidden {
@@ -199,11 +135,6 @@ func hidden(q url.Values) []views.Hidden {
 		list = append(list, views.Hidden{Name: name, Value: q.Get(name)})
 	}
 	return list
-}
-
-// curl is a command that makes the first peer appear.
-func (s *site) curl(r *http.Request) string {
-	return s.curlPost(r, "/v1/heartbeats", `{"instance_id": "worker-1", "subscriptions": ["orders"]}`)
 }
 
 // curlPost is a command that posts body, which must not hold a single quote.
@@ -217,18 +148,7 @@ func (s *site) curlPost(r *http.Request, path, body string) string {
 		"  -d '" + body + "'"
 }
 
-// safeHost lets only characters of a host and port into a command that somebody will paste into a shell.
-func safeHost(host string) string {
-	if host == "" {
-		return "127.0.0.1:8080"
-	}
-	for _, c := range host {
-		switch {
-		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c >= '0' && c <= '9', c == '.', c == '-', c == ':', c == '[',
-			c == ']':
-		default:
-			return "127.0.0.1:8080"
-		}
-	}
-	return host
-}
+// plainHost matches what may stand in a command that a reader pastes into a shell.
+var plainHost = regexp.MustCompile(`^[a-zA-Z0-9.:\[\]-]+$`)
+
+func safeHost(host string) string { return pick(plainHost.MatchString(host), host, "127.0.0.1:8080") }

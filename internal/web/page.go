@@ -77,14 +77,10 @@ func docTitle(orphans int, title string) string {
 }
 
 func (s *site) header(sum coordinator.Summary) views.Header {
-	h := views.Header{
+	return views.Header{
 		Leader: sum.Leader.Identity, Epoch: sum.Leader.Epoch, Replica: cmp.Or(sum.Leader.Replica, s.Identity),
-		Version: s.Version,
+		Version: s.Version, Parts: sum.Parts,
 	}
-	for i := range sum.Parts {
-		h.Parts = append(h.Parts, part(&sum.Parts[i]))
-	}
-	return h
 }
 
 // banners are what a reader must know before the numbers, the loudest first. group narrows them; "" is all.

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"net/http"
 	"strconv"
 
 	"github.com/a-h/templ"
@@ -17,62 +16,23 @@ const (
 )
 
 // peerList is the page at /peers.
-func (s *site) peerList(r *http.Request, v view) (templ.Component, error) {
-	const title = "Peers · " + productTitle
-	sum := s.Service.Glance(v.group)
-	switch part := partName(r); part {
-	case "":
-		p, err := s.peerListModel(r, v, sum, title)
-		return views.PeersPage(p), err
-	case "body":
-		p, err := s.peerListModel(r, v, sum, title)
-		return views.PeersBody(p), err
-	case "header":
-		return views.HeaderPart(s.page(r, v, sum, title)), nil
-	case "glance":
-		return views.GlancePart(s.glance(v, sum, title)), nil
-	case "labels":
-		return views.LabelsPart(s.labelTable(v)), nil
-	case "peers":
-		t, err := s.peers(v, sum)
-		return views.PeersPart(t), err
-	default:
-		return nil, unknownPart(part)
+func (s *site) peerList(p *screen) (templ.Component, error) {
+	selects := []views.Select{
+		selectOf(paramStatus, "Status", p.v.status, statusOptions()),
+		selectOf(paramFlag, "Flag", p.v.flag, flagOptions()),
+		selectOf(paramBy, "Grouping", p.v.by, byOptions()),
 	}
-}
-
-func (s *site) peerListModel(r *http.Request, v view, sum coordinator.Summary, title string) (views.Peers, error) {
-	p := views.Peers{Page: s.page(r, v, sum, title), Glance: s.glance(v, sum, title), Filter: s.peerFilter(v)}
-	if sum.TotalPeers == 0 && !v.narrowed() {
-		p.Empty = &views.Empty{Part: s.partURL(v, "body"), Curl: s.curl(r)}
-		return p, nil
+	labels := p.part("labels", s.labelTable)
+	if p.v.by == "" {
+		labels, selects = templ.NopComponent, append(selects, selectOf(paramSort, "Order", p.v.sort, sortOptions()))
 	}
-	if v.by != "" {
-		t := s.labelTable(v)
-		p.Labels = &t
-	}
-	var err error
-	p.Table, err = s.peers(v, sum)
-	return p, err
-}
-
-func (s *site) peerFilter(v view) views.Filter {
-	f := s.filter(v)
-	f.Selects = append(f.Selects, selectOf(paramFlag, "Flag", v.flag, flagOptions()),
-		selectOf(paramBy, "Grouping", v.by, byOptions()))
-	if v.by == "" {
-		f.Selects = append(f.Selects, selectOf(paramSort, "Order", v.sort, sortOptions()))
-	}
-	if v.label != "" {
-		without := v
-		without.label, without.cursor = "", ""
-		f.Chips = append(f.Chips, views.Chip{Name: "Label", Value: v.label, Without: s.url(without)})
-	}
-	return f
+	filter := s.filter(p.v, searchPeers, selects...)
+	return s.fleet(p, views.Body("stack", filter, labels, p.part("peers", s.peers))), nil
 }
 
 // labelTable compares the peers by the values of a label, whatever else the view is narrowed to.
-func (s *site) labelTable(v view) views.LabelTable {
+func (s *site) labelTable(p *screen) (templ.Component, error) {
+	v := p.v
 	counts, others := s.Service.LabelCounts(v.group, v.by, labelValuesShown)
 	t := views.LabelTable{Part: s.partURL(v, "labels"), Name: v.by}
 	if others > 0 {
@@ -85,7 +45,7 @@ func (s *site) labelTable(v view) views.LabelTable {
 	for i := range counts {
 		t.Rows = append(t.Rows, s.labelRow(v, &counts[i], most))
 	}
-	return t
+	return views.LabelsPart(t), nil
 }
 
 func (s *site) labelRow(v view, c *coordinator.LabelCount, all int) views.LabelRow {

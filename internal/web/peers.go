@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/a-h/templ"
+
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -19,35 +21,11 @@ const (
 	loadHigh  = 0.8
 )
 
-func (s *site) peers(v view, sum coordinator.Summary) (views.PeerTable, error) {
-	list, err := s.Service.Peers(v.peerQuery())
-	if err != nil {
-		return views.PeerTable{}, err
-	}
-	t := views.PeerTable{
-		Part: s.partURL(v, "peers"), Shown: shown(len(list.Items), list.Total),
-		ShowGroup: v.group == "" && len(sum.Groups) > 1, Partial: list.Partial,
-	}
-	for i := range list.Items {
-		row := s.peerRow(v, sum, &list.Items[i])
-		if v.by != "" {
-			row.Section = labelText(v.by, list.Items[i].Labels)
-		}
-		t.Rows = append(t.Rows, row)
-	}
-	first, next := v, v
-	first.cursor, next.cursor = "", list.NextCursor
-	if v.cursor != "" {
-		t.First = s.url(first)
-	}
-	if list.NextCursor != "" {
-		t.Next = s.url(next)
-	}
-	if v.narrowed() {
-		t.Clear = s.plainURL(v)
-	}
-	t.Bulk = s.peerBulk(v, list.Total)
-	return t, nil
+func (s *site) peers(p *screen) (templ.Component, error) {
+	list, err := s.Service.Peers(p.v.peerQuery())
+	t := table(s, p, "peers", list, s.peerRow)
+	t.Bulk = s.peerBulk(p.v, list.Total)
+	return views.PeersPart(t), err
 }
 
 func shown(here, total int) string {
@@ -57,12 +35,15 @@ func shown(here, total int) string {
 	return grouped(here) + " of " + grouped(total)
 }
 
-func (s *site) peerRow(v view, sum coordinator.Summary, p *coordinator.Peer) views.PeerRow {
+func (s *site) peerRow(v view, now time.Time, p *coordinator.Peer) views.PeerRow {
 	row := views.PeerRow{
 		ID: elementID("p", p.Group, p.InstanceID), Name: p.InstanceID, Group: p.Group,
 		Href: s.peerURL(v, p.Group, p.InstanceID), Status: peerStatus(p), Flags: flags(p),
-		LastSeen: optional(ageOf(sum.Now, p.LastSeen), p.LastSeen), Drain: drain(sum.Now, p),
+		LastSeen: optional(ageOf(now, p.LastSeen), p.LastSeen), Drain: drain(now, p),
 		Version: p.Labels["version"], Spark: sparkline(p.Intervals, p.HeartbeatTimeout),
+	}
+	if v.by != "" {
+		row.Section = labelText(v.by, p.Labels)
 	}
 	if s.picks(v) {
 		row.Pick = peerValue(p.Group, p.InstanceID)
@@ -137,10 +118,10 @@ func drain(now time.Time, p *coordinator.Peer) *views.Drain {
 		if ended.IsZero() { // a late worker worked until its last heartbeat
 			ended = slices.MaxFunc([]time.Time{n.Deadline, p.LastSeen}, time.Time.Compare)
 		}
-		return &views.Drain{Deadline: clockOf(now, ended), Over: true, Intent: intent(n.Intent)}
+		return &views.Drain{Deadline: clockOf(now, ended), Over: true, Intent: spaced(n.Intent)}
 	}
 	d := countdown(now, n.Deadline, p.Overdue)
-	d.Due, d.Intent, d.InFlight = p.Due, intent(n.Intent), strconv.FormatInt(inFlight(p), 10)+" in flight"
+	d.Due, d.Intent, d.InFlight = p.Due, spaced(n.Intent), strconv.FormatInt(inFlight(p), 10)+" in flight"
 	return d
 }
 
@@ -150,13 +131,6 @@ func inFlight(p *coordinator.Peer) int64 {
 		return hb.InFlightCount
 	}
 	return p.Shutdown.InFlightCount
-}
-
-func intent(i model.Intent) string {
-	if i == model.IntentHealthFailure {
-		return "health failure"
-	}
-	return string(i)
 }
 
 func load(factor float64) *views.Load {

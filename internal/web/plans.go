@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"time"
@@ -22,28 +21,13 @@ const plansShown = 10
 func planRoute(id string) string { return "/plans/" + url.PathEscape(id) }
 
 // plan is the page of one plan: who is to take what, and why.
-func (s *site) plan(r *http.Request, v view, id string) (templ.Component, error) {
-	p, err := s.Service.PlanByID(id)
+func (s *site) plan(p *screen) (templ.Component, error) {
+	plan, err := s.Service.PlanByID(p.id)
 	if err != nil {
 		return nil, missing(err, "No such plan", "Plans are kept for half an hour. Make another one.")
 	}
-	sum := s.Service.Glance(v.group)
-	title := "Plan for " + p.Group + " · " + productTitle
-	switch part := partName(r); part {
-	case "":
-		return views.PlanPage(views.Plan{
-			Page: s.page(r, v, sum, title), Back: s.pageURL(v, "/assignments"), Glance: s.alerts(v, sum, title),
-			Detail: s.planDetail(v, sum.Now, &p),
-		}), nil
-	case "header":
-		return views.HeaderPart(s.page(r, v, sum, title)), nil
-	case "glance":
-		return views.GlancePart(s.alerts(v, sum, title)), nil
-	case "plan":
-		return views.PlanPart(s.planDetail(v, sum.Now, &p)), nil
-	default:
-		return nil, unknownPart(part)
-	}
+	p.title, p.back = "Plan for "+plan.Group, views.Link{Label: "Assignments", Href: s.pageURL(p.v, "/assignments")}
+	return p.fixed("plan", views.PlanPart(s.planDetail(p.v, p.sum.Now, &plan))), nil
 }
 
 func (s *site) planDetail(v view, now time.Time, p *state.Plan) views.PlanDetail {
@@ -81,13 +65,13 @@ func planStatus(now time.Time, p *state.Plan) views.Status {
 
 func planFacts(now time.Time, p *state.Plan) []views.Fact {
 	list := []views.Fact{
-		{Name: "Strategy", Text: strategyText(p.Strategy)},
-		{Name: "Made", At: optional(clockOf(now, p.CreatedAt), p.CreatedAt)},
+		{Name: "Strategy", Text: spaced(p.Strategy)},
+		clockFact("Made", now, p.CreatedAt),
 	}
 	if !p.AppliedAt.IsZero() {
-		return append(list, views.Fact{Name: "Applied", At: optional(clockOf(now, p.AppliedAt), p.AppliedAt)})
+		return append(list, clockFact("Applied", now, p.AppliedAt))
 	}
-	list = append(list, views.Fact{Name: "Can be applied until", At: optional(clockOf(now, p.ExpiresAt), p.ExpiresAt)})
+	list = append(list, clockFact("Can be applied until", now, p.ExpiresAt))
 	if p.Omitted > 0 {
 		list = append(list, views.Fact{
 			Name: "Left for another plan", Text: counted(p.Omitted, "subscription", "subscriptions"),
@@ -96,36 +80,18 @@ func planFacts(now time.Time, p *state.Plan) []views.Fact {
 	return list
 }
 
-func strategyText(st model.Strategy) string {
-	switch st {
-	case model.StrategyLeastLoaded:
-		return "least loaded"
-	case model.StrategyRendezvous:
-	case model.StrategySticky:
-	}
-	return string(st)
-}
-
-// planTable is the newest plans. The store may be away: then the rest of the page stands nevertheless.
-func (s *site) planTable(ctx context.Context, v view, sum coordinator.Summary) views.PlanTable {
-	t := views.PlanTable{Part: s.partURL(v, "plans"), ShowGroup: v.group == "" && len(sum.Groups) > 1}
-	values := url.Values{}
-	if v.group != "" {
-		values.Set(paramGroup, v.group)
-	}
-	t.Actions = s.link("Plan takeovers", "plan", v, values, false)
-	plans := s.Service.Plans(v.group)
-	t.Shown = shown(min(len(plans), plansShown), len(plans))
-	for i := range plans[:min(len(plans), plansShown)] {
-		p := &plans[i]
-		t.Rows = append(t.Rows, views.PlanSummary{
-			ID: elementID("pl", p.ID), Group: p.Group, Strategy: strategyText(p.Strategy),
-			Status: planStatus(sum.Now, p),
-			Link:   views.Link{Label: planContent(p), Href: s.pageURL(v, planRoute(p.ID))},
-			Made:   ageOf(sum.Now, p.CreatedAt),
-		})
-	}
-	return t
+func (s *site) planTable(p *screen) (templ.Component, error) {
+	plans := s.Service.Plans(p.v.group)
+	newest := model.List[state.Plan]{Items: plans[:min(len(plans), plansShown)], Total: len(plans)}
+	t := table(s, p, "plans", newest, func(v view, now time.Time, plan *state.Plan) views.PlanSummary {
+		return views.PlanSummary{
+			ID: elementID("pl", plan.ID), Group: plan.Group, Strategy: spaced(plan.Strategy),
+			Status: planStatus(now, plan), Made: ageOf(now, plan.CreatedAt),
+			Link: views.Link{Label: planContent(plan), Href: s.pageURL(v, planRoute(plan.ID))},
+		}
+	})
+	t.Actions = s.link("Plan takeovers", "plan", p.v, view{group: p.v.group}.values(), false)
+	return views.PlansPart(t), nil
 }
 
 // planContent says what a plan gives to how many.
@@ -147,7 +113,7 @@ func targets(p *state.Plan) []string {
 }
 
 // askPlan makes a plan. It assigns nothing: that is another step, with the plan before one's eyes.
-func (s *site) askPlan(_ *http.Request, f *form) (*question, error) {
+func (s *site) askPlan(f *form) (*question, error) {
 	q := &question{once: true}
 	q.page = views.Confirm{
 		Before: "Plan who takes over what nobody serves?", Button: "Make the plan",
@@ -212,7 +178,7 @@ func strategyField() views.Field {
 }
 
 // askApply turns a plan into assignments.
-func (s *site) askApply(r *http.Request, f *form) (*question, error) {
+func (s *site) askApply(f *form) (*question, error) {
 	p, err := s.Service.PlanByID(f.values.Get(paramPlan))
 	if err != nil {
 		return nil, missing(err, "No such plan", "Plans are kept for half an hour. Make another one.")

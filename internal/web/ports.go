@@ -26,7 +26,6 @@ type Coordinator interface {
 	Orphans(q coordinator.OrphanQuery) (model.List[coordinator.Orphan], error)
 	PeerOrphans(key model.PeerKey, limit int) model.List[coordinator.Orphan]
 	DismissOrphan(ctx context.Context, id, reason string) (coordinator.Orphan, error)
-	Claim(ctx context.Context, r coordinator.ClaimRequest) (c coordinator.Claim, created bool, err error)
 	ClaimByID(id string) (coordinator.Claim, error)
 	Claims(q coordinator.ClaimQuery) (model.List[coordinator.Claim], error)
 	ReleaseClaim(ctx context.Context, id string) (coordinator.Claim, error)
@@ -36,10 +35,8 @@ type Coordinator interface {
 	ApplyPlan(ctx context.Context, id string) (state.Plan, error)
 	PlanByID(id string) (state.Plan, error)
 	Plans(group string) []state.Plan
-	Election(k model.ElectionKey) (coordinator.Election, error)
 	Elections(q coordinator.ElectionQuery) (model.List[coordinator.Election], error)
 	Handoff(ctx context.Context) (bool, error)
-	Summary() coordinator.Summary
 	Glance(group string) coordinator.Summary
 	Events(q coordinator.EventQuery) (model.List[coordinator.JournalEntry], error)
 	Invalidations(ctx context.Context, deliver func(coordinator.Invalidation) error) error

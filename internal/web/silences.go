@@ -2,9 +2,10 @@ package web
 
 import (
 	"context"
-	"net/http"
 	"strings"
 	"time"
+
+	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -16,17 +17,10 @@ import (
 // silencesNamed bounds the banners on every page; the panel beside the webhooks has them all.
 const silencesNamed = 3
 
-func (s *site) activeSilences() []state.Silence {
-	if s.Webhooks == nil {
-		return nil
-	}
-	return s.Webhooks.ActiveSilences()
-}
-
 // silenceBanners stand on every page: who waits for a call must know that none comes.
 func (s *site) silenceBanners(now time.Time) []views.Banner {
 	var list []views.Banner
-	all := s.activeSilences()
+	all := s.Webhooks.ActiveSilences()
 	for i := range all[:min(len(all), silencesNamed)] {
 		one := &all[i]
 		list = append(list, views.Banner{
@@ -57,20 +51,17 @@ func silenceScope(one *state.Silence) string {
 }
 
 // silenceList is what is silenced now.
-func (s *site) silenceList(v view, now time.Time) views.SilenceList {
-	l := views.SilenceList{
-		Part: s.partURL(v, "silences"), Actions: s.link("Silence deliveries", "silence", v, nil, false),
-	}
-	all := s.activeSilences()
-	for i := range all {
-		silence := &all[i]
-		l.Rows = append(l.Rows, views.SilenceRow{
+func (s *site) silenceList(p *screen) (templ.Component, error) {
+	active := model.List[state.Silence]{Items: s.Webhooks.ActiveSilences()}
+	t := table(s, p, "silences", active, func(v view, now time.Time, silence *state.Silence) views.SilenceRow {
+		return views.SilenceRow{
 			ID: elementID("si", silence.ID), What: silenceScope(silence), Reason: silence.Reason,
 			Silenced: grouped(silence.Silenced), Until: deadline(now, silence.Until),
 			Actions: s.link("End", "end-silence", v, one(paramSilence, silence.ID), false),
-		})
-	}
-	return l
+		}
+	})
+	t.Actions = s.link("Silence deliveries", "silence", p.v, nil, false)
+	return views.SilencesPart(t), nil
 }
 
 func silenceLengths() []views.Choice {
@@ -98,7 +89,7 @@ func (s *site) silenceGroupField() views.Field {
 }
 
 // askSilence begins a silence.
-func (s *site) askSilence(_ *http.Request, f *form) (*question, error) {
+func (s *site) askSilence(f *form) (*question, error) {
 	q := &question{once: true}
 	q.page = views.Confirm{
 		Before: "Silence deliveries for maintenance?", Button: "Silence deliveries",
@@ -141,7 +132,7 @@ func (s *site) askSilence(_ *http.Request, f *form) (*question, error) {
 }
 
 // askEndSilence ends a silence before its time.
-func (s *site) askEndSilence(r *http.Request, f *form) (*question, error) {
+func (s *site) askEndSilence(f *form) (*question, error) {
 	one, err := s.Webhooks.Silence(f.values.Get(paramSilence))
 	if err != nil {
 		return nil, missing(err, "No such silence", "Silences are kept for a day after their end.")
@@ -152,7 +143,7 @@ func (s *site) askEndSilence(r *http.Request, f *form) (*question, error) {
 		Before: "End the silence for ", Name: silenceScope(&one), After: "?", Button: "End the silence",
 		Facts: []views.Fact{
 			{Name: "Reason", Text: one.Reason},
-			{Name: "Until", At: optional(clockOf(now, one.Until), one.Until)},
+			clockFact("Until", now, one.Until),
 			{Name: "Deliveries silenced", Text: grouped(one.Silenced)},
 		},
 		Consequences: []views.Sentence{

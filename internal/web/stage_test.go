@@ -34,7 +34,7 @@ type stage struct {
 	hooks    *hooks
 	deeds    deeds
 	readOnly bool
-	settings []Setting
+	settings []model.Setting
 }
 
 func (s *stage) Summary() coordinator.Summary {

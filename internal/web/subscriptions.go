@@ -1,9 +1,9 @@
 package web
 
 import (
-	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/a-h/templ"
 
@@ -20,76 +20,27 @@ const (
 )
 
 // subscriptions is the page at /subscriptions: who runs what.
-func (s *site) subscriptions(r *http.Request, v view) (templ.Component, error) {
-	const title = "Subscriptions · " + productTitle
-	sum := s.Service.Glance(v.group)
-	switch part := partName(r); part {
-	case "":
-		t, err := s.subscriptionTable(v, sum)
-		return views.SubscriptionsPage(views.Subscriptions{
-			Page: s.page(r, v, sum, title), Glance: s.alerts(v, sum, title),
-			Filter: s.groupFilter(v, "Search subscriptions"), Table: t,
-		}), err
-	case "header":
-		return views.HeaderPart(s.page(r, v, sum, title)), nil
-	case "glance":
-		return views.GlancePart(s.alerts(v, sum, title)), nil
-	case "subscriptions":
-		t, err := s.subscriptionTable(v, sum)
-		return views.SubscriptionsPart(t), err
-	default:
-		return nil, unknownPart(part)
-	}
+func (s *site) subscriptions(p *screen) (templ.Component, error) {
+	return templ.Join(s.filter(p.v, "Search subscriptions"), p.part("subscriptions", s.subscriptionTable)), nil
 }
 
 // subscriptionTable is one page by name; what is orphaned or served twice stands above the first, whatever its name.
 // A search orders its page by urgency instead: everything that is found is on it.
-func (s *site) subscriptionTable(v view, sum coordinator.Summary) (views.SubscriptionTable, error) {
+func (s *site) subscriptionTable(p *screen) (templ.Component, error) {
 	list, err := s.Service.Subscriptions(coordinator.SubscriptionQuery{
-		Page: model.Page{Limit: subscriptionsPerPage, Cursor: v.cursor}, Group: v.group, Q: v.q,
+		Page: p.page(subscriptionsPerPage), Group: p.v.group, Q: p.v.q,
 	})
-	if err != nil {
-		return views.SubscriptionTable{}, err
-	}
-	t := views.SubscriptionTable{
-		Part: s.partURL(v, "subscriptions"), Shown: shown(len(list.Items), list.Total),
-		ShowGroup: v.group == "" && len(sum.Groups) > 1, Partial: list.Partial,
-	}
-	var urgent []coordinator.Subscription
-	if v.cursor == "" && v.q == "" {
-		if urgent, err = s.urgentSubscriptions(v); err != nil {
-			return t, err
-		}
-	}
-	above := map[model.SubscriptionKey]bool{}
-	for i := range urgent {
-		above[subscriptionKey(&urgent[i])] = true
-		t.Urgent = append(t.Urgent, s.subscriptionRow(v, sum, &urgent[i]))
-	}
-	if v.q != "" {
+	var urgent model.List[coordinator.Subscription]
+	if p.v.q != "" {
 		slices.SortStableFunc(list.Items, byUrgency)
+	} else if p.v.cursor == "" && err == nil {
+		urgent.Items, err = s.urgentSubscriptions(p.v)
 	}
-	for i := range list.Items {
-		if !above[subscriptionKey(&list.Items[i])] {
-			t.Rows = append(t.Rows, s.subscriptionRow(v, sum, &list.Items[i]))
-		}
-	}
-	first, next := v, v
-	first.cursor, next.cursor = "", list.NextCursor
-	if v.cursor != "" {
-		t.First = s.url(first)
-	}
-	if list.NextCursor != "" {
-		t.Next = s.url(next)
-	}
-	if v.q != "" || v.group != "" {
-		t.Clear = s.plainURL(v)
-	}
-	return t, nil
-}
-
-func subscriptionKey(sub *coordinator.Subscription) model.SubscriptionKey {
-	return model.SubscriptionKey{Group: sub.Group, Subscription: sub.Name}
+	t, above := table(s, p, "subscriptions", list, s.subscriptionRow), table(s, p, "", urgent, s.subscriptionRow).Rows
+	t.Rows = slices.DeleteFunc(t.Rows, func(row views.SubscriptionRow) bool {
+		return slices.ContainsFunc(above, func(other views.SubscriptionRow) bool { return other.ID == row.ID })
+	})
+	return views.SubscriptionsPart(t, above), err
 }
 
 // urgentSubscriptions are those with an unresolved orphan, those whose orphan was dismissed, and those served twice.
@@ -144,7 +95,7 @@ func byUrgency(a, b coordinator.Subscription) int {
 	return subscriptionUrgency(&a) - subscriptionUrgency(&b)
 }
 
-func (s *site) subscriptionRow(v view, sum coordinator.Summary, sub *coordinator.Subscription) views.SubscriptionRow {
+func (s *site) subscriptionRow(v view, now time.Time, sub *coordinator.Subscription) views.SubscriptionRow {
 	row := views.SubscriptionRow{
 		ID: elementID("s", sub.Group, sub.Name), Name: sub.Name, Group: sub.Group,
 		ServedBy: s.owners(v, sub.Group, sub.ServedBy, sub.Serving),
@@ -155,18 +106,18 @@ func (s *site) subscriptionRow(v view, sum coordinator.Summary, sub *coordinator
 		row.Status = views.Status{Key: "orphan", Label: "Orphaned"}
 	case 1:
 		row.Status = views.Status{Key: "conflict", Label: "Conflict"}
-		row.Since = optional(ageOf(sum.Now, sub.ConflictSince), sub.ConflictSince)
+		row.Since = optional(ageOf(now, sub.ConflictSince), sub.ConflictSince)
 	case 2:
 		row.Status = views.Status{Key: "stale", Label: "Unserved"}
 	default:
 		row.Status = views.Status{Key: "healthy", Label: "Served"}
 	}
 	if p := sub.Leaving; p != nil && sub.Serving == 0 {
-		row.Status, row.Until = peerStatus(p), drain(sum.Now, p)
+		row.Status, row.Until = peerStatus(p), drain(now, p)
 		row.ServedBy = s.owners(v, sub.Group, []string{p.InstanceID}, 1)
 	}
 	if sub.Orphan != nil {
-		o := s.orphanRow(v, sum.Now, sub.Orphan)
+		o := s.orphanRow(v, now, sub.Orphan)
 		row.Orphan, row.Since = &o, &o.Opened
 	}
 	return row

@@ -1,9 +1,11 @@
 package web
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -110,3 +112,25 @@ func elementID(prefix string, parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return prefix + "-" + hex.EncodeToString(sum[:6])
 }
+
+// badge shows the state of a record in the colour and with the icon of a peer's status.
+func badge[S ~string](of S, looks map[S]string) views.Status {
+	return views.Status{Key: cmp.Or(looks[of], "unknown"), Label: capital(string(of))}
+}
+
+// ageFact and clockFact show an instant as its age and as a time of day.
+func ageFact(name string, now, t time.Time) views.Fact {
+	return views.Fact{Name: name, At: optional(ageOf(now, t), t), Age: true}
+}
+
+func clockFact(name string, now, t time.Time) views.Fact {
+	return views.Fact{Name: name, At: optional(clockOf(now, t), t)}
+}
+
+// filled drops the facts that have no value.
+func filled(facts ...views.Fact) []views.Fact {
+	return slices.DeleteFunc(facts, func(f views.Fact) bool { return f.Text == "" && f.At == nil })
+}
+
+// spaced writes a value of an enumeration as words.
+func spaced[S ~string](value S) string { return strings.ReplaceAll(string(value), "_", " ") }

@@ -76,12 +76,3 @@ func TestSparkline(t *testing.T) {
 	assert.Equal(t, 31, strings.Count(long.Path, "m"), "32 bars at most")
 	assert.Empty(t, sparkline([]time.Duration{0}, 0).Limit)
 }
-
-func TestAcceptsGzip(t *testing.T) {
-	for header, want := range map[string]bool{
-		"": false, "gzip": true, "br, GZIP": true, "gzip;q=0": false, "gzip; q=0.0": false, "gzip;q=0.1": true,
-		"gzip;q=x": false, "xgzip": false,
-	} {
-		assert.Equal(t, want, acceptsGzip(header), header)
-	}
-}

@@ -38,14 +38,23 @@ type view struct {
 	// route is the path below the base path, escaped.
 	route  string
 	group  string
-	status model.Status
+	status string
 	q      string
 	cursor string
 	// allOrphans shows resolved ones too.
 	allOrphans bool
 	// state narrows deliveries, or orphans.
 	state string
-	narrowing
+	// sort is how peers are ordered; by is the label that they are compared by.
+	sort, by string
+	// label keeps peers with one label, as name=value.
+	label string
+	// types is a pattern of event types, instance the one peer that events are about.
+	types, instance string
+	// claim and cause narrow orphans.
+	claim, cause string
+	// flag keeps peers of which something is said beside their status.
+	flag string
 	// showAll shows what has ended too.
 	showAll bool
 	// claimsCursor is the page of the claims, which stand beside another list.
@@ -66,12 +75,20 @@ func statuses() []model.Status {
 	}
 }
 
-func parseView(route string, q url.Values) (view, error) {
-	v := view{
-		route: route, group: q.Get(paramGroup), status: model.Status(q.Get(paramStatus)),
-		q: q.Get(paramQ), cursor: q.Get(paramCursor), claimsCursor: q.Get(paramClaims), state: q.Get(paramState),
+// texts are the parameters that the view keeps as they are written.
+func (v *view) texts() map[string]*string {
+	return map[string]*string{
+		paramGroup: &v.group, paramStatus: &v.status, paramQ: &v.q, paramCursor: &v.cursor, paramState: &v.state,
+		paramClaims: &v.claimsCursor, paramSort: &v.sort, paramBy: &v.by, paramLabel: &v.label, paramType: &v.types,
+		paramInstance: &v.instance, paramClaim: &v.claim, paramCause: &v.cause, paramFlag: &v.flag,
 	}
-	v.narrowing = narrowingOf(q)
+}
+
+func parseView(route string, q url.Values) (view, error) {
+	v := view{route: route}
+	for name, field := range v.texts() {
+		*field = q.Get(name)
+	}
 	wrong := v.wrongNarrowing()
 	choose := func(name, off, on string) bool {
 		switch q.Get(name) {
@@ -87,7 +104,7 @@ func parseView(route string, q url.Values) (view, error) {
 	v.showAll = choose(paramShow, "open", "all")
 	v.localTime = choose(paramTime, "utc", "local")
 	v.paused = choose(paramRefresh, "on", "off")
-	if v.status != "" && !slices.Contains(model.Statuses(), v.status) { // old links may ask for "unknown"
+	if v.status != "" && !slices.Contains(model.Statuses(), model.Status(v.status)) { // old links may ask for "unknown"
 		wrong = append(wrong, model.FieldError{
 			Pointer: "/status", Detail: "must be healthy, draining, stale or terminated",
 		})
@@ -104,18 +121,11 @@ func (v view) values() url.Values {
 	for name, values := range v.more {
 		q[name] = slices.Clone(values)
 	}
-	set := func(name, value string) {
-		if value != "" {
-			q.Set(name, value)
+	for name, field := range v.texts() {
+		if *field != "" {
+			q.Set(name, *field)
 		}
 	}
-	set(paramGroup, v.group)
-	set(paramStatus, string(v.status))
-	set(paramQ, v.q)
-	set(paramCursor, v.cursor)
-	set(paramClaims, v.claimsCursor)
-	set(paramState, v.state)
-	v.write(set)
 	if v.allOrphans {
 		q.Set(paramOrphans, "all")
 	}

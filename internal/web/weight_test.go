@@ -59,7 +59,7 @@ func TestPagesAreCompressedAndPartsAreNot(t *testing.T) {
 	body, err := io.ReadAll(z)
 	require.NoError(t, err)
 	assert.Equal(t, plain.Body.String(), string(body))
-	assert.NotEqual(t, plain.Header().Get("ETag"), zipped.Header().Get("ETag"), "a strong tag names one encoding")
+	assert.Regexp(t, `^W/"`, zipped.Header().Get("ETag"), "a strong tag would name one encoding")
 	assert.Equal(t, http.StatusNotModified,
 		get(t, h, "/", "Accept-Encoding", "gzip", "If-None-Match", zipped.Header().Get("ETag")).Code)
 	assert.Empty(t, get(t, h, "/?part=peers", "Accept-Encoding", "gzip").Header().Get("Content-Encoding"))
@@ -78,7 +78,7 @@ func TestStaticFilesAreKeptByTheirHash(t *testing.T) {
 
 	zipped := get(t, h, href, "Accept-Encoding", "br, gzip;q=0.8")
 	assert.Equal(t, "gzip", zipped.Header().Get("Content-Encoding"))
-	assert.NotEqual(t, w.Header().Get("ETag"), zipped.Header().Get("ETag"))
+	assert.Regexp(t, `^W/"`, zipped.Header().Get("ETag"), "a strong tag would name one encoding")
 	assert.Less(t, zipped.Body.Len(), w.Body.Len()/2)
 	assert.Empty(t, get(t, h, href, "Accept-Encoding", "gzip;q=0").Header().Get("Content-Encoding"))
 }

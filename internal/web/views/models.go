@@ -1,5 +1,7 @@
 package views
 
+import "github.com/coordsvc/coordsvc/internal/model"
+
 // Page is what every page has around its content.
 type Page struct {
 	// Account is nil where nobody is asked who they are.
@@ -82,14 +84,8 @@ type Header struct {
 	Epoch  uint64
 	// Replica is the one that answers.
 	Replica string
-	Parts   []Part
+	Parts   []model.PartHealth
 	Version string
-}
-
-// Part is the health of the store, the bus or the elector.
-type Part struct {
-	Name, Kind, Reason string
-	Ready              bool
 }
 
 // BannerTone is how loud a banner is.
@@ -112,18 +108,6 @@ type Banner struct {
 	Until *Instant
 	// Reason is what the part itself says, "" for nothing.
 	Reason string
-}
-
-// Overview is the page at /.
-type Overview struct {
-	Page    Page
-	Glance  Glance
-	Filter  Filter
-	Peers   PeerTable
-	Orphans OrphanList
-	Events  EventList
-	// Empty, when set, replaces the lists: no peer was ever heard.
-	Empty *Empty
 }
 
 // Glance is the counts and the banners; it also carries what the browser's tab shows.
@@ -191,19 +175,6 @@ type Instant struct {
 	Text    string
 }
 
-// EventList is the newest events.
-type EventList struct {
-	// None stands in place of an empty list.
-	Title, None string
-	Part        string
-	Rows        []EventRow
-	ShowGroup   bool
-	// All is the journal, where this is an extract.
-	All string
-	// Shown, First, Next and Clear belong to the journal itself.
-	Shown, First, Next, Clear string
-}
-
 // EventRow is one event.
 type EventRow struct {
 	ID, Type string
@@ -215,22 +186,6 @@ type EventRow struct {
 	Text           string
 }
 
-// Empty is shown before the first heartbeat.
-type Empty struct {
-	Part string
-	Curl string
-}
-
-// Detail is the page of one peer.
-type Detail struct {
-	Page    Page
-	Back    string
-	Glance  Glance
-	Peer    PeerDetail
-	Orphans OrphanList
-	Events  EventList
-}
-
 // Fact is one line of a description.
 type Fact struct {
 	Name, Text string
@@ -240,27 +195,8 @@ type Fact struct {
 	Age bool
 }
 
-// Failure is an error page.
-type Failure struct {
-	Page   Page
-	Status int
-	Title  string
-	Text   string
-}
-
 // Link is a text that leads somewhere.
 type Link struct{ Label, Href string }
-
-// System is the page at /system.
-type System struct {
-	Page     Page
-	Glance   Glance
-	State    SystemState
-	Versions []Fact
-	// Settings are empty when nobody handed them over.
-	Settings []Setting
-	Events   EventList
-}
 
 // SystemState is who leads, which replicas there are, and how the parts are.
 type SystemState struct {
@@ -274,7 +210,7 @@ type SystemState struct {
 
 // PartRow is the health of one part.
 type PartRow struct {
-	Part   Part
+	Part   model.PartHealth
 	Status Status
 	Since  *Instant
 }
@@ -286,21 +222,22 @@ type ReplicaRow struct {
 	Linked        bool
 	Self          bool
 	Status        Status
-	Parts         []Part
+	Parts         []model.PartHealth
 	Started, Seen *Instant
 }
 
-// Setting is one setting in force, fit to be shown.
-type Setting struct {
-	Name, Value, Origin string
-	// Default: nobody set it.
-	Default bool
-}
-
-// Journal is the page at /events.
-type Journal struct {
-	Page   Page
-	Glance Glance
-	Filter Filter
-	Events EventList
+// Table is one page of a list.
+type Table[Row any] struct {
+	// Part is where it is fetched from. Shown counts the rows here and in all.
+	Part, Shown string
+	Rows        []Row
+	// ShowGroup: rows of several groups are possible. Partial: the search has read only some of the records.
+	ShowGroup, Partial bool
+	// First, Next and Clear lead to other pages and to the unfiltered list, where those exist.
+	First, Next, Clear string
+	// All: ended records are listed too. Toggle changes that.
+	All                 bool
+	Toggle, ToggleLabel string
+	Bulk                *Bulk
+	Actions             []ActionLink
 }

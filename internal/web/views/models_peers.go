@@ -6,24 +6,6 @@ type Status struct {
 	Key, Label string
 }
 
-// PeerTable is one page of peers.
-type PeerTable struct {
-	// Partial: the search has read only a part of the records.
-	Partial bool
-	Part    string
-	// Shown says how many there are, and how many of them are here.
-	Shown string
-	Rows  []PeerRow
-	// ShowGroup: rows of more than one group are possible.
-	ShowGroup bool
-	First     string
-	Next      string
-	// Clear is offered when nothing matches.
-	Clear string
-	// Bulk is what can be done to several; nil where nothing can.
-	Bulk *Bulk
-}
-
 // Flag is a short remark on a peer.
 type Flag struct {
 	Text string
@@ -78,20 +60,6 @@ type Spark struct {
 	Limit string
 	Label string
 	Width string
-}
-
-// OrphanList is the open orphans.
-type OrphanList struct {
-	// Unserved counts the dismissed whose work no peer does.
-	Unserved  *Link
-	OfPeer    bool
-	Part      string
-	Total     string
-	Rows      []OrphanRow
-	ShowGroup bool
-	// Toggle shows or hides the resolved ones.
-	Toggle, ToggleLabel string
-	More, MoreHref      string
 }
 
 // OrphanRow is one orphan.
@@ -151,28 +119,6 @@ type PeerDetail struct {
 	Actions []ActionLink
 }
 
-// Drains is the page at /drains.
-type Drains struct {
-	Page   Page
-	Glance Glance
-	Filter Filter
-	Board  DrainBoard
-	// Done are the drains that ended lately.
-	Done EventList
-}
-
-// DrainBoard is one page of peers that are leaving, the overdue first.
-type DrainBoard struct {
-	Part string
-	// Shown counts the draining, Overdue those past their deadline, "" for none.
-	Shown, Overdue string
-	Rows           []DrainRow
-	ShowGroup      bool
-	First, Next    string
-	// Clear is offered when nothing matches.
-	Clear string
-}
-
 // DrainRow is one peer that is leaving.
 type DrainRow struct {
 	ID, Name, Group, Href string
@@ -197,27 +143,6 @@ type Share struct {
 	Of, Width string
 }
 
-// Subscriptions is the page at /subscriptions.
-type Subscriptions struct {
-	Page   Page
-	Glance Glance
-	Filter Filter
-	Table  SubscriptionTable
-}
-
-// SubscriptionTable is one page of subscriptions.
-type SubscriptionTable struct {
-	// Partial: the search has read only a part of the records.
-	Partial     bool
-	Part, Shown string
-	// Urgent stands above Rows: what is orphaned or served twice.
-	Urgent, Rows []SubscriptionRow
-	ShowGroup    bool
-	First, Next  string
-	// Clear is offered when nothing matches.
-	Clear string
-}
-
 // SubscriptionRow is one subscription with who runs it.
 type SubscriptionRow struct {
 	ID, Name, Group string
@@ -237,18 +162,6 @@ type Owners struct {
 	Peers []Link
 	// More counts those that are not linked.
 	More string
-}
-
-// Peers is the page at /peers.
-type Peers struct {
-	Page   Page
-	Glance Glance
-	Filter Filter
-	// Labels compares the peers by a label, when the view asks for that.
-	Labels *LabelTable
-	Table  PeerTable
-	// Empty, when set, replaces the lists: no peer was ever heard.
-	Empty *Empty
 }
 
 // LabelTable compares peers by the values of one label.
@@ -277,27 +190,4 @@ type LabelRow struct {
 type StatusCount struct {
 	Status Status
 	Count  string
-}
-
-// Orphans is the page at /orphans.
-type Orphans struct {
-	Page   Page
-	Glance Glance
-	Filter Filter
-	Table  OrphanTable
-}
-
-// OrphanTable is one page of orphans.
-type OrphanTable struct {
-	// Partial: the search has read only a part of the records.
-	Partial bool
-	// Unserved counts the dismissed whose work no peer does.
-	Unserved    *Link
-	Part, Shown string
-	Rows        []OrphanRow
-	ShowGroup   bool
-	First, Next string
-	// Clear is offered when nothing matches.
-	Clear string
-	Bulk  *Bulk
 }

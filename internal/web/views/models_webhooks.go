@@ -1,35 +1,10 @@
 package views
 
-// Webhooks is the page at /webhooks.
-type Webhooks struct {
-	Page      Page
-	Glance    Glance
-	Silences  SilenceList
-	Endpoints EndpointTable
-	Events    EventList
-}
-
-// SilenceList is what is silenced now.
-type SilenceList struct {
-	Part    string
-	Rows    []SilenceRow
-	Actions []ActionLink
-}
-
 // SilenceRow is one silence.
 type SilenceRow struct {
 	ID, What, Reason, Silenced string
 	Until                      Instant
 	Actions                    []ActionLink
-}
-
-// EndpointTable is one page of endpoints.
-type EndpointTable struct {
-	Part, Shown string
-	Rows        []EndpointRow
-	First, Next string
-	// Curl registers the first one.
-	Curl string
 }
 
 // EndpointRow is one endpoint.
@@ -47,15 +22,6 @@ type EndpointRow struct {
 	Next *Instant
 }
 
-// Endpoint is the page of one endpoint.
-type Endpoint struct {
-	Page   Page
-	Glance Glance
-	Back   string
-	Detail EndpointDetail
-	Log    DeliveryLog
-}
-
 // EndpointDetail is all that is shown of one endpoint.
 type EndpointDetail struct {
 	Part             string
@@ -65,16 +31,6 @@ type EndpointDetail struct {
 	Headers          []Fact
 	// Actions are what can be done to it.
 	Actions []ActionLink
-}
-
-// DeliveryLog is one page of an endpoint's deliveries.
-type DeliveryLog struct {
-	Part, Shown string
-	// States narrow the log.
-	States      []NavLink
-	Filtered    bool
-	Rows        []DeliveryRow
-	First, Next string
 }
 
 // DeliveryRow is one delivery.
@@ -89,14 +45,6 @@ type DeliveryRow struct {
 	Attempts       string
 	Created        Instant
 	Next, Finished *Instant
-}
-
-// Delivery is the page of one delivery.
-type Delivery struct {
-	Page   Page
-	Glance Glance
-	Back   string
-	Detail DeliveryDetail
 }
 
 // DeliveryDetail is one delivery with its attempts, newest first.

@@ -1,6 +1,10 @@
 package views
 
-import "strconv"
+import (
+	"strconv"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
 
 func onOff(on bool) string {
 	if on {
@@ -47,7 +51,7 @@ func goodBad(ready bool) string {
 	return "bad"
 }
 
-func partTitle(p Part) string {
+func partTitle(p model.PartHealth) string {
 	t := p.Name + " (" + p.Kind + "): "
 	if p.Ready {
 		return t + "ready"

@@ -1,0 +1,17 @@
+package wire
+
+import (
+	"net/http"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// WriteProblem answers with an RFC 9457 problem, for refusals that never reach a handler of the API.
+func WriteProblem(w http.ResponseWriter, status int, kind, title, detail string) {
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(status)
+	problem := map[string]any{"type": kind, "title": title, "status": status, "detail": detail}
+	_ = json.MarshalWrite(w, problem, json.Deterministic(true), jsontext.AllowInvalidUTF8(true)) // the caller may be gone
+}
