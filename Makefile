@@ -37,7 +37,7 @@ cluster: build test-deps ## Three replicas on a real Consul and RabbitMQ, with a
 	scripts/cluster
 
 .PHONY: storybook
-storybook: ## Every state of every page from the fixtures of its golden, on http://127.0.0.1:8099
+storybook: ## Every state of every page from its fixtures, on http://127.0.0.1:8099
 	$(GO) test ./internal/web -timeout 0 -storybook 127.0.0.1:8099
 
 .PHONY: build

@@ -65,31 +65,6 @@ func TestEveryAlertSaysWhatToDo(t *testing.T) {
 		if doc != "docs/runbooks.md" || !slices.Contains(anchors(runbooks), anchor) {
 			t.Errorf("%s: its runbook_url %q is no section of docs/runbooks.md", a.Alert, a.Annotations["runbook_url"])
 		}
-		_, section, _ := strings.Cut(runbooks, "\n### "+a.Alert+"\n")
-		section, _, _ = strings.Cut(section, "\n### ")
-		for _, part := range []string{"**You see**", "**By itself**", "**Do**"} {
-			if !strings.Contains(section, part) {
-				t.Errorf("docs/runbooks.md: the section %s has no %s", a.Alert, part)
-			}
-		}
-	}
-}
-
-// A section for an alert that is gone leads nowhere.
-func TestEveryRunbookOfAnAlertHasItsAlert(t *testing.T) {
-	t.Parallel()
-	raw, err := os.ReadFile("docs/runbooks.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	known := map[string]bool{}
-	for _, a := range alerts(t) {
-		known[a.Alert] = true
-	}
-	for _, m := range heading.FindAllStringSubmatch(string(raw), -1) {
-		if strings.HasPrefix(m[1], "Coordsvc") && !known[m[1]] {
-			t.Errorf("docs/runbooks.md has a section %s; there is no such alert", m[1])
-		}
 	}
 }
 

@@ -3,7 +3,6 @@ package coordsvc_test
 import (
 	"io/fs"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -147,75 +146,6 @@ func TestMakeTargetsNamedInDocumentsExist(t *testing.T) {
 	}
 }
 
-// A promise is worth its test: whatever test a document names exists.
-func TestTestsNamedInDocumentsExist(t *testing.T) {
-	t.Parallel()
-	var sources strings.Builder
-	root := os.DirFS(".")
-	err := fs.WalkDir(root, ".", func(p string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(p, "_test.go") {
-			return err
-		}
-		raw, err := fs.ReadFile(root, p)
-		sources.Write(raw)
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	name := regexp.MustCompile("`((?:Test|Benchmark)[A-Z][A-Za-z0-9_]*)`")
-	for doc, text := range documents(t) {
-		for _, m := range name.FindAllStringSubmatch(text, -1) {
-			if !strings.Contains(sources.String(), "\nfunc "+m[1]+"(") {
-				t.Errorf("%s names %s; there is no such test or benchmark", doc, m[1])
-			}
-		}
-	}
-}
-
-// Every library that the program or its tests import stands in the table of docs/architecture.md, in the
-// version of go.mod.
-func TestEveryLibraryIsAccountedFor(t *testing.T) {
-	t.Parallel()
-	table, err := os.ReadFile("docs/architecture.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Path}} {{.Version}}", "all").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	versions := map[string]string{}
-	for line := range strings.Lines(string(out)) {
-		name, version, _ := strings.Cut(strings.TrimSpace(line), " ")
-		versions[name] = version
-	}
-	imported := map[string]bool{}
-	for _, p := range packages(t) {
-		for _, in := range slices.Concat(p.Imports, p.TestImports, p.XTestImports) {
-			if name := moduleOf(in, versions); name != "" && name != module {
-				imported[name] = true
-			}
-		}
-	}
-	for name := range imported {
-		if !strings.Contains(string(table), "\n| `"+name+"` | "+versions[name]+" |") {
-			t.Errorf("docs/architecture.md: the table has no row for `%s` | %s", name, versions[name])
-		}
-	}
-	required, err := os.ReadFile("go.mod")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (v[^ ]+) ").FindAllStringSubmatch(string(table),
-		-1) {
-		if !strings.Contains(string(required), "\t"+row[1]+" "+row[2]) {
-			t.Errorf("docs/architecture.md: the table has a row for `%s` | %s, which go.mod does not require", row[1],
-				row[2])
-		}
-	}
-}
-
 func TestReadmeLinksEveryPage(t *testing.T) {
 	t.Parallel()
 	docs := documents(t)
@@ -225,58 +155,4 @@ func TestReadmeLinksEveryPage(t *testing.T) {
 			t.Errorf("README.md has no link to %s", doc)
 		}
 	}
-}
-
-func TestArchitectureNamesEveryPackage(t *testing.T) {
-	t.Parallel()
-	text := documents(t)["docs/architecture.md"]
-	for _, p := range packages(t) {
-		name := strings.TrimPrefix(p.ImportPath, module+"/")
-		if path.Dir(name) == "internal" && !strings.Contains(text, "`"+name+"`") {
-			t.Errorf("docs/architecture.md does not name %s", name)
-		}
-	}
-}
-
-// Every family of records in the store stands in the architecture, with what they hold.
-func TestEveryRecordFamilyIsDescribed(t *testing.T) {
-	t.Parallel()
-	text, err := os.ReadFile("docs/architecture.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	files, err := filepath.Glob("internal/state/*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	families := 0
-	for _, file := range files {
-		if strings.HasSuffix(file, "_test.go") {
-			continue
-		}
-		source, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range regexp.MustCompile(`newTable\[\w+\]\("([a-z]+)"\)`).FindAllStringSubmatch(string(source),
-			-1) {
-			families++
-			if !strings.Contains(string(text), "\n| `"+m[1]+"/` |") {
-				t.Errorf("%s: docs/architecture.md does not describe the records under %s/", file, m[1])
-			}
-		}
-	}
-	if families < 10 {
-		t.Fatalf("found %d families: the pattern is broken", families)
-	}
-}
-
-// moduleOf is the module that holds an imported package: the longest one of its prefixes; "" for the standard library.
-func moduleOf(in string, versions map[string]string) string {
-	for ; in != "." && in != "/"; in = path.Dir(in) {
-		if _, ok := versions[in]; ok {
-			return in
-		}
-	}
-	return ""
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/client"
 )
 
-func TestAWorkerBeatsAtOnceAndThenAsOftenAsAdvised(t *testing.T) {
+func TestStart_AWorkerBeatsAtOnceAndThenAsOftenAsAdvised(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, _ := n.worker(t, client.Options{Group: "orders", Labels: map[string]string{"zone": "a"}}, "a")
@@ -38,7 +38,7 @@ func TestAWorkerBeatsAtOnceAndThenAsOftenAsAdvised(t *testing.T) {
 	})
 }
 
-func TestAnAbsurdAdviceNeitherEndsTheBeatNorFloodsTheService(t *testing.T) {
+func TestStart_AnAbsurdAdviceNeitherEndsTheBeatNorFloodsTheService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		n.set("a", serving(func() object { return object{"next_heartbeat_seconds": 0} }))
@@ -58,7 +58,7 @@ func TestAnAbsurdAdviceNeitherEndsTheBeatNorFloodsTheService(t *testing.T) {
 	})
 }
 
-func TestTheNextServerIsAskedAndKept(t *testing.T) {
+func TestAsk_TheNextServerIsAskedAndKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("b", "c")
 		w, _ := n.worker(t, client.Options{}, "a", "b", "c")
@@ -71,7 +71,7 @@ func TestTheNextServerIsAskedAndKept(t *testing.T) {
 	})
 }
 
-func TestAServerThatHangsCostsOneRequestTimeout(t *testing.T) {
+func TestAsk_AServerThatHangsCostsOneRequestTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a", "b")
 		n.hang("a", true)
@@ -95,7 +95,7 @@ func TestAServerThatHangsCostsOneRequestTimeout(t *testing.T) {
 	})
 }
 
-func TestWithoutAnyServerTheWaitsGrowWithJitterUpToTheInterval(t *testing.T) {
+func TestBeat_WithoutAnyServerTheWaitsGrowWithJitterUpToTheInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		w, _ := n.worker(t, client.Options{}, "a", "b")
@@ -119,7 +119,7 @@ func TestWithoutAnyServerTheWaitsGrowWithJitterUpToTheInterval(t *testing.T) {
 }
 
 // A service that refuses (a token that is not known, say) is asked on, for the answer may change; no other server is.
-func TestARefusalIsNotSpreadOverTheServers(t *testing.T) {
+func TestAsk_ARefusalIsNotSpreadOverTheServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("b")
 		n.set("a", func(request) (int, any) {
@@ -138,7 +138,7 @@ func TestARefusalIsNotSpreadOverTheServers(t *testing.T) {
 	})
 }
 
-func TestAHostThatChangesItsMindAllTheTimeIsTalkedToInMeasure(t *testing.T) {
+func TestBeat_AHostThatChangesItsMindAllTheTimeIsTalkedToInMeasure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, _ := n.worker(t, client.Options{}, "a")
@@ -152,7 +152,7 @@ func TestAHostThatChangesItsMindAllTheTimeIsTalkedToInMeasure(t *testing.T) {
 	})
 }
 
-func TestAReplacedTokenFileIsUsedWithTheNextRequest(t *testing.T) {
+func TestAuthorize_AReplacedTokenFileIsUsedWithTheNextRequest(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(file, []byte("one\n"), 0o600))
 	synctest.Test(t, func(t *testing.T) {
@@ -179,7 +179,7 @@ func TestStartTakesNoTokenFromTheEnvironment(t *testing.T) {
 	})
 }
 
-func TestWrongOptionsAreRefusedWithTheirName(t *testing.T) {
+func TestValidate_WrongOptionsAreRefusedWithTheirName(t *testing.T) {
 	good := client.Options{Servers: []string{"http://a"}, InstanceID: "w1"}
 	for name, spoil := range map[string]func(*client.Options){
 		"Options.Servers is empty":    func(o *client.Options) { o.Servers = nil },
@@ -195,7 +195,7 @@ func TestWrongOptionsAreRefusedWithTheirName(t *testing.T) {
 	}
 }
 
-func TestAnAbandonedWorkerSaysNothingMore(t *testing.T) {
+func TestAbandon_AnAbandonedWorkerSaysNothingMore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		var log bytes.Buffer

@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/client"
 )
 
-func TestTheEndOfTheContextIsAnnouncedAccompaniedAndSealed(t *testing.T) {
+func TestDrain_TheEndOfTheContextIsAnnouncedAccompaniedAndSealed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		var window time.Duration
@@ -59,7 +59,7 @@ func TestTheEndOfTheContextIsAnnouncedAccompaniedAndSealed(t *testing.T) {
 	})
 }
 
-func TestWithoutOnDrainTheWorkerHasFinishedWhenNothingIsInFlight(t *testing.T) {
+func TestDrain_WithoutOnDrainTheWorkerHasFinishedWhenNothingIsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, end := n.worker(t, client.Options{}, "a")
@@ -76,7 +76,7 @@ func TestWithoutOnDrainTheWorkerHasFinishedWhenNothingIsInFlight(t *testing.T) {
 }
 
 // Whoever still works after its window says so, for it would be taken for gone otherwise.
-func TestAWorkerThatIsOverdueGoesOnBeating(t *testing.T) {
+func TestDrain_AWorkerThatIsOverdueGoesOnBeating(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, end := n.worker(t, client.Options{
@@ -102,7 +102,7 @@ func (l losing) Error() string { return strconv.Itoa(int(l)) }
 
 func (l losing) Metadata() map[string]any { return map[string]any{"lost": int(l)} }
 
-func TestADrainThatFailedIsReportedAsSuch(t *testing.T) {
+func TestDrain_ADrainThatFailedIsReportedAsSuch(t *testing.T) {
 	for name, fails := range map[string]func() error{
 		"error": func() error { return fmt.Errorf("messages were lost: %w", losing(2)) },
 		"panic": func() error { panic("at the disco") },
@@ -129,7 +129,7 @@ func TestADrainThatFailedIsReportedAsSuch(t *testing.T) {
 	}
 }
 
-func TestAnIdleWorkerReportsThatItHasFinished(t *testing.T) {
+func TestDrain_AnIdleWorkerReportsThatItHasFinished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, end := n.worker(t, client.Options{}, "a")
@@ -140,7 +140,7 @@ func TestAnIdleWorkerReportsThatItHasFinished(t *testing.T) {
 	})
 }
 
-func TestHandOverReleasesASubscriptionInADrainAndCeaseDoesNot(t *testing.T) {
+func TestDrain_HandOverReleasesASubscriptionInADrainAndCeaseDoesNot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, end := n.worker(t, client.Options{Subscriptions: []string{"quick", "ceased", "slow"}}, "a")
@@ -156,7 +156,7 @@ func TestHandOverReleasesASubscriptionInADrainAndCeaseDoesNot(t *testing.T) {
 	})
 }
 
-func TestADepartureWithoutAWindowIsSaidOnce(t *testing.T) {
+func TestDrain_ADepartureWithoutAWindowIsSaidOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, _ := n.worker(t, client.Options{}, "a")
@@ -172,7 +172,7 @@ func TestADepartureWithoutAWindowIsSaidOnce(t *testing.T) {
 	})
 }
 
-func TestAServiceThatIsAwayHoldsTheEndUpNoLongerThanTheFarewell(t *testing.T) {
+func TestDrain_AServiceThatIsAwayHoldsTheEndUpNoLongerThanTheFarewell(t *testing.T) {
 	for name, hangs := range map[string]bool{"refuses": false, "hangs": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -195,7 +195,7 @@ func TestAServiceThatIsAwayHoldsTheEndUpNoLongerThanTheFarewell(t *testing.T) {
 	}
 }
 
-func TestAServiceThatComesBackDuringTheDrainIsToldWhatIsLeftOfTheWindow(t *testing.T) {
+func TestDrain_AServiceThatComesBackDuringTheDrainIsToldWhatIsLeftOfTheWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		w, end := n.worker(t, client.Options{OnDrain: func(context.Context, client.Departure) error {
@@ -217,7 +217,7 @@ func TestAServiceThatComesBackDuringTheDrainIsToldWhatIsLeftOfTheWindow(t *testi
 	})
 }
 
-func TestAnOperatorsRequestToDrainIsFollowed(t *testing.T) {
+func TestDrain_AnOperatorsRequestToDrainIsFollowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		n.set("a", serving(func() object {
@@ -238,7 +238,7 @@ func TestAnOperatorsRequestToDrainIsFollowed(t *testing.T) {
 	})
 }
 
-func TestADrainThatEndsWithWorkInFlightIsNotFinished(t *testing.T) {
+func TestDrain_ADrainThatEndsWithWorkInFlightIsNotFinished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, end := n.worker(t, client.Options{}, "a")
@@ -249,7 +249,7 @@ func TestADrainThatEndsWithWorkInFlightIsNotFinished(t *testing.T) {
 	})
 }
 
-func TestADrainNamesWhatOnClaimIsBeginning(t *testing.T) {
+func TestDrain_ADrainNamesWhatOnClaimIsBeginning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		n.set("a", serving(func() object {

@@ -101,8 +101,8 @@ func (e *Election) set(epoch int64, sent time.Time) {
 	e.epoch, e.sent = epoch, sent
 }
 
-// term is one run of Lead.
-type term struct {
+// leadRun is one run of Lead.
+type leadRun struct {
 	epoch    int64
 	stop     context.CancelFunc
 	returned chan struct{}
@@ -112,7 +112,7 @@ type term struct {
 
 // run asks every third of the lease until the candidacy ends.
 func (e *Election) run(ctx context.Context) {
-	var leading *term
+	var leading *leadRun
 	defer func() { e.step(leading) }()
 	due := time.NewTimer(0)
 	defer due.Stop()
@@ -136,7 +136,7 @@ func (e *Election) run(ctx context.Context) {
 
 // campaign asks once, or renews. While a Lead that was stopped has not returned, it does not ask: two
 // would run at once.
-func (e *Election) campaign(ctx context.Context, leading *term) *term {
+func (e *Election) campaign(ctx context.Context, leading *leadRun) *leadRun {
 	if leading != nil && e.left() <= 0 {
 		return leading
 	}
@@ -170,9 +170,9 @@ func (e *Election) campaign(ctx context.Context, leading *term) *term {
 }
 
 // lead calls Lead on a goroutine of its own.
-func (e *Election) lead(ctx context.Context, epoch int64) *term {
+func (e *Election) lead(ctx context.Context, epoch int64) *leadRun {
 	ctx, stop := context.WithCancel(ctx)
-	t := &term{epoch: epoch, stop: stop, returned: make(chan struct{})}
+	t := &leadRun{epoch: epoch, stop: stop, returned: make(chan struct{})}
 	t.expiry = time.AfterFunc(e.left(), func() {
 		if e.left() <= 0 { // not renewed meanwhile
 			stop()
@@ -186,16 +186,16 @@ func (e *Election) lead(ctx context.Context, epoch int64) *term {
 }
 
 // step ends a term: Lead first, then the election, so that nobody else leads before it has returned.
-func (e *Election) step(leading *term) {
+func (e *Election) step(leading *leadRun) {
 	if leading == nil {
 		return
 	}
 	leading.stop()
 	leading.expiry.Stop()
 	<-leading.returned
-	held := e.left() > 0
+	leads := e.left() > 0
 	e.set(leading.epoch, time.Time{})
-	if !held {
+	if !leads {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), e.w.opts.FarewellTimeout)

@@ -69,7 +69,7 @@ func (l *leading) lead(ctx context.Context, epoch int64) {
 	l.ended = append(l.ended, time.Now())
 }
 
-func TestALeaderStopsBeforeItsLeaseEndsWhateverTheServersDo(t *testing.T) {
+func TestCampaign_ALeaderStopsBeforeItsLeaseEndsWhateverTheServersDo(t *testing.T) {
 	for name, hangs := range map[string]bool{"refuses": false, "hangs": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -102,7 +102,7 @@ func TestALeaderStopsBeforeItsLeaseEndsWhateverTheServersDo(t *testing.T) {
 	}
 }
 
-func TestOfTwoCandidatesOneLeadsAndTheOtherFollowsIt(t *testing.T) {
+func TestCampaign_OfTwoCandidatesOneLeadsAndTheOtherFollowsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, u, l := newNetwork(), &urn{}, &leading{}
 		n.set("a", u.answer)
@@ -133,7 +133,7 @@ func TestOfTwoCandidatesOneLeadsAndTheOtherFollowsIt(t *testing.T) {
 	})
 }
 
-func TestALeadThatReturnsOrPanicsGivesTheTermUp(t *testing.T) {
+func TestCampaign_ALeadThatReturnsOrPanicsGivesTheTermUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, u := newNetwork(), &urn{}
 		n.set("a", u.answer)
@@ -156,7 +156,7 @@ func TestALeadThatReturnsOrPanicsGivesTheTermUp(t *testing.T) {
 }
 
 // A Lead that does not stop keeps this process from leading again: two of it would run.
-func TestNoTermBeginsWhileTheLastOnesLeadStillRuns(t *testing.T) {
+func TestCampaign_NoTermBeginsWhileTheLastOnesLeadStillRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, u, l := newNetwork(), &urn{}, &leading{}
 		n.set("a", u.answer)
@@ -184,7 +184,7 @@ func TestNoTermBeginsWhileTheLastOnesLeadStillRuns(t *testing.T) {
 	})
 }
 
-func TestWrongCandidaciesAreRefused(t *testing.T) {
+func TestCampaign_WrongCandidaciesAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, _ := n.worker(t, client.Options{}, "a")

@@ -17,14 +17,14 @@ import (
 type handling struct {
 	w          *Worker
 	status     PeerStatus
-	claims     map[string]*held
+	claims     map[string]*ownClaim
 	taken      map[string]bool
 	directives map[string]bool
 	lost       map[string]bool
 }
 
-// held is a claim of this worker.
-type held struct {
+// ownClaim is a claim of this worker.
+type ownClaim struct {
 	Claim
 	// begun: OnClaim was called and had no error.
 	begun bool
@@ -35,7 +35,7 @@ type held struct {
 // handle calls the handlers, one after the other, about the newest answer. Answers that come meanwhile are left out but
 // for the newest.
 func (w *Worker) handle(life context.Context) {
-	h := &handling{w: w, claims: map[string]*held{}, taken: map[string]bool{}, directives: map[string]bool{}}
+	h := &handling{w: w, claims: map[string]*ownClaim{}, taken: map[string]bool{}, directives: map[string]bool{}}
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
 	defer context.AfterFunc(w.beating, cancel)()
@@ -81,7 +81,7 @@ func (h *handling) notifyLost(ctx context.Context, losses []Loss) {
 		if call == nil || !slices.Contains(h.w.Subscriptions(), l.Subscription) {
 			continue
 		}
-		maps.DeleteFunc(h.claims, func(_ string, c *held) bool { return c.Subscription == l.Subscription })
+		maps.DeleteFunc(h.claims, func(_ string, c *ownClaim) bool { return c.Subscription == l.Subscription })
 		h.w.Cease(l.Subscription)
 		h.w.callback("OnClaimLost", func() {
 			call(ctx, Claim{
@@ -113,7 +113,7 @@ func (h *handling) notifyClaims(ctx context.Context, claims []Claim) {
 		current[c.ID] = true
 		known := h.claims[c.ID]
 		if known == nil {
-			known = &held{}
+			known = &ownClaim{}
 			h.claims[c.ID] = known
 		}
 		known.Claim = c
@@ -127,7 +127,7 @@ func (h *handling) notifyClaims(ctx context.Context, claims []Claim) {
 }
 
 // begin starts what was claimed, once.
-func (h *handling) begin(ctx context.Context, known *held) {
+func (h *handling) begin(ctx context.Context, known *ownClaim) {
 	call := h.w.opts.OnClaim
 	if call == nil || !known.Ready || known.begun {
 		return
@@ -154,7 +154,7 @@ func (h *handling) begin(ctx context.Context, known *held) {
 
 // over looks at a claim that an answer did not have any more: another replica may be a moment behind, so its
 // record decides.
-func (h *handling) over(ctx context.Context, known *held) bool {
+func (h *handling) over(ctx context.Context, known *ownClaim) bool {
 	record, err := ask[Claim](ctx, h.w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.GetClaim(ctx, known.ID)
 	})

@@ -77,7 +77,7 @@ func (d *desk) answer(r request) (int, any) {
 	return serving(func() object { return object{"claims": d.claims, "assignments": d.work} })(r)
 }
 
-func TestAClaimIsHandedOverOnceAndWhenItMayBegin(t *testing.T) {
+func TestNotifyClaims_AClaimIsHandedOverOnceAndWhenItMayBegin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, called := newNetwork(), &calls{}
 		d := &desk{claims: []object{claimOf("c1", "s", false)}, records: map[string]string{"c1": "active"}}
@@ -102,7 +102,7 @@ func TestAClaimIsHandedOverOnceAndWhenItMayBegin(t *testing.T) {
 	})
 }
 
-func TestAClaimThatOneReplicaDoesNotKnowYetIsNotLost(t *testing.T) {
+func TestNotifyClaims_AClaimThatOneReplicaDoesNotKnowYetIsNotLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, called := newNetwork(), &calls{}
 		d := &desk{claims: []object{claimOf("c1", "s", false)}, records: map[string]string{"c1": "active"}}
@@ -121,7 +121,7 @@ func TestAClaimThatOneReplicaDoesNotKnowYetIsNotLost(t *testing.T) {
 }
 
 // An owner that came back, or another holder, ends what was begun: the worker stops to report it.
-func TestAClaimThatEndsAfterItWasBegunIsCeased(t *testing.T) {
+func TestNotifyClaims_AClaimThatEndsAfterItWasBegunIsCeased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, called := newNetwork(), &calls{}
 		d := &desk{claims: []object{claimOf("c1", "s", true)}, records: map[string]string{"c1": "active"}}
@@ -138,7 +138,7 @@ func TestAClaimThatEndsAfterItWasBegunIsCeased(t *testing.T) {
 	})
 }
 
-func TestAClaimThatTheHostCannotBeginIsReleased(t *testing.T) {
+func TestNotifyClaims_AClaimThatTheHostCannotBeginIsReleased(t *testing.T) {
 	for name, fails := range map[string]func() error{
 		"error": func() error { return errors.New("no room") },
 		"panic": func() error { panic("no room") },
@@ -162,7 +162,7 @@ func TestAClaimThatTheHostCannotBeginIsReleased(t *testing.T) {
 	}
 }
 
-func TestAnAssignmentIsOfferedUntilItIsTakenAndAcknowledgedUntilThatIsHeard(t *testing.T) {
+func TestNotifyAssignments_AnAssignmentIsOfferedUntilItIsTakenAndAcknowledgedUntilThatIsHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, called := newNetwork(), &calls{}
 		d := &desk{work: []object{{"id": "asg_1", "subscriptions": []string{"x", "y"}}}, refusing: true}
@@ -188,7 +188,7 @@ func TestAnAssignmentIsOfferedUntilItIsTakenAndAcknowledgedUntilThatIsHeard(t *t
 	})
 }
 
-func TestASlowHandlerHoldsUpNoHeartbeatAndHearsTheNewestNext(t *testing.T) {
+func TestHandle_ASlowHandlerHoldsUpNoHeartbeatAndHearsTheNewestNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, called := newNetwork(), &calls{}
 		show := func(status string) {
@@ -210,7 +210,7 @@ func TestASlowHandlerHoldsUpNoHeartbeatAndHearsTheNewestNext(t *testing.T) {
 	})
 }
 
-func TestAWorkerTakesOverWhatItWouldServeAndBacksOffFromTheRest(t *testing.T) {
+func TestTakeOver_AWorkerTakesOverWhatItWouldServeAndBacksOffFromTheRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, called := newNetwork(), &calls{}
 		left := []object{{"subscription": "mine"}, {"subscription": "not mine"}}
@@ -243,7 +243,7 @@ func TestAWorkerTakesOverWhatItWouldServeAndBacksOffFromTheRest(t *testing.T) {
 	})
 }
 
-func TestARefusedClaimNamesItsHolder(t *testing.T) {
+func TestClaim_ARefusedClaimNamesItsHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		n.set("a", func(r request) (int, any) {

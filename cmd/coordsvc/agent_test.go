@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWhatTheAgentWatchesMayComeFromTheEnvironment(t *testing.T) {
+func TestAgentCommand_WhatTheAgentWatchesMayComeFromTheEnvironment(t *testing.T) {
 	run := []string{"agent", "--server", "http://127.0.0.1:1", "--instance-id", "w1"}
 	for _, c := range []struct {
 		environ, flags []string

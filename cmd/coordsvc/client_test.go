@@ -89,7 +89,7 @@ func TestHeartbeatSendsEveryFieldThatWasGivenAndNoOther(t *testing.T) {
 	assert.Equal(t, "POST /v1/heartbeats", s.asked[0])
 }
 
-func TestARefusalNamesTheFieldsAndHasItsExitCode(t *testing.T) {
+func TestCall_ARefusalNamesTheFieldsAndHasItsExitCode(t *testing.T) {
 	s := newFakeService(t, answer{
 		status: 422,
 		body:   `{"title":"Invalid","detail":"one field","errors":[{"pointer":"/load_factor","detail":"must be finite"}]}`,
@@ -100,7 +100,7 @@ func TestARefusalNamesTheFieldsAndHasItsExitCode(t *testing.T) {
 	assert.Len(t, s.asked, 1, "a refusal is not asked again")
 }
 
-func TestAServiceThatIsAwayForAMomentIsAskedAgain(t *testing.T) {
+func TestCall_AServiceThatIsAwayForAMomentIsAskedAgain(t *testing.T) {
 	s := newFakeService(t, answer{status: 503, body: "{}"}, answer{status: 502},
 		answer{status: 202, body: `{"status":"draining"}`})
 	code, _, errOut := execute(t, nil, "shutdown", "--server", s.URL, "--instance-id", "w1")
@@ -108,7 +108,7 @@ func TestAServiceThatIsAwayForAMomentIsAskedAgain(t *testing.T) {
 	assert.Len(t, s.asked, 3)
 }
 
-func TestAServiceThatStaysAwayHasItsExitCode(t *testing.T) {
+func TestCall_AServiceThatStaysAwayHasItsExitCode(t *testing.T) {
 	s := newFakeService(t, answer{status: 503, body: "{}", header: map[string]string{"Retry-After": "30"}})
 	code, _, errOut := execute(t, nil, "heartbeat", "--server", s.URL, "--instance-id", "w1", "--timeout", "100ms")
 	assert.Equal(t, exitUnreachable, code, errOut)

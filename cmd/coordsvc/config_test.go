@@ -50,7 +50,7 @@ func load(t *testing.T, file string, environ []string, flags map[string]string) 
 	return l.load()
 }
 
-func TestEverySettingReadsWhatItWrites(t *testing.T) {
+func TestSettings_EverySettingReadsWhatItWrites(t *testing.T) {
 	defaults := app.Defaults()
 	seen := map[string]bool{}
 	for _, s := range settings() {
@@ -75,7 +75,7 @@ func TestEverySettingReadsWhatItWrites(t *testing.T) {
 	}
 }
 
-func TestFlagsWinOverEnvironmentOverFileOverDefaults(t *testing.T) {
+func TestLoad_FlagsWinOverEnvironmentOverFileOverDefaults(t *testing.T) {
 	file := "heartbeat_timeout: 20s\npeer_retention: 2h\nmax_drain: 1h\n"
 	environ := []string{"COORDSVC_PEER_RETENTION=3h", "COORDSVC_MAX_DRAIN=2h", "HOME=/"}
 	got, err := load(t, file, environ, map[string]string{"max-drain": "3h"})
@@ -91,14 +91,14 @@ func TestFlagsWinOverEnvironmentOverFileOverDefaults(t *testing.T) {
 	assert.NotContains(t, got.origins, "journal-size")
 }
 
-func TestTheFileMayBeNamedByTheEnvironment(t *testing.T) {
+func TestLoad_TheFileMayBeNamedByTheEnvironment(t *testing.T) {
 	path := writeFile(t, "cluster: blue\n")
 	got, err := load(t, "", []string{"COORDSVC_CONFIG=" + path}, nil)
 	require.NoError(t, err)
 	assert.Equal(t, "blue", got.options.Cluster)
 }
 
-func TestEveryKindOfValueIsRead(t *testing.T) {
+func TestLoad_EveryKindOfValueIsRead(t *testing.T) {
 	got, err := load(t, `
 listen: 127.0.0.1:9090
 trusted_proxies: [10.0.0.0/8, 192.168.1.7]
@@ -141,7 +141,7 @@ groups:
 	}, o.Groups)
 }
 
-func TestWhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
+func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 	for name, c := range map[string]struct {
 		file    string
 		environ []string
@@ -295,7 +295,7 @@ func TestWhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 	}
 }
 
-func TestOtherVariablesWithOurPrefixAreLeftAlone(t *testing.T) {
+func TestLoad_OtherVariablesWithOurPrefixAreLeftAlone(t *testing.T) {
 	_, err := load(t, "", []string{
 		"COORDSVC_SERVER=http://x", "COORDSVC_SERVICE_HOST=10.0.0.1", "COORDSVC_SERVICE_PORT=8080",
 		"COORDSVC_SERVICE_PORT_HTTP=8080", "COORDSVC_PORT=tcp://10.0.0.1:8080", "COORDSVC_PORT_8080_TCP_ADDR=10.0.0.1",
@@ -333,7 +333,7 @@ func TestConfigCheckShowsWhatIsInForceAndItIsAConfiguration(t *testing.T) {
 	assert.Equal(t, strip(out), strip(second))
 }
 
-func TestTheDashboardShowsSettingsWithoutSecretsAndWithTheirOrigin(t *testing.T) {
+func TestShownSettings_TheDashboardShowsSettingsWithoutSecretsAndWithTheirOrigin(t *testing.T) {
 	config, err := load(t, "groups:\n  my orders:\n    heartbeat_timeout: 2s\n",
 		[]string{
 			"COORDSVC_AMQP_URL=amqp://u:secret@rabbit:5672/", "COORDSVC_WEBHOOK_PROXY=http://u:secret@proxy:3128",
@@ -373,7 +373,7 @@ func TestServeHelpListsEverySettingWithItsDefault(t *testing.T) {
 	}
 }
 
-func TestWrongUsageHasItsExitCode(t *testing.T) {
+func TestExitCode_WrongUsageHasItsExitCode(t *testing.T) {
 	for _, args := range [][]string{
 		{"serv"},
 		{"serve", "--no-such-flag"},

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheProgramIsInstalledInPlaceOfWhatWasThere(t *testing.T) {
+func TestInstall_TheProgramIsInstalledInPlaceOfWhatWasThere(t *testing.T) {
 	self, err := os.Executable()
 	require.NoError(t, err)
 	want, err := os.ReadFile(self)
@@ -33,7 +33,7 @@ func TestTheProgramIsInstalledInPlaceOfWhatWasThere(t *testing.T) {
 	assert.Len(t, entries, 1, "nothing is left beside it")
 }
 
-func TestAnInstallationThatFailsLeavesNothingBehind(t *testing.T) {
+func TestInstall_AnInstallationThatFailsLeavesNothingBehind(t *testing.T) {
 	dir := t.TempDir()
 	occupied := filepath.Join(dir, "occupied")
 	require.NoError(t, os.MkdirAll(filepath.Join(occupied, "child"), 0o755))

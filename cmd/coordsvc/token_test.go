@@ -29,7 +29,7 @@ func newToken(t *testing.T, args ...string) string {
 	return token
 }
 
-func TestANewTokenIsThePrincipalThatItsFlagsSay(t *testing.T) {
+func TestTokenNewCommand_ANewTokenIsThePrincipalThatItsFlagsSay(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "tokens.yaml")
 	worker := newToken(t, "--auth-file", path, "--name", "orders worker", "--scope", "worker",
 		"--group", "a,b", "--group", "c", "--instance", "w-*", "--instance", "v[0-9]")
@@ -50,7 +50,7 @@ func TestANewTokenIsThePrincipalThatItsFlagsSay(t *testing.T) {
 	}
 }
 
-func TestTheListShowsWhoseTokensThereAreAndNeverTheTokens(t *testing.T) {
+func TestListTokens_TheListShowsWhoseTokensThereAreAndNeverTheTokens(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "tokens.yaml")
 	secrets := []string{
 		newToken(t, "--auth-file", path, "--name", "orders", "--scope", "worker", "--group", "a", "--group", "b",
@@ -76,7 +76,7 @@ func TestTheListShowsWhoseTokensThereAreAndNeverTheTokens(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongWithATokenHasItsExitCode(t *testing.T) {
+func TestTokenError_WhatIsWrongWithATokenHasItsExitCode(t *testing.T) {
 	dir := t.TempDir()
 	path, missing, damaged := filepath.Join(dir, "tokens.yaml"), filepath.Join(dir, "missing.yaml"),
 		filepath.Join(dir, "damaged.yaml")

@@ -19,7 +19,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestNamesAreReadAsJSONOrAsShellsWriteThem(t *testing.T) {
+func TestReadNames_NamesAreReadAsJSONOrAsShellsWriteThem(t *testing.T) {
 	for text, want := range map[string][]string{
 		`["a", "b, c"]`:                   {"a", "b, c"},
 		`{"subscriptions": ["a"]}`:        {"a"},
@@ -36,7 +36,7 @@ func TestNamesAreReadAsJSONOrAsShellsWriteThem(t *testing.T) {
 }
 
 // What the service would refuse must not reach it: heartbeats that are refused make a worker stale.
-func TestWhatTheServiceWouldRefuseIsRefusedHere(t *testing.T) {
+func TestReadReport_WhatTheServiceWouldRefuseIsRefusedHere(t *testing.T) {
 	many := strings.Repeat("x,", 1000) + "x"
 	for text, want := range map[string]string{
 		`["a"`:                           "not a JSON list",
@@ -116,7 +116,7 @@ func ask(t *testing.T, method, url, body string, header ...string) (int, string)
 	return resp.StatusCode, string(text)
 }
 
-func TestTheEndpointIsForTheChildAndNobodyElse(t *testing.T) {
+func TestOpenEndpoint_TheEndpointIsForTheChildAndNobodyElse(t *testing.T) {
 	url, end := run(t, DefaultOptions(), "sleep 60")
 	status, _ := ask(t, http.MethodPost, url+"/subscriptions", "a,b")
 	assert.Equal(t, http.StatusNoContent, status)
@@ -154,7 +154,7 @@ func TestTheEndpointIsForTheChildAndNobodyElse(t *testing.T) {
 	assert.Equal(t, 128+15, end())
 }
 
-func TestWrongOptionsAreNamed(t *testing.T) {
+func TestValidate_WrongOptionsAreNamed(t *testing.T) {
 	for want, spoil := range map[string]func(*Options){
 		"no command":           func(o *Options) { o.Command = nil },
 		"--endpoint":           func(o *Options) { o.Endpoint = "0.0.0.0:80" },

@@ -84,7 +84,7 @@ func Run(ctx context.Context, o Options) (int, error) {
 		go at.serve()
 	}
 	a.supervise(ctx)
-	a.sayGoodbye()
+	a.announceExit()
 	stop()
 	watching.Wait()
 	return a.end.passed(), nil
@@ -222,9 +222,9 @@ func (failedError) Finished() bool { return true }
 // goodbye is how long the last message may take where the service answered before; where it did not, hardly at all.
 const goodbye, shortGoodbye = time.Second, 100 * time.Millisecond
 
-// sayGoodbye reports the end of the child. A child that ended by itself is gone at once, and failed unless its
+// announceExit reports the end of the child. A child that ended by itself is gone at once, and failed unless its
 // exit code is 0.
-func (a *agent) sayGoodbye() {
+func (a *agent) announceExit() {
 	if a.leaving == nil {
 		d := client.Departure{Metadata: a.end.Metadata()}
 		if a.end.passed() != 0 {

@@ -23,7 +23,7 @@ func alarm(t *testing.T, broker *engine.RabbitMQ) (end func()) {
 }
 
 // A broker short of memory takes nothing from publishers and goes on delivering.
-func TestAMemoryAlarmIsToldAndSurvived(t *testing.T) {
+func TestRun_AMemoryAlarmIsToldAndSurvived(t *testing.T) {
 	broker := shared(t)
 	url, name := broker.URL(1), unique(t)
 	// What waits already is delivered during the alarm.
@@ -93,7 +93,7 @@ func TestAMemoryAlarmIsToldAndSurvived(t *testing.T) {
 
 // The first to publish after the alarm is the one that the broker tells: it must not wait for a confirmation
 // that cannot come.
-func TestThePublicationThatMeetsTheAlarmFailsAtOnce(t *testing.T) {
+func TestPublish_ThePublicationThatMeetsTheAlarmFailsAtOnce(t *testing.T) {
 	broker := shared(t)
 	r := up(t, broker.URL(1), unique(t), "replica-a", func(o *Options, _ *recorder) {
 		o.Silence, o.HeartbeatTimeout = time.Hour, time.Hour // it does not ask by itself
@@ -114,7 +114,7 @@ func TestThePublicationThatMeetsTheAlarmFailsAtOnce(t *testing.T) {
 	})
 }
 
-func TestAStopDoesNotWaitForABrokerThatBlocks(t *testing.T) {
+func TestRun_AStopDoesNotWaitForABrokerThatBlocks(t *testing.T) {
 	broker := shared(t)
 	r := up(t, broker.URL(1), unique(t), "replica-a", nil)
 	alarm(t, broker)

@@ -14,7 +14,7 @@ import (
 
 // An exchange of another type that can carry the topics is used as it is. A fanout exchange gives everything to
 // everyone: each message still counts once, and what is for others is no poison.
-func TestAnExchangeOfAnotherTypeIsUsedAsItIs(t *testing.T) {
+func TestDeclare_AnExchangeOfAnotherTypeIsUsedAsItIs(t *testing.T) {
 	for _, kind := range []string{amqp.ExchangeFanout, amqp.ExchangeDirect} {
 		t.Run(kind, func(t *testing.T) {
 			broker := shared(t).URL(1)
@@ -55,7 +55,7 @@ func TestAnExchangeOfAnotherTypeIsUsedAsItIs(t *testing.T) {
 }
 
 // A headers exchange does not route by key. The replica says so, tries at a growing pace, and recovers by itself.
-func TestAHeadersExchangeIsReportedUntilItIsDeleted(t *testing.T) {
+func TestDeclare_AHeadersExchangeIsReportedUntilItIsDeleted(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	w := newWorker(t, broker)
 	if err := w.ch.ExchangeDeclare(name, amqp.ExchangeHeaders, true, false, false, false, nil); err != nil {
@@ -84,7 +84,7 @@ func TestAHeadersExchangeIsReportedUntilItIsDeleted(t *testing.T) {
 	}
 }
 
-func TestAQueueOfOtherPropertiesIsUsedAsItIs(t *testing.T) {
+func TestDeclare_AQueueOfOtherPropertiesIsUsedAsItIs(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	queues := &Bus{options: Options{Cluster: name}}
 	w := newWorker(t, broker)
@@ -108,7 +108,7 @@ func TestAQueueOfOtherPropertiesIsUsedAsItIs(t *testing.T) {
 }
 
 // A user who may use what is there, but not make it, is enough.
-func TestAUserOfFewPermissionsUsesWhatIsThere(t *testing.T) {
+func TestDeclare_AUserOfFewPermissionsUsesWhatIsThere(t *testing.T) {
 	broker, name := shared(t), unique(t)
 	ctl(t, broker, "add_user", name, "few")
 	ctl(t, broker, "set_permissions", "-p", "/", name, `^amq\.gen.*`, ".*", ".*")
@@ -130,7 +130,7 @@ func TestAUserOfFewPermissionsUsesWhatIsThere(t *testing.T) {
 	}
 }
 
-func TestAWrongPasswordIsReportedAndNotShown(t *testing.T) {
+func TestDial_AWrongPasswordIsReportedAndNotShown(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	r := runs(t, as(t, broker, "coordsvc", password), name, "replica-a", nil)
 	if reason := isDown(t, r); !strings.Contains(reason, "username or password") || strings.Contains(reason, password) {

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestADeletedQueueOfAReplicaIsMadeAnew(t *testing.T) {
+func TestRun_ADeletedQueueOfAReplicaIsMadeAnew(t *testing.T) {
 	broker, name := shared(t), unique(t)
 	r, other := up(t, broker.URL(1), name, "replica-a", nil), up(t, broker.URL(1), name, "replica-b", nil)
 	before := ownQueues(t, broker, name)
@@ -33,7 +33,7 @@ func TestADeletedQueueOfAReplicaIsMadeAnew(t *testing.T) {
 	ready(t, r)
 }
 
-func TestADeletedSharedQueueIsMadeAnew(t *testing.T) {
+func TestRun_ADeletedSharedQueueIsMadeAnew(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", nil)
 	w := newWorker(t, broker)
@@ -52,7 +52,7 @@ func TestADeletedSharedQueueIsMadeAnew(t *testing.T) {
 }
 
 // The missing queue costs what is sent there until it is missed, and stops nothing.
-func TestADeletedDeadLetterQueueIsMadeAnew(t *testing.T) {
+func TestRun_ADeletedDeadLetterQueueIsMadeAnew(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", nil)
 	w := newWorker(t, broker)
@@ -73,7 +73,7 @@ func TestADeletedDeadLetterQueueIsMadeAnew(t *testing.T) {
 
 // Nobody is told that an exchange went, with its bindings. Whether somebody made it anew or not, the
 // replicas hear again.
-func TestADeletedExchangeIsBoundAgain(t *testing.T) {
+func TestRun_ADeletedExchangeIsBoundAgain(t *testing.T) {
 	for how, anew := range map[string]bool{"made anew by others": true, "missing": false} {
 		t.Run(how, func(t *testing.T) {
 			broker := shared(t).URL(1)

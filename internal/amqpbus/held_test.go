@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestAShutdownThatNobodyHeardWaitsForTheFirstReplica(t *testing.T) {
+func TestReadShared_AShutdownThatNobodyHeardWaitsForTheFirstReplica(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	up(t, broker, name, "replica-a", nil).stop()
 	w := newWorker(t, broker)
@@ -26,7 +26,7 @@ func TestAShutdownThatNobodyHeardWaitsForTheFirstReplica(t *testing.T) {
 }
 
 // A replica whose store is away holds what it got, and its stop hands it to another one, in order.
-func TestAShutdownThatCannotBeCommittedGoesToAnotherReplica(t *testing.T) {
+func TestReadShared_AShutdownThatCannotBeCommittedGoesToAnotherReplica(t *testing.T) {
 	const count = 2 * sharedPrefetch
 	broker, name := shared(t).URL(1), unique(t)
 	offered := make(chan string, 1000)
@@ -69,7 +69,7 @@ func TestAShutdownThatCannotBeCommittedGoesToAnotherReplica(t *testing.T) {
 
 // The original's own exchange carries its events, too. Its messages count in the group of the binding, bare or within
 // an event, and its other events are none of ours.
-func TestMessagesOfABoundExchangeBelongToItsGroup(t *testing.T) {
+func TestRun_MessagesOfABoundExchangeBelongToItsGroup(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	events := name + ".events"
 	w := newWorker(t, broker)

@@ -28,7 +28,7 @@ func kill(t *testing.T, broker *engine.RabbitMQ) (restart func()) {
 }
 
 // What was confirmed survives kill -9 of the broker, and goes to whoever can commit it afterwards.
-func TestAKilledBrokerLosesNoAnnouncement(t *testing.T) {
+func TestRun_AKilledBrokerLosesNoAnnouncement(t *testing.T) {
 	broker := shared(t)
 	url, name := broker.URL(1), unique(t)
 	holder := up(t, url, name, "replica-a", func(_ *Options, r *recorder) {
@@ -66,7 +66,7 @@ func workerName(n int) string { return "worker-" + string(rune('a'+n)) }
 
 // A path that swallows everything looks like silence. It is noticed within Silence, publishing fails within the
 // confirmation's limit, and a stop does not wait for it.
-func TestADeadPathIsNoticedAndRecovered(t *testing.T) {
+func TestRun_ADeadPathIsNoticedAndRecovered(t *testing.T) {
 	broker := shared(t).URL(1)
 	proxy := engine.NewProxy(t, target(t, broker))
 	name := unique(t)
@@ -94,7 +94,7 @@ func TestADeadPathIsNoticedAndRecovered(t *testing.T) {
 	}
 }
 
-func TestAStopDoesNotWaitForADeadPath(t *testing.T) {
+func TestRun_AStopDoesNotWaitForADeadPath(t *testing.T) {
 	broker := shared(t).URL(1)
 	for _, holding := range []bool{false, true} {
 		t.Run(fmt.Sprintf("holding a shutdown: %v", holding), func(t *testing.T) {
@@ -118,7 +118,7 @@ func TestAStopDoesNotWaitForADeadPath(t *testing.T) {
 }
 
 // A server that accepts and says nothing: the library would wait for ever.
-func TestAStopDoesNotWaitForASetUp(t *testing.T) {
+func TestRun_AStopDoesNotWaitForASetUp(t *testing.T) {
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

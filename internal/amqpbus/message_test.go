@@ -78,7 +78,7 @@ func received(t *testing.T, b *Bus, headers amqp.Table) context.Context {
 const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
 // What a replica publishes is a contract with workers and with replicas of other versions.
-func TestPublishedMessagesKeepTheirForm(t *testing.T) {
+func TestMessage_PublishedMessagesKeepTheirForm(t *testing.T) {
 	b := offline(t, nil)
 	ctx := propagation.TraceContext{}.Extract(t.Context(), propagation.MapCarrier{"traceparent": traceparent})
 	b.publishing, b.consumes, b.publishes = &publishing{}, nil, nil
@@ -123,7 +123,7 @@ const (
 	bareAssignment = `{"target_instance_id":"w","subscriptions":["a"],"source_instance_id":"v","assigned_at":"2026-07-27T12:00:00+00:00"}`
 )
 
-func TestTheMessageIsTakenOutOfItsEnvelope(t *testing.T) {
+func TestDecode_TheMessageIsTakenOutOfItsEnvelope(t *testing.T) {
 	for name, test := range map[string]struct{ body, want string }{
 		"bare": {bareHeartbeat, bareHeartbeat},
 		"payload": {
@@ -157,7 +157,7 @@ func TestTheMessageIsTakenOutOfItsEnvelope(t *testing.T) {
 	}
 }
 
-func TestAMessageBelongsToItsGroupOrElseItsExchanges(t *testing.T) {
+func TestDecode_AMessageBelongsToItsGroupOrElseItsExchanges(t *testing.T) {
 	for name, test := range map[string]struct{ topic, body, group, want string }{
 		"a heartbeat of the binding":   {model.TopicHeartbeat, bareHeartbeat, "orders", "orders"},
 		"a shutdown of the binding":    {model.TopicShutdown, bareShutdown, "orders", "orders"},
@@ -202,7 +202,7 @@ func (m incoming) group() string {
 	}
 }
 
-func TestWhatNobodyCanReadIsPoison(t *testing.T) {
+func TestDecode_WhatNobodyCanReadIsPoison(t *testing.T) {
 	for name, test := range map[string]struct {
 		topic, body string
 		want        error
@@ -223,7 +223,7 @@ func TestWhatNobodyCanReadIsPoison(t *testing.T) {
 	}
 }
 
-func TestATraceIsCarriedOn(t *testing.T) {
+func TestProcessing_ATraceIsCarriedOn(t *testing.T) {
 	b := offline(t, nil)
 	m := b.message(received(t, b, amqp.Table{"traceparent": traceparent, "tracestate": "a=1"}), nil)
 	if m.Headers["traceparent"] != traceparent || m.Headers["tracestate"] != "a=1" {
@@ -234,7 +234,7 @@ func TestATraceIsCarriedOn(t *testing.T) {
 	}
 }
 
-func TestAMessageWithoutAReadableTraceBelongsToNone(t *testing.T) {
+func TestProcessing_AMessageWithoutAReadableTraceBelongsToNone(t *testing.T) {
 	b := offline(t, nil)
 	for name, headers := range map[string]amqp.Table{
 		"no headers": nil, "none": {}, "damaged": {"traceparent": "00-zz"},

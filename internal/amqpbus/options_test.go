@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestABindingIsAnExchangeAndTheGroupOfItsMessages(t *testing.T) {
+func TestParseBinding_ABindingIsAnExchangeAndTheGroupOfItsMessages(t *testing.T) {
 	long := strings.Repeat("x", maxName)
 	for text, want := range map[string]Binding{
 		"events=orders":      {"events", "orders"},
@@ -38,7 +38,7 @@ func TestABindingIsAnExchangeAndTheGroupOfItsMessages(t *testing.T) {
 	}
 }
 
-func TestOptionsHaveDefaults(t *testing.T) {
+func TestWithDefaults_OptionsHaveDefaults(t *testing.T) {
 	o, err := Options{URL: "amqp://localhost", Identity: "a"}.withDefaults()
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +58,7 @@ func TestOptionsHaveDefaults(t *testing.T) {
 	}
 }
 
-func TestAWrongOptionIsNamed(t *testing.T) {
+func TestNew_AWrongOptionIsNamed(t *testing.T) {
 	long := strings.Repeat("x", maxName)
 	for name, test := range map[string]struct {
 		change func(*Options)
@@ -111,7 +111,7 @@ func TestAWrongOptionIsNamed(t *testing.T) {
 	}
 }
 
-func TestTheAddressShowsNoSecret(t *testing.T) {
+func TestRedacted_TheAddressShowsNoSecret(t *testing.T) {
 	for url, want := range map[string]string{
 		"amqp://user:" + password + "@broker:5672/":                          "amqp://broker:5672",
 		"amqps://user:" + password + "@broker/orders":                        "amqps://broker/orders",
@@ -128,7 +128,7 @@ func TestTheAddressShowsNoSecret(t *testing.T) {
 	}
 }
 
-func TestSilenceRulesWhateverTheURLSays(t *testing.T) {
+func TestDial_SilenceRulesWhateverTheURLSays(t *testing.T) {
 	const login = "user:" + password + "%40@"
 	for url, want := range map[string]string{
 		"amqp://" + login + "h:1/v":                            "amqp://" + login + "h:1/v",
@@ -142,7 +142,7 @@ func TestSilenceRulesWhateverTheURLSays(t *testing.T) {
 }
 
 // Nobody listens on port 1: the error of each attempt goes to the log, to the receiver and to health.
-func TestNoLogNorErrorShowsThePassword(t *testing.T) {
+func TestRun_NoLogNorErrorShowsThePassword(t *testing.T) {
 	for name, url := range map[string]string{
 		"refused":        "amqp://user:" + password + "@127.0.0.1:1/vhost",
 		"unknown host":   "amqp://user:" + password + "@broker.invalid/vhost",

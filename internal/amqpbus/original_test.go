@@ -34,7 +34,7 @@ func original(t *testing.T, args ...string) *exec.Cmd {
 }
 
 // Messages exactly as the original prints them come through unchanged.
-func TestTheOriginalsMessagesAreUnderstood(t *testing.T) {
+func TestDecode_TheOriginalsMessagesAreUnderstood(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", nil)
 	if out, err := original(t, "publish", broker, name, recorded).CombinedOutput(); err != nil {
@@ -124,7 +124,7 @@ func listening(t *testing.T, broker, exchange string, count int) <-chan answer {
 
 // What replicas publish parses with fromisoformat, and has every key that the original's to_dict prints,
 // each of its type.
-func TestTheOriginalReadsWhatReplicasPublish(t *testing.T) {
+func TestEncode_TheOriginalReadsWhatReplicasPublish(t *testing.T) {
 	broker, name := shared(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", func(o *Options, _ *recorder) { o.HeartbeatTimeout = time.Minute })
 	heartbeats := []model.Heartbeat{fullHeartbeat(), fullHeartbeat(), fullHeartbeat(), fullHeartbeat()}

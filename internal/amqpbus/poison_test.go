@@ -103,7 +103,7 @@ func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
 }
 
 // A flood of poison is bounded, and what is good comes through beside it.
-func TestAFloodOfPoisonIsBounded(t *testing.T) {
+func TestPoison_AFloodOfPoisonIsBounded(t *testing.T) {
 	const most, flood = 10, 500
 	broker, name := shared(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", func(o *Options, _ *recorder) { o.MaxPoison = most })

@@ -16,7 +16,7 @@ func (t *transitions) BusUp() { t.calls = append(t.calls, "up") }
 
 func (t *transitions) BusDown(reason error) { t.calls = append(t.calls, reason.Error()) }
 
-func TestTheReceiverHearsOfEdgesOnly(t *testing.T) {
+func TestPresence_TheReceiverHearsOfEdgesOnly(t *testing.T) {
 	gone := errors.New("gone")
 	for name, test := range map[string]struct {
 		steps func(*presence)

@@ -47,7 +47,7 @@ func consumerOf(b *Bus, r Receiver) *consumer {
 	return &consumer{bus: b, receiver: r, seen: newPresence(r)}
 }
 
-func TestWhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) {
+func TestReadOwn_WhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) {
 	b := offline(t, func(o *Options) { o.Bindings = []Binding{{"events", "orders"}} })
 	c := consumerOf(b, newRecorder())
 	for name, test := range map[string]struct {
@@ -83,7 +83,7 @@ func TestWhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) {
 	}
 }
 
-func TestOwnMessagesArePassedOver(t *testing.T) {
+func TestReadOwn_OwnMessagesArePassedOver(t *testing.T) {
 	b := offline(t, nil)
 	r := newRecorder()
 	d := onMain(model.TopicHeartbeat, "not even readable")
@@ -97,7 +97,7 @@ func TestOwnMessagesArePassedOver(t *testing.T) {
 }
 
 // A replica's messages name their group where it is not the default one, whatever the exchange says.
-func TestTheGroupOfAMessageFollowsItsSender(t *testing.T) {
+func TestReadOwn_TheGroupOfAMessageFollowsItsSender(t *testing.T) {
 	b := offline(t, func(o *Options) { o.Bindings = []Binding{{"events", "orders"}} })
 	r := newRecorder()
 	c := consumerOf(b, r)
@@ -124,7 +124,7 @@ func TestTheGroupOfAMessageFollowsItsSender(t *testing.T) {
 	}
 }
 
-func TestOnlyAWorkersMessageIsTakenOutOfAnEnvelope(t *testing.T) {
+func TestReadOwn_OnlyAWorkersMessageIsTakenOutOfAnEnvelope(t *testing.T) {
 	c := consumerOf(offline(t, nil), newRecorder())
 	d := onMain(model.TopicHeartbeat, `{"payload":`+bareHeartbeat+`}`)
 	if err := c.deliver(t.Context(), &d); err != nil {
@@ -136,7 +136,7 @@ func TestOnlyAWorkersMessageIsTakenOutOfAnEnvelope(t *testing.T) {
 	}
 }
 
-func TestAMessageBeyondTheLimitIsPoison(t *testing.T) {
+func TestReadOwn_AMessageBeyondTheLimitIsPoison(t *testing.T) {
 	c := consumerOf(offline(t, nil), newRecorder())
 	d := onMain(model.TopicHeartbeat, with(bareHeartbeat, `"pad":"`+string(make([]byte, maxBody))+`"`))
 	if err := c.deliver(t.Context(), &d); !errors.Is(err, errTooLarge) || !poison(err) {
@@ -145,7 +145,7 @@ func TestAMessageBeyondTheLimitIsPoison(t *testing.T) {
 }
 
 // Without a broker the dead-letter queue takes nothing: it is counted, and the reading goes on.
-func TestPerishablePoisonNeverHoldsTheReading(t *testing.T) {
+func TestReadOwn_PerishablePoisonNeverHoldsTheReading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := offline(t, nil)
 		r := newRecorder()
@@ -186,7 +186,7 @@ func TestPerishablePoisonNeverHoldsTheReading(t *testing.T) {
 	})
 }
 
-func TestManyMessagesAreAcknowledgedTogether(t *testing.T) {
+func TestReadOwn_ManyMessagesAreAcknowledgedTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := consumerOf(offline(t, nil), &recorder{})
 		deliveries := make(chan amqp.Delivery)
@@ -225,7 +225,7 @@ func shutdowns(ctx context.Context, c *consumer, ids ...string) (acked *acks, wa
 	return acked, reader.Wait
 }
 
-func TestAShutdownIsHeldWhileItCannotBeCommittedAndThenAcknowledged(t *testing.T) {
+func TestReadShared_AShutdownIsHeldWhileItCannotBeCommittedAndThenAcknowledged(t *testing.T) {
 	for name, reason := range map[string]error{
 		"the store is away": model.ErrUnavailable, "it took too long": context.DeadlineExceeded,
 	} {
@@ -258,7 +258,7 @@ func TestAShutdownIsHeldWhileItCannotBeCommittedAndThenAcknowledged(t *testing.T
 	}
 }
 
-func TestAShutdownThatIsHeldAtAStopIsNotAcknowledged(t *testing.T) {
+func TestReadShared_AShutdownThatIsHeldAtAStopIsNotAcknowledged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecorder()
 		r.refuse = func(string) error { return model.ErrUnavailable }
@@ -274,7 +274,7 @@ func TestAShutdownThatIsHeldAtAStopIsNotAcknowledged(t *testing.T) {
 }
 
 // The bus is not connected, so that the dead-letter queue takes nothing.
-func TestPoisonousShutdownsNeverHoldTheOthers(t *testing.T) {
+func TestReadShared_PoisonousShutdownsNeverHoldTheOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := offline(t, nil)
 		r := newRecorder()

@@ -32,7 +32,7 @@ func tries(t *testing.T, worked bool, lasting ...time.Duration) (began []time.Du
 	return began
 }
 
-func TestThePauseBetweenAttemptsGrowsToItsLimit(t *testing.T) {
+func TestReconnect_ThePauseBetweenAttemptsGrowsToItsLimit(t *testing.T) {
 	for what, worked := range map[string]bool{"that fail": false, "that end at their first message": true} {
 		t.Run("connections "+what, func(t *testing.T) {
 			began := tries(t, worked, make([]time.Duration, 20)...)
@@ -46,7 +46,7 @@ func TestThePauseBetweenAttemptsGrowsToItsLimit(t *testing.T) {
 	}
 }
 
-func TestThePauseShrinksAfterAConnectionThatLasted(t *testing.T) {
+func TestReconnect_ThePauseShrinksAfterAConnectionThatLasted(t *testing.T) {
 	const long = time.Minute
 	began := tries(t, true, 0, 0, 0, 0, 0, long, 0, 0)
 	if pause := began[6] - began[5] - long; pause > 100*time.Millisecond {
@@ -54,7 +54,7 @@ func TestThePauseShrinksAfterAConnectionThatLasted(t *testing.T) {
 	}
 }
 
-func TestABusRunsOnceAtATime(t *testing.T) {
+func TestRun_ABusRunsOnceAtATime(t *testing.T) {
 	b := offline(t, func(o *Options) { o.URL = "amqp://127.0.0.1:1" })
 	for range 2 {
 		ctx, cancel := context.WithCancel(t.Context())

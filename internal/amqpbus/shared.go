@@ -42,12 +42,12 @@ func (c *consumer) offer(ctx context.Context, d *amqp.Delivery) error {
 		return nil
 	}
 	retry := c.bus.options.RetryMin
-	for held := false; ; held = true {
+	for retrying := false; ; retrying = true {
 		err := c.deliver(ctx, d)
 		if !passing(err) {
 			return err
 		}
-		if !held {
+		if !retrying {
 			c.bus.options.Logger.Warn("a shutdown notification is held until it can be committed", "error", err)
 		}
 		pause(ctx, jittered(retry))

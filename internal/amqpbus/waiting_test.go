@@ -31,7 +31,7 @@ func count(t *testing.T, list, queue string) int {
 
 // A dead worker's heartbeats wait for a receiver that does not read. Those that waited longer than the timeout say
 // nothing any more, and do not come.
-func TestHeartbeatsThatWaitedLongerThanTheTimeoutAreNotDelivered(t *testing.T) {
+func TestRun_HeartbeatsThatWaitedLongerThanTheTimeoutAreNotDelivered(t *testing.T) {
 	const dead = 200
 	broker, name := shared(t), unique(t)
 	read := make(chan struct{})

@@ -115,7 +115,7 @@ func calls(tb testing.TB) map[string]*contract.Call {
 	return c.Calls
 }
 
-func TestOnlyProbesNeedNoToken(t *testing.T) {
+func TestAdmit_OnlyProbesNeedNoToken(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
 	for name, at := range operations(g.contract.doc) {
@@ -140,7 +140,7 @@ func TestOnlyProbesNeedNoToken(t *testing.T) {
 	assert.NotZero(t, g.refusals(auth.RefusedUnknown))
 }
 
-func TestReadinessTellsStrangersNoAddresses(t *testing.T) {
+func TestGetReadyz_ReadinessTellsStrangersNoAddresses(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
 	said := string(g.want(http.StatusOK, http.MethodGet, "/readyz", nil).body)
@@ -152,7 +152,7 @@ func TestReadinessTellsStrangersNoAddresses(t *testing.T) {
 }
 
 // The table is written by hand, not from the rules: who reads it sees what a scope is worth.
-func TestWhatScopesAreWorth(t *testing.T) {
+func TestMay_WhatScopesAreWorth(t *testing.T) {
 	t.Parallel()
 	a := &API{rules: calls(t)}
 	for name, want := range map[string]string{
@@ -175,7 +175,7 @@ func TestWhatScopesAreWorth(t *testing.T) {
 	}
 }
 
-func TestAWorkerSpeaksForItselfOnly(t *testing.T) {
+func TestBound_AWorkerSpeaksForItselfOnly(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
 	mine := bearer(g.token(auth.Worker, []string{"orders"}, []string{"orders-*"}))
@@ -270,7 +270,7 @@ func TestAWorkerSpeaksForItselfOnly(t *testing.T) {
 	assert.Equal(t, 3, peers.Total, "what was refused left nothing behind")
 }
 
-func TestInABatchEachHeartbeatIsJudgedByItself(t *testing.T) {
+func TestApplyBatch_InABatchEachHeartbeatIsJudgedByItself(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
 	mine := bearer(g.token(auth.Worker, nil, []string{"orders-*"}))
@@ -291,7 +291,7 @@ func TestInABatchEachHeartbeatIsJudgedByItself(t *testing.T) {
 	assert.Equal(t, http.StatusForbidden, reply.Rejected[0].Problem.Status)
 }
 
-func TestAStreamEndsWithItsToken(t *testing.T) {
+func TestStream_AStreamEndsWithItsToken(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "tokens.yaml")
 	token, err := auth.Append(path, "viewer", auth.Viewer, nil, nil, time.Now())
@@ -312,7 +312,7 @@ func TestAStreamEndsWithItsToken(t *testing.T) {
 	h.awaitNoStreams()
 }
 
-func TestNothingIsToldToATokenThatWasRevoked(t *testing.T) {
+func TestStream_NothingIsToldToATokenThatWasRevoked(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "tokens.yaml")
 	token, err := auth.Append(path, "viewer", auth.Viewer, nil, nil, time.Now())

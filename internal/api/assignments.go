@@ -42,7 +42,8 @@ func (h *handlers) ListAssignments(
 	p := r.Params
 	states := enums[model.AssignmentState](p.State)
 	list, err := h.service.Assignments(coordinator.AssignmentQuery{
-		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), TargetInstanceID: wire.Value(p.TargetInstanceID), State: states,
+		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), TargetInstanceID: wire.Value(p.TargetInstanceID),
+		State: states,
 	})
 	return apigen.ListAssignments200JSONResponse{
 		Items: each(list.Items, assignment), NextCursor: orNull(list.NextCursor), Total: list.Total,

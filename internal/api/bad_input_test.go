@@ -301,7 +301,7 @@ func labels(n int) string {
 	return strings.TrimSuffix(b.String(), ",")
 }
 
-func TestBadInputIsRefusedWithTheFieldNamedAndChangesNothing(t *testing.T) {
+func TestServeHTTP_BadInputIsRefusedWithTheFieldNamedAndChangesNothing(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"kept","subscriptions":["s"]}`)

@@ -111,7 +111,7 @@ func reaches(about contract.Covers, groups, instances []string, on *target) bool
 	return false
 }
 
-func TestEveryTokenReachesWhatItsScopeAndBindingAllowAndNoMore(t *testing.T) {
+func TestMay_EveryTokenReachesWhatItsScopeAndBindingAllowAndNoMore(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
 	boss := bearer(g.token(auth.Admin, nil, nil))

@@ -61,8 +61,8 @@ func (b *bodies) Bind(into any, c echo.Context) error {
 	if len(buf.data) == 0 {
 		return fmt.Errorf("%w: %w", wire.Malformed("", "the body is empty; send a JSON object"), io.EOF)
 	}
-	if term, is := into.(*apigen.TermRequest); is {
-		term.Epoch = -1 // a missing epoch must not read as 0, which releases any term
+	if lease, is := into.(*apigen.TermRequest); is {
+		lease.Epoch = -1 // a missing epoch must not read as 0, which releases any term
 	}
 	return wire.Unmarshal(buf.data, into)
 }

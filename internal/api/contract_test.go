@@ -21,7 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-func TestEveryRouteIsInTheContractAndTheOtherWayRound(t *testing.T) {
+func TestRoutes_EveryRouteIsInTheContractAndTheOtherWayRound(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	parameter := regexp.MustCompile(`:(\w+)`)
@@ -39,7 +39,7 @@ func TestEveryRouteIsInTheContractAndTheOtherWayRound(t *testing.T) {
 	assert.ElementsMatch(t, promised, served)
 }
 
-func TestTheContractKnowsEveryEvent(t *testing.T) {
+func TestEventTypes_TheContractKnowsEveryEvent(t *testing.T) {
 	t.Parallel()
 	schemas := readContract(t).doc.Components.Schemas
 	about := schemas["EventType"].Value.Description
@@ -65,7 +65,7 @@ func fieldsOf(v any) func(yield func(reflect.StructField) bool) {
 	}
 }
 
-func TestEveryKindOfProblemIsInTheContract(t *testing.T) {
+func TestKinds_EveryKindOfProblemIsInTheContract(t *testing.T) {
 	t.Parallel()
 	about := readContract(t).doc.Components.Schemas["Problem"].Value.Description
 	slugs := []string{

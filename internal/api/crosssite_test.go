@@ -18,7 +18,7 @@ var crossSite = map[string][]string{
 }
 
 // Every route that is served, whatever it is: a new one cannot be forgotten here.
-func TestEveryRouteThatWritesRefusesOtherSites(t *testing.T) {
+func TestRefuseCrossSite_EveryRouteThatWritesRefusesOtherSites(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	parameter := regexp.MustCompile(`:\w+`)
@@ -44,7 +44,7 @@ func TestEveryRouteThatWritesRefusesOtherSites(t *testing.T) {
 	assert.Greater(t, writing, 15)
 }
 
-func TestOtherSitesAreRefusedWhateverThePath(t *testing.T) {
+func TestRefuseCrossSite_OtherSitesAreRefusedWhateverThePath(t *testing.T) {
 	t.Parallel()
 	reached := 0
 	page := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -48,7 +48,8 @@ func decodeBatch(data []byte, limit int) ([]batchItem, error) {
 	case list.items == nil:
 		return nil, model.Invalid("/heartbeats", "is required")
 	case list.count > limit:
-		return nil, model.Invalid("/heartbeats", fmt.Sprintf("has %d heartbeats; a batch may have %d", list.count, limit))
+		return nil, model.Invalid("/heartbeats",
+			fmt.Sprintf("has %d heartbeats; a batch may have %d", list.count, limit))
 	}
 	return list.items, nil
 }

@@ -13,7 +13,8 @@ func (h *handlers) ListDeliveries(
 	_ context.Context, r apigen.ListDeliveriesRequestObject,
 ) (apigen.ListDeliveriesResponseObject, error) {
 	status := string(wire.Value(r.Params.Status))
-	list, err := h.opts.Webhooks.Deliveries(r.ID, webhook.DeliveriesRequest{Page: page(r.Params.Limit, r.Params.Cursor), Status: status})
+	list, err := h.opts.Webhooks.Deliveries(r.ID,
+		webhook.DeliveriesRequest{Page: page(r.Params.Limit, r.Params.Cursor), Status: status})
 	return apigen.ListDeliveries200JSONResponse{
 		Items: each(list.Items, delivery), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err

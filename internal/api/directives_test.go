@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestAPeerIsAskedToDrainInItsHeartbeats(t *testing.T) {
+func TestCreateDirective_APeerIsAskedToDrainInItsHeartbeats(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	type directive struct{ Type, Reason string }
@@ -53,7 +53,7 @@ func TestAPeerIsAskedToDrainInItsHeartbeats(t *testing.T) {
 	assert.Contains(t, refused.Detail, "draining")
 }
 
-func TestDirectivesThatCannotBe(t *testing.T) {
+func TestCreateDirective_DirectivesThatCannotBe(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)

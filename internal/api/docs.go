@@ -58,7 +58,10 @@ func docsOperations(paths map[string]*openapi3.PathItem, tag string) (out []docs
 	for _, route := range slices.Sorted(maps.Keys(paths)) {
 		for _, method := range []string{"POST", "PUT", "GET", "PATCH", "DELETE"} {
 			if op := paths[route].GetOperation(method); op != nil && (tag == "" || slices.Contains(op.Tags, tag)) {
-				out = append(out, docsOperation{op, method, route, slices.Concat(paths[route].Parameters, op.Parameters)})
+				out = append(out, docsOperation{
+					op, method, route,
+					slices.Concat(paths[route].Parameters, op.Parameters),
+				})
 			}
 		}
 	}

@@ -26,7 +26,7 @@ func (h *handlers) AcquireElection(
 func (h *handlers) RenewElection(
 	ctx context.Context, r apigen.RenewElectionRequestObject,
 ) (apigen.RenewElectionResponseObject, error) {
-	t, err := term(r.Params.Group, r.Name, r.Body)
+	t, err := lease(r.Params.Group, r.Name, r.Body)
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func (h *handlers) RenewElection(
 func (h *handlers) ReleaseElection(
 	ctx context.Context, r apigen.ReleaseElectionRequestObject,
 ) (apigen.ReleaseElectionResponseObject, error) {
-	t, err := term(r.Params.Group, r.Name, r.Body)
+	t, err := lease(r.Params.Group, r.Name, r.Body)
 	if err != nil {
 		return nil, err
 	}
@@ -71,8 +71,8 @@ func (h *handlers) ListElections(
 }
 
 // candidate reads who calls, and about which election. A group in the query wins over one in the body.
-func candidate(inQuery, inBody *string, name, identity string) (coordinator.Term, error) {
-	t := coordinator.Term{Group: wire.Value(inQuery), Name: name, Identity: identity}
+func candidate(inQuery, inBody *string, name, identity string) (coordinator.Lease, error) {
+	t := coordinator.Lease{Group: wire.Value(inQuery), Name: name, Identity: identity}
 	var wrong wire.Fields
 	if t.Group == "" && inBody != nil {
 		t.Group, t.GroupInBody = wrong.Group(inBody), true
@@ -80,8 +80,8 @@ func candidate(inQuery, inBody *string, name, identity string) (coordinator.Term
 	return t, wrong.Err()
 }
 
-// term is what a holder says that it holds.
-func term(group *string, name string, b *apigen.TermRequest) (coordinator.Term, error) {
+// lease is what a holder says that it holds.
+func lease(group *string, name string, b *apigen.TermRequest) (coordinator.Lease, error) {
 	t, err := candidate(group, b.Group, name, b.Identity)
 	if b.Epoch < 0 {
 		return t, model.Invalid("/epoch", "is missing or negative; send the epoch that acquire answered")

@@ -58,7 +58,7 @@ func tourElections(h *harness) {
 	assert.NotEqual(t, held, e.Version)
 }
 
-func TestWrongElectionRequestsNameTheField(t *testing.T) {
+func TestAcquireElection_WrongElectionRequestsNameTheField(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	for _, wrong := range []struct {
@@ -87,7 +87,7 @@ func TestWrongElectionRequestsNameTheField(t *testing.T) {
 	h.want(404, "GET", "/v1/elections/e", nil)
 }
 
-func TestTheNamesOfElectionsAreLimited(t *testing.T) {
+func TestAcquireElection_TheNamesOfElectionsAreLimited(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{service: func(o *coordinator.Options) { o.Rules.MaxElections = 1 }})
 	h.want(200, "POST", "/v1/elections/e/acquire", `{"identity":"a","ttl_seconds":30}`)
@@ -96,7 +96,7 @@ func TestTheNamesOfElectionsAreLimited(t *testing.T) {
 	assert.NotEmpty(t, r.header.Get("Retry-After"))
 }
 
-func TestAWaitThatCannotBeIsRefused(t *testing.T) {
+func TestReadWait_AWaitThatCannotBeIsRefused(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	for _, wait := range []string{"", "soon", "-1", "61s", "60.001", "NaN", "1e300", "2m"} {
@@ -123,7 +123,7 @@ func (h *harness) waiting(path string) <-chan reply {
 	return answered
 }
 
-func TestAWaitingRequestIsAnsweredAtTheChange(t *testing.T) {
+func TestLongPoll_AWaitingRequestIsAnsweredAtTheChange(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	orphans := h.waiting("/v1/orphans?claimable=true&group=orders&wait=60s")
@@ -145,7 +145,7 @@ func TestAWaitingRequestIsAnsweredAtTheChange(t *testing.T) {
 	assert.EqualValues(t, "released", e.State)
 }
 
-func TestWaitingRequestsAreBoundedAndEndWithTheService(t *testing.T) {
+func TestLongPoll_WaitingRequestsAreBoundedAndEndWithTheService(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{api: func(o *Options) { o.MaxPolls = 1 }})
 	answered := h.waiting("/v1/orphans?claimable=true&wait=60s")
@@ -160,7 +160,7 @@ func TestWaitingRequestsAreBoundedAndEndWithTheService(t *testing.T) {
 	h.want(503, "GET", "/v1/orphans?claimable=true&wait=60s", nil)
 }
 
-func TestAWaitingRequestEndsWithItsClient(t *testing.T) {
+func TestLongPoll_AWaitingRequestEndsWithItsClient(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	ctx, leave := context.WithCancel(t.Context())
@@ -181,7 +181,7 @@ func TestAWaitingRequestEndsWithItsClient(t *testing.T) {
 	require.Eventually(t, func() bool { return h.api.Polls() == 0 }, patience, time.Millisecond)
 }
 
-func TestAnAnswerMayComeLaterThanTheServersOwnLimit(t *testing.T) {
+func TestLongPoll_AnAnswerMayComeLaterThanTheServersOwnLimit(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{server: shortWriteTimeout})
 	h.want(200, "GET", "/v1/orphans?claimable=true&wait=300ms", nil)
@@ -189,7 +189,7 @@ func TestAnAnswerMayComeLaterThanTheServersOwnLimit(t *testing.T) {
 
 func shortWriteTimeout(s *httptest.Server) { s.Config.WriteTimeout = 100 * time.Millisecond }
 
-func TestNotHolderErrorsAreMapped(t *testing.T) {
+func TestAnswerTo_NotHolderErrorsAreMapped(t *testing.T) {
 	t.Parallel()
 	a := &API{kinds: kinds()}
 	out := a.answerTo(&model.NotHolderError{Identity: "a", Epoch: 1})
@@ -197,7 +197,7 @@ func TestNotHolderErrorsAreMapped(t *testing.T) {
 	assert.Nil(t, out.problem.Holder)
 }
 
-func TestElectionCallsReadTheGroupInTheBodyAndReleaseWithEpochZero(t *testing.T) {
+func TestReleaseElection_ElectionCallsReadTheGroupInTheBodyAndReleaseWithEpochZero(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	var a apigen.ElectionAttempt

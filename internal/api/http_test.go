@@ -21,7 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestAnIDInAPathIsUnescapedExactlyOnce(t *testing.T) {
+func TestRoute_AnIDInAPathIsUnescapedExactlyOnce(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	ids := []string{
@@ -50,7 +50,7 @@ func TestAnIDInAPathIsUnescapedExactlyOnce(t *testing.T) {
 	}
 }
 
-func TestListsArePagedWithoutLossWhileRecordsComeAndGo(t *testing.T) {
+func TestListPeers_ListsArePagedWithoutLossWhileRecordsComeAndGo(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	for _, id := range []string{"a", "b", "c", "d", "e", "f", "g"} {
@@ -76,7 +76,7 @@ func TestListsArePagedWithoutLossWhileRecordsComeAndGo(t *testing.T) {
 	assert.Equal(t, []string{"a", "b", "c", "cc", "d", "e", "f", "g"}, seen)
 }
 
-func TestUnknownPathsAndMethods(t *testing.T) {
+func TestRoute_UnknownPathsAndMethods(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	tests := map[string]struct {
@@ -113,7 +113,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 	h.want(404, "GET", "/v1/peers/", nil)
 }
 
-func TestCrossSiteWritesAreRefused(t *testing.T) {
+func TestRefuseCrossSite_CrossSiteWritesAreRefused(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	for _, path := range []string{"/v1/heartbeats", "/v1/heartbeats/batch", "/v1/leader/handoff", "/v1/claims"} {
@@ -133,7 +133,7 @@ func TestCrossSiteWritesAreRefused(t *testing.T) {
 	h.want(200, "POST", "/v1/heartbeats", body, "Origin", h.url)
 }
 
-func TestAnswersTellABrowserToDoNothingWithThem(t *testing.T) {
+func TestSecure_AnswersTellABrowserToDoNothingWithThem(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	for _, path := range []string{"/v1/peers", "/docs", "/v1/nothing", "/livez"} {
@@ -149,7 +149,7 @@ func TestAnswersTellABrowserToDoNothingWithThem(t *testing.T) {
 	}
 }
 
-func TestAPanicIsALogged500(t *testing.T) {
+func TestRecoverPanic_APanicIsALogged500(t *testing.T) {
 	t.Parallel()
 	var log lockedBuffer
 	h := startWith(t, setup{api: func(o *Options) {
@@ -179,7 +179,7 @@ func (l *lockedBuffer) String() string {
 	return l.b.String()
 }
 
-func TestBehindABasePath(t *testing.T) {
+func TestServeHTTP_BehindABasePath(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{api: func(o *Options) {
 		o.BasePath = "/coord"
@@ -203,7 +203,7 @@ func TestBehindABasePath(t *testing.T) {
 	h.want(404, "GET", "/coordinates", nil)
 }
 
-func TestReadinessSaysWhatIsMissing(t *testing.T) {
+func TestGetReadyz_ReadinessSaysWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	var ready bool
 	h := startWith(t, setup{
@@ -218,7 +218,7 @@ func TestReadinessSaysWhatIsMissing(t *testing.T) {
 	h.want(200, "GET", "/readyz", nil)
 }
 
-func TestRequestsAreObservedByTheirRoute(t *testing.T) {
+func TestServeHTTP_RequestsAreObservedByTheirRoute(t *testing.T) {
 	t.Parallel()
 	type seen struct {
 		method, route string
@@ -251,7 +251,7 @@ func TestRequestsAreObservedByTheirRoute(t *testing.T) {
 	}, all)
 }
 
-func TestHeartbeatReplyIsEncodedAsTheContractsType(t *testing.T) {
+func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 7, 27, 14, 0, 0, 123456789, time.FixedZone("", 7200))
 	base := coordinator.HeartbeatReply{
@@ -291,7 +291,7 @@ func TestHeartbeatReplyIsEncodedAsTheContractsType(t *testing.T) {
 	}
 }
 
-func TestTheReferencePageNeedsNothingFromElsewhere(t *testing.T) {
+func TestRenderDocs_TheReferencePageNeedsNothingFromElsewhere(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	r := h.want(200, "GET", "/docs", nil)
@@ -318,7 +318,7 @@ func TestTheReferencePageNeedsNothingFromElsewhere(t *testing.T) {
 	assert.NotContains(t, string(h.want(200, "GET", "/docs/style.css", nil).body), "url(")
 }
 
-func TestAHeartbeatOfAWrongTypeIsRefusedAlone(t *testing.T) {
+func TestHeartbeatBatch_AHeartbeatOfAWrongTypeIsRefusedAlone(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{})
 	var reply apigen.HeartbeatBatchReply
@@ -334,7 +334,7 @@ func TestAHeartbeatOfAWrongTypeIsRefusedAlone(t *testing.T) {
 	h.want(200, "GET", "/v1/peers/b", nil)
 }
 
-func TestAQueryThatCannotBeReadIsNotDropped(t *testing.T) {
+func TestServeHTTP_AQueryThatCannotBeReadIsNotDropped(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{})
 	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
@@ -343,7 +343,7 @@ func TestAQueryThatCannotBeReadIsNotDropped(t *testing.T) {
 	h.want(200, "GET", "/v1/peers/a", nil)
 }
 
-func TestNoEventTypesIsNotTheDefault(t *testing.T) {
+func TestCreateWebhook_NoEventTypesIsNotTheDefault(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{})
 	h.want(422, "POST", "/v1/webhooks", `{"url":"http://127.0.0.1:9/","event_types":[]}`)

@@ -30,7 +30,7 @@ func (h *harness) peer(group, id string) (p apigen.Peer) {
 	return p
 }
 
-func TestANodesPeersAreDrainedWhateverTheirGroup(t *testing.T) {
+func TestPostNodeTermination_ANodesPeersAreDrainedWhateverTheirGroup(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.on("node-1", "orders", "a")
@@ -69,7 +69,7 @@ func TestANodesPeersAreDrainedWhateverTheirGroup(t *testing.T) {
 	assert.Zero(t, reply.Total)
 }
 
-func TestANodesPeersMayBeNarrowedToAGroup(t *testing.T) {
+func TestPostNodeTermination_ANodesPeersMayBeNarrowedToAGroup(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.on("node-1", "orders", "a")
@@ -80,7 +80,7 @@ func TestANodesPeersMayBeNarrowedToAGroup(t *testing.T) {
 	assert.Equal(t, apigen.PeerStatusHealthy, h.peer("default", "b").Status)
 }
 
-func TestEachKindOfEventHasItsIntentAndWindow(t *testing.T) {
+func TestPostNodeTermination_EachKindOfEventHasItsIntentAndWindow(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	for kind, want := range map[string]struct {
@@ -107,7 +107,7 @@ func TestEachKindOfEventHasItsIntentAndWindow(t *testing.T) {
 	assert.Equal(t, apigen.PeerStatusHealthy, h.peer("orders", "calm").Status)
 }
 
-func TestTheWindowEndsWithTheEventOrCountsFromTheNotice(t *testing.T) {
+func TestPostNodeTermination_TheWindowEndsWithTheEventOrCountsFromTheNotice(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
@@ -132,7 +132,7 @@ func TestTheWindowEndsWithTheEventOrCountsFromTheNotice(t *testing.T) {
 	}
 }
 
-func TestAWindowIsNoLongerThanTheLongestDrain(t *testing.T) {
+func TestPostNodeTermination_AWindowIsNoLongerThanTheLongestDrain(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{service: func(o *coordinator.Options) { o.Limits.MaxDrain = time.Minute }})
 	h.on("node-1", "orders", "a")
@@ -142,7 +142,7 @@ func TestAWindowIsNoLongerThanTheLongestDrain(t *testing.T) {
 	assert.InDelta(t, 60, *h.peer("orders", "a").TimeRemainingSeconds, 5)
 }
 
-func TestACallDrainsAPageAndTheNextOneTheRest(t *testing.T) {
+func TestPostNodeTermination_ACallDrainsAPageAndTheNextOneTheRest(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	for i := range 260 {
@@ -162,7 +162,7 @@ func TestACallDrainsAPageAndTheNextOneTheRest(t *testing.T) {
 	assert.Equal(t, 260, list.Total)
 }
 
-func TestWhatIsNotDurableIsNotAnswered(t *testing.T) {
+func TestPostNodeTermination_WhatIsNotDurableIsNotAnswered(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{service: impatient})
 	h.on("node-1", "orders", "a")

@@ -50,7 +50,8 @@ func readWait(text string) (time.Duration, error) {
 	if err != nil {
 		seconds, notNumber := strconv.ParseFloat(text, 64)
 		if notNumber != nil {
-			return 0, model.Invalid("/wait", fmt.Sprintf("%q is not a time; give seconds (30) or a unit (30s, 1m)", text))
+			return 0, model.Invalid("/wait", fmt.Sprintf("%q is not a time; give seconds (30) or a unit (30s, 1m)",
+				text))
 		}
 		d = duration(seconds)
 	}

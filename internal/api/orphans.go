@@ -27,8 +27,9 @@ func (h *handlers) ListOrphans(
 	states := enums[model.OrphanState](p.State)
 	cause := model.Status(wire.Value(p.Cause))
 	q := coordinator.OrphanQuery{
-		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), State: states, Cause: cause, Subscription: wire.Value(p.Subscription),
-		InstanceID: wire.Value(p.InstanceID), Claimable: wire.Value(p.Claimable), Version: wire.Value(p.Version),
+		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), State: states, Cause: cause,
+		Subscription: wire.Value(p.Subscription),
+		InstanceID:   wire.Value(p.InstanceID), Claimable: wire.Value(p.Claimable), Version: wire.Value(p.Version),
 	}
 	read := h.service.Orphans
 	if p.Wait != nil {

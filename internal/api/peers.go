@@ -20,9 +20,10 @@ func (h *handlers) ListPeers(
 		return nil, err
 	}
 	list, err := h.service.Peers(coordinator.PeerQuery{
-		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Status: statuses, Subscription: wire.Value(p.Subscription),
-		Q:      wire.Value(p.Q),
-		Labels: labels, Overdue: wire.Value(p.Overdue), Stuck: wire.Value(p.Stuck), Flapping: wire.Value(p.Flapping),
+		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Status: statuses,
+		Subscription: wire.Value(p.Subscription),
+		Q:            wire.Value(p.Q),
+		Labels:       labels, Overdue: wire.Value(p.Overdue), Stuck: wire.Value(p.Stuck), Flapping: wire.Value(p.Flapping),
 	})
 	return apigen.ListPeers200JSONResponse{
 		Items: each(list.Items, peer), NextCursor: orNull(list.NextCursor), Total: list.Total,

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestAPlanIsMadeReadAndApplied(t *testing.T) {
+func TestCreatePlan_APlanIsMadeReadAndApplied(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.do("POST", "/v1/heartbeats", `{"instance_id":"gone","group":"orders","subscriptions":["eu","us"]}`)
@@ -56,7 +56,7 @@ func TestAPlanIsMadeReadAndApplied(t *testing.T) {
 	assert.Contains(t, p.Detail, "other peers came")
 }
 
-func TestAPlanThatCannotBeIsRefused(t *testing.T) {
+func TestCreatePlan_APlanThatCannotBeIsRefused(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	p := h.want(422, "POST", "/v1/plans", `{"strategy":"fair","group":""}`).problem(t)

@@ -94,12 +94,12 @@ func (k *kind) answer(err error) answer {
 	if errors.As(err, &wrong) {
 		out = newAnswer(k.slug, fieldsText(wrong.Fields)).withErrors(fieldErrors(wrong.Fields))
 	}
-	var held *model.HeldError
-	if errors.As(err, &held) {
-		if held.Holder != "" {
-			out.problem.Holder = &held.Holder
+	var refused *model.ClaimRefusedError
+	if errors.As(err, &refused) {
+		if refused.Holder != "" {
+			out.problem.Holder = &refused.Holder
 		}
-		out.retryAfter = max(out.retryAfter, held.RetryAfter)
+		out.retryAfter = max(out.retryAfter, refused.RetryAfter)
 	}
 	var lost *model.NotHolderError
 	if errors.As(err, &lost) {

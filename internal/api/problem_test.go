@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestEverySentinelHasItsKindOfProblem(t *testing.T) {
+func TestKinds_EverySentinelHasItsKindOfProblem(t *testing.T) {
 	t.Parallel()
 	mapped := map[string]bool{}
 	file, err := parser.ParseFile(token.NewFileSet(), "errors.go", nil, 0)

@@ -22,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestBadParametersAreNamed(t *testing.T) {
+func TestCheckParameters_BadParametersAreNamed(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	tests := map[string]struct {
@@ -60,7 +60,7 @@ func TestBadParametersAreNamed(t *testing.T) {
 	}
 }
 
-func TestAFilterThatFindsNothingByItsSpellingIsToldWhatThereIs(t *testing.T) {
+func TestCheckParameters_AFilterThatFindsNothingByItsSpellingIsToldWhatThereIs(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	answer := func(path, name, value string) reply {
@@ -93,7 +93,7 @@ func TestAFilterThatFindsNothingByItsSpellingIsToldWhatThereIs(t *testing.T) {
 	assert.Positive(t, checked)
 }
 
-func TestOnlyJSONIsTaken(t *testing.T) {
+func TestDeclaredJSON_OnlyJSONIsTaken(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	const body = `{"instance_id":"a"}`
@@ -116,7 +116,7 @@ func TestOnlyJSONIsTaken(t *testing.T) {
 		"text/plain").status)
 }
 
-func TestABodyOfUnknownLengthIsBoundedToo(t *testing.T) {
+func TestBind_ABodyOfUnknownLengthIsBoundedToo(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{api: func(o *Options) { o.MaxBody, o.MaxBatchBody = 1000, 2000 }})
 	send := func(path, body string) reply {
@@ -150,7 +150,7 @@ func TestABodyOfUnknownLengthIsBoundedToo(t *testing.T) {
 	}
 }
 
-func TestWhileTheStoreIsAwayDurableWritesSayWhenToComeBack(t *testing.T) {
+func TestAnswerTo_WhileTheStoreIsAwayDurableWritesSayWhenToComeBack(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{service: impatient})
 	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
@@ -168,7 +168,7 @@ func TestWhileTheStoreIsAwayDurableWritesSayWhenToComeBack(t *testing.T) {
 	h.want(202, "POST", "/v1/shutdowns", `{"instance_id":"a","intent":"graceful"}`)
 }
 
-func TestAFailingStoreRefusesNewsAndStillRenewsLeases(t *testing.T) {
+func TestHeartbeat_AFailingStoreRefusesNewsAndStillRenewsLeases(t *testing.T) {
 	t.Parallel()
 	const holder = `{"identity":"a","ttl_seconds":600}`
 	h := startWith(t, setup{service: impatient})
@@ -187,7 +187,7 @@ func TestAFailingStoreRefusesNewsAndStillRenewsLeases(t *testing.T) {
 }
 
 // Whoever passed a request on to a leader whose term ends under it may ask the next one, whatever the request was.
-func TestWhatALeaderDidNotBeginIsMarked(t *testing.T) {
+func TestSend_WhatALeaderDidNotBeginIsMarked(t *testing.T) {
 	t.Parallel()
 	const mark = "Coordsvc-Not-Begun"
 	h := start(t)
@@ -205,7 +205,7 @@ func TestWhatALeaderDidNotBeginIsMarked(t *testing.T) {
 	}
 }
 
-func TestLimitOfPeersIsToldAsSuch(t *testing.T) {
+func TestAnswerTo_LimitOfPeersIsToldAsSuch(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{service: func(o *coordinator.Options) { o.Rules.MaxPeers = 1 }})
 	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
@@ -214,7 +214,7 @@ func TestLimitOfPeersIsToldAsSuch(t *testing.T) {
 	assert.Equal(t, "30", r.header.Get("Retry-After"))
 }
 
-func TestProblemsReadAsRecorded(t *testing.T) {
+func TestAnswerTo_ProblemsReadAsRecorded(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{api: func(o *Options) {
 		o.Metrics = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("boom") })
@@ -278,7 +278,7 @@ func golden(t *testing.T, path string, body []byte) {
 	assert.Equal(t, string(recorded), indented.String())
 }
 
-func TestAClientThatLeftIsNotTheServicesFault(t *testing.T) {
+func TestLogFailure_AClientThatLeftIsNotTheServicesFault(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	assert.Equal(t, http.StatusServiceUnavailable,

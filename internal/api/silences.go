@@ -60,6 +60,7 @@ func (h *handlers) silence(s state.Silence) apigen.Silence {
 	return apigen.Silence{
 		ID: s.ID, Group: orNull(s.Group), InstanceID: orNull(s.InstanceID),
 		Subscription: orNull(s.Subscription), Reason: s.Reason, CreatedAt: shown(s.CreatedAt),
-		Until: shown(s.Until), EndedAt: timeOrNull(s.EndedAt), Active: s.Active(h.opts.Now()), SilencedDeliveries: s.Silenced,
+		Until: shown(s.Until), EndedAt: timeOrNull(s.EndedAt), Active: s.Active(h.opts.Now()),
+		SilencedDeliveries: s.Silenced,
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 )
 
-func TestASilenceIsBegunReadListedAndEnded(t *testing.T) {
+func TestCreateSilence_ASilenceIsBegunReadListedAndEnded(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	made := h.want(201, "POST", "/v1/silences",
@@ -35,7 +35,7 @@ func TestASilenceIsBegunReadListedAndEnded(t *testing.T) {
 	h.want(404, "DELETE", "/v1/silences/sil_none", nil)
 }
 
-func TestASilenceThatCannotBeIsRefusedWithTheFieldNamed(t *testing.T) {
+func TestCreateSilence_ASilenceThatCannotBeIsRefusedWithTheFieldNamed(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	for _, c := range []struct{ body, pointer string }{

@@ -131,7 +131,7 @@ func TestStreamResumesAfterTheLastEventID(t *testing.T) {
 	}
 }
 
-func TestPageAndStreamTogetherMissNothing(t *testing.T) {
+func TestStream_PageAndStreamTogetherMissNothing(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.beat("one")
@@ -161,7 +161,7 @@ func TestStreamFilters(t *testing.T) {
 	assert.Equal(t, "wanted", e.Data.InstanceID)
 }
 
-func TestASilentStreamIsKeptAliveAndMovesItsPositionOn(t *testing.T) {
+func TestStream_ASilentStreamIsKeptAliveAndMovesItsPositionOn(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{api: func(o *Options) { o.StreamKeepAlive = 20 * time.Millisecond }})
 	l := h.listen("?type=orphan.*")
@@ -180,7 +180,7 @@ func TestASilentStreamIsKeptAliveAndMovesItsPositionOn(t *testing.T) {
 	}
 }
 
-func TestPositionsThatAreNoneAreRefused(t *testing.T) {
+func TestStream_PositionsThatAreNoneAreRefused(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	for _, id := range []string{"x", "1", "1-", "-1", "1-x", "1-2-3", "99999999999999999999-1"} {
@@ -191,7 +191,7 @@ func TestPositionsThatAreNoneAreRefused(t *testing.T) {
 	}
 }
 
-func TestAStreamThatIsTooFarBehindIsToldOfTheGap(t *testing.T) {
+func TestStream_AStreamThatIsTooFarBehindIsToldOfTheGap(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{service: func(o *coordinator.Options) { o.JournalSize = 3 }})
 	l := h.listen("?type=peer.joined")
@@ -240,7 +240,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	assert.Equal(t, "limit-reached", slug(r.problem(t)))
 }
 
-func TestAClientThatDoesNotReadIsCut(t *testing.T) {
+func TestStream_AClientThatDoesNotReadIsCut(t *testing.T) {
 	t.Parallel()
 	h := startWith(t, setup{
 		api: func(o *Options) { o.StreamWriteTimeout = 50 * time.Millisecond },
@@ -288,7 +288,7 @@ func (h *harness) awaitNoStreams() {
 	}, patience, time.Millisecond)
 }
 
-func TestAClientThatLeavesIsNotCounted(t *testing.T) {
+func TestStream_AClientThatLeavesIsNotCounted(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.listen("").close()
@@ -297,7 +297,7 @@ func TestAClientThatLeavesIsNotCounted(t *testing.T) {
 	assert.Zero(t, cut)
 }
 
-func TestWhoWantsAStream(t *testing.T) {
+func TestWantsStream_WhoWantsAStream(t *testing.T) {
 	t.Parallel()
 	tests := map[string]bool{
 		"":                                    false,

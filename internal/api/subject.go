@@ -45,12 +45,12 @@ func (a *API) subjectOf(b *contract.Binding, request any) (subject, error) {
 
 func (a *API) subjectOfElection(request any) (subject, error) {
 	group, name := new(textField(request, "query.group")), textField(request, "path.name")
-	t, err := coordinator.Term{}, errors.New("the body names no candidate")
+	t, err := coordinator.Lease{}, errors.New("the body names no candidate")
 	switch body := reflect.ValueOf(request).FieldByName("Body").Interface().(type) {
 	case *apigen.AcquireRequest:
 		t, err = candidate(group, body.Group, name, body.Identity)
 	case *apigen.TermRequest:
-		t, err = term(group, name, body)
+		t, err = lease(group, name, body)
 	}
 	return subject{a.service.ElectionOf(t).Group, t.Identity}, err
 }

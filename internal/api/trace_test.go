@@ -22,7 +22,7 @@ func startTraced(t *testing.T) (*harness, *tracetest.SpanRecorder) {
 	return startWith(t, setup{api: func(o *Options) { o.Tracer = tracer }}), spans
 }
 
-func TestRequestsAreTracedByRouteInTheClientsTrace(t *testing.T) {
+func TestTraced_RequestsAreTracedByRouteInTheClientsTrace(t *testing.T) {
 	t.Parallel()
 	h, spans := startTraced(t)
 	const parent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
@@ -48,7 +48,7 @@ func TestRequestsAreTracedByRouteInTheClientsTrace(t *testing.T) {
 	assert.False(t, ended[1].Parent().IsValid())
 }
 
-func TestProbesAndStreamsAreNotTraced(t *testing.T) {
+func TestTraced_ProbesAndStreamsAreNotTraced(t *testing.T) {
 	t.Parallel()
 	h, spans := startTraced(t)
 	for _, path := range []string{"/livez", "/healthz", "/readyz", "/metrics"} {
@@ -78,7 +78,7 @@ func allocations(t *testing.T, tracer trace.Tracer) float64 {
 }
 
 // Not parallel: it counts allocations.
-func TestTracingThatIsOffAddsNoAllocationToAHeartbeat(t *testing.T) {
+func TestTraced_TracingThatIsOffAddsNoAllocationToAHeartbeat(t *testing.T) {
 	a := &API{}
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, heartbeatPath, nil)
 	assert.Zero(t, testing.AllocsPerRun(100, func() { a.traced(r) }))

@@ -127,7 +127,7 @@ func (s *instance) text(path string) string {
 	return string(content)
 }
 
-func TestTheFirstHeartbeatIsAnswered(t *testing.T) {
+func TestRun_TheFirstHeartbeatIsAnswered(t *testing.T) {
 	s := start(t, options(t))
 	status, answer := s.call(http.MethodPost, "/v1/heartbeats", map[string]any{
 		"instance_id": "w1", "subscriptions": []string{"a"},
@@ -142,7 +142,7 @@ func TestTheFirstHeartbeatIsAnswered(t *testing.T) {
 	s.end()
 }
 
-func TestMetricsShowWhatTheServiceDoes(t *testing.T) {
+func TestRun_MetricsShowWhatTheServiceDoes(t *testing.T) {
 	o := options(t)
 	o.Build = app.Build{Version: "v9"}
 	s := start(t, o)
@@ -171,7 +171,7 @@ func TestMetricsShowWhatTheServiceDoes(t *testing.T) {
 	s.end()
 }
 
-func TestGroupsHaveTheirOwnTimeout(t *testing.T) {
+func TestRun_GroupsHaveTheirOwnTimeout(t *testing.T) {
 	o := options(t)
 	o.Groups = map[string]app.GroupOptions{
 		"fast": {HeartbeatTimeout: time.Second}, "shared": {SharedSubscriptions: true},
@@ -190,7 +190,7 @@ func TestGroupsHaveTheirOwnTimeout(t *testing.T) {
 	s.end()
 }
 
-func TestLimitsReachTheParts(t *testing.T) {
+func TestRun_LimitsReachTheParts(t *testing.T) {
 	o := options(t)
 	o.Limits.Body, o.Limits.Subscriptions, o.Limits.Labels, o.Limits.Metadata = 1024, 2, 1, 20
 	o.Limits.Peers, o.Limits.SSEClients, o.MaxDrain, o.DirectiveTTL = 1, 1, time.Minute, 90*time.Second
@@ -245,7 +245,7 @@ func instantOf(t *testing.T, answered any) time.Time {
 	return at
 }
 
-func TestABasePathIsServedBehindAProxy(t *testing.T) {
+func TestRun_ABasePathIsServedBehindAProxy(t *testing.T) {
 	o := options(t)
 	o.BasePath = "/coordination"
 	o.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
@@ -263,7 +263,7 @@ func TestABasePathIsServedBehindAProxy(t *testing.T) {
 	s.end()
 }
 
-func TestWhatWasSaidLastsOverARestart(t *testing.T) {
+func TestRun_WhatWasSaidLastsOverARestart(t *testing.T) {
 	o := options(t)
 	s := start(t, o)
 	s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "subscriptions": []string{"a"}})
@@ -284,7 +284,7 @@ func TestWhatWasSaidLastsOverARestart(t *testing.T) {
 	s.end()
 }
 
-func TestASecondOneOnTheSameDirectoryOrPortIsRefused(t *testing.T) {
+func TestRun_ASecondOneOnTheSameDirectoryOrPortIsRefused(t *testing.T) {
 	o := options(t)
 	s := start(t, o)
 	err := app.Run(t.Context(), func() app.Options {
@@ -300,7 +300,7 @@ func TestASecondOneOnTheSameDirectoryOrPortIsRefused(t *testing.T) {
 	s.end()
 }
 
-func TestAStopBeforeTheStartIsNoFailure(t *testing.T) {
+func TestRun_AStopBeforeTheStartIsNoFailure(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	o := options(t)
@@ -308,7 +308,7 @@ func TestAStopBeforeTheStartIsNoFailure(t *testing.T) {
 	assert.NoError(t, app.Run(ctx, o))
 }
 
-func TestBadOptionsStopTheStart(t *testing.T) {
+func TestRun_BadOptionsStopTheStart(t *testing.T) {
 	o := options(t)
 	o.HeartbeatTimeout = 0
 	var invalid *app.InvalidOptionsError
@@ -349,7 +349,7 @@ func (s *instance) openStream(path string) (ended chan struct{}) {
 	return ended
 }
 
-func TestStoppingEndsStreamsAndHangingWebhooksInTime(t *testing.T) {
+func TestRun_StoppingEndsStreamsAndHangingWebhooksInTime(t *testing.T) {
 	called, release := make(chan struct{}, 8), make(chan struct{})
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		called <- struct{}{}

@@ -14,7 +14,7 @@ import (
 )
 
 // The last event's deadline must not break off the end of the answer, which a client takes for a lost connection.
-func TestAStreamEndsInOrderLongAfterItsLastEvent(t *testing.T) {
+func TestTimeToEnd_AStreamEndsInOrderLongAfterItsLastEvent(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewUnstartedServer(nil)
 	server.Config = NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -37,7 +37,7 @@ func TestAStreamEndsInOrderLongAfterItsLastEvent(t *testing.T) {
 	assert.Equal(t, "data: 1\n\n", string(got))
 }
 
-func TestOnlyTrustedProxiesSayForWhomTheyAsk(t *testing.T) {
+func TestBehindProxies_OnlyTrustedProxiesSayForWhomTheyAsk(t *testing.T) {
 	trusted := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 	for name, c := range map[string]struct {
 		remote     string
@@ -100,7 +100,7 @@ func TestOnlyTrustedProxiesSayForWhomTheyAsk(t *testing.T) {
 }
 
 // A browser tells where its page came from; behind a proxy that is the proxy's host, not the service's.
-func TestAPageBehindAProxyIsNoOtherSite(t *testing.T) {
+func TestBehindProxies_APageBehindAProxyIsNoOtherSite(t *testing.T) {
 	trusted := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
 	origins := http.NewCrossOriginProtection()
 	handler := behindProxies(atRootToo(origins.Handler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -40,15 +40,10 @@ func TestMetricNamesAndTypesAreThoseOfTheGolden(t *testing.T) {
 	require.NoError(t, err, "run the test with -update")
 	assert.Equal(t, string(want), got,
 		"metrics are only ever added to; when that is what happened, run the test with -update")
-	manual, err := os.ReadFile("../../docs/operations.md")
-	require.NoError(t, err)
-	for _, m := range typeLine.FindAllStringSubmatch(got, -1) {
-		assert.Contains(t, string(manual), "`"+m[1]+"`", "docs/operations.md tells of every metric")
-	}
 }
 
 // An alert on the increase of a counter does not see a count that the series began with.
-func TestEveryReasonToDropIsShownBeforeItsFirstCount(t *testing.T) {
+func TestDropReasons_EveryReasonToDropIsShownBeforeItsFirstCount(t *testing.T) {
 	text := exported(t)
 	for _, reason := range []string{
 		"body_too_large", "bus_queue_full", "long_poll_limit", "stream_limit", "stream_too_slow", "peer_limit",

@@ -16,7 +16,7 @@ import (
 const observability = "../../deploy/observability/"
 
 // Alerts and panels on names that nobody exports are silent for ever, and nobody notices.
-func TestEveryMetricOfTheAlertsAndTheDashboardIsExported(t *testing.T) {
+func TestMetrics_EveryMetricOfTheAlertsAndTheDashboardIsExported(t *testing.T) {
 	known := seriesOf(exported(t))
 	for where, exprs := range map[string][]string{"the alerts": alertExprs(t), "the dashboard": dashboardExprs(t)} {
 		require.Greater(t, len(exprs), 20, "expressions of %s", where)
@@ -45,7 +45,7 @@ func TestEveryMetricOfTheAlertsAndTheDashboardIsExported(t *testing.T) {
 }
 
 // What the service exports, somebody wanted to see.
-func TestTheDashboardShowsEveryMetricOfTheService(t *testing.T) {
+func TestMetrics_TheDashboardShowsEveryMetricOfTheService(t *testing.T) {
 	shown := map[string]bool{}
 	for _, expr := range dashboardExprs(t) {
 		for metric := range readQuery(expr).metrics {
@@ -60,7 +60,7 @@ func TestTheDashboardShowsEveryMetricOfTheService(t *testing.T) {
 }
 
 // The page can be loaded into any Grafana: nothing in it is one installation's own.
-func TestTheDashboardIsWellFormed(t *testing.T) {
+func TestGrafana_TheDashboardIsWellFormed(t *testing.T) {
 	ids := map[int]string{}
 	for _, p := range dashboardPanels(t) {
 		assert.Empty(t, ids[p.ID], "%s has the id of another panel", p.Title)

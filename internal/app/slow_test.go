@@ -35,7 +35,7 @@ func (p *pipes) Close() error {
 
 func (p *pipes) Addr() net.Addr { return &net.UnixAddr{Name: "memory", Net: "unix"} }
 
-func TestSlowClientsAreCutAtTheLimit(t *testing.T) {
+func TestNewServer_SlowClientsAreCutAtTheLimit(t *testing.T) {
 	t.Parallel()
 	const head = "POST / HTTP/1.1\r\nHost: service\r\nContent-Length: 10\r\n"
 	for name, c := range map[string]struct {

@@ -85,7 +85,7 @@ func appended(path string, old []byte, added entry) ([]byte, error) {
 		content = append(content, strings.Repeat(" ", indent)+line...)
 	}
 	// The file may be written in a way that nothing can be added to its end; what would be written tells.
-	if after, faults := decode(content); len(faults) > 0 || !follows(after.entries, doc.entries, added) {
+	if after, faults := decode(content); len(faults) > 0 || !isAppended(after.entries, doc.entries, added) {
 		return nil, invalid(path, []fault{
 			{
 				detail: "nothing can be added to its end; write tokens as a list with each entry behind a hyphen on lines of its own, not in brackets, as the last thing in the file",
@@ -95,8 +95,8 @@ func appended(path string, old []byte, added entry) ([]byte, error) {
 	return content, nil
 }
 
-// follows tells whether entries are the earlier ones and the added one.
-func follows(entries, earlier []entry, added entry) bool {
+// isAppended tells whether entries are the earlier ones and the added one.
+func isAppended(entries, earlier []entry, added entry) bool {
 	return slices.EqualFunc(entries, append(slices.Clip(earlier), added), func(a, b entry) bool {
 		return a.id == b.id && a.hash == b.hash && a.Name == b.Name && sameBinding(a.Principal, b.Principal) &&
 			a.CreatedAt.Equal(b.CreatedAt)

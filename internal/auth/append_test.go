@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheFirstTokenMakesTheFile(t *testing.T) {
+func TestAppend_TheFirstTokenMakesTheFile(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	token, err := Append(path, "orders worker", Worker, []string{"orders", "no: yes"}, []string{"w-[0-9]*", `a\*`},
@@ -48,7 +48,7 @@ func assertAlone(t *testing.T, path string) {
 	}
 }
 
-func TestWhatStandsInTheFileStays(t *testing.T) {
+func TestAppend_WhatStandsInTheFileStays(t *testing.T) {
 	t.Parallel()
 	indentless := strings.ReplaceAll(strings.ReplaceAll(good, "  - id", "- id"), "    ", "  ")
 	for name, old := range map[string]string{
@@ -93,7 +93,7 @@ func TestWhatStandsInTheFileStays(t *testing.T) {
 	}
 }
 
-func TestAFileThatNothingCanBeAddedToIsLeftAsItIs(t *testing.T) {
+func TestAppend_AFileThatNothingCanBeAddedToIsLeftAsItIs(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ old, want string }{
 		"a list in brackets": {
@@ -124,7 +124,7 @@ func TestAFileThatNothingCanBeAddedToIsLeftAsItIs(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongWithATokenIsNamedAndNothingIsWritten(t *testing.T) {
+func TestAppend_WhatIsWrongWithATokenIsNamedAndNothingIsWritten(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		name              string
@@ -154,7 +154,7 @@ func TestWhatIsWrongWithATokenIsNamedAndNothingIsWritten(t *testing.T) {
 	}
 }
 
-func TestOfManyTokensAddedAtOnceNoneIsLost(t *testing.T) {
+func TestAppend_OfManyTokensAddedAtOnceNoneIsLost(t *testing.T) {
 	t.Parallel()
 	const many = 20
 	path := newFile(t)
@@ -176,7 +176,7 @@ func TestOfManyTokensAddedAtOnceNoneIsLost(t *testing.T) {
 	assertAlone(t, path)
 }
 
-func TestWhoeverWasKilledWhileAddingIsWaitedForAndThenNamed(t *testing.T) {
+func TestAppend_WhoeverWasKilledWhileAddingIsWaitedForAndThenNamed(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	lock := filepath.Join(filepath.Dir(path), ".tokens.yaml.new")
@@ -197,7 +197,7 @@ func TestWhoeverWasKilledWhileAddingIsWaitedForAndThenNamed(t *testing.T) {
 	})
 }
 
-func TestALinkStaysOneAndTheModeIsKept(t *testing.T) {
+func TestAppend_ALinkStaysOneAndTheModeIsKept(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	target, link := filepath.Join(dir, "real.yaml"), filepath.Join(t.TempDir(), "tokens.yaml")
@@ -217,7 +217,7 @@ func TestALinkStaysOneAndTheModeIsKept(t *testing.T) {
 	assert.Equal(t, os.FileMode(0o640), info.Mode())
 }
 
-func TestADirectoryThatIsNotThereIsNamed(t *testing.T) {
+func TestAppend_ADirectoryThatIsNotThereIsNamed(t *testing.T) {
 	t.Parallel()
 	_, err := Append(filepath.Join(t.TempDir(), "gone", "tokens.yaml"), "alice", Admin, nil, nil, created)
 	require.ErrorIs(t, err, os.ErrNotExist)

@@ -24,9 +24,8 @@ type Options struct {
 
 const defaultEvery = time.Second
 
-// settled is how old a change must be before an equal time of change means an equal file: file systems count in steps
-// of up to two seconds, and a second change within a step does not show.
-const settled = 2 * time.Second
+// mtimeResolution is the coarsest step of a file system's clock. A second change within one step does not show.
+const mtimeResolution = 2 * time.Second
 
 // File is a token file in force, kept up to date by Run.
 type File struct {
@@ -115,7 +114,7 @@ func (f *File) poll() {
 // unchanged tells whether a file in this state has been read already.
 func (f *File) unchanged(info os.FileInfo) bool {
 	return f.seen != nil && os.SameFile(f.seen, info) && f.seen.Size() == info.Size() && f.seen.Mode() == info.Mode() &&
-		f.seen.ModTime().Equal(info.ModTime()) && f.readAt.Sub(info.ModTime()) > settled
+		f.seen.ModTime().Equal(info.ModTime()) && f.readAt.Sub(info.ModTime()) > mtimeResolution
 }
 
 // load reads the file and remembers the state that it had.

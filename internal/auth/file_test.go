@@ -70,7 +70,7 @@ func knows(f *File, token string) bool {
 	return ok
 }
 
-func TestAFileThatCannotBeUsedIsNotOpened(t *testing.T) {
+func TestOpen_AFileThatCannotBeUsedIsNotOpened(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	_, err := Open(Options{Path: path})
@@ -87,7 +87,7 @@ func TestAFileThatCannotBeUsedIsNotOpened(t *testing.T) {
 	assert.Empty(t, f.Warnings())
 }
 
-func TestAChangeIsInForceWithinASecond(t *testing.T) {
+func TestPoll_AChangeIsInForceWithinASecond(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	first := add(t, path, "alice", Admin)
@@ -150,7 +150,7 @@ func TestAChangeIsInForceWithinASecond(t *testing.T) {
 }
 
 // Kubernetes mounts a secret as a link to a link to a directory, and swaps the link in the middle.
-func TestAChangeBehindALinkIsSeen(t *testing.T) {
+func TestPoll_AChangeBehindALinkIsSeen(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	version := func(name string) string {
@@ -177,7 +177,7 @@ func TestAChangeBehindALinkIsSeen(t *testing.T) {
 }
 
 // What was written within one step of the file system's clock, to the same length and in place, looks the same.
-func TestASecondChangeWithinOneStepOfTheClockIsSeen(t *testing.T) {
+func TestPoll_ASecondChangeWithinOneStepOfTheClockIsSeen(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	first := add(t, path, "alice", Admin)
@@ -189,7 +189,7 @@ func TestASecondChangeWithinOneStepOfTheClockIsSeen(t *testing.T) {
 	now := time.Now()
 	write(t, path, before)
 	require.NoError(t, os.Chtimes(path, now, now))
-	f, err := Open(Options{Path: path, Now: func() time.Time { return now.Add(settled) }})
+	f, err := Open(Options{Path: path, Now: func() time.Time { return now.Add(mtimeResolution) }})
 	require.NoError(t, err)
 	assert.True(t, knows(f, first))
 	write(t, path, after)
@@ -199,7 +199,7 @@ func TestASecondChangeWithinOneStepOfTheClockIsSeen(t *testing.T) {
 	assert.False(t, knows(f, first))
 }
 
-func TestAnUnchangedFileIsNotReadAgain(t *testing.T) {
+func TestPoll_AnUnchangedFileIsNotReadAgain(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	first := add(t, path, "alice", Admin)
@@ -213,7 +213,7 @@ func TestAnUnchangedFileIsNotReadAgain(t *testing.T) {
 	assert.True(t, knows(f, first))
 }
 
-func TestModesAreWarnedOfOnce(t *testing.T) {
+func TestPoll_ModesAreWarnedOfOnce(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	add(t, path, "alice", Admin)
@@ -235,7 +235,7 @@ func TestModesAreWarnedOfOnce(t *testing.T) {
 
 // Whoever asks while versions come and go gets a whole one: what is in all of them is always known, by its own name,
 // and what is in none never.
-func TestVersionsChangeUnderReadersWithoutAGap(t *testing.T) {
+func TestPoll_VersionsChangeUnderReadersWithoutAGap(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	always := add(t, path, "alice", Admin)

@@ -74,7 +74,7 @@ func (s *stand) knows(t *testing.T, url string, c *http.Cookie) bool {
 
 const overTLS, plain = "https://coordsvc.example/", "http://127.0.0.1:8080/"
 
-func TestABearerTokenIsKnown(t *testing.T) {
+func TestAuthenticate_ABearerTokenIsKnown(t *testing.T) {
 	s := newStand(t)
 	for header, want := range map[string]bool{
 		"Bearer " + s.token: true, "bearer  " + s.token: true, s.token: false, "Bearer " + s.token + "x": false,
@@ -87,7 +87,7 @@ func TestABearerTokenIsKnown(t *testing.T) {
 	}
 }
 
-func TestASessionHoldsForAWhile(t *testing.T) {
+func TestAuthenticate_ASessionHoldsForAWhile(t *testing.T) {
 	for _, url := range []string{overTLS, plain} {
 		s := newStand(t)
 		c := s.login(t, url)
@@ -107,7 +107,7 @@ func TestASessionHoldsForAWhile(t *testing.T) {
 	}
 }
 
-func TestUseKeepsASessionUpToItsEnd(t *testing.T) {
+func TestRenew_UseKeepsASessionUpToItsEnd(t *testing.T) {
 	s := newStand(t)
 	c := s.login(t, plain)
 	for s.now.Before(start.Add(Absolute - Idle/2)) {
@@ -127,7 +127,7 @@ func TestUseKeepsASessionUpToItsEnd(t *testing.T) {
 	assert.Empty(t, w.Result().Cookies(), "what is over is not renewed")
 }
 
-func TestASessionEndsWithItsToken(t *testing.T) {
+func TestAuthenticate_ASessionEndsWithItsToken(t *testing.T) {
 	s := newStand(t)
 	c := s.login(t, plain)
 	other := newStand(t) // another file, without the token
@@ -135,7 +135,7 @@ func TestASessionEndsWithItsToken(t *testing.T) {
 	assert.False(t, s.knows(t, plain, c))
 }
 
-func TestNothingForgedIsASession(t *testing.T) {
+func TestAuthenticate_NothingForgedIsASession(t *testing.T) {
 	s := newStand(t)
 	c := s.login(t, plain)
 	for i := range len(c.Value) {
@@ -156,12 +156,12 @@ func TestNothingForgedIsASession(t *testing.T) {
 	assert.False(t, s.knows(t, plain, c))
 }
 
-func TestAPlainCookieIsNoSessionOverTLS(t *testing.T) {
+func TestAuthenticate_APlainCookieIsNoSessionOverTLS(t *testing.T) {
 	s := newStand(t)
 	assert.False(t, s.knows(t, overTLS, s.login(t, plain)), "somebody between could have set it")
 }
 
-func TestWhoLogsInWithoutATokenGetsNothing(t *testing.T) {
+func TestLogin_WhoLogsInWithoutATokenGetsNothing(t *testing.T) {
 	s := newStand(t)
 	for _, token := range []string{"", "x", s.token + "x"} {
 		w := httptest.NewRecorder()
@@ -175,7 +175,7 @@ func TestWhoLogsInWithoutATokenGetsNothing(t *testing.T) {
 	assert.NotErrorIs(t, err, ErrRefused)
 }
 
-func TestLoggingOutTakesTheCookie(t *testing.T) {
+func TestLogout_LoggingOutTakesTheCookie(t *testing.T) {
 	s := newStand(t)
 	w := httptest.NewRecorder()
 	s.Logout(w, request(t, overTLS, func(*http.Request) {}))

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestABearerTokenIsReadFromItsHeader(t *testing.T) {
+func TestFromHeader_ABearerTokenIsReadFromItsHeader(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ header, want string }{
 		{"Bearer abc", "abc"},
@@ -38,7 +38,7 @@ func TestABearerTokenIsReadFromItsHeader(t *testing.T) {
 	}
 }
 
-func TestATokenOfOursGoesThroughAHeader(t *testing.T) {
+func TestFromHeader_ATokenOfOursGoesThroughAHeader(t *testing.T) {
 	t.Parallel()
 	token, _ := newToken()
 	got, ok := FromHeader("Bearer " + token)

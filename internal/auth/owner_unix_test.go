@@ -12,7 +12,7 @@ import (
 )
 
 // Root adds a token to the file of a service that runs as somebody else, who must be able to read it afterwards.
-func TestTheOwnerIsKept(t *testing.T) {
+func TestKeepOwner_TheOwnerIsKept(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	add(t, path, "alice", Admin)

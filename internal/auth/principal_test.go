@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestAScopeAllowsWhatItIncludesAndNothingElse(t *testing.T) {
+func TestAllows_AScopeAllowsWhatItIncludesAndNothingElse(t *testing.T) {
 	t.Parallel()
 	all := []Scope{Worker, Viewer, Operator, Admin}
 	for scope, allowed := range map[Scope][]Scope{
@@ -34,7 +34,7 @@ func TestAScopeAllowsWhatItIncludesAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestAPrincipalCoversItsGroupsAndInstancesOnly(t *testing.T) {
+func TestCoversGroup_APrincipalCoversItsGroupsAndInstancesOnly(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		principal       Principal
@@ -59,7 +59,7 @@ func TestAPrincipalCoversItsGroupsAndInstancesOnly(t *testing.T) {
 	}
 }
 
-func TestAContextCarriesItsPrincipal(t *testing.T) {
+func TestWith_AContextCarriesItsPrincipal(t *testing.T) {
 	t.Parallel()
 	_, ok := From(t.Context())
 	assert.False(t, ok)

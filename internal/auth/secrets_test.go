@@ -19,7 +19,7 @@ import (
 
 // People paste tokens where they do not belong, and files with them are broken in every way. Whatever is said about
 // such a file, the token is not in it, nor is a hash.
-func TestNoErrorAndNoLogShowsATokenOrAHash(t *testing.T) {
+func TestLoad_NoErrorAndNoLogShowsATokenOrAHash(t *testing.T) {
 	t.Parallel()
 	canary, id := newToken()
 	sum := sha256.Sum256([]byte(canary))
@@ -117,7 +117,7 @@ func brokenFiles(secret, digits string) []string {
 	return files
 }
 
-func TestAVersionInForceLogsNoTokenAndNoHash(t *testing.T) {
+func TestOpen_AVersionInForceLogsNoTokenAndNoHash(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	secret := add(t, path, "alice", Admin)
@@ -163,7 +163,7 @@ func TestVerifyComparesInConstantTimeWhateverItFound(t *testing.T) {
 		"an unknown id returns early")
 }
 
-func TestTheFoundationStandsOnLittle(t *testing.T) {
+func TestImports_TheFoundationStandsOnLittle(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("*.go")
 	require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestTokensHaveTheirFormAndAreAllDifferent(t *testing.T) {
+func TestNewToken_TokensHaveTheirFormAndAreAllDifferent(t *testing.T) {
 	t.Parallel()
 	form := regexp.MustCompile(`^coordsvc_([0-9a-hjkmnp-tv-z]{8})_([0-9a-hjkmnp-tv-z]{52})$`)
 	seen := map[string]bool{}
@@ -28,7 +28,7 @@ func TestTokensHaveTheirFormAndAreAllDifferent(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoTokenHasNoID(t *testing.T) {
+func TestID_WhatIsNoTokenHasNoID(t *testing.T) {
 	t.Parallel()
 	token, _ := newToken()
 	for _, text := range []string{

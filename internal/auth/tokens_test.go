@@ -29,7 +29,7 @@ func list(replacements ...[2]string) string {
 	return text.String()
 }
 
-func TestAFileIsReadWithItsEntriesInOrder(t *testing.T) {
+func TestLoad_AFileIsReadWithItsEntriesInOrder(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	write(t, path, "# who may call\n"+
@@ -50,7 +50,7 @@ func TestAFileIsReadWithItsEntriesInOrder(t *testing.T) {
 	}, tokens.Entries())
 }
 
-func TestAnchorsServeWhatEntriesShare(t *testing.T) {
+func TestLoad_AnchorsServeWhatEntriesShare(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	write(t, path, list([2]string{"[orders]", "&shared [&one orders]"},
@@ -68,7 +68,7 @@ func TestAnchorsServeWhatEntriesShare(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
+func TestLoad_WhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		file string
@@ -216,7 +216,7 @@ func TestWhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) 
 	}
 }
 
-func TestManyFaultsAreCutShort(t *testing.T) {
+func TestLoad_ManyFaultsAreCutShort(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	write(t, path, "tokens:\n"+strings.Repeat("  - abc\n", 1000))
@@ -225,7 +225,7 @@ func TestManyFaultsAreCutShort(t *testing.T) {
 	assert.Less(t, len(err.Error()), 8*(len(path)+100))
 }
 
-func TestEntriesOfOneNameMayDifferInTheOrderOfTheirBinding(t *testing.T) {
+func TestLoad_EntriesOfOneNameMayDifferInTheOrderOfTheirBinding(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	write(t, path, list([2]string{"[orders]", "[a, b]"},
@@ -239,7 +239,7 @@ func TestEntriesOfOneNameMayDifferInTheOrderOfTheirBinding(t *testing.T) {
 	assert.Equal(t, 1, tokens.names())
 }
 
-func TestAFileThatCannotBeReadSaysWhy(t *testing.T) {
+func TestLoad_AFileThatCannotBeReadSaysWhy(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	_, err := Load(filepath.Join(dir, "gone"))
@@ -253,7 +253,7 @@ func TestAFileThatCannotBeReadSaysWhy(t *testing.T) {
 	assert.ErrorContains(t, err, "has more than 16777216 bytes")
 }
 
-func TestAFileThatOthersCanReadIsAcceptedAndReported(t *testing.T) {
+func TestLoad_AFileThatOthersCanReadIsAcceptedAndReported(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	token := add(t, path, "alice", Admin)
@@ -276,7 +276,7 @@ func TestAFileThatOthersCanReadIsAcceptedAndReported(t *testing.T) {
 	}
 }
 
-func TestOnlyTheTokenItselfVerifies(t *testing.T) {
+func TestVerify_OnlyTheTokenItselfVerifies(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	first, second := add(t, path, "alice", Operator), add(t, path, "alice", Operator)
@@ -350,11 +350,11 @@ func FuzzTokenFile(f *testing.F) {
 		require.True(t, strings.HasPrefix(string(after), string(content)))
 		again, faults := decode(after)
 		require.Empty(t, faults)
-		require.True(t, follows(again.entries, doc.entries, added))
+		require.True(t, isAppended(again.entries, doc.entries, added))
 	})
 }
 
-func TestOffsetsOfTimesAreKept(t *testing.T) {
+func TestLoad_OffsetsOfTimesAreKept(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	write(t, path, list([2]string{"05Z", "05+01:00"}))

@@ -92,7 +92,7 @@ func (a *authority) pairFor(name string) (*Pair, files) {
 	return p, at
 }
 
-func TestAChangeIsInForceWithinASecondAndHalfOfOneNever(t *testing.T) {
+func TestCurrent_AChangeIsInForceWithinASecondAndHalfOfOneNever(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAuthority(t)
 		p, at := a.pairFor("a")
@@ -103,13 +103,13 @@ func TestAChangeIsInForceWithinASecondAndHalfOfOneNever(t *testing.T) {
 		text, err := os.ReadFile(other.cert)
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(at.cert, text, 0o600)) // the key is still the old one
-		time.Sleep(lookEvery)
+		time.Sleep(pollEvery)
 		assert.Same(t, first, p.current())
 		problem, since := p.Problem()
 		assert.Contains(t, problem, "no PEM certificate with its key")
 		assert.Equal(t, time.Now(), since)
 		at.write(t, next, key)
-		time.Sleep(lookEvery - 1)
+		time.Sleep(pollEvery - 1)
 		assert.Same(t, first, p.current())
 		time.Sleep(time.Nanosecond)
 		assert.True(t, next.Equal(p.current().Leaf))
@@ -118,13 +118,13 @@ func TestAChangeIsInForceWithinASecondAndHalfOfOneNever(t *testing.T) {
 	})
 }
 
-func TestACertificateThatEndedIsToldAndMissingFilesAreNamed(t *testing.T) {
+func TestProblem_ACertificateThatEndedIsToldAndMissingFilesAreNamed(t *testing.T) {
 	t.Parallel()
 	a := newAuthority(t)
 	p, at := a.pairFor("a")
 	cert, key := a.sign(&x509.Certificate{DNSNames: []string{"a"}, NotAfter: time.Now().Add(-time.Minute)})
 	at.write(t, cert, key)
-	p.looked = time.Time{}
+	p.polledAt = time.Time{}
 	problem, since := p.Problem()
 	assert.Contains(t, problem, "ended at")
 	assert.True(t, since.Equal(cert.NotAfter))
@@ -157,7 +157,7 @@ func call(server *tls.Config, dial Dial) error {
 	return err
 }
 
-func TestReplicasTrustTheirOwnCertificateAndWhatTheirAuthoritySignedForTheirName(t *testing.T) {
+func TestPeers_ReplicasTrustTheirOwnCertificateAndWhatTheirAuthoritySignedForTheirName(t *testing.T) {
 	t.Parallel()
 	a, stranger := newAuthority(t), newAuthority(t)
 	own, at := a.pairFor("coordsvc.internal")

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// lookEvery is how soon a change of the files is seen, by whoever connects.
-const lookEvery = time.Second
+// pollEvery is how soon a change of the files is seen, by whoever connects.
+const pollEvery = time.Second
 
 // Pair is a certificate with its key, in two files.
 type Pair struct {
@@ -19,7 +19,7 @@ type Pair struct {
 	logger            *slog.Logger
 
 	mu          sync.Mutex
-	looked      time.Time
+	polledAt    time.Time
 	text        []byte // of both files, as they are in force
 	certificate *tls.Certificate
 	problem     string
@@ -28,7 +28,7 @@ type Pair struct {
 
 // Open reads the files; what is wrong with them at first is an error.
 func Open(certFile, keyFile string, logger *slog.Logger) (*Pair, error) {
-	p := &Pair{certFile: certFile, keyFile: keyFile, logger: logger, looked: time.Now(), since: time.Now()}
+	p := &Pair{certFile: certFile, keyFile: keyFile, logger: logger, polledAt: time.Now(), since: time.Now()}
 	if err := p.read(); err != nil {
 		return nil, err
 	}
@@ -59,10 +59,10 @@ func (p *Pair) Problem() (problem string, since time.Time) {
 func (p *Pair) current() *tls.Certificate {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(p.looked) < lookEvery {
+	if time.Since(p.polledAt) < pollEvery {
 		return p.certificate
 	}
-	p.looked = time.Now()
+	p.polledAt = time.Now()
 	problem := ""
 	if err := p.read(); err != nil {
 		problem = err.Error()

@@ -72,7 +72,7 @@ func (s *forwarder) setLeader(address coordinator.Address) {
 			time.AfterFunc(overlap, l.replace)
 		}
 		l = &leader{Address: address, signer: newSigner(address.Secret)}
-		l.replaced, l.replace = context.WithCancel(context.Background())
+		l.replaced, l.replace = context.WithCancel(context.Background()) //nolint:gosec // its successor calls it
 		s.last.Store(l)
 	}
 	if s.leader.Swap(l) != l {

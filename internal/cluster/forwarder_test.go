@@ -24,7 +24,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestTheLeaderKnowsWhoAskedAndAnswers(t *testing.T) {
+func TestForward_TheLeaderKnowsWhoAskedAndAnswers(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		asked := time.Now()
 		r.set("a", func(w http.ResponseWriter, in *http.Request) {
@@ -55,7 +55,7 @@ func TestTheLeaderKnowsWhoAskedAndAnswers(t *testing.T) {
 	})
 }
 
-func TestWhatWasSignedForOneRequestIsWorthNothingForAnother(t *testing.T) {
+func TestVerify_WhatWasSignedForOneRequestIsWorthNothingForAnother(t *testing.T) {
 	t.Parallel()
 	knows := func(secret string) *forwarder {
 		s := newRig(t).forwarder
@@ -85,7 +85,7 @@ func TestWhatWasSignedForOneRequestIsWorthNothingForAnother(t *testing.T) {
 	}
 }
 
-func TestARequestWaitsUntilSomebodyLeads(t *testing.T) {
+func TestAwait_ARequestWaitsUntilSomebodyLeads(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", answers("a"))
 		time.AfterFunc(3*time.Second, func() { r.leads("a") })
@@ -103,7 +103,7 @@ func TestARequestWaitsUntilSomebodyLeads(t *testing.T) {
 	})
 }
 
-func TestABodyThatBreaksOffIsTheCallersFault(t *testing.T) {
+func TestFail_ABodyThatBreaksOffIsTheCallersFault(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.leads("a")
 		w := httptest.NewRecorder()
@@ -116,7 +116,7 @@ func TestABodyThatBreaksOffIsTheCallersFault(t *testing.T) {
 }
 
 // What a refusal says may quote the caller.
-func TestARefusalIsWellFormedWhateverItQuotes(t *testing.T) {
+func TestRefuse_ARefusalIsWellFormedWhateverItQuotes(t *testing.T) {
 	t.Parallel()
 	const detail = `switch to "<b>"`
 	in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody)
@@ -132,7 +132,7 @@ func TestARefusalIsWellFormedWhateverItQuotes(t *testing.T) {
 	assert.Contains(t, w.Body.String(), "&lt;b&gt;")
 }
 
-func TestAPageThatNobodyAnswersAsksAgain(t *testing.T) {
+func TestRefuse_APageThatNobodyAnswersAsksAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/peers", http.NoBody)
 		in.Header.Set("Accept", "text/html,application/xhtml+xml")
@@ -145,7 +145,7 @@ func TestAPageThatNobodyAnswersAsksAgain(t *testing.T) {
 }
 
 // Without a leader every heartbeat of a fleet is refused: all are counted, and the log says so now and then.
-func TestRefusalsAreCountedAndDoNotFloodTheLog(t *testing.T) {
+func TestFail_RefusalsAreCountedAndDoNotFloodTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		results := map[bool]int{}
@@ -163,7 +163,7 @@ func TestRefusalsAreCountedAndDoNotFloodTheLog(t *testing.T) {
 	})
 }
 
-func TestSoManyWaitAndNoMore(t *testing.T) {
+func TestAwait_SoManyWaitAndNoMore(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		var waiting sync.WaitGroup
 		for range 3 {
@@ -178,7 +178,7 @@ func TestSoManyWaitAndNoMore(t *testing.T) {
 	})
 }
 
-func TestALostAnswerIsAskedForAgainWhereTwiceIsOnce(t *testing.T) {
+func TestRetry_ALostAnswerIsAskedForAgainWhereTwiceIsOnce(t *testing.T) {
 	for request, again := range map[string]bool{
 		"GET /v1/peers": true, "POST /v1/heartbeats": true, "POST /v1/heartbeats/batch": true,
 		"POST /v1/shutdowns": true, "POST /v1/claims": true, "DELETE /v1/claims/clm_1": true,
@@ -210,7 +210,7 @@ func TestALostAnswerIsAskedForAgainWhereTwiceIsOnce(t *testing.T) {
 	}
 }
 
-func TestAnswersThatWereLostLeaveADoubt(t *testing.T) {
+func TestRetry_AnswersThatWereLostLeaveADoubt(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", breaks)
 		r.leads("a")
@@ -220,9 +220,9 @@ func TestAnswersThatWereLostLeaveADoubt(t *testing.T) {
 	})
 }
 
-func TestWhatWasSurelyNotBegunIsAlwaysSentAgain(t *testing.T) {
+func TestRetry_WhatWasSurelyNotBegunIsAlwaysSentAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
-		r.set("a", func(w http.ResponseWriter, _ *http.Request) { refuseNotExecuted(w) }) // it leads no more, or not yet
+		r.set("a", func(w http.ResponseWriter, _ *http.Request) { refuseNotExecuted(w) })
 		r.leads("a")
 		time.AfterFunc(time.Second, func() { r.set("a", nil) }) // it is gone
 		time.AfterFunc(2*time.Second, func() { r.set("b", answers("b")); r.leads("b") })
@@ -233,7 +233,7 @@ func TestWhatWasSurelyNotBegunIsAlwaysSentAgain(t *testing.T) {
 	})
 }
 
-func TestALeaderThatIsReplacedBeforeItAnswersIsNotWaitedFor(t *testing.T) {
+func TestRetry_ALeaderThatIsReplacedBeforeItAnswersIsNotWaitedFor(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", hangs) // it is paused
 		r.set("b", answers("b"))
@@ -247,7 +247,7 @@ func TestALeaderThatIsReplacedBeforeItAnswersIsNotWaitedFor(t *testing.T) {
 	})
 }
 
-func TestABodyThatIsTooLargeToKeepIsSentOnce(t *testing.T) {
+func TestRetry_ABodyThatIsTooLargeToKeepIsSentOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		var attempts atomic.Int64
 		r.set("a", func(w http.ResponseWriter, in *http.Request) {
@@ -265,7 +265,7 @@ func TestABodyThatIsTooLargeToKeepIsSentOnce(t *testing.T) {
 }
 
 // A process that stands still does not look at its clock.
-func TestWhatIsReadRightAfterAPauseMayBeOld(t *testing.T) {
+func TestPauses_WhatIsReadRightAfterAPauseMayBeOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pauses{began: time.Now()}
 		time.Sleep(time.Second)

@@ -22,7 +22,7 @@ func names(views []model.ReplicaView) (list []string) {
 	return list
 }
 
-func TestWhoTellsOfItselfIsListedUntilItFallsSilent(t *testing.T) {
+func TestReceive_WhoTellsOfItselfIsListedUntilItFallsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry(statusOf("b", "1"), slog.New(slog.DiscardHandler))
 		assert.Equal(t, 2, r.receive(statusOf("a", "2")).Replicas)
@@ -38,7 +38,7 @@ func TestWhoTellsOfItselfIsListedUntilItFallsSilent(t *testing.T) {
 	})
 }
 
-func TestATwinIsToldToBoth(t *testing.T) {
+func TestHasTwin_ATwinIsToldToBoth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leader, standby := newRegistry(statusOf("a", "1"), slog.New(slog.DiscardHandler)),
 			newRegistry(statusOf("a", "2"), slog.New(slog.DiscardHandler))

@@ -25,7 +25,7 @@ func TestTryAcquireWaitsForALargeStore(t *testing.T) {
 	})
 }
 
-func TestATermThatIsReleasedIsFollowedByTheNextAtOnce(t *testing.T) {
+func TestStandalone_ATermThatIsReleasedIsFollowedByTheNextAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		epoch := uint64(0)
 		e := NewStandalone("a", "", func(context.Context, string) (uint64, error) {
@@ -47,7 +47,7 @@ func TestATermThatIsReleasedIsFollowedByTheNextAtOnce(t *testing.T) {
 	})
 }
 
-func TestAnEpochIsAskedForLessAndLessOftenWhileItFails(t *testing.T) {
+func TestStandalone_AnEpochIsAskedForLessAndLessOftenWhileItFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var at []time.Duration
 		begin := time.Now()

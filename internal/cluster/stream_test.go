@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAStopAnswersWhoWaitsForAChange(t *testing.T) {
+func TestStop_AStopAnswersWhoWaitsForAChange(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", func(w http.ResponseWriter, in *http.Request) {
 			if in.URL.Query().Has("wait") {
@@ -32,7 +32,7 @@ func TestAStopAnswersWhoWaitsForAChange(t *testing.T) {
 	})
 }
 
-func TestAStopRefusesAStreamThatHasNotBegun(t *testing.T) {
+func TestStop_AStopRefusesAStreamThatHasNotBegun(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", hangs)
 		r.leads("a")
@@ -49,7 +49,7 @@ func TestAStopRefusesAStreamThatHasNotBegun(t *testing.T) {
 }
 
 // Over real connections: an event comes through at once, and the stream ends in order when this replica stops.
-func TestAStreamIsPassedOnAsItComesAndEndsWithTheReplica(t *testing.T) {
+func TestForward_AStreamIsPassedOnAsItComesAndEndsWithTheReplica(t *testing.T) {
 	t.Parallel()
 	next := make(chan string)
 	behind := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

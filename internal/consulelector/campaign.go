@@ -85,7 +85,7 @@ func (e *Elector) round(ctx context.Context, retry *time.Duration) error {
 		lead(ctx, t)
 		return nil
 	}
-	if err := e.follow(ctx, retry); err != nil || ctx.Err() != nil {
+	if err := e.watchLeader(ctx, retry); err != nil || ctx.Err() != nil {
 		return err
 	}
 	_, err := e.TryAcquire(ctx)
@@ -100,8 +100,8 @@ func lead(ctx context.Context, t *term) {
 	}
 }
 
-// follow returns when the key is free and this replica does not stand back.
-func (e *Elector) follow(ctx context.Context, retry *time.Duration) error {
+// watchLeader returns when the key is free and this replica does not stand back.
+func (e *Elector) watchLeader(ctx context.Context, retry *time.Duration) error {
 	var index uint64
 	for ctx.Err() == nil {
 		wait := longPoll
@@ -180,8 +180,8 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	}
 	fence := model.Fence{Session: session}
 	address := coordinator.Address{URL: e.options.URL(locking), Secret: rand.Text()}
-	held, err := e.lock(locking, fence, address)
-	if held {
+	acquired, err := e.lock(locking, fence, address)
+	if acquired {
 		if err = e.enter(ctx, &fence, address); err == nil {
 			return true, nil
 		}
@@ -196,9 +196,9 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 
 func (e *Elector) lock(ctx context.Context, fence model.Fence, address coordinator.Address) (bool, error) {
 	for {
-		held, err := e.acquire(ctx, fence, address)
-		if err != nil || held {
-			return held, err
+		acquired, err := e.acquire(ctx, fence, address)
+		if err != nil || acquired {
+			return acquired, err
 		}
 		seen, err := e.read(ctx, 0, 0)
 		if err != nil {
@@ -222,11 +222,11 @@ func (e *Elector) enter(ctx context.Context, fence *model.Fence, address coordin
 	ctx, cancel := within(ctx, defaultAcquireTimeout)
 	defer cancel()
 	seen := elapsed()
-	held, err := e.acquire(ctx, *fence, address)
+	acquired, err := e.acquire(ctx, *fence, address)
 	if err != nil {
 		return err
 	}
-	if !held {
+	if !acquired {
 		return errLost
 	}
 	e.begin(*fence, address, seen)

@@ -15,7 +15,7 @@ import (
 )
 
 // What Consul sees of a process that was killed: no renewals, and nobody listens for the check.
-func TestAReplicaThatIsGoneIsReplacedByItsCheckNotItsTTL(t *testing.T) {
+func TestCheck_AReplicaThatIsGoneIsReplacedByItsCheckNotItsTTL(t *testing.T) {
 	consul, key, epochs := shared(t), keyOf(t), counter()
 	var took []time.Duration
 	for range 2 {
@@ -50,7 +50,7 @@ func TestAReplicaThatIsGoneIsReplacedByItsCheckNotItsTTL(t *testing.T) {
 func (c *check) die() { _ = c.listener.Close() }
 
 // One that is killed and started again at the same address must not keep the session of the one before alive.
-func TestAReplicaAnswersTheCheckForItselfAlone(t *testing.T) {
+func TestCheck_AReplicaAnswersTheCheckForItselfAlone(t *testing.T) {
 	answer := func(url string) int {
 		t.Helper()
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody)
@@ -80,7 +80,7 @@ func TestAReplicaAnswersTheCheckForItselfAlone(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatIsStoppedAsItRegistersLeavesNothingBehind(t *testing.T) {
+func TestCheck_AReplicaThatIsStoppedAsItRegistersLeavesNothingBehind(t *testing.T) {
 	client, key, epochs := clientOf(t), keyOf(t), counter()
 	for range 30 {
 		e, _, stop := started(t, Options{
@@ -95,7 +95,7 @@ func TestAReplicaThatIsStoppedAsItRegistersLeavesNothingBehind(t *testing.T) {
 }
 
 // A check that Consul cannot call must not end one session after the other.
-func TestACheckThatConsulDoesNotReachIsDoneWithout(t *testing.T) {
+func TestCheck_ACheckThatConsulDoesNotReachIsDoneWithout(t *testing.T) {
 	e, gained, _ := started(t, Options{
 		Client: clientOf(t), Key: keyOf(t), Identity: "a", Epoch: counter(), CheckListen: "127.0.0.1:0",
 		CheckAddress: "127.0.0.1:1",
@@ -125,7 +125,7 @@ func (c *countRegistrations) RoundTrip(r *http.Request) (*http.Response, error) 
 
 // A replica that stood still finds its check silent, and the agent may have the news that it answers again still to
 // send: to register the check then would have Consul's servers refuse its sessions.
-func TestACheckIsRegisteredAgainOnlyWhenTheAgentForgotIt(t *testing.T) {
+func TestCheck_ACheckIsRegisteredAgainOnlyWhenTheAgentForgotIt(t *testing.T) {
 	consul := shared(t)
 	counted := &countRegistrations{RoundTripper: &http.Transport{DisableKeepAlives: true}}
 	client, err := api.NewClient(&api.Config{

@@ -91,7 +91,7 @@ func until(t *testing.T, what string, holds func() bool) {
 }
 
 // A path that is cut gives no error: the leader must stop by its own clock, before the session's end lets another lead.
-func TestALeaderThatIsCutOffStopsBeforeAnotherLeads(t *testing.T) {
+func TestRenew_ALeaderThatIsCutOffStopsBeforeAnotherLeads(t *testing.T) {
 	consul, key, epochs := shared(t), keyOf(t), counter()
 	proxy := engine.NewProxy(t, consul.Addr(1))
 	a, gainedA, _ := started(t, Options{
@@ -129,7 +129,7 @@ func TestALeaderThatIsCutOffStopsBeforeAnotherLeads(t *testing.T) {
 }
 
 // A silence shorter than the session's life ends in the same term.
-func TestALeaderInDoubtResumesItsTerm(t *testing.T) {
+func TestRenew_ALeaderInDoubtResumesItsTerm(t *testing.T) {
 	consul := shared(t)
 	proxy := engine.NewProxy(t, consul.Addr(1))
 	e, gained, _ := started(t, Options{
@@ -149,7 +149,7 @@ func TestALeaderInDoubtResumesItsTerm(t *testing.T) {
 	until(t, "the election is ready again", func() bool { return e.Health().Ready })
 }
 
-func TestADestroyedSessionEndsTheTermAndTheReplicaCampaignsAnew(t *testing.T) {
+func TestRun_ADestroyedSessionEndsTheTermAndTheReplicaCampaignsAnew(t *testing.T) {
 	e, gained, _ := started(t, Options{Client: clientOf(t), Key: keyOf(t), Identity: "a", Epoch: counter()})
 	first := await(t, gained)
 	if _, err := clientOf(t).Session().Destroy(first.fence.Session, nil); err != nil {
@@ -163,7 +163,7 @@ func TestADestroyedSessionEndsTheTermAndTheReplicaCampaignsAnew(t *testing.T) {
 }
 
 // Stops in turn, each waited for by a follower: an explicit release is not delayed. A busy machine may delay some.
-func TestEveryReplicaKnowsHowTheLeaderIsReached(t *testing.T) {
+func TestAddress_EveryReplicaKnowsHowTheLeaderIsReached(t *testing.T) {
 	t.Parallel()
 	key, epochs := keyOf(t), counter()
 	at := func(identity string) Options {
@@ -190,7 +190,7 @@ func TestEveryReplicaKnowsHowTheLeaderIsReached(t *testing.T) {
 	}
 }
 
-func TestTheNextLeadsAtOnceAfterAStop(t *testing.T) {
+func TestRelease_TheNextLeadsAtOnceAfterAStop(t *testing.T) {
 	key, epochs := keyOf(t), counter()
 	options := func(identity string) Options {
 		return Options{Client: clientOf(t), Key: key, Identity: identity, Epoch: epochs}
@@ -214,7 +214,7 @@ func TestTheNextLeadsAtOnceAfterAStop(t *testing.T) {
 }
 
 // The client leaves an empty NodeChecks out of its request, and Consul then adds serfHealth.
-func TestTheSessionIsBoundToTheChecksAndNothingElse(t *testing.T) {
+func TestCreateSession_TheSessionIsBoundToTheChecksAndNothingElse(t *testing.T) {
 	e, gained, _ := started(t, Options{
 		Client: clientOf(t), Key: keyOf(t), Identity: "a", Epoch: counter(), CheckListen: "127.0.0.1:0",
 	})
@@ -235,7 +235,7 @@ func TestTheSessionIsBoundToTheChecksAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestTroubleWithConsulIsNamed(t *testing.T) {
+func TestTryAcquire_TroubleWithConsulIsNamed(t *testing.T) {
 	consul := shared(t)
 	for _, test := range []struct{ name, address, token, want string }{
 		{"nobody listens", "127.0.0.1:1", "", "Consul cannot be reached"},
@@ -260,7 +260,7 @@ func TestTroubleWithConsulIsNamed(t *testing.T) {
 }
 
 // The key's epoch survives the loss of Consul's leader; the term does too, unless the outage was longer than the TTL.
-func TestLeadershipSurvivesTheLossOfConsulsLeader(t *testing.T) {
+func TestRun_LeadershipSurvivesTheLossOfConsulsLeader(t *testing.T) {
 	consul := engine.StartConsul(t, 3)
 	dead := consul.Leader()
 	alive := dead%3 + 1

@@ -25,7 +25,7 @@ func usable(t *testing.T) Options {
 	}
 }
 
-func TestOptionsThatCannotKeepTwoLeadersApartAreRefused(t *testing.T) {
+func TestNew_OptionsThatCannotKeepTwoLeadersApartAreRefused(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		set  func(*Options)
@@ -63,7 +63,7 @@ func TestOptionsThatCannotKeepTwoLeadersApartAreRefused(t *testing.T) {
 	}
 }
 
-func TestWhatConsulAnswersIsExplained(t *testing.T) {
+func TestExplain_WhatConsulAnswersIsExplained(t *testing.T) {
 	e, err := New(usable(t))
 	if err != nil {
 		t.Fatal(err)

@@ -63,7 +63,7 @@ func TestRenewKeepsTheTermWhileConsulReplaysItsLog(t *testing.T) {
 	assert.Equal(t, first.fence, await(t, gained).fence)
 }
 
-func TestFollowFreesAKeyThatItsOwnReleaseLeftLocked(t *testing.T) {
+func TestWatchLeaderFreesAKeyThatItsOwnReleaseLeftLocked(t *testing.T) {
 	r, options := relayed(t)
 	options.SessionTTL, options.Abstain = time.Hour, time.Millisecond
 	e, gained, _ := started(t, options)
@@ -74,7 +74,7 @@ func TestFollowFreesAKeyThatItsOwnReleaseLeftLocked(t *testing.T) {
 	assert.Greater(t, await(t, gained).fence.Epoch, first.fence.Epoch)
 }
 
-func TestFollowResetsThePauseOnceItSeesALeader(t *testing.T) {
+func TestWatchLeaderResetsThePauseOnceItSeesALeader(t *testing.T) {
 	_, options := relayed(t)
 	_, gained, _ := started(t, options)
 	await(t, gained)
@@ -84,7 +84,7 @@ func TestFollowResetsThePauseOnceItSeesALeader(t *testing.T) {
 	var following sync.WaitGroup
 	following.Go(func() {
 		for ctx.Err() == nil {
-			_ = b.follow(ctx, &retry)
+			_ = b.watchLeader(ctx, &retry)
 		}
 	})
 	until(t, "b knows the leader", func() bool { return b.CurrentLeader() == "a" })

@@ -101,11 +101,11 @@ func (e *Elector) acquire(ctx context.Context, fence model.Fence, address coordi
 		return false, fmt.Errorf("encode the leader key: %w", err)
 	}
 	pair := &api.KVPair{Key: e.options.Key, Value: value, Session: fence.Session}
-	held, _, err := e.options.Client.KV().Acquire(pair, (&api.WriteOptions{}).WithContext(ctx))
+	acquired, _, err := e.options.Client.KV().Acquire(pair, (&api.WriteOptions{}).WithContext(ctx))
 	if err != nil {
 		return false, e.explain(ctx, err)
 	}
-	return held, nil
+	return acquired, nil
 }
 
 // confirm renews the session and sees that it still holds the key; errLost when not.

@@ -149,7 +149,7 @@ func vanish(b *testing.B, beat func(int) model.Heartbeat) {
 		c, now := fleet(b, peers, beat)
 		for range 200 {
 			*now = now.Add(100 * time.Millisecond)
-			c.Look()
+			c.Tick()
 		}
 		b.StartTimer()
 		for c.View().Peers.Count(model.StatusStale) < peers {

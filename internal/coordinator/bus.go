@@ -10,7 +10,7 @@ import (
 
 // ReceiveHeartbeat takes in one that a worker published.
 func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error {
-	_, err := c.beat(ctx, hb, model.EntranceBus)
+	_, err := c.receive(ctx, hb, model.EntranceBus)
 	return err
 }
 
@@ -37,7 +37,7 @@ func (c *Coordinator) ReceiveAssignment(_ context.Context, a model.Assignment) e
 func (c *Coordinator) BusUp() {
 	timeout := c.rules.Default.HeartbeatTimeout
 	c.presence.BusUp(c.opts.Now().Add(timeout))
-	if c.heard.busAway.Swap(false) {
+	if c.intake.busAway.Swap(false) {
 		c.grantGrace()
 	}
 	c.opts.Logger.Info("bus consuming")
@@ -46,8 +46,8 @@ func (c *Coordinator) BusUp() {
 // BusDown tells that consuming stopped.
 func (c *Coordinator) BusDown(reason error) {
 	c.presence.BusDown()
-	c.heard.busAway.Store(true)
-	c.opts.Logger.Warn("bus away: peers heard over it do not turn stale meanwhile", "error", reason)
+	c.intake.busAway.Store(true)
+	c.opts.Logger.Warn("message bus disconnected; stale detection paused for its peers", "error", reason)
 }
 
 // grantGrace notes when the first of the timeouts that restart now can end.
@@ -56,12 +56,12 @@ func (c *Coordinator) grantGrace() {
 	for group := range c.rules.Groups {
 		timeout = min(timeout, c.rules.Timeout(group))
 	}
-	c.heard.grace.Store(c.opts.Now().Add(timeout).UnixNano())
+	c.intake.grace.Store(c.opts.Now().Add(timeout).UnixNano())
 }
 
 // graceUntil is the end of that; zero when it is over.
 func (c *Coordinator) graceUntil(now time.Time) time.Time {
-	if until := time.Unix(0, c.heard.grace.Load()); now.Before(until) {
+	if until := time.Unix(0, c.intake.grace.Load()); now.Before(until) {
 		return until
 	}
 	return time.Time{}

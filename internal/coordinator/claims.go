@@ -25,7 +25,7 @@ func (c *Coordinator) watchedClaim(v *state.State, r *state.Claim) Claim {
 	return claim
 }
 
-// Claim gives a subscription to one of all who ask. created is false when the caller has it already.
+// Claim grants a subscription to the first caller. created is false if the caller has the claim already.
 func (c *Coordinator) Claim(
 	ctx context.Context, r ClaimRequest,
 ) (claim Claim, created bool, err error) {
@@ -54,7 +54,7 @@ func (c *Coordinator) Claim(
 // id is what names something in a request, and where it stands there.
 type id struct{ pointer, value string }
 
-// checkIDs names all that are wrong.
+// checkIDs reports every invalid id.
 func (c *Coordinator) checkIDs(ids ...id) error {
 	all := &model.InvalidError{}
 	for _, i := range ids {

@@ -9,29 +9,28 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// follow has a peer's record at hand, and presence tell when it is silent: one that lives, or whose end somebody may
-// wait for.
-func (c *Coordinator) follow(name string, p *state.Peer) {
+// track caches a peer's record, and starts its timer if it is healthy or may still work.
+func (c *Coordinator) track(name string, p *state.Peer) {
 	c.term.peers.Store(name, p)
-	if p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.Quiet {
+	if p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished {
 		c.presence.Expect(name, c.rules.Timeout(p.Group))
 	}
 }
 
-// expect hears of what an entry did to peers: whatever made one healthy, it is to be heard from now on.
-func (c *Coordinator) expect(d *state.Draft) {
+// onStored updates timers, logs events and wakes requests after an entry was stored.
+func (c *Coordinator) onStored(d *state.Draft) {
 	for _, name := range d.Moved() {
 		p := d.Peers.Get(name)
 		switch {
 		case p == nil:
 			c.term.peers.Delete(name)
-			c.presence.Leave(name)
-			c.progress.Leave(name)
+			c.presence.Remove(name)
+			c.progress.Remove(name)
 			continue
 		case p.Status == model.StatusTerminated && p.Since.Equal(d.Now):
 			c.presence.Restart(name)
 		}
-		c.follow(name, p)
+		c.track(name, p)
 	}
 	for _, e := range d.Emitted() {
 		c.log(&e)
@@ -49,8 +48,8 @@ func (c *Coordinator) expect(d *state.Draft) {
 		}
 	}
 	for _, name := range d.Elected() {
-		c.leases.Leave(name) // a term's lease is its own
-		if e := d.Elections.Get(name); e.Held() {
+		c.leases.Remove(name) // a term's lease is its own
+		if e := d.Elections.Get(name); e.Active() {
 			c.leases.Expect(name, e.TTL)
 		}
 	}
@@ -70,15 +69,15 @@ func (c *Coordinator) conclude(d *state.Draft) {
 	if d.Full() {
 		return
 	}
-	c.concludeUnheard(d)
-	for name := range c.progress.Silent() {
+	c.expirePeers(d)
+	for name := range c.progress.PopExpired() {
 		beat := c.presence.Newest(name)
 		if c.rules.MarkStuck(d, name, beat.Progress, beat.InFlightCount, beat.ProgressAt); d.Full() {
 			return
 		}
 	}
-	for name := range c.leases.Silent() {
-		if c.rules.ExpireElection(d, name, c.leases.Heard(name)); d.Full() {
+	for name := range c.leases.PopExpired() {
+		if c.rules.ExpireElection(d, name, c.leases.LastSeen(name)); d.Full() {
 			return
 		}
 	}
@@ -86,22 +85,22 @@ func (c *Coordinator) conclude(d *state.Draft) {
 	c.rules.ForgetEvents(d, c.opts.JournalSize)
 }
 
-// unheard are peers of a group that fell silent at once. massChecked: it is known whether they are a mass.
-type unheard struct {
+// timedOut are peers of one group that timed out together. massChecked: mass staleness was evaluated.
+type timedOut struct {
 	names       []string
 	massChecked bool
 }
 
-// concludeUnheard concludes on who was not heard, group by group.
-func (c *Coordinator) concludeUnheard(d *state.Draft) {
+// expirePeers applies heartbeat timeouts, group by group.
+func (c *Coordinator) expirePeers(d *state.Draft) {
 	groups := map[string][]string{}
-	for name := range c.presence.Silent() {
+	for name := range c.presence.PopExpired() {
 		group := state.Parts(name)[0]
 		groups[group] = append(groups[group], name)
 	}
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		slices.Sort(groups[group]) // those that were heard in one instant came in any order
-		c.term.silent = append(c.term.silent, unheard{names: groups[group]})
+		c.term.silent = append(c.term.silent, timedOut{names: groups[group]})
 	}
 	for ; len(c.term.silent) > 0 && !d.Full(); c.term.silent = c.term.silent[1:] {
 		of := &c.term.silent[0]
@@ -115,8 +114,8 @@ func (c *Coordinator) concludeUnheard(d *state.Draft) {
 			}
 			name := of.names[0]
 			// Else it was heard after all.
-			if p := d.Peers.Get(name); p != nil && !p.Heard.Equal(d.Now.UTC()) && !c.presence.Resume(name) {
-				c.rules.ExpirePeer(d, name, c.presence.Heard(name))
+			if p := d.Peers.Get(name); p != nil && !p.LastSeen.Equal(d.Now.UTC()) && !c.presence.Resume(name) {
+				c.rules.ExpirePeer(d, name, c.presence.LastSeen(name))
 			}
 		}
 	}

@@ -32,7 +32,7 @@ type Coordinator struct {
 	term     term
 	// broken says why the store cannot be used at all.
 	broken  chan error
-	heard   heard
+	intake  intake
 	around  surroundings
 	signals signals
 	// delivered are the assignments that were handed out, until that is recorded.
@@ -55,13 +55,13 @@ type term struct {
 	// announced is the epoch of the last leader.changed.
 	announced uint64
 	// silent are peers that are to be concluded on: a mass of them is more than one entry.
-	silent []unheard
+	silent []timedOut
 	// peers has the newest record of each by its name: a heartbeat finds its own as quickly in a large fleet.
 	peers sync.Map
 }
 
-// heard is what this replica knows of its own hearing.
-type heard struct {
+// intake counts what this replica receives, and tracks its outages.
+type intake struct {
 	// beats counts heartbeats, and renewals those of leases, for who watches them.
 	beats, renewals atomic.Uint64
 	// busAway: nobody is heard over the bus. grace is until when nobody turns stale, after an interruption.
@@ -103,14 +103,14 @@ func New(o Options) *Coordinator {
 	}
 	c.around.since = o.Now()
 	c.ledger = ledger.New(ledger.Options{
-		Store: o.Store, Conclude: c.conclude, Recipients: c.rules.Recipients, Stored: c.expect,
+		Store: o.Store, Conclude: c.conclude, Recipients: c.rules.Recipients, Stored: c.onStored,
 		Leads: o.Elector.IsLeader, Appended: o.Metrics.Commit, Logger: o.Logger,
 	})
 	return c
 }
 
 // Begin is the EpochSource. It loads the store and gives every known peer one full timeout.
-func (c *Coordinator) Begin(ctx context.Context, term string) (epoch uint64, err error) {
+func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, err error) {
 	c.term.writing.Lock()
 	defer c.term.writing.Unlock()
 	c.term.begun = ""
@@ -121,7 +121,7 @@ func (c *Coordinator) Begin(ctx context.Context, term string) (epoch uint64, err
 	c.progress.Forget()
 	c.term.silent = nil
 	c.term.peers.Clear()
-	if epoch, err = c.ledger.Begin(ctx, term); err != nil {
+	if epoch, err = c.ledger.Begin(ctx, session); err != nil {
 		if errors.Is(err, ledger.ErrCorrupt) {
 			select {
 			case c.broken <- err:
@@ -131,15 +131,15 @@ func (c *Coordinator) Begin(ctx context.Context, term string) (epoch uint64, err
 		return 0, err
 	}
 	c.term.epoch.Store(epoch)
-	c.term.begun = term
+	c.term.begun = session
 	for name, p := range c.ledger.View().Peers.All() {
-		c.follow(name, p)
+		c.track(name, p)
 	}
 	if c.ledger.View().Peers.Len() > 0 {
 		c.grantGrace()
 	}
 	for name, e := range c.ledger.View().Elections.All() {
-		if e.Held() {
+		if e.Active() {
 			c.leases.Expect(name, e.TTL)
 		}
 	}
@@ -173,12 +173,12 @@ func (c *Coordinator) Run(ctx context.Context) error {
 // beginAgain is after how long a replica that still leads begins another term when one failed.
 const beginAgain = 100 * time.Millisecond
 
-func (c *Coordinator) serve(ctx context.Context, term string) error {
+func (c *Coordinator) serve(ctx context.Context, session string) error {
 	c.term.writing.Lock()
-	begun := c.term.begun == term
+	begun := c.term.begun == session
 	c.term.writing.Unlock()
 	if !begun { // or its last term ended with an entry that could not be stored
-		if _, err := c.Begin(ctx, term); err != nil {
+		if _, err := c.Begin(ctx, session); err != nil {
 			return err
 		}
 	}
@@ -200,13 +200,13 @@ func (c *Coordinator) Started() <-chan struct{} { return c.term.started.Changed(
 
 // The writer looks at what is due every tick at least, and presence at the time, by which a pause of this
 // process is noticed.
-const tick, look = 50 * time.Millisecond, 100 * time.Millisecond
+const tick, clockTick = 50 * time.Millisecond, 100 * time.Millisecond
 
 // Lead serves the term that was begun, until ctx ends or another replica leads.
 func (c *Coordinator) Lead(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var beside sync.WaitGroup
-	beside.Go(func() { c.keepLooking(ctx) })
+	beside.Go(func() { c.runClock(ctx) })
 	beside.Go(func() { c.publish(ctx) })
 	beside.Go(func() { c.autoAssign(ctx) })
 	defer func() { cancel(); beside.Wait() }()
@@ -222,20 +222,20 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 // untilDue is how long the writer may wait: whoever falls silent, or has drained long enough, is told of
 // within milliseconds.
 func (c *Coordinator) untilDue() time.Duration {
-	wait, now := c.leases.UntilSilent(c.presence.UntilSilent(tick)), c.opts.Now()
-	if p := c.View().Peers.Overrun(now.Add(wait)); p != nil {
+	wait, now := c.leases.UntilExpiry(c.presence.UntilExpiry(tick)), c.opts.Now()
+	if p := c.View().Peers.DrainExpired(now.Add(wait)); p != nil {
 		wait = p.Drain.Deadline.Sub(now)
 	}
 	return max(wait, time.Millisecond)
 }
 
-func (c *Coordinator) keepLooking(ctx context.Context) {
-	clock := time.NewTicker(look)
+func (c *Coordinator) runClock(ctx context.Context) {
+	clock := time.NewTicker(clockTick)
 	defer clock.Stop()
 	for {
 		select {
 		case <-clock.C:
-			c.Look()
+			c.Tick()
 		case <-ctx.Done():
 			return
 		}
@@ -260,18 +260,18 @@ func (c *Coordinator) publish(ctx context.Context) {
 	}
 }
 
-// Look keeps the clock of presence.
-func (c *Coordinator) Look() {
+// Tick keeps the clock of presence.
+func (c *Coordinator) Tick() {
 	now := c.opts.Now()
-	if missed := c.presence.Look(now); missed > 0 {
+	if missed := c.presence.Tick(now); missed > 0 {
 		if c.presence.Excuse(missed) {
 			c.grantGrace()
 		}
 		c.opts.Metrics.Paused()
 		c.opts.Logger.Warn("process was paused", "gap_seconds", missed.Seconds())
 	}
-	c.leases.Look(now)
-	c.progress.Look(now)
+	c.leases.Tick(now)
+	c.progress.Tick(now)
 }
 
 // Turn makes one entry of what waits and what is due; Lead does nothing else.

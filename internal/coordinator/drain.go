@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -54,12 +53,12 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 	}
 	name := state.Name(n.Group, n.InstanceID)
 	done, err := do(ctx, c, n.Group, func(d *state.Draft) (result, error) {
-		said := *n
-		if !said.HasInFlight {
-			said.InFlightCount = c.presence.Newest(name).InFlightCount
+		notice := *n
+		if !notice.HasInFlight {
+			notice.InFlightCount = c.presence.Newest(name).InFlightCount
 		}
 		lives, clock := c.presence.Clock(name, c.rules.Timeout(n.Group))
-		outcome, refused := c.rules.Shutdown(d, &said, lives, rules.Clock(clock))
+		outcome, refused := c.rules.Shutdown(d, &notice, lives, clock)
 		return result{outcome, d.Peers.Get(name)}, refused
 	})
 	if err != nil {

@@ -30,12 +30,12 @@ type AcquireRequest struct {
 	Name     string
 	Identity string
 	TTL      time.Duration
-	// GroupInBody is as in Term.
+	// GroupInBody is as in Lease.
 	GroupInBody bool
 }
 
-// Term names what a holder says that it holds.
-type Term struct {
+// Lease is what a caller claims to hold.
+type Lease struct {
 	Group    string
 	Name     string
 	Identity string
@@ -61,10 +61,10 @@ const minElectionTTL, maxElectionTTL = time.Second, time.Hour
 func (c *Coordinator) election(r *state.Election) Election {
 	e := Election{Election: *r, Version: strconv.FormatUint(r.Epoch, 10) + "-" + string(r.State)}
 	e.RenewedAt = latest(r.AcquiredAt, r.RenewedAt)
-	if r.Held() {
+	if r.Active() {
 		name := state.Name(r.Group, r.Name)
-		e.Leader, e.Remaining = r.Identity, c.leases.Left(name)
-		e.RenewedAt = latest(e.RenewedAt, c.leases.Heard(name).UTC())
+		e.Leader, e.Remaining = r.Identity, c.leases.Remaining(name)
+		e.RenewedAt = latest(e.RenewedAt, c.leases.LastSeen(name).UTC())
 	}
 	return e
 }
@@ -75,11 +75,11 @@ func inGroup(k model.ElectionKey) model.ElectionKey {
 }
 
 // ElectionOf is the election that a call is about.
-func (c *Coordinator) ElectionOf(t Term) model.ElectionKey {
+func (c *Coordinator) ElectionOf(t Lease) model.ElectionKey {
 	return electionOf(c.View(), &t)
 }
 
-func electionOf(v *state.State, t *Term) model.ElectionKey {
+func electionOf(v *state.State, t *Lease) model.ElectionKey {
 	k := inGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
 	if t.GroupInBody {
 		return rules.ElectionOf(v, k, t.Identity, t.Epoch)
@@ -87,7 +87,7 @@ func electionOf(v *state.State, t *Term) model.ElectionKey {
 	return k
 }
 
-func (c *Coordinator) checkTerm(t *Term, more ...model.FieldError) error {
+func (c *Coordinator) checkLease(t *Lease, more ...model.FieldError) error {
 	k := inGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
 	var wrong *model.InvalidError
 	if !errors.As(c.checkIDs(id{"/group", k.Group}, id{"/name", k.Name}, id{"/identity", t.Identity}), &wrong) {
@@ -103,7 +103,7 @@ func (c *Coordinator) checkTerm(t *Term, more ...model.FieldError) error {
 func (c *Coordinator) AcquireElection(
 	ctx context.Context, r AcquireRequest,
 ) (e Election, won bool, err error) {
-	t := Term{Group: r.Group, Name: r.Name, Identity: r.Identity, GroupInBody: r.GroupInBody}
+	t := Lease{Group: r.Group, Name: r.Name, Identity: r.Identity, GroupInBody: r.GroupInBody}
 	var more []model.FieldError
 	if r.TTL < minElectionTTL || r.TTL > maxElectionTTL {
 		more = append(more, model.FieldError{
@@ -112,15 +112,16 @@ func (c *Coordinator) AcquireElection(
 				maxElectionTTL.Seconds()),
 		})
 	}
-	if err := c.checkTerm(&t, more...); err != nil {
+	if err := c.checkLease(&t, more...); err != nil {
 		return e, false, err
 	}
 	k := c.ElectionOf(t)
 	name := state.Name(k.Group, k.Name)
-	if held := c.View().Elections.Get(name); held.Held() && held.Identity == r.Identity && held.TTL == r.TTL &&
-		c.renew(held) {
+	if current := c.View().Elections.Get(name); current.Active() && current.Identity == r.Identity &&
+		current.TTL == r.TTL &&
+		c.renew(current) {
 		c.opts.Metrics.Acquire("renewed")
-		return c.election(held), true, nil
+		return c.election(current), true, nil
 	}
 	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Election], error) {
 		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), r.Identity, r.TTL)
@@ -143,48 +144,48 @@ func (c *Coordinator) AcquireElection(
 }
 
 // RenewElection extends the holder's lease by its full length.
-func (c *Coordinator) RenewElection(ctx context.Context, t Term) (Election, error) {
+func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (Election, error) {
 	var more []model.FieldError
 	if t.Epoch == 0 {
 		more = append(more, model.FieldError{
 			Pointer: "/epoch", Detail: "is 0; a renewal needs the epoch that acquire answered, at least 1",
 		})
 	}
-	if err := c.checkTerm(&t, more...); err != nil {
+	if err := c.checkLease(&t, more...); err != nil {
 		return Election{}, err
 	}
 	k := c.ElectionOf(t)
-	held, err := rules.Holds(c.View(), k, t.Identity, t.Epoch)
-	if err != nil || !c.renew(held) { // it ended, or is about to: the writer knows
-		held, err = do(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
+	current, err := rules.Holds(c.View(), k, t.Identity, t.Epoch)
+	if err != nil || !c.renew(current) { // it ended, or is about to: the writer knows
+		current, err = do(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
 			return rules.Holds(&d.State, k, t.Identity, t.Epoch)
 		})
 	}
 	if err != nil {
 		return Election{}, err
 	}
-	return c.election(held), nil
+	return c.election(current), nil
 }
 
 // renew begins a lease anew, while nobody else can lead among the replicas, and it has not run out.
-func (c *Coordinator) renew(held *state.Election) bool {
-	name := state.Name(held.Group, held.Name)
+func (c *Coordinator) renew(current *state.Election) bool {
+	name := state.Name(current.Group, current.Name)
 	// The lease may be the next holder's by now, so the record is compared afterwards.
-	if !c.leases.Again(name) || !c.opts.Elector.IsLeader() || c.View().Elections.Get(name) != held {
+	if !c.leases.Renew(name) || !c.opts.Elector.IsLeader() || c.View().Elections.Get(name) != current {
 		return false
 	}
-	c.heard.renewals.Add(1)
+	c.intake.renewals.Add(1)
 	return true
 }
 
 // ReleaseElection ends the holder's term; doing so again answers the same.
-func (c *Coordinator) ReleaseElection(ctx context.Context, t Term) (Election, error) {
-	if err := c.checkTerm(&t); err != nil {
+func (c *Coordinator) ReleaseElection(ctx context.Context, t Lease) (Election, error) {
+	if err := c.checkLease(&t); err != nil {
 		return Election{}, err
 	}
 	ended, err := do(ctx, c, c.ElectionOf(t).Group, func(d *state.Draft) (*state.Election, error) {
 		k := electionOf(&d.State, &t)
-		return c.rules.Resign(d, k, t.Identity, t.Epoch, c.leases.Heard(state.Name(k.Group, k.Name)))
+		return c.rules.Resign(d, k, t.Identity, t.Epoch, c.leases.LastSeen(state.Name(k.Group, k.Name)))
 	})
 	if err != nil {
 		return Election{}, err
@@ -231,7 +232,7 @@ func (c *Coordinator) Elections(q ElectionQuery) (model.List[Election], error) {
 		list.of = state.Union(lists...)
 	}
 	if q.Identity != "" {
-		list.matches = func(r *state.Election) bool { return r.Held() && q.Identity == r.Identity }
+		list.matches = func(r *state.Election) bool { return r.Active() && q.Identity == r.Identity }
 	}
 	return list.page(q.Page)
 }

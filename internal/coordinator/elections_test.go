@@ -13,7 +13,7 @@ import (
 )
 
 // Nobody gets in before the holder's own deadline, a renewal counts in full, and afterwards the last holder is refused.
-func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
+func TestAcquireElection_ALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{
 			Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
@@ -32,14 +32,14 @@ func TestALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		assert.True(t, won)
 		_, read := c.View().Elections.Last()
 		time.Sleep(ttl / 2)
-		term := Term{Name: "e", Identity: "a", Epoch: first.Epoch}
+		term := Lease{Name: "e", Identity: "a", Epoch: first.Epoch}
 		renewed, err := c.RenewElection(t.Context(), term)
 		require.NoError(t, err)
-		assert.InDelta(t, ttl, renewed.Remaining, float64(look))
-		time.Sleep(ttl - look)
+		assert.InDelta(t, ttl, renewed.Remaining, float64(clockTick))
+		time.Sleep(ttl - clockTick)
 		_, won = acquire("b")
 		assert.False(t, won, "the lease runs")
-		time.Sleep(3 * look)
+		time.Sleep(3 * clockTick)
 		ended, err := c.Election(model.ElectionKey{Name: "e"})
 		require.NoError(t, err)
 		assert.Equal(t, renewed.RenewedAt, ended.RenewedAt)
@@ -59,7 +59,7 @@ func TestRenewElectionAndLostAttemptsStoreNothing(t *testing.T) {
 	e, _, err := c.AcquireElection(t.Context(), ask)
 	require.NoError(t, err)
 	stored := c.View().Number
-	_, err = c.RenewElection(t.Context(), Term{Name: "e", Identity: "a", Epoch: e.Epoch})
+	_, err = c.RenewElection(t.Context(), Lease{Name: "e", Identity: "a", Epoch: e.Epoch})
 	require.NoError(t, err)
 	for _, ask.Identity = range []string{"a", "b"} {
 		_, won, err := c.AcquireElection(t.Context(), ask)

@@ -120,13 +120,13 @@ func (c *Coordinator) Invalidations(ctx context.Context, deliver func(Invalidati
 	if err := deliver(Invalidation{Revision: known.revision}); err != nil {
 		return err
 	}
-	look := time.NewTicker(feedEvery)
-	defer look.Stop()
+	poll := time.NewTicker(feedEvery)
+	defer poll.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-look.C:
+		case <-poll.C:
 		}
 		v, now := c.news()
 		if scopes := changed(v, &known, &now); len(scopes) > 0 {
@@ -139,7 +139,7 @@ func (c *Coordinator) Invalidations(ctx context.Context, deliver func(Invalidati
 }
 
 func (c *Coordinator) news() (*state.State, news) {
-	now := news{beats: c.heard.beats.Load(), renewals: c.heard.renewals.Load(), leader: c.Leader()}
+	now := news{beats: c.intake.beats.Load(), renewals: c.intake.renewals.Load(), leader: c.Leader()}
 	for _, p := range c.Health() {
 		now.ready = append(now.ready, p.Ready)
 	}
@@ -183,7 +183,7 @@ func changed(v *state.State, known, now *news) (scopes []string) {
 }
 
 // RecordAttempt takes an attempt to deliver an event down; nil: the delivery is gone.
-func (c *Coordinator) RecordAttempt(ctx context.Context, s *rules.Sent) (*state.Delivery, error) {
+func (c *Coordinator) RecordAttempt(ctx context.Context, s *rules.AttemptResult) (*state.Delivery, error) {
 	return do(ctx, c, deliveryLane, func(d *state.Draft) (*state.Delivery, error) { return c.rules.Record(d, s), nil })
 }
 

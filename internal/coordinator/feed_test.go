@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/rules"
 )
 
-func TestANewLeaderSaysWhoLedBefore(t *testing.T) {
+func TestLastLeader_ANewLeaderSaysWhoLedBefore(t *testing.T) {
 	t.Parallel()
 	c, _ := leader(t)
 	for range 2 {
@@ -28,7 +28,7 @@ func TestANewLeaderSaysWhoLedBefore(t *testing.T) {
 	assert.Empty(t, list.Items[1].Event.Data.PreviousIdentity)
 }
 
-func TestWhatIsDueIsToldWithinMilliseconds(t *testing.T) {
+func TestUntilDue_WhatIsDueIsToldWithinMilliseconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := model.DefaultConfig()
 		c := New(Options{
@@ -64,7 +64,7 @@ func TestWhatIsDueIsToldWithinMilliseconds(t *testing.T) {
 
 // Who has a notice was told of everything up to its revision: what happens afterwards has a greater one, and its
 // scope is named.
-func TestARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
+func TestInvalidations_ARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{
 			Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},

@@ -20,7 +20,7 @@ func TestGraceUntilEndsWithTheShortestTimeoutOfAnyGroup(t *testing.T) {
 	require.NoError(t, err)
 	assert.WithinDuration(t, now.Add(time.Second), c.Summary().GraceUntil, 0)
 	c.BusDown(assert.AnError)
-	*now = now.Add(look)
+	*now = now.Add(clockTick)
 	c.BusUp()
 	assert.WithinDuration(t, now.Add(time.Second), c.Summary().GraceUntil, 0)
 

@@ -10,19 +10,18 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Heartbeat takes in one that came over HTTP. It costs no write unless it brings something new.
 func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (HeartbeatReply, error) {
-	reply, err := c.beat(ctx, hb, model.EntranceHTTP)
+	reply, err := c.receive(ctx, hb, model.EntranceHTTP)
 	if err != nil {
 		return reply, err
 	}
 	group := cmp.Or(hb.Group, model.DefaultGroup)
-	reply.Claims, reply.Assignments = c.held(group, hb.InstanceID), c.handOut(group, hb.InstanceID)
+	reply.Claims, reply.Assignments = c.activeClaimsOf(group, hb.InstanceID), c.handOut(group, hb.InstanceID)
 	reply.Directives = c.directives(c.View(), group, hb.InstanceID)
 	if c.opts.PublishHeartbeats {
 		if hb.Timestamp.IsZero() {
@@ -59,8 +58,8 @@ func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat)
 // share an entry.
 const batchCommands = 50
 
-// beat is the one way in for heartbeats.
-func (c *Coordinator) beat(
+// receive is the one way in for heartbeats.
+func (c *Coordinator) receive(
 	ctx context.Context, hb model.Heartbeat, from model.Entrance,
 ) (reply HeartbeatReply, err error) {
 	hb.Group = cmp.Or(hb.Group, model.DefaultGroup)
@@ -75,18 +74,18 @@ func (c *Coordinator) beat(
 		Leader: c.opts.Elector.CurrentLeader(),
 	}
 	name := state.Name(hb.Group, hb.InstanceID)
-	p := c.recorded(name)
+	p := c.storedPeer(name)
 	if p == nil || rules.Earlier(p, hb.Incarnation) {
 		// Presence hears of it once it is recorded: it remembers nobody for whom there is no room, and an earlier
 		// process says nothing about whether the present one lives, unless it turns out to be that itself.
-		if err = c.takeIn(ctx, hb, presence.Seen{Newest: true}, &reply); err == nil &&
+		if err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, &reply); err == nil &&
 			reply.Outcome != model.OutcomeIgnoredStale {
-			c.hear(now, name, &hb, timeout, from)
+			c.record(now, name, &hb, timeout, from)
 		}
-		p = c.recorded(name)
+		p = c.storedPeer(name)
 	} else if seen, known := c.answerKnown(now, name, p, &hb, from, &reply); !known {
-		err = c.takeIn(ctx, hb, seen, &reply)
-		p = c.recorded(name)
+		err = c.storeHeartbeat(ctx, hb, seen, &reply)
+		p = c.storedPeer(name)
 	}
 	reply.Lost = c.rules.Lost(c.View(), p, &hb)
 	if err != nil {
@@ -95,23 +94,23 @@ func (c *Coordinator) beat(
 	if errors.Is(err, model.ErrLimit) {
 		c.opts.Metrics.Dropped(DroppedPeerLimit, 1)
 	}
-	c.heard.beats.Add(1)
+	c.intake.beats.Add(1)
 	c.opts.Metrics.Heartbeat(reply.Outcome, from)
 	return reply, err
 }
 
-// recorded is the newest record of a peer; nil for none.
-func (c *Coordinator) recorded(name string) *state.Peer {
+// storedPeer is the newest record of a peer; nil for none.
+func (c *Coordinator) storedPeer(name string) *state.Peer {
 	newest, _ := c.term.peers.Load(name)
 	p, _ := newest.(*state.Peer)
 	return p
 }
 
-// hear has presence hear of a heartbeat, and watches what it says of its sender's progress.
-func (c *Coordinator) hear(
+// record passes a heartbeat to presence, and watches its sender's progress.
+func (c *Coordinator) record(
 	now time.Time, name string, hb *model.Heartbeat, timeout time.Duration, from model.Entrance,
-) (seen presence.Seen, expected, waited bool) {
-	seen, expected, waited = c.presence.Hear(now, name, hb, timeout, from == model.EntranceBus)
+) (seen model.Seen, expected, waited bool) {
+	seen, expected, waited = c.presence.Record(now, name, hb, timeout, from == model.EntranceBus)
 	if !waited && seen.Newest {
 		c.watchProgress(name, hb, seen.Progressed)
 	}
@@ -122,9 +121,9 @@ func (c *Coordinator) hear(
 func (c *Coordinator) answerKnown(
 	now time.Time, name string, p *state.Peer, hb *model.Heartbeat, from model.Entrance,
 	reply *HeartbeatReply,
-) (seen presence.Seen, known bool) {
+) (seen model.Seen, known bool) {
 	reply.Status = p.Status
-	seen, expected, waited := c.hear(now, name, hb, reply.HeartbeatTimeout, from)
+	seen, expected, waited := c.record(now, name, hb, reply.HeartbeatTimeout, from)
 	switch {
 	case waited:
 		reply.Outcome = model.OutcomeIgnoredStale
@@ -138,9 +137,9 @@ func (c *Coordinator) answerKnown(
 	return seen, true
 }
 
-// takeIn records what a heartbeat brings.
-func (c *Coordinator) takeIn(
-	ctx context.Context, hb model.Heartbeat, seen presence.Seen, reply *HeartbeatReply,
+// storeHeartbeat records what a heartbeat brings.
+func (c *Coordinator) storeHeartbeat(
+	ctx context.Context, hb model.Heartbeat, seen model.Seen, reply *HeartbeatReply,
 ) error {
 	type result struct {
 		status  model.Status
@@ -150,7 +149,7 @@ func (c *Coordinator) takeIn(
 	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
 		// Only now: a term that just begins expects everybody by the time that its writer works.
 		lives, _ := c.presence.Clock(name, reply.HeartbeatTimeout)
-		outcome, refused := c.rules.Heartbeat(d, &hb, lives, rules.Seen(seen))
+		outcome, refused := c.rules.Heartbeat(d, &hb, lives, seen)
 		if refused != nil {
 			return result{}, refused
 		}
@@ -168,9 +167,9 @@ func (c *Coordinator) watchProgress(name string, hb *model.Heartbeat, progressed
 	after := c.rules.StuckAfter(hb.Group)
 	switch {
 	case !hb.HasProgress || hb.InFlightCount == 0 || after <= 0:
-		c.progress.Leave(name)
+		c.progress.Remove(name)
 	case progressed:
-		c.progress.Leave(name)
+		c.progress.Remove(name)
 		c.progress.Expect(name, after)
 	}
 }
@@ -181,14 +180,14 @@ func (c *Coordinator) nextHeartbeat(timeout time.Duration) time.Duration {
 	return third - time.Duration(float64(third)*0.1*c.opts.Jitter())
 }
 
-// held are the claims of a worker.
-func (c *Coordinator) held(group, id string) []Claim {
+// activeClaimsOf are the claims of a worker.
+func (c *Coordinator) activeClaimsOf(group, id string) []Claim {
 	v := c.View()
 	if v.Claims.Active() == 0 {
 		return nil
 	}
 	var claims []Claim
-	for name := range v.Claims.HeldBy(group, id) {
+	for name := range v.Claims.OwnedBy(group, id) {
 		claims = append(claims, c.claim(v, v.Claims.Get(name)))
 	}
 	return claims

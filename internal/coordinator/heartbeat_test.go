@@ -14,7 +14,7 @@ import (
 
 // A process number comes again, or a version is rolled back: what the earlier process sends must not keep the
 // silent one alive.
-func TestAnIncarnationThatComesAgainIsThePeerOnceTheOtherIsSilent(t *testing.T) {
+func TestHeartbeat_AnIncarnationThatComesAgainIsThePeerOnceTheOtherIsSilent(t *testing.T) {
 	t.Parallel()
 	c, now := leader(t)
 	timeout := c.rules.Default.HeartbeatTimeout
@@ -38,7 +38,7 @@ func TestAnIncarnationThatComesAgainIsThePeerOnceTheOtherIsSilent(t *testing.T) 
 	}
 	pass := func(d time.Duration) {
 		for end := now.Add(d); now.Before(end); *now = now.Add(100 * time.Millisecond) {
-			c.Look()
+			c.Tick()
 		}
 	}
 	pass(time.Second)
@@ -58,7 +58,7 @@ func TestAnIncarnationThatComesAgainIsThePeerOnceTheOtherIsSilent(t *testing.T) 
 	assert.Equal(t, model.OutcomeAccepted, beats("7"))
 }
 
-func TestABatchKeepsTheOrderOfEachPeer(t *testing.T) {
+func TestHeartbeatBatch_ABatchKeepsTheOrderOfEachPeer(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	var batch []model.Heartbeat
@@ -75,7 +75,7 @@ func TestABatchKeepsTheOrderOfEachPeer(t *testing.T) {
 }
 
 // A worker that takes a new id with every attempt must not fill the memory.
-func TestWhoIsRefusedForWantOfRoomIsNotRemembered(t *testing.T) {
+func TestHeartbeat_WhoIsRefusedForWantOfRoomIsNotRemembered(t *testing.T) {
 	t.Parallel()
 	c, _ := leader(t)
 	c.rules.MaxPeers, c.rules.Default.StuckAfter = 1, time.Minute
@@ -86,19 +86,19 @@ func TestWhoIsRefusedForWantOfRoomIsNotRemembered(t *testing.T) {
 	}
 	a, b := state.Name(model.DefaultGroup, "a"), state.Name(model.DefaultGroup, "b")
 	require.NoError(t, beats("a"))
-	assert.NotZero(t, c.presence.Heard(a))
-	assert.Positive(t, c.progress.Left(a))
+	assert.NotZero(t, c.presence.LastSeen(a))
+	assert.Positive(t, c.progress.Remaining(a))
 	require.ErrorIs(t, beats("b"), model.ErrLimit)
-	assert.Zero(t, c.presence.Heard(b))
-	assert.Zero(t, c.progress.Left(b))
+	assert.Zero(t, c.presence.LastSeen(b))
+	assert.Zero(t, c.progress.Remaining(b))
 
 	require.NoError(t, c.RemovePeer(t.Context(),
 		model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"}))
-	assert.Zero(t, c.presence.Heard(a))
-	assert.Zero(t, c.progress.Left(a))
+	assert.Zero(t, c.presence.LastSeen(a))
+	assert.Zero(t, c.progress.Remaining(a))
 }
 
-func TestWhatIsHandedOutAgainAndAgainIsNotedOnce(t *testing.T) {
+func TestHandOut_WhatIsHandedOutAgainAndAgainIsNotedOnce(t *testing.T) {
 	t.Parallel()
 	var delivered ids
 	delivered.add("b")
@@ -107,7 +107,7 @@ func TestWhatIsHandedOutAgainAndAgainIsNotedOnce(t *testing.T) {
 	assert.Empty(t, delivered.take())
 }
 
-func TestAPeerIsLedBackByItsFirstHeartbeatWhenAnotherProcessAnnouncedItsEnd(t *testing.T) {
+func TestHeartbeat_APeerIsLedBackByItsFirstHeartbeatWhenAnotherProcessAnnouncedItsEnd(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	hb := model.Heartbeat{
@@ -127,20 +127,20 @@ func TestAPeerIsLedBackByItsFirstHeartbeatWhenAnotherProcessAnnouncedItsEnd(t *t
 }
 
 // A mass takes several entries; whoever is heard before its turn is not told stale.
-func TestWhoIsHeardBeforeItIsConcludedOnWasNeverSilent(t *testing.T) {
+func TestExpirePeers_WhoIsHeardBeforeItIsConcludedOnWasNeverSilent(t *testing.T) {
 	t.Parallel()
 	const peers = 400
 	c, now := fleet(t, peers, beat)
 	for range 160 {
 		*now = now.Add(100 * time.Millisecond)
-		c.Look()
+		c.Tick()
 	}
 	require.NoError(t, c.Turn(t.Context()))
 	stale := c.View().Peers.Count(model.StatusStale)
 	require.Less(t, stale, peers, "there is no room for all")
 	for i := range peers {
 		hb := beat(i)
-		c.hear(*now, state.Name(hb.Group, hb.InstanceID), &hb, c.rules.Timeout(hb.Group), model.EntranceHTTP)
+		c.record(*now, state.Name(hb.Group, hb.InstanceID), &hb, c.rules.Timeout(hb.Group), model.EntranceHTTP)
 	}
 	for range 20 {
 		require.NoError(t, c.Turn(t.Context()))
@@ -148,7 +148,7 @@ func TestWhoIsHeardBeforeItIsConcludedOnWasNeverSilent(t *testing.T) {
 	assert.Equal(t, stale, c.View().Peers.Count(model.StatusStale))
 }
 
-func TestWhatANotificationDoesNotSayIsWhatItsPeerReportedLast(t *testing.T) {
+func TestShutdown_WhatANotificationDoesNotSayIsWhatItsPeerReportedLast(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	hb := model.Heartbeat{InstanceID: "a", Subscriptions: []string{"s"}, InFlightCount: 7}
@@ -168,13 +168,13 @@ func TestWhatANotificationDoesNotSayIsWhatItsPeerReportedLast(t *testing.T) {
 	assert.Equal(t, p.LastSeen.UTC(), orphans.Items[0].LastSeen, "it is heard still")
 }
 
-func TestLookGivesEveryPeerAFullTimeoutAfterAPause(t *testing.T) {
+func TestTickGivesEveryPeerAFullTimeoutAfterAPause(t *testing.T) {
 	t.Parallel()
 	for _, pause := range []time.Duration{time.Second, time.Hour} {
 		c, now := fleet(t, 1, func(int) model.Heartbeat { return model.Heartbeat{InstanceID: "a"} })
 		staleAfter := func(d time.Duration) bool {
-			for end := now.Add(d); now.Before(end); c.Look() {
-				*now = now.Add(min(look, end.Sub(*now)))
+			for end := now.Add(d); now.Before(end); c.Tick() {
+				*now = now.Add(min(clockTick, end.Sub(*now)))
 			}
 			require.NoError(t, c.Turn(t.Context()))
 			return c.View().Peers.Count(model.StatusStale) > 0
@@ -182,11 +182,11 @@ func TestLookGivesEveryPeerAFullTimeoutAfterAPause(t *testing.T) {
 		timeout := c.rules.Default.HeartbeatTimeout
 		require.False(t, staleAfter(timeout-time.Second))
 		*now = now.Add(pause)
-		c.Look()
+		c.Tick()
 		assert.WithinDuration(t, now.Add(timeout), c.Summary().GraceUntil, 0)
 		assert.False(t, staleAfter(timeout))
 		*now = now.Add(time.Second)
-		c.Look()
+		c.Tick()
 		assert.True(t, staleAfter(1), "repeated short pauses do not hide a crash")
 		assert.Zero(t, c.Summary().GraceUntil)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestCommandsByIDDoNotWaitBehindTheOperatorLane(t *testing.T) {
+func TestDo_CommandsByIDDoNotWaitBehindTheOperatorLane(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, ctx := inMemory(t, Options{}), t.Context()

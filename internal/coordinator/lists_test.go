@@ -95,7 +95,7 @@ func pages[T any](t *testing.T, what string, of func(model.Page) (model.List[T],
 	return whole.Items
 }
 
-func TestEveryListIsTheSameInPagesAndWhole(t *testing.T) {
+func TestPage_EveryListIsTheSameInPagesAndWhole(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	populate(t, c)
@@ -177,7 +177,7 @@ func TestEveryListIsTheSameInPagesAndWhole(t *testing.T) {
 }
 
 // A search among more peers than one request looks at goes on behind its cursor, and misses nobody.
-func TestALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
+func TestPage_ALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
 	t.Parallel()
 	c, _ := fleet(t, maxExamined+1000, beat)
 	found := map[string]bool{}

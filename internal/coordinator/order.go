@@ -40,11 +40,11 @@ func (c *Coordinator) place(q *PeerQuery, r *state.Peer) string {
 	case OrderUrgency:
 		return urgency(r)
 	case OrderLastSeen:
-		heard := latest(r.Heard, c.presence.Heard(r.Name()))
-		if heard.IsZero() {
+		lastSeen := latest(r.LastSeen, c.presence.LastSeen(r.Name()))
+		if lastSeen.IsZero() {
 			return fmt.Sprintf("%020d", int64(math.MaxInt64)) // those that were never heard come last
 		}
-		return fmt.Sprintf("%020d", heard.UnixNano())
+		return fmt.Sprintf("%020d", lastSeen.UnixNano())
 	case OrderLoad:
 		const most = 1e12
 		return fmt.Sprintf("%020d", int64((most-min(max(c.presence.Newest(r.Name()).LoadFactor, 0), most))*1e6))

@@ -29,11 +29,11 @@ func (c *Coordinator) orphan(v *state.State, o state.Left) Orphan {
 	view := Orphan{
 		ID: o.ID, Group: o.Group, Subscription: o.Subscription, InstanceID: o.InstanceID, Episode: a.Number,
 		Cause: a.CauseOf(o.Orphan), Intent: a.Intent, State: o.State, Resolution: o.Resolution, OpenedAt: o.OpenedAt,
-		ResolvedAt: o.ResolvedAt, Deadline: a.Deadline, LastSeen: a.Heard, DismissReason: o.Reason,
+		ResolvedAt: o.ResolvedAt, Deadline: a.Deadline, LastSeen: a.LastSeen, DismissReason: o.Reason,
 	}
 	view.CoveredBy, _ = named(v.Peers.Serving(o.Group, o.Subscription))
 	if p := o.Peer; p != nil { // it may be heard still
-		view.LastSeen = latest(a.Heard, c.presence.Heard(p.Name()).UTC())
+		view.LastSeen = latest(a.LastSeen, c.presence.LastSeen(p.Name()).UTC())
 	}
 	if o.State == model.OrphanHeld {
 		view.HeldUntil = a.HeldUntil

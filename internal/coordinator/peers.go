@@ -14,7 +14,8 @@ import (
 func (c *Coordinator) peer(v *state.State, r *state.Peer) Peer {
 	now, seen := c.opts.Now(), c.presence.Sighting(r.Name())
 	p := Peer{
-		Group: r.Group, InstanceID: r.ID, Status: r.Status, Overdue: r.Overdue, LastSeen: latest(r.Heard, seen.Heard),
+		Group: r.Group, InstanceID: r.ID, Status: r.Status, Overdue: r.Overdue,
+		LastSeen:      latest(r.LastSeen, seen.LastSeen),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
 		Due: r.Due(), Assigned: v.Assignments.CountFor(r.Group, r.ID),

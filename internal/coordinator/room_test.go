@@ -15,7 +15,7 @@ import (
 )
 
 // Whatever comes of one thing is written in as many entries as it needs: no store takes one of any size.
-func TestWhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
+func TestTurn_WhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
 	t.Parallel()
 	const many = 300
 	var subs []string
@@ -55,7 +55,7 @@ func TestWhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
 		c, now := fleet(t, 4*100, beat)
 		for range 200 {
 			*now = now.Add(100 * time.Millisecond)
-			c.Look()
+			c.Tick()
 		}
 		turns(t, c, func() bool { return c.View().Peers.Count(model.StatusStale) == 4*100 })
 		assert.Equal(t, 100, c.View().StaleGroups.Len())
@@ -111,7 +111,7 @@ func TestTurnMakesSmallerEntriesAfterTheStoreRefusedOne(t *testing.T) {
 		_, err := c.Begin(t.Context(), "next")
 		for err == nil && c.View().Peers.Count(model.StatusStale) < 300 {
 			*now = now.Add(100 * time.Millisecond)
-			c.Look()
+			c.Tick()
 			err = c.Turn(t.Context())
 		}
 		return err

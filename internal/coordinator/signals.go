@@ -131,14 +131,14 @@ func (c *Coordinator) wakeAll() {
 	c.signals.elections.fireAll()
 }
 
-// lookAgain is how often a waiting request reads at most: a mass event is many entries.
-const lookAgain = 100 * time.Millisecond
+// minWakeInterval is how often a waiting request reads at most: a mass event is many entries.
+const minWakeInterval = 100 * time.Millisecond
 
-// awaitChange waits for a signal, and at least for lookAgain. After a quiet time it returns with the first change.
+// awaitChange waits for a signal, and at least for minWakeInterval.
 func awaitChange(ctx context.Context, changed wakeup) {
 	select {
 	case <-ctx.Done():
-	case <-time.After(lookAgain):
+	case <-time.After(minWakeInterval):
 	}
 	changed.wait(ctx)
 }

@@ -32,7 +32,7 @@ func (c *Coordinator) subscription(v *state.State, k model.SubscriptionKey) Subs
 		claim := c.claim(v, r)
 		sub.Claim = &claim
 	}
-	if p := v.Peers.LeftBy(k.Group, k.Subscription); p != nil {
+	if p := v.Peers.OrphanOwner(k.Group, k.Subscription); p != nil {
 		o := p.Episode.Find(k.Subscription)
 		if o.State != model.OrphanResolved {
 			orphan := c.orphan(v, p.Left(o))

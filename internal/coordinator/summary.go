@@ -158,7 +158,7 @@ func take(names iter.Seq[string], n int) (first []string) {
 func (c *Coordinator) summary(v *state.State, groups []string) Summary {
 	now, all := c.opts.Now(), c.groupSummary(v, "")
 	sum := Summary{
-		Now: now, GraceUntil: c.graceUntil(now), CrashDetectionSuspended: c.heard.busAway.Load(),
+		Now: now, GraceUntil: c.graceUntil(now), CrashDetectionSuspended: c.intake.busAway.Load(),
 		Leader: c.Leader(), Parts: c.Health(), Replicas: c.opts.Replicas(), Peers: all.Peers, TotalPeers: v.Peers.Len(),
 		Overdue: all.Overdue, Stuck: all.Stuck, Flapping: all.Flapping, OpenOrphans: all.OpenOrphans,
 		OpenClaims: all.OpenClaims, Due: all.Due,

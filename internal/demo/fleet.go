@@ -73,8 +73,8 @@ func newFleet(o Options) *fleet {
 	return f
 }
 
-// say tells one thing that happens, with the seconds since the start.
-func (f *fleet) say(format string, args ...any) {
+// printf tells one thing that happens, with the seconds since the start.
+func (f *fleet) printf(format string, args ...any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.write(fmt.Sprintf("%5.1fs  %s\n", time.Since(f.start).Seconds(), fmt.Sprintf(format, args...)))
@@ -95,9 +95,9 @@ func (f *fleet) trouble(ctx context.Context, err error) {
 	f.mu.Unlock()
 	switch {
 	case err != nil && !was:
-		f.say("the service does not answer as it should: %v", err)
+		f.printf("the service does not answer as it should: %v", err)
 	case err == nil && was:
-		f.say("the service answers again")
+		f.printf("the service answers again")
 	}
 }
 

@@ -36,7 +36,7 @@ func listenOperator(ctx context.Context, f *fleet) (*operator, error) {
 	o.server = &http.Server{Handler: o, ReadHeaderTimeout: 5 * time.Second}
 	go func() {
 		if err := o.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			f.say("the webhook receiver stopped: %v", err)
+			f.printf("the webhook receiver stopped: %v", err)
 		}
 	}()
 	if err := o.register(ctx, "http://"+address+"/coordsvc"); err != nil {
@@ -103,7 +103,7 @@ func (o *operator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	o.mu.Unlock()
 	if err != nil {
-		o.fleet.say("operator: refused a call whose signature is wrong: %v", err)
+		o.fleet.printf("operator: refused a call whose signature is wrong: %v", err)
 		http.Error(w, "the signature is wrong", http.StatusUnauthorized)
 		return
 	}
@@ -128,7 +128,7 @@ func (o *operator) report(body []byte) {
 		} `json:"data"`
 	}
 	if err := json.Unmarshal(body, &event); err != nil {
-		o.fleet.say("operator: cannot read an event: %v", err)
+		o.fleet.printf("operator: cannot read an event: %v", err)
 		return
 	}
 	d := event.Data
@@ -147,7 +147,7 @@ func (o *operator) report(body []byte) {
 			parts = append(parts, p.name+p.text)
 		}
 	}
-	o.fleet.say("operator: webhook, signature verified: %s", strings.Join(parts, " · "))
+	o.fleet.printf("operator: webhook, signature verified: %s", strings.Join(parts, " · "))
 }
 
 func onlyWithout(present, text string) string {
@@ -161,7 +161,7 @@ func onlyWithout(present, text string) string {
 // up on an endpoint that is gone by itself.
 func (o *operator) close(ctx context.Context) {
 	if err := o.fleet.client.call(ctx, http.MethodDelete, "/v1/webhooks/"+o.id, nil, nil); err != nil {
-		o.fleet.say("the operator's webhook stays registered: %v", err)
+		o.fleet.printf("the operator's webhook stays registered: %v", err)
 	}
 	if err := o.server.Shutdown(ctx); err != nil {
 		_ = o.server.Close() // with the deliveries that it was taking

@@ -24,63 +24,63 @@ func (f *fleet) script(round int) []scene {
 	roll := func(at float64, id string) []scene {
 		return []scene{
 			{at, func(ctx context.Context) {
-				f.say("%s is rolled: it drains for up to %s and restarts under the same id", id, beats(2.5))
+				f.printf("%s is rolled: it drains for up to %s and restarts under the same id", id, beats(2.5))
 				w(id).drain(ctx, "graceful", beats(2.5), false)
 			}},
 			{at + 2.2, func(context.Context) {
 				w(id).begin()
-				f.say("%s is back as a new incarnation", id)
+				f.printf("%s is back as a new incarnation", id)
 			}},
 		}
 	}
 	scenes := []scene{
 		{0.5, func(context.Context) {
-			f.say("billing-3 crashes: no word, no heartbeat")
+			f.printf("billing-3 crashes: no word, no heartbeat")
 			w("billing-3").crash()
 		}},
 		{1, func(context.Context) {
-			f.say("search-4 begins to report catalogue.en, which search-1 serves: duplicate processing")
+			f.printf("search-4 begins to report catalogue.en, which search-1 serves: duplicate processing")
 			w("search-4").change(func() { w("search-4").extra = "catalogue.en" })
 		}},
 		{2, func(ctx context.Context) {
-			f.say("search-2 announces %s to drain, and will not make it", beats(1.5))
+			f.printf("search-2 announces %s to drain, and will not make it", beats(1.5))
 			w("search-2").drain(ctx, "preemption", beats(1.5), true)
 		}},
 		{3, func(context.Context) {
-			f.say("search-3 hangs: it goes on beating, but its work makes no progress")
+			f.printf("search-3 hangs: it goes on beating, but its work makes no progress")
 			w("search-3").change(func() { w("search-3").hung = true })
 		}},
 		{4.5, func(context.Context) {
-			f.say("search-4 lets go of catalogue.en")
+			f.printf("search-4 lets go of catalogue.en")
 			w("search-4").change(func() { w("search-4").extra = "" })
 		}},
 		{5.5, func(context.Context) {
-			f.say("search-2 finishes at last, after its deadline")
+			f.printf("search-2 finishes at last, after its deadline")
 			w("search-2").change(func() { w("search-2").stuck, w("search-2").inFlight = false, 0 })
 		}},
 		{6, func(context.Context) {
 			w("billing-3").begin()
-			f.say("billing-3 comes back; who took its work over hands it back")
+			f.printf("billing-3 comes back; who took its work over hands it back")
 		}},
 		{7, func(ctx context.Context) {
-			f.say("orders-5 reports that it is ill and is gone at once")
+			f.printf("orders-5 reports that it is ill and is gone at once")
 			w("orders-5").drain(ctx, "health_failure", 0, false)
 			w("orders-5").crash()
 		}},
 		{7.5, func(context.Context) { w("search-2").begin() }},
 		{8, func(context.Context) {
-			f.say("search-3 goes on with its work")
+			f.printf("search-3 goes on with its work")
 			w("search-3").change(func() { w("search-3").hung = false })
 		}},
 		{9, func(context.Context) {
-			f.say("a rack loses power: billing-1, billing-2 and billing-4 go silent together (mass staleness)")
+			f.printf("a rack loses power: billing-1, billing-2 and billing-4 go silent together (mass staleness)")
 			for _, id := range []string{"billing-1", "billing-2", "billing-4"} {
 				w(id).crash()
 			}
 		}},
 		{10.5, func(context.Context) { w("orders-5").begin() }},
 		{12.5, func(context.Context) {
-			f.say("the rack is back")
+			f.printf("the rack is back")
 			for _, id := range []string{"billing-1", "billing-2", "billing-4"} {
 				w(id).begin()
 			}

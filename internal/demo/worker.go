@@ -140,7 +140,7 @@ func (w *worker) beat(ctx context.Context) time.Duration {
 	if err != nil {
 		return third / 2
 	}
-	w.follow(ctx, &reply)
+	w.applyReply(ctx, &reply)
 	if reply.NextHeartbeat > 0 {
 		third = time.Duration(reply.NextHeartbeat * float64(time.Second))
 	}
@@ -188,8 +188,8 @@ func (w *worker) work() {
 	}
 }
 
-// follow acts on what the service answered.
-func (w *worker) follow(ctx context.Context, reply *heartbeatReply) {
+// applyReply acts on what the service answered.
+func (w *worker) applyReply(ctx context.Context, reply *heartbeatReply) {
 	w.mu.Lock()
 	able := w.running && !w.draining
 	w.mu.Unlock()
@@ -198,7 +198,7 @@ func (w *worker) follow(ctx context.Context, reply *heartbeatReply) {
 	}
 	for _, d := range reply.Directives {
 		if d.Type == "drain" {
-			w.fleet.say("%s is asked by an operator to drain, and does", w.id)
+			w.fleet.printf("%s is asked by an operator to drain, and does", w.id)
 			w.drain(ctx, "maintenance", 2*w.fleet.options.HeartbeatTimeout, false)
 			return
 		}
@@ -219,7 +219,7 @@ func (w *worker) accept(ctx context.Context, a assignment) {
 	for _, s := range a.Subscriptions {
 		w.add(s)
 	}
-	w.fleet.say("%s accepts the assignment of %s", w.id, list(a.Subscriptions))
+	w.fleet.printf("%s accepts the assignment of %s", w.id, list(a.Subscriptions))
 }
 
 // add reports whether the subscription is new to the worker.
@@ -239,7 +239,7 @@ func (w *worker) honour(c claim) {
 	if c.Ready {
 		if w.add(c.Subscription) {
 			w.hurry()
-			w.fleet.say("%s takes over %s (fencing token %d)", w.id, c.Subscription, c.FencingToken)
+			w.fleet.printf("%s takes over %s (fencing token %d)", w.id, c.Subscription, c.FencingToken)
 		}
 		return
 	}
@@ -248,14 +248,14 @@ func (w *worker) honour(c claim) {
 	w.waiting[c.ID] = true
 	w.mu.Unlock()
 	if !announced {
-		w.fleet.say("%s holds the claim on %s and waits until its old owner is done", w.id, c.Subscription)
+		w.fleet.printf("%s holds the claim on %s and waits until its old owner is done", w.id, c.Subscription)
 	}
 }
 
 // takeOver claims one orphan of the group at a time. Any number of survivors may try; the service lets one have it.
-func (w *worker) takeOver(ctx context.Context, held int) {
+func (w *worker) takeOver(ctx context.Context, owned int) {
 	w.mu.Lock()
-	hesitant := held > 0 || len(w.subscriptions) > 2*len(w.home) || w.random.IntN(3) == 0
+	hesitant := owned > 0 || len(w.subscriptions) > 2*len(w.home) || w.random.IntN(3) == 0
 	w.mu.Unlock()
 	if hesitant {
 		return
@@ -273,9 +273,9 @@ func (w *worker) takeOver(ctx context.Context, held int) {
 	var refused *statusError
 	switch {
 	case errors.As(err, &refused) && refused.status == http.StatusConflict:
-		w.fleet.say("%s is too late for %s", w.id, chosen.Subscription)
+		w.fleet.printf("%s is too late for %s", w.id, chosen.Subscription)
 	case err == nil:
-		w.fleet.say("%s claims %s, which %s left", w.id, chosen.Subscription, chosen.InstanceID)
+		w.fleet.printf("%s claims %s, which %s left", w.id, chosen.Subscription, chosen.InstanceID)
 		w.honour(granted)
 	}
 }

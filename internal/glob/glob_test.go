@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPatternsMatch(t *testing.T) {
+func TestMatch_PatternsMatch(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		pattern, text string
@@ -56,7 +56,7 @@ func TestPatternsMatch(t *testing.T) {
 	}
 }
 
-func TestMalformedPatternsAreNamed(t *testing.T) {
+func TestCheck_MalformedPatternsAreNamed(t *testing.T) {
 	t.Parallel()
 	for _, pattern := range []string{"[", "[]", "[]a]", "[^]", "[a", "[a-", "[a-]", "[-a]", "a[b-", `[\`, `[a-\`} {
 		assert.Contains(t, Check(pattern), "class", pattern)
@@ -69,7 +69,7 @@ func TestMalformedPatternsAreNamed(t *testing.T) {
 
 // A principal's patterns are matched on every call: they may not be made to burn time. A matcher that tries every way
 // of sharing the text out among the stars would not come to an end here. AllocsPerRun wants to be alone.
-func TestManyStarsCostLittle(t *testing.T) {
+func TestMatch_ManyStarsCostLittle(t *testing.T) {
 	pattern, text := strings.Repeat("*a", 120)+"*b", strings.Repeat("a", 255)
 	assert.False(t, Match(pattern, text))
 	assert.Zero(t, testing.AllocsPerRun(10, func() { Match(pattern, text) }))
@@ -176,7 +176,7 @@ func classReference(rest *[]rune, next func() rune) string {
 // hexadecimal is a character as regular expressions take it anywhere, whatever it would mean.
 func hexadecimal(r rune) string { return fmt.Sprintf(`\x{%X}`, r) }
 
-func TestPatternsFitWholeTexts(t *testing.T) {
+func TestMatchPlain_PatternsFitWholeTexts(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		pattern, text string

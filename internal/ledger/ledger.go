@@ -35,11 +35,11 @@ type Options struct {
 
 // Ledger is a replica's. It has something to say only while the replica leads.
 type Ledger struct {
-	opts  Options
-	view  atomic.Pointer[view]
-	queue queue
-	draft state.Draft
-	term  string
+	opts    Options
+	view    atomic.Pointer[view]
+	queue   queue
+	draft   state.Draft
+	session string
 	// behind: commands left no room for conclusions in the last entry, so the next one takes no commands.
 	behind bool
 	// trouble is what the store answered last, where that was no success.
@@ -58,7 +58,7 @@ func (l *Ledger) Trouble() *Trouble { return l.trouble.Load() }
 // store asks the store once.
 func (l *Ledger) store(ctx context.Context, e Entry) error {
 	began := time.Now()
-	err := l.opts.Store.Append(ctx, l.term, e)
+	err := l.opts.Store.Append(ctx, l.session, e)
 	l.opts.Appended(time.Since(began), err)
 	if errors.Is(err, ErrTooLarge) {
 		l.draft.Small = true
@@ -73,7 +73,7 @@ func (l *Ledger) note(err error) error {
 		l.trouble.Store(nil)
 	case known == nil:
 		l.trouble.Store(&Trouble{err, time.Now()})
-		l.opts.Logger.Warn("the store does not take changes", "error", err)
+		l.opts.Logger.Warn("store write failed, retrying", "error", err)
 	}
 	return err
 }
@@ -145,19 +145,19 @@ func (l *Ledger) Do(ctx context.Context, lane string, change func(*state.Draft) 
 }
 
 // Begin reads the state anew, for a term and its epoch, which is above all earlier ones.
-func (l *Ledger) Begin(ctx context.Context, term string) (epoch uint64, err error) {
-	records, newest, err := l.opts.Store.Load(ctx, term)
+func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err error) {
+	records, newest, err := l.opts.Store.Load(ctx, session)
 	if l.note(err) != nil {
 		return 0, fmt.Errorf("load the ledger: %w", err)
 	}
 	small := l.draft.Small
-	l.term, l.draft = term, state.Draft{State: state.New(), Recipients: l.opts.Recipients}
+	l.session, l.draft = session, state.Draft{State: state.New(), Recipients: l.opts.Recipients}
 	if err := l.draft.Load(records); err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	l.draft.Number, l.draft.Small = newest, small
 	l.draft.Epoch = newest + 1
-	l.draft.Settle()
+	l.draft.MarkAllDirty()
 	l.publish()
 	l.queue.setOpen(true)
 	return l.draft.Epoch, nil
@@ -204,7 +204,7 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 	}
 	l.behind = l.draft.Full()
 	if err := l.try(func(d *state.Draft) error { l.opts.Conclude(d); return nil }); err != nil {
-		l.opts.Logger.Error("a conclusion could not be drawn", "error", err)
+		l.opts.Logger.Error("background state update failed", "error", err)
 	}
 	changed, err := l.append(ctx)
 	if err == nil && changed {
@@ -221,7 +221,7 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 func (l *Ledger) try(change func(*state.Draft) error) (err error) {
 	defer func() {
 		if reason := recover(); reason != nil {
-			l.opts.Logger.Error("a rule failed", "reason", reason, "stack", string(debug.Stack()))
+			l.opts.Logger.Error("panic while applying a change", "reason", reason, "stack", string(debug.Stack()))
 			err = fmt.Errorf("%w: %v", ErrBroken, reason)
 		}
 	}()

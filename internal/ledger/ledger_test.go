@@ -99,7 +99,7 @@ func (b *bench) events() (ids []string) {
 	return ids
 }
 
-func TestAnAnswerWaitsForItsEntryAndNobodySeesItBefore(t *testing.T) {
+func TestDo_AnAnswerWaitsForItsEntryAndNobodySeesItBefore(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		stored := make(chan bool)
 		b.store.answer = func(Entry) error { <-stored; return nil }
@@ -116,7 +116,7 @@ func TestAnAnswerWaitsForItsEntryAndNobodySeesItBefore(t *testing.T) {
 	})
 }
 
-func TestWhatIsRefusedOrFailsLeavesNoTrace(t *testing.T) {
+func TestDo_WhatIsRefusedOrFailsLeavesNoTrace(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		refused := errors.New("refused")
 		require.ErrorIs(t, b.Do(t.Context(), "", func(d *state.Draft) error { _ = emit("a")(d); return refused }),
@@ -129,7 +129,7 @@ func TestWhatIsRefusedOrFailsLeavesNoTrace(t *testing.T) {
 	})
 }
 
-func TestALostAnswerIsAskedForAgain(t *testing.T) {
+func TestDo_ALostAnswerIsAskedForAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		b.store.answer = func(Entry) error {
 			if b.store.asked < 5 {
@@ -142,7 +142,7 @@ func TestALostAnswerIsAskedForAgain(t *testing.T) {
 	})
 }
 
-func TestWhoeverWaitsForAStoreThatIsAwayIsInDoubt(t *testing.T) {
+func TestDo_WhoeverWaitsForAStoreThatIsAwayIsInDoubt(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		var away atomic.Bool
 		away.Store(true)
@@ -162,7 +162,7 @@ func TestWhoeverWaitsForAStoreThatIsAwayIsInDoubt(t *testing.T) {
 	})
 }
 
-func TestATermThatEndsBeforeTheStoreAnswersLeavesItsCallersInDoubt(t *testing.T) {
+func TestDo_ATermThatEndsBeforeTheStoreAnswersLeavesItsCallersInDoubt(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		b.store.answer = func(Entry) error {
 			if b.store.asked > 1 {
@@ -175,7 +175,7 @@ func TestATermThatEndsBeforeTheStoreAnswersLeavesItsCallersInDoubt(t *testing.T)
 	})
 }
 
-func TestNobodyIsAnsweredByWhoMayHaveBeenReplaced(t *testing.T) {
+func TestDo_NobodyIsAnsweredByWhoMayHaveBeenReplaced(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		b.replaced.Store(true)
 		require.ErrorIs(t, b.Do(t.Context(), "", func(*state.Draft) error { return nil }), ErrDeposed)
@@ -183,7 +183,7 @@ func TestNobodyIsAnsweredByWhoMayHaveBeenReplaced(t *testing.T) {
 	})
 }
 
-func TestOnlySoManyMayWait(t *testing.T) {
+func TestDo_OnlySoManyMayWait(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		stored := make(chan bool)
 		b.store.answer = func(Entry) error { <-stored; return nil }
@@ -201,7 +201,7 @@ func TestOnlySoManyMayWait(t *testing.T) {
 	})
 }
 
-func TestThoseWhoGaveUpBeforeTheirTurnChangeNothing(t *testing.T) {
+func TestDo_ThoseWhoGaveUpBeforeTheirTurnChangeNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		stored := make(chan bool)
 		b.store.answer = func(Entry) error { <-stored; return nil }
@@ -218,7 +218,7 @@ func TestThoseWhoGaveUpBeforeTheirTurnChangeNothing(t *testing.T) {
 	})
 }
 
-func TestNobodyWaitsForATermThatIsOver(t *testing.T) {
+func TestDo_NobodyWaitsForATermThatIsOver(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		b.depose(ErrDeposed)
 		synctest.Wait()
@@ -247,7 +247,7 @@ func TestDoLetsACommandOvertakeAnotherLanesFullBacklog(t *testing.T) {
 	})
 }
 
-func TestTurnLeavesRoomForConclusionsBetweenLargeCommands(t *testing.T) {
+func TestDo_TurnLeavesRoomForConclusionsBetweenLargeCommands(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		synctest.Wait()
 		var room []bool

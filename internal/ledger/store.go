@@ -31,10 +31,10 @@ var (
 type Store interface {
 	// Load reads every record as of one instant, for who leads, and a number that is at least the newest entry's, and
 	// at least any that was given out before, over restores too.
-	Load(ctx context.Context, term string) (records map[string][]byte, newest uint64, err error)
+	Load(ctx context.Context, session string) (records map[string][]byte, newest uint64, err error)
 	// Append writes an entry, all of it or nothing, if the one before it is the newest and term leads. An entry that is
 	// there already is no error: an answer that was lost costs one more call.
-	Append(ctx context.Context, term string, e Entry) error
+	Append(ctx context.Context, session string, e Entry) error
 }
 
 // What an entry holds at the most, keys included.

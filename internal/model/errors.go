@@ -20,11 +20,11 @@ var (
 	ErrNotDraining = errors.New("peer is not draining")
 	// ErrLeaving: the peer announced its shutdown already; there is nothing to ask of it.
 	ErrLeaving = errors.New("peer is leaving already")
-	// ErrClaimHeld: another peer holds the claim; see HeldError.
+	// ErrClaimHeld: another peer holds the claim; see ClaimRefusedError.
 	ErrClaimHeld = errors.New("claim is held")
-	// ErrServed: a healthy peer serves the subscription; see HeldError.
+	// ErrServed: a healthy peer serves the subscription; see ClaimRefusedError.
 	ErrServed = errors.New("subscription is served")
-	// ErrHeld: the orphan is held (mass staleness, or a flapping peer); claims must wait; see HeldError.
+	// ErrHeld: the orphan is held (mass staleness, or a flapping peer); claims must wait; see ClaimRefusedError.
 	ErrHeld = errors.New("the former owner flaps, or its group is in mass staleness")
 	// ErrEnded: the claim, orphan or assignment has ended already.
 	ErrEnded = errors.New("has ended")
@@ -56,8 +56,8 @@ func (e *InvalidError) Error() string {
 // Unwrap makes errors.Is(err, ErrInvalid) hold.
 func (e *InvalidError) Unwrap() error { return ErrInvalid }
 
-// HeldError says who stands in a claim's way and when to ask again. It unwraps to ErrClaimHeld, ErrServed or ErrHeld.
-type HeldError struct {
+// ClaimRefusedError says who stands in a claim's way and when to ask again. It unwraps to ErrClaimHeld, ErrServed or ErrHeld.
+type ClaimRefusedError struct {
 	Reason error
 	// Holder is the instance that holds the claim or serves the subscription; "" for ErrHeld.
 	Holder string
@@ -65,7 +65,7 @@ type HeldError struct {
 	RetryAfter time.Duration
 }
 
-func (e *HeldError) Error() string {
+func (e *ClaimRefusedError) Error() string {
 	if e.Holder == "" {
 		return e.Reason.Error()
 	}
@@ -73,7 +73,7 @@ func (e *HeldError) Error() string {
 }
 
 // Unwrap exposes the reason.
-func (e *HeldError) Unwrap() error { return e.Reason }
+func (e *ClaimRefusedError) Unwrap() error { return e.Reason }
 
 // NotFound is an ErrNotFound that names what there is not. The name may be hostile.
 func NotFound(kind, name string) error {

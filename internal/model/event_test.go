@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestOrphanEventsAlwaysHaveTheirKeys(t *testing.T) {
+func TestMarshalJSON_OrphanEventsAlwaysHaveTheirKeys(t *testing.T) {
 	at := time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
 	text, err := json.Marshal(Event{ID: "evt_1", Type: EventOrphanDetected, Timestamp: at, Data: EventData{
 		Group: "default", InstanceID: "a", Epoch: 3, Cause: StatusStale, Subscriptions: []string{"orders"},

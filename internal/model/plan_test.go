@@ -33,7 +33,7 @@ func drawCandidates(t *rapid.T, most int) []Candidate {
 	return candidates
 }
 
-func TestAPlanDependsOnItsInputOnly(t *testing.T) {
+func TestDistribute_APlanDependsOnItsInputOnly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		vacancies, candidates := drawVacancies(t), drawCandidates(t, 5)
 		strategy := rapid.SampledFrom(Strategies()).Draw(t, "strategy")
@@ -59,7 +59,7 @@ func TestAPlanDependsOnItsInputOnly(t *testing.T) {
 	})
 }
 
-func TestEqualLoadsEndWithinOneOfOneAnother(t *testing.T) {
+func TestDistribute_EqualLoadsEndWithinOneOfOneAnother(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		vacancies, candidates := drawVacancies(t), drawCandidates(t, 0)
 		if len(candidates) == 0 {
@@ -82,7 +82,7 @@ func TestEqualLoadsEndWithinOneOfOneAnother(t *testing.T) {
 	})
 }
 
-func TestRendezvousMovesOnlyWhatTheOneWhoLeftHad(t *testing.T) {
+func TestDistribute_RendezvousMovesOnlyWhatTheOneWhoLeftHad(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		vacancies, candidates := drawVacancies(t), drawCandidates(t, 5)
 		if len(candidates) < 2 {
@@ -101,7 +101,7 @@ func TestRendezvousMovesOnlyWhatTheOneWhoLeftHad(t *testing.T) {
 	})
 }
 
-func TestStickyGivesBackToWhoHadItLast(t *testing.T) {
+func TestDistribute_StickyGivesBackToWhoHadItLast(t *testing.T) {
 	candidates := []Candidate{{"w0", 9}, {"w1", 0}}
 	choices := Distribute(StrategySticky,
 		[]Vacancy{{Subscription: "a", LastHolder: "w0"}, {Subscription: "b", LastHolder: "gone"}, {Subscription: "c"}},
@@ -112,7 +112,7 @@ func TestStickyGivesBackToWhoHadItLast(t *testing.T) {
 	assert.Equal(t, "it serves 0 subscriptions, the next, w0, serves 10", choices[1].Reason)
 }
 
-func TestTheBasisOfAPlanIsWhatItsStrategyLooksAt(t *testing.T) {
+func TestBasis_TheBasisOfAPlanIsWhatItsStrategyLooksAt(t *testing.T) {
 	a, b := []Candidate{{"w0", 1}, {"w1", 2}}, []Candidate{{"w1", 2}, {"w0", 2}}
 	assert.NotEqual(t, Basis(StrategyLeastLoaded, a), Basis(StrategyLeastLoaded, b))
 	assert.Equal(t, Basis(StrategyRendezvous, a), Basis(StrategyRendezvous, b))

@@ -1,6 +1,10 @@
 package presence
 
-import "time"
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
 
 // clock is what a peer's stamps tell about its clock. offset is arrival minus stamp: clock difference
 // plus transit; the smallest over the last sixteen beats is the best guess at the difference.
@@ -86,18 +90,8 @@ func (k *clock) late(now, stamp time.Time, timeout time.Duration) bool {
 	return !k.suspect(stampedBeat{now, stamp}, timeout)
 }
 
-// Clock is what the heartbeats of a peer tell of its clock.
-type Clock struct {
-	// Offset is ours minus the sender's, from the fastest of the newest heartbeats; Known: there was one
-	// with a timestamp.
-	Offset time.Duration
-	Known  bool
-	// Newest is the timestamp of the newest one, Heard when it came.
-	Newest, Heard time.Time
-}
-
 // Clock says whether a peer was heard within the timeout, and how its clock stands.
-func (p *Presence) Clock(name string, timeout time.Duration) (lives bool, c Clock) {
+func (p *Presence) Clock(name string, timeout time.Duration) (lives bool, c model.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.peers[name]
@@ -107,8 +101,8 @@ func (p *Presence) Clock(name string, timeout time.Duration) (lives bool, c Cloc
 	return s.expected != nil && p.awake-s.at <= timeout, s.clockOf()
 }
 
-func (s *sighting) clockOf() (c Clock) {
+func (s *sighting) clockOf() (c model.Clock) {
 	c.Offset, c.Known = s.clock.smallest()
-	c.Newest, c.Heard = s.beat.Timestamp, s.heard
+	c.Newest, c.LastSeen = s.beat.Timestamp, s.lastSeen
 	return c
 }

@@ -32,7 +32,7 @@ type sighting struct {
 	expected *list.Element
 	timeout  time.Duration
 	at       time.Duration
-	heard    time.Time
+	lastSeen time.Time
 
 	beat    Beat
 	overBus bool
@@ -65,19 +65,6 @@ type Beat struct {
 	IsLeader    bool
 }
 
-// Seen is what was known of a peer before a heartbeat.
-type Seen struct {
-	// Newest: nothing that was sent later has come already.
-	Newest bool
-	// Worked: this process reported work or subscriptions.
-	Worked bool
-	// IdleSince is when it first reported subscriptions and no work after its time was up, BusyAt when it last
-	// reported work then.
-	IdleSince, BusyAt time.Time
-	// Progressed: its count of progress is another one, or its work began.
-	Progressed bool
-}
-
 // New knows nobody. now is the clock whose time Look and Hear are given.
 func New(now func() time.Time) *Presence {
 	return &Presence{now: now, peers: map[string]*sighting{}, silent: map[time.Duration]*list.List{}}
@@ -95,9 +82,9 @@ func (p *Presence) Forget() {
 // ownPause is the longest time between two looks at the clock that is not taken for a pause of this process.
 const ownPause = 500 * time.Millisecond
 
-// Look is called at least every ownPause, and not by the writer. It returns for how long this process stood
+// Tick is called at least every ownPause, and not by the writer. It returns for how long this process stood
 // still, if it did.
-func (p *Presence) Look(now time.Time) (missed time.Duration) {
+func (p *Presence) Tick(now time.Time) (missed time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	gap := now.Sub(p.last)
@@ -191,7 +178,7 @@ func (p *Presence) Expect(name string, timeout time.Duration) {
 	}
 }
 
-// Resume expects a peer again that Silent handed out, if it was heard after all; false for one that is silent still.
+// Resume restarts an expired timer if a heartbeat has arrived since, and reports whether one has.
 func (p *Presence) Resume(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -223,15 +210,15 @@ func (p *Presence) waiting(timeout time.Duration) *list.List {
 	return l
 }
 
-// Hear notes a heartbeat. expected is false for a peer that is not, or was handed out by Silent: what it says is for
-// the writer to judge. waited: it was sent longer than a timeout ago, and says nothing about whether its sender lives.
-func (p *Presence) Hear(
+// Record notes a heartbeat. expected is false if the peer has no running timer, so the writer must judge it. waited:
+// the heartbeat is older than a timeout, and proves nothing.
+func (p *Presence) Record(
 	now time.Time, name string, hb *model.Heartbeat, timeout time.Duration, overBus bool,
-) (seen Seen, expected, waited bool) {
+) (seen model.Seen, expected, waited bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.of(name)
-	seen = Seen{Worked: s.work.ever, IdleSince: s.work.idleSince, BusyAt: s.work.busyAt}
+	seen = model.Seen{Worked: s.work.ever, IdleSince: s.work.idleSince, BusyAt: s.work.busyAt}
 	if now.Before(p.doubted) && s.clock.late(now, hb.Timestamp, timeout) {
 		return seen, s.expected != nil, true
 	}
@@ -239,10 +226,10 @@ func (p *Presence) Hear(
 	if s.expected != nil {
 		p.waiting(s.timeout).MoveToBack(s.expected)
 	}
-	if !s.heard.IsZero() {
-		s.intervals.add(now.Sub(s.heard))
+	if !s.lastSeen.IsZero() {
+		s.intervals.add(now.Sub(s.lastSeen))
 	}
-	s.at, s.heard, s.overBus, s.excused = p.at(now), now, overBus, false
+	s.at, s.lastSeen, s.overBus, s.excused = p.at(now), now, overBus, false
 	if seen.Newest {
 		seen.Progressed = !s.beat.HasProgress || s.beat.InFlightCount == 0 || s.beat.Progress != hb.Progress
 		s.take(now, hb)
@@ -273,10 +260,10 @@ func (s *sighting) take(now time.Time, hb *model.Heartbeat) {
 	} else {
 		s.beat.Timestamp = now
 	}
-	s.work.hear(now, hb)
+	s.work.record(now, hb)
 }
 
-func (w *work) hear(now time.Time, hb *model.Heartbeat) {
+func (w *work) record(now time.Time, hb *model.Heartbeat) {
 	w.ever = w.ever || hb.InFlightCount > 0 || len(hb.Subscriptions) > 0
 	switch {
 	case hb.InFlightCount > 0, len(hb.Pending) > 0:
@@ -288,15 +275,15 @@ func (w *work) hear(now time.Time, hb *model.Heartbeat) {
 	}
 }
 
-// Again counts the timeout of somebody who is expected anew; false for who is not, or was handed out by Silent.
-func (p *Presence) Again(name string) bool {
+// Renew restarts a running timer. It returns false if there is none, or if it has expired.
+func (p *Presence) Renew(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.peers[name]
 	if s == nil || s.expected == nil {
 		return false
 	}
-	s.heard = p.now()
+	s.lastSeen = p.now()
 	p.renew(s)
 	return true
 }
@@ -310,8 +297,8 @@ func (p *Presence) Restart(name string) {
 	}
 }
 
-// Leave is for a peer that nobody knows any more.
-func (p *Presence) Leave(name string) {
+// Remove forgets a peer.
+func (p *Presence) Remove(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s := p.peers[name]; s != nil {
@@ -330,8 +317,8 @@ func (p *Presence) drop(s *sighting) {
 	}
 }
 
-// Silent hands out who was not heard for its timeout, once each, the longest silent first.
-func (p *Presence) Silent() iter.Seq[string] {
+// PopExpired yields each name whose timer has expired once, oldest first.
+func (p *Presence) PopExpired() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for {
 			name, some := p.next()
@@ -342,8 +329,8 @@ func (p *Presence) Silent() iter.Seq[string] {
 	}
 }
 
-// UntilSilent is how long it takes at least until Silent has somebody, and at most so long.
-func (p *Presence) UntilSilent(most time.Duration) time.Duration {
+// UntilExpiry returns the time until the next timer expires, up to most.
+func (p *Presence) UntilExpiry(most time.Duration) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	awake := p.awakeNow()

@@ -12,14 +12,14 @@ import (
 )
 
 // With the bus away, who is heard over it cannot be silent; afterwards everybody of them has a full timeout.
-func TestWhoIsHeardOverTheBusIsNotSilentWhileItIsAway(t *testing.T) {
+func TestBusDown_WhoIsHeardOverTheBusIsNotSilentWhileItIsAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		p := New(time.Now)
 		pass(p, time.Second)
 		for _, name := range []string{"bus-1", "http", "bus-2"} {
 			p.Expect(name, timeout)
-			p.Hear(time.Now(), name, &model.Heartbeat{InstanceID: name}, timeout, name != "http")
+			p.Record(time.Now(), name, &model.Heartbeat{InstanceID: name}, timeout, name != "http")
 		}
 		p.BusDown()
 		assert.Equal(t, []string{"http"}, pass(p, 3*timeout))
@@ -34,70 +34,70 @@ func pass(p *Presence, d time.Duration) (silent []string) {
 	for range d / (100 * time.Millisecond) {
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()
-		p.Look(time.Now())
-		silent = slices.AppendSeq(silent, p.Silent())
+		p.Tick(time.Now())
+		silent = slices.AppendSeq(silent, p.PopExpired())
 	}
 	return silent
 }
 
-func TestASilenceIsDueWhenItsTimeoutEnds(t *testing.T) {
+func TestPopExpired_ASilenceIsDueWhenItsTimeoutEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		p := New(time.Now)
-		p.Look(time.Now())
-		assert.Equal(t, time.Minute, p.UntilSilent(time.Minute), "nobody is expected")
+		p.Tick(time.Now())
+		assert.Equal(t, time.Minute, p.UntilExpiry(time.Minute), "nobody is expected")
 		time.Sleep(30 * time.Millisecond)
 		p.Expect("a", timeout)
-		assert.Equal(t, timeout, p.UntilSilent(time.Minute))
+		assert.Equal(t, timeout, p.UntilExpiry(time.Minute))
 		assert.Empty(t, pass(p, timeout-100*time.Millisecond))
-		time.Sleep(p.UntilSilent(time.Minute))
-		assert.Empty(t, slices.Collect(p.Silent()))
+		time.Sleep(p.UntilExpiry(time.Minute))
+		assert.Empty(t, slices.Collect(p.PopExpired()))
 		time.Sleep(time.Nanosecond)
-		assert.Equal(t, []string{"a"}, slices.Collect(p.Silent()))
+		assert.Equal(t, []string{"a"}, slices.Collect(p.PopExpired()))
 	})
 }
 
 // The writer may go on before the clock is looked at again.
-func TestNobodyIsSilentBecauseThisProcessStoodStill(t *testing.T) {
+func TestTick_NobodyIsSilentBecauseThisProcessStoodStill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		p := New(time.Now)
-		p.Look(time.Now())
+		p.Tick(time.Now())
 		p.Expect("a", timeout)
 		time.Sleep(2 * timeout)
-		assert.Empty(t, slices.Collect(p.Silent()))
-		p.Look(time.Now())
+		assert.Empty(t, slices.Collect(p.PopExpired()))
+		p.Tick(time.Now())
 		assert.Empty(t, pass(p, timeout))
 		assert.Equal(t, []string{"a"}, pass(p, 100*time.Millisecond))
 	})
 }
 
 // Whoever holds a lease counts it from when it asked, not from when this process looked at the clock last.
-func TestATimeoutIsNeverShorterThanItsTime(t *testing.T) {
+func TestPopExpired_ATimeoutIsNeverShorterThanItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = time.Second
 		p := New(time.Now)
-		p.Look(time.Now())
+		p.Tick(time.Now())
 		time.Sleep(90 * time.Millisecond)
 		p.Expect("a", timeout)
-		assert.Equal(t, timeout, p.Left("a"))
+		assert.Equal(t, timeout, p.Remaining("a"))
 		assert.Empty(t, pass(p, timeout))
 		time.Sleep(50 * time.Millisecond)
-		assert.True(t, p.Again("a"))
-		assert.Equal(t, timeout, p.Left("a"))
+		assert.True(t, p.Renew("a"))
+		assert.Equal(t, timeout, p.Remaining("a"))
 		assert.Empty(t, pass(p, timeout))
 		assert.Equal(t, []string{"a"}, pass(p, 100*time.Millisecond))
 	})
 }
 
-func beatAt(p *Presence, now, stamp time.Time, timeout time.Duration) (seen Seen, waited bool) {
-	seen, _, waited = p.Hear(now, "a", &model.Heartbeat{InstanceID: "a", Timestamp: stamp}, timeout, false)
+func beatAt(p *Presence, now, stamp time.Time, timeout time.Duration) (seen model.Seen, waited bool) {
+	seen, _, waited = p.Record(now, "a", &model.Heartbeat{InstanceID: "a", Timestamp: stamp}, timeout, false)
 	return seen, waited
 }
 
 // A clock that was set back is believed after three heartbeats that are spaced alike, over half a timeout; until then
 // they are late ones.
-func TestAClockThatStepsBackIsBelievedAfterThreeBeatsOverHalfATimeout(t *testing.T) {
+func TestRecord_AClockThatStepsBackIsBelievedAfterThreeBeatsOverHalfATimeout(t *testing.T) {
 	t.Parallel()
 	const timeout, back = 10 * time.Second, time.Hour
 	start := time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
@@ -137,7 +137,7 @@ func TestAClockThatStepsBackIsBelievedAfterThreeBeatsOverHalfATimeout(t *testing
 	}
 }
 
-func TestAHeartbeatThatWaitedForLongerThanTheTimeoutRefreshesNothing(t *testing.T) {
+func TestRecord_AHeartbeatThatWaitedForLongerThanTheTimeoutRefreshesNothing(t *testing.T) {
 	t.Parallel()
 	const timeout = 10 * time.Second
 	now := time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
@@ -146,47 +146,47 @@ func TestAHeartbeatThatWaitedForLongerThanTheTimeoutRefreshesNothing(t *testing.
 	p.BusUp(now.Add(time.Minute)) // what comes now may have waited
 	_, waited := beatAt(p, now.Add(30*time.Second), now.Add(30*time.Second-timeout-1), timeout)
 	assert.True(t, waited)
-	assert.Equal(t, now, p.Heard("a"))
+	assert.Equal(t, now, p.LastSeen("a"))
 	_, waited = beatAt(p, now.Add(30*time.Second), now.Add(29*time.Second), timeout)
 	assert.False(t, waited)
 }
 
 // A gap between two looks at the clock is this process's own pause, and nobody's silence.
-func TestWhatThisProcessMissedItselfIsHeldAgainstNobody(t *testing.T) {
+func TestTick_WhatThisProcessMissedItselfIsHeldAgainstNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		p := New(time.Now)
-		p.Look(time.Now())
+		p.Tick(time.Now())
 		p.Expect("a", timeout)
 		time.Sleep(ownPause)
-		assert.Zero(t, p.Look(time.Now()))
+		assert.Zero(t, p.Tick(time.Now()))
 		time.Sleep(time.Hour)
-		assert.Equal(t, time.Hour, p.Look(time.Now()))
-		assert.Empty(t, slices.Collect(p.Silent()))
-		assert.Equal(t, timeout-ownPause, p.Left("a"))
+		assert.Equal(t, time.Hour, p.Tick(time.Now()))
+		assert.Empty(t, slices.Collect(p.PopExpired()))
+		assert.Equal(t, timeout-ownPause, p.Remaining("a"))
 	})
 }
 
-func TestTheTimeBetweenTwoTermsIsNoPause(t *testing.T) {
+func TestForget_TheTimeBetweenTwoTermsIsNoPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		p := New(time.Now)
-		p.Look(time.Now())
+		p.Tick(time.Now())
 		time.Sleep(time.Hour) // another replica leads
 		p.Forget()
 		p.Expect("a", timeout)
-		assert.Zero(t, p.Look(time.Now()))
-		assert.Equal(t, timeout, p.UntilSilent(time.Minute))
+		assert.Zero(t, p.Tick(time.Now()))
+		assert.Equal(t, timeout, p.UntilExpiry(time.Minute))
 	})
 }
 
-func TestLeaveKeepsNothingOfATimeoutThatNobodyHas(t *testing.T) {
+func TestRemoveKeepsNothingOfATimeoutThatNobodyHas(t *testing.T) {
 	p := New(time.Now)
 	p.Expect("stays", time.Second)
 	for i := range 100 {
 		p.Expect("lease", time.Second+time.Duration(i))
-		p.Leave("lease")
+		p.Remove("lease")
 	}
 	assert.Len(t, p.silent, 1)
-	assert.True(t, p.Again("stays"))
+	assert.True(t, p.Renew("stays"))
 }

@@ -3,14 +3,16 @@ package presence
 import (
 	"math"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Heard is when a peer was last heard; zero for one that never was in this term.
-func (p *Presence) Heard(name string) time.Time {
+// LastSeen returns the arrival of a peer's last heartbeat in this term, or zero.
+func (p *Presence) LastSeen(name string) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s := p.peers[name]; s != nil {
-		return s.heard
+		return s.lastSeen
 	}
 	return time.Time{}
 }
@@ -18,7 +20,7 @@ func (p *Presence) Heard(name string) time.Time {
 // Sighting is all that the heartbeats of a peer say in this term.
 type Sighting struct {
 	Beat
-	Clock
+	model.Clock
 
 	// Intervals are the newest ones, the oldest first.
 	Intervals []time.Duration
@@ -37,8 +39,8 @@ func (p *Presence) Sighting(name string) (seen Sighting) {
 	return seen
 }
 
-// Left is what is left of the timeout of somebody who is expected; 0 for who is not.
-func (p *Presence) Left(name string) time.Duration {
+// Remaining returns the rest of a running timer, or 0.
+func (p *Presence) Remaining(name string) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s := p.peers[name]; s != nil && s.expected != nil {

@@ -26,18 +26,18 @@ func (r *Rules) Claim(
 	case old.Active() && old.Holder == id:
 		return old, false, nil
 	case old.Active():
-		return nil, false, &model.HeldError{Reason: model.ErrClaimHeld, Holder: old.Holder}
+		return nil, false, &model.ClaimRefusedError{Reason: model.ErrClaimHeld, Holder: old.Holder}
 	}
 	if by := servers(d, k.Group, k.Subscription, ""); len(by) > 0 {
-		return nil, false, &model.HeldError{Reason: model.ErrServed, Holder: by[0]}
+		return nil, false, &model.ClaimRefusedError{Reason: model.ErrServed, Holder: by[0]}
 	}
 	orphan := unresolved(d, k)
 	if orphan != nil && orphan.Episode.Find(k.Subscription).State == model.OrphanHeld {
-		return nil, false, &model.HeldError{
+		return nil, false, &model.ClaimRefusedError{
 			Reason: model.ErrHeld, RetryAfter: max(orphan.Episode.HeldUntil.Sub(d.Now), time.Second),
 		}
 	}
-	if d.Claims.CountHeldBy(k.Group, id) >= r.maxOpen() {
+	if d.Claims.CountOwnedBy(k.Group, id) >= r.maxOpen() {
 		return nil, false, fmt.Errorf("%w: %s has %d active claims; it must serve or release some first",
 			model.ErrLimit, id, r.maxOpen())
 	}
@@ -61,7 +61,7 @@ func (r *Rules) Claim(
 		c.OrphanID = o.ID
 		a := orphan.Episode
 		data.InstanceID, data.Cause, data.OrphanIDs, data.LastSeen = orphan.ID, a.CauseOf(o), []string{o.ID},
-			optional(a.Heard)
+			optional(a.LastSeen)
 		data.Intent, data.Deadline = a.Intent, optional(a.Deadline)
 	}
 	d.PutClaim(c)
@@ -76,7 +76,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// ready: everybody who left the subscription behind is surely gone.
+// ready reports whether every former owner of the subscription has stopped.
 func ready(d *state.Draft, k model.SubscriptionKey) bool {
 	return d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining) == nil &&
 		d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated) == nil
@@ -125,11 +125,11 @@ func endClaim(d *state.Draft, c *state.Claim, how model.ClaimState) *state.Claim
 	return &ended
 }
 
-// settleClaims compares the claims around which something moved with what is so.
-func (r *Rules) settleClaims(d *state.Draft) {
-	for name := range d.Claimed() {
+// reconcileClaims ends or readies the claims whose peers or orphans changed.
+func (r *Rules) reconcileClaims(d *state.Draft) {
+	for name := range d.DirtyClaims() {
 		if c := d.Claims.Get(name); c.Active() {
-			r.settleClaim(d, c)
+			r.reconcileClaim(d, c)
 		}
 		if d.Full() {
 			return
@@ -137,7 +137,7 @@ func (r *Rules) settleClaims(d *state.Draft) {
 	}
 }
 
-func (*Rules) settleClaim(d *state.Draft, c *state.Claim) {
+func (*Rules) reconcileClaim(d *state.Draft, c *state.Claim) {
 	k := model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription}
 	holder := d.Peers.Get(state.Name(c.Group, c.Holder))
 	switch {
@@ -167,7 +167,7 @@ func serves(p *state.Peer, subscription string) bool {
 
 // unresolved is who left a subscription behind that nobody took over; nil for nobody.
 func unresolved(d *state.Draft, k model.SubscriptionKey) *state.Peer {
-	p := d.Peers.LeftBy(k.Group, k.Subscription)
+	p := d.Peers.OrphanOwner(k.Group, k.Subscription)
 	if p == nil || p.Episode.Find(k.Subscription).State == model.OrphanResolved {
 		return nil
 	}
@@ -191,7 +191,7 @@ func expireClaim(d *state.Draft, c *state.Claim) {
 // expireClaims ends the claims of holders that sent no first heartbeat in time. An orphan belongs to a peer, so the
 // holder is recorded as stale if it leaves one.
 func (r *Rules) expireClaims(d *state.Draft) {
-	for c := d.Claims.Unheard(d.Now); c != nil && !d.Full(); c = d.Claims.Unheard(d.Now) {
+	for c := d.Claims.Expired(d.Now); c != nil && !d.Full(); c = d.Claims.Expired(d.Now) {
 		p := &state.Peer{Group: c.Group, ID: c.Holder, FirstSeen: c.ClaimedAt, Status: model.StatusUnknown}
 		if c.OrphanID == "" && d.Peers.Get(p.Name()) == nil && r.admit(d, c.Group) == nil {
 			r.leave(d, p, model.StatusStale, model.EventPeerStale)

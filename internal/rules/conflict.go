@@ -5,9 +5,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// followConflicts notes whether more than one healthy peer serves what a peer serves, or served. Shared groups
+// updateConflicts notes whether more than one healthy peer serves what a peer serves, or served. Shared groups
 // do so on purpose.
-func (r *Rules) followConflicts(d *state.Draft, group string, subs []string) {
+func (r *Rules) updateConflicts(d *state.Draft, group string, subs []string) {
 	shared := r.settings(group).Shared
 	for _, sub := range subs {
 		var by []string

@@ -14,18 +14,8 @@ import (
 // clockTolerance is the skew up to which a sender's deadline is taken as it is.
 const clockTolerance = 2 * time.Second
 
-// Clock is what the heartbeats of a peer tell of its clock.
-type Clock struct {
-	// Offset is ours minus the sender's, from the fastest of the newest heartbeats; Known: there was one
-	// with a timestamp.
-	Offset time.Duration
-	Known  bool
-	// Newest is the timestamp of the newest one, Heard when it came.
-	Newest, Heard time.Time
-}
-
-// skew is the offset where it is more than two clocks may differ.
-func (c *Clock) skew() time.Duration {
+// skewOf is the offset where it is more than two clocks may differ.
+func skewOf(c *model.Clock) time.Duration {
 	if c.Offset <= clockTolerance && c.Offset >= -clockTolerance {
 		return 0
 	}
@@ -34,7 +24,7 @@ func (c *Clock) skew() time.Duration {
 
 // Shutdown takes a notification in. What belongs to the past is recognised in the sender's own clock, before any shift.
 func (r *Rules) Shutdown(
-	d *state.Draft, n *model.Shutdown, lives bool, clock Clock,
+	d *state.Draft, n *model.Shutdown, lives bool, clock model.Clock,
 ) (model.Outcome, error) {
 	old := r.peer(d, state.Name(n.Group, n.InstanceID))
 	if old == nil {
@@ -68,7 +58,7 @@ func (r *Rules) Shutdown(
 		outcome = model.OutcomeAccepted
 		p.Drains++
 	}
-	p.Heard = later(p.Heard, clock.Heard.UTC())
+	p.LastSeen = later(p.LastSeen, clock.LastSeen.UTC())
 	if n.HasSubscriptions && (len(n.Subscriptions) > 0 || !n.Finished) {
 		var due time.Time // an empty list retires the subscriptions
 		if p.Serves = n.Subscriptions; len(p.Serves) > 0 {
@@ -86,7 +76,7 @@ func (r *Rules) Shutdown(
 		markFinished(d, &p)
 	}
 	// A heartbeat from before the notification may lack what the peer has begun since, so it hands nothing over.
-	p.Quiet, p.Overdue, p.HandsOver = !drain.FinishedAt.IsZero(), false, false
+	p.WorkFinished, p.Overdue, p.HandsOver = !drain.FinishedAt.IsZero(), false, false
 	if outcome == model.OutcomeMerged { // that it drains was told
 		r.reviseEpisode(d, &p, p.Serves)
 	} else {
@@ -104,7 +94,7 @@ func isRepeat(p *state.Peer, n *model.Shutdown) bool {
 		})
 }
 
-func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock Clock) *state.Drain {
+func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock model.Clock) *state.Drain {
 	drain := &state.Drain{
 		Intent: n.Intent, InitiatedAt: n.InitiatedAt, ExpectedCompletionAt: n.ExpectedCompletionAt,
 		ReceivedAt: d.Now.UTC(), InFlightCount: n.InFlightCount, Metadata: n.Metadata, Incarnation: n.Incarnation,
@@ -113,7 +103,7 @@ func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock Clock) *st
 		drain.ReceivedAt = n.ReceivedAt
 	}
 	if drain.InitiatedAt.IsZero() {
-		drain.InitiatedAt = d.Now.Add(-clock.skew()).UTC() // as the sender's clock reads now
+		drain.InitiatedAt = d.Now.Add(-skewOf(&clock)).UTC() // as the sender's clock reads now
 	}
 	if n.HasDrainTimeout {
 		drain.ExpectedCompletionAt = drain.InitiatedAt.Add(n.DrainTimeout)
@@ -126,7 +116,7 @@ func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock Clock) *st
 
 // isPast: a notification that came before, one of a superseded incarnation, or one whose window ended more than one
 // timeout before the peer's newest heartbeat was sent.
-func (r *Rules) isPast(p *state.Peer, n *model.Shutdown, drain *state.Drain, lives bool, clock Clock) bool {
+func (r *Rules) isPast(p *state.Peer, n *model.Shutdown, drain *state.Drain, lives bool, clock model.Clock) bool {
 	if superseded(p, n.Incarnation, n.InitiatedAt, lives) || predates(p, n, clock) {
 		return true
 	}
@@ -152,7 +142,7 @@ func sameProcess(a, b *state.Drain) bool {
 }
 
 // deadline is the window's end in our clock.
-func deadline(d *state.Draft, n *model.Shutdown, drain *state.Drain, clock Clock) time.Time {
+func deadline(d *state.Draft, n *model.Shutdown, drain *state.Drain, clock model.Clock) time.Time {
 	switch {
 	case n.Finished:
 		return d.Now
@@ -161,7 +151,7 @@ func deadline(d *state.Draft, n *model.Shutdown, drain *state.Drain, clock Clock
 	case !drain.ExpectedCompletionAt.After(drain.InitiatedAt):
 		return d.Now
 	case clock.Known:
-		return drain.ExpectedCompletionAt.Add(clock.skew())
+		return drain.ExpectedCompletionAt.Add(skewOf(&clock))
 	}
 	return drain.ExpectedCompletionAt
 }
@@ -210,7 +200,7 @@ func (r *Rules) peer(d *state.Draft, name string) *state.Peer {
 
 // expireDrains ends the drains whose time is up.
 func (r *Rules) expireDrains(d *state.Draft) {
-	for p := d.Peers.Overrun(d.Now); p != nil && !d.Full(); p = d.Peers.Overrun(d.Now) {
+	for p := d.Peers.DrainExpired(d.Now); p != nil && !d.Full(); p = d.Peers.DrainExpired(d.Now) {
 		r.endDrain(d, p.Name())
 	}
 }
@@ -222,7 +212,7 @@ func (r *Rules) endDrain(d *state.Draft, name string) {
 		return
 	}
 	p := *old
-	p.Quiet = !p.Drain.FinishedAt.IsZero()
+	p.WorkFinished = !p.Drain.FinishedAt.IsZero()
 	r.leave(d, &p, model.StatusTerminated, model.EventPeerTerminated)
 }
 
@@ -238,7 +228,7 @@ func idle(hb *model.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptio
 const inTransit = time.Second
 
 // drainOn takes in a heartbeat of a peer that leaves, or left.
-func (r *Rules) drainOn(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat, seen *Seen) {
+func (r *Rules) drainOn(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) {
 	over := p.Status == model.StatusTerminated
 	if seen.Newest && idle(hb) && (over || seen.Worked) && p.Drain.FinishedAt.IsZero() {
 		drain := *p.Drain
@@ -247,7 +237,7 @@ func (r *Rules) drainOn(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat,
 	}
 	if over && seen.Newest {
 		done := p.Drain.FinishedAt
-		p.Quiet = !done.IsZero() && (!busy(hb) || p.Drain.Final && d.Now.Sub(done) < inTransit)
+		p.WorkFinished = !done.IsZero() && (!busy(hb) || p.Drain.Final && d.Now.Sub(done) < inTransit)
 		p.Overdue = done.IsZero() && (finishing(hb) || !hb.HasInFlight && len(hb.Subscriptions) > 0)
 	}
 	if begun := begunInDrain(old, p); len(begun) > 0 {
@@ -272,7 +262,7 @@ func begunInDrain(old, p *state.Peer) []string {
 // putChanged writes a record that says more than that its peer was heard again.
 func putChanged(d *state.Draft, old, p *state.Peer) {
 	before := *old
-	before.Heard = p.Heard
+	before.LastSeen = p.LastSeen
 	if !reflect.DeepEqual(&before, p) {
 		d.PutPeer(p)
 	}
@@ -285,7 +275,7 @@ func isAnother(drain *state.Drain, hb *model.Heartbeat) bool {
 
 // rejoins reports whether a heartbeat ends a drain: another process sends it, there is work again a while after the
 // drain finished, or the process has outlived its announcement. An incarnation may span restarts, as a pod's UID does.
-func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen *Seen) bool {
+func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) bool {
 	if isAnother(p.Drain, hb) {
 		return true
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestWhoOnlyEverSaidThatItLeavesLeavesWhatItNamed(t *testing.T) {
+func TestShutdown_WhoOnlyEverSaidThatItLeavesLeavesWhatItNamed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.announce(&model.Shutdown{
@@ -24,7 +24,7 @@ func TestWhoOnlyEverSaidThatItLeavesLeavesWhatItNamed(t *testing.T) {
 	assert.Equal(t, []string{"peer.stale a", "orphan.detected a [s]"}, w.says())
 }
 
-func TestADrainEndsWithTheWorkAndAPeerThatWorksOnIsOverdue(t *testing.T) {
+func TestHeartbeat_ADrainEndsWithTheWorkAndAPeerThatWorksOnIsOverdue(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 3, "s")
@@ -33,20 +33,20 @@ func TestADrainEndsWithTheWorkAndAPeerThatWorksOnIsOverdue(t *testing.T) {
 	assert.Equal(t, model.StatusDraining, w.peer("a").Status)
 	w.beats(3*time.Second, "a", 0)
 	assert.Equal(t, model.StatusTerminated, w.peer("a").Status)
-	assert.True(t, w.peer("a").Quiet, "nobody needs to wait for it")
+	assert.True(t, w.peer("a").WorkFinished, "nobody needs to wait for it")
 
 	w.beats(0, "b", 3, "u")
 	w.leaves(4*time.Second, "b", time.Second)
 	w.beats(6*time.Second, "b", 2, "u")
 	assert.True(t, w.peer("b").Overdue)
-	assert.False(t, w.peer("b").Quiet)
+	assert.False(t, w.peer("b").WorkFinished)
 	w.status(6*time.Second+timeout, "b")
-	assert.False(t, w.peer("b").Quiet)
+	assert.False(t, w.peer("b").WorkFinished)
 	w.status(6*time.Second+timeout+1, "b")
-	assert.True(t, w.peer("b").Quiet, "one timeout after its last word")
+	assert.True(t, w.peer("b").WorkFinished, "one timeout after its last word")
 }
 
-func TestWorkUnderAnIDThatWasDoneIsThatOfTheNextProcess(t *testing.T) {
+func TestHeartbeat_WorkUnderAnIDThatWasDoneIsThatOfTheNextProcess(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 3, "s")
@@ -60,7 +60,7 @@ func TestWorkUnderAnIDThatWasDoneIsThatOfTheNextProcess(t *testing.T) {
 }
 
 // Many a worker never says how much is in flight, but what it is still stopping.
-func TestWhoServesOnPastItsDeadlineIsOverdueAndNobodyKnowsWhenItIsGone(t *testing.T) {
+func TestHeartbeat_WhoServesOnPastItsDeadlineIsOverdueAndNobodyKnowsWhenItIsGone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	hb := model.Heartbeat{
@@ -82,7 +82,7 @@ func TestWhoServesOnPastItsDeadlineIsOverdueAndNobodyKnowsWhenItIsGone(t *testin
 	assert.Zero(t, w.rules.NotBefore(&w.draft.State, w.claimOn("s")))
 }
 
-func TestACancelledDrainIsForgottenAndOneThatIsOverCannotBe(t *testing.T) {
+func TestCancel_ACancelledDrainIsForgottenAndOneThatIsOverCannotBe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	cancel := func(id string) error {

@@ -70,7 +70,7 @@ func (r *Rules) dropUnreported(d *state.Draft, old, p *state.Peer) {
 // dropClaimed drops what a leaving peer claimed and never reported, unless it is an orphan already.
 func dropClaimed(d *state.Draft, p *state.Peer, due time.Time) {
 	var subs []string
-	for name := range d.Claims.HeldBy(p.Group, p.ID) {
+	for name := range d.Claims.OwnedBy(p.Group, p.ID) {
 		if c := d.Claims.Get(name); c.OrphanID == "" {
 			subs = append(subs, c.Subscription)
 		}
@@ -112,7 +112,7 @@ func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 	if p.Episode == nil {
 		p.Episodes++
 		p.Episode = &state.Episode{
-			Number: p.Episodes, Cause: model.CauseDropped, OpenedAt: d.Now.UTC(), Heard: p.Heard,
+			Number: p.Episodes, Cause: model.CauseDropped, OpenedAt: d.Now.UTC(), LastSeen: p.LastSeen,
 		}
 	}
 	p.Episode = clone(p.Episode)
@@ -140,7 +140,7 @@ func keepDropped(d *state.Draft, p *state.Peer) bool {
 	})
 	past := *p.Episode
 	kept := &state.Episode{
-		Number: past.Number, Cause: model.CauseDropped, OpenedAt: past.OpenedAt, Heard: past.Heard,
+		Number: past.Number, Cause: model.CauseDropped, OpenedAt: past.OpenedAt, LastSeen: past.LastSeen,
 		HeldUntil: past.HeldUntil,
 	}
 	past.Orphans = nil

@@ -22,7 +22,7 @@ func (w *world) causes() map[string]model.Status {
 	return all
 }
 
-func TestADropBecomesAnOrphanAfterOneTimeout(t *testing.T) {
+func TestOpenDrops_ADropBecomesAnOrphanAfterOneTimeout(t *testing.T) {
 	t.Parallel()
 	detected := []string{"orphan.detected a [u]"}
 	for _, incarnation := range []string{"one", "two"} {
@@ -40,7 +40,7 @@ func TestADropBecomesAnOrphanAfterOneTimeout(t *testing.T) {
 	}
 }
 
-func TestADropIsNoOrphanIfAPeerReportsItInTime(t *testing.T) {
+func TestOpenDrops_ADropIsNoOrphanIfAPeerReportsItInTime(t *testing.T) {
 	t.Parallel()
 	for _, id := range []string{"a", "b"} {
 		w := newWorld(t, start, timeout)
@@ -52,7 +52,7 @@ func TestADropIsNoOrphanIfAPeerReportsItInTime(t *testing.T) {
 	}
 }
 
-func TestADropWaitsWhileThePeerIsStillStopping(t *testing.T) {
+func TestOpenDrops_ADropWaitsWhileThePeerIsStillStopping(t *testing.T) {
 	t.Parallel()
 	w, stopping := newWorld(t, start, timeout), heartbeatOf(1)
 	stopping.Pending, stopping.HasPending = []string{"s", "starting"}, true
@@ -62,7 +62,7 @@ func TestADropWaitsWhileThePeerIsStillStopping(t *testing.T) {
 	assert.Empty(t, w.peer("a").Drops)
 }
 
-func TestADroppedOrphanEndsLikeAnyOther(t *testing.T) {
+func TestOpenDrops_ADroppedOrphanEndsLikeAnyOther(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "kept", "back", "taken", "dismissed", "open")
@@ -85,7 +85,7 @@ func TestADroppedOrphanEndsLikeAnyOther(t *testing.T) {
 	assert.True(t, w.mayBegin("open"), "the drain does not run it")
 }
 
-func TestARestartWithAShorterListKeepsTheOtherOrphansAndTheirClaims(t *testing.T) {
+func TestHeartbeat_ARestartWithAShorterListKeepsTheOtherOrphansAndTheirClaims(t *testing.T) {
 	t.Parallel()
 	w, next := newWorld(t, start, timeout), heartbeatOf(1, "s")
 	w.beat(heartbeatOf(1, "s", "u"))
@@ -98,7 +98,7 @@ func TestARestartWithAShorterListKeepsTheOtherOrphansAndTheirClaims(t *testing.T
 	assert.True(t, w.claimOn("u").Ready)
 }
 
-func TestAClaimThatIsNeverBegunIsDropped(t *testing.T) {
+func TestDropClaimed_AClaimThatIsNeverBegunIsDropped(t *testing.T) {
 	t.Parallel()
 	for name, then := range map[string]func(*world){
 		"never heard": func(w *world) { w.status(timeout, "b") },
@@ -132,7 +132,7 @@ func TestExpireClaimAnnouncesItsOrphanAgain(t *testing.T) {
 	assert.Len(t, w.causes(), 1)
 }
 
-func TestANotificationWithAnEmptyListDropsNothing(t *testing.T) {
+func TestShutdown_ANotificationWithAnEmptyListDropsNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "retired")
@@ -159,7 +159,7 @@ func TestDropsOfAPeerThatKeepsRenamingFitIntoAnEntry(t *testing.T) {
 	assert.Less(t, w.size, state.MostBytes)
 }
 
-func TestADrainHoldsBackWhatWasJustDroppedLeftOutOrStarting(t *testing.T) {
+func TestShutdown_ADrainHoldsBackWhatWasJustDroppedLeftOutOrStarting(t *testing.T) {
 	t.Parallel()
 	w, hb := newWorld(t, start, timeout), heartbeatOf(1, "s", "left out")
 	hb.Pending, hb.HasPending = []string{"starting"}, true

@@ -15,9 +15,9 @@ func (r *Rules) Acquire(
 ) (e *state.Election, won bool, err error) {
 	old := d.Elections.Get(state.Name(k.Group, k.Name))
 	switch {
-	case old.Held() && old.Identity != identity:
+	case old.Active() && old.Identity != identity:
 		return old, false, nil
-	case old.Held() && old.TTL == ttl:
+	case old.Active() && old.TTL == ttl:
 		return old, true, nil
 	case old == nil && d.Elections.Len() >= r.MaxElections:
 		return nil, false, fmt.Errorf(
@@ -31,7 +31,7 @@ func (r *Rules) Acquire(
 	if old != nil {
 		e.Epoch = max(e.Epoch, old.Epoch+1)
 	}
-	if old.Held() { // with another lease
+	if old.Active() { // with another lease
 		e.Epoch, e.AcquiredAt, e.Grouped = old.Epoch, old.AcquiredAt, old.Grouped
 	}
 	d.PutElection(e)
@@ -45,8 +45,8 @@ func ElectionOf(s *state.State, k model.ElectionKey, identity string, epoch uint
 	own := s.Elections.Get(state.Name(k.Group, k.Name))
 	old := s.Elections.Get(state.Name(model.DefaultGroup, k.Name))
 	switch {
-	case old == nil, old.Grouped, own.Held() && own.Identity == identity:
-	case old.Held(), old.Identity == identity && old.Epoch == epoch:
+	case old == nil, old.Grouped, own.Active() && own.Identity == identity:
+	case old.Active(), old.Identity == identity && old.Epoch == epoch:
 		k.Group = model.DefaultGroup
 	}
 	return k
@@ -58,7 +58,7 @@ func Holds(s *state.State, k model.ElectionKey, identity string, epoch uint64) (
 	switch {
 	case e == nil:
 		return nil, model.ErrNotFound
-	case !e.Held(), e.Identity != identity, e.Epoch != epoch:
+	case !e.Active(), e.Identity != identity, e.Epoch != epoch:
 		return nil, &model.NotHolderError{
 			Election: k, Identity: identity, Epoch: epoch, Last: e.Identity, CurrentEpoch: e.Epoch, State: e.State,
 		}
@@ -86,7 +86,7 @@ func (*Rules) Resign(
 
 // ExpireElection ends the term of a holder that did not renew in time, but at an instant before.
 func (*Rules) ExpireElection(d *state.Draft, name string, renewed time.Time) {
-	if e := d.Elections.Get(name); e.Held() {
+	if e := d.Elections.Get(name); e.Active() {
 		endElection(d, e, model.ElectionExpired, renewed)
 	}
 }

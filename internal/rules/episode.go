@@ -29,14 +29,14 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 		a.HeldUntil = r.hold(d, p)
 	}
 	escalates := as == model.StatusTerminated && a.Cause != "" && a.Cause != as
-	a.Cause, a.Heard = as, p.Heard
+	a.Cause, a.LastSeen = as, p.LastSeen
 	if p.Drain != nil {
 		a.Intent, a.Deadline = p.Drain.Intent, p.Drain.Deadline
 	}
 	p.Episodes, p.Episode = a.Number, a
 	found := r.orphan(d, p, p.Serves)
 	dropClaimed(d, p, later(d.Now, a.HeldUntil))
-	if !held(d, p) { // those of a stale peer that announced itself after all
+	if !isOnHold(d, p) { // those of a stale peer that announced itself after all
 		for o := range a.Open() {
 			if o.State == model.OrphanHeld {
 				found, o.State, o.Dropped = true, model.OrphanOpen, false
@@ -78,7 +78,7 @@ func (*Rules) orphan(d *state.Draft, p *state.Peer, subs []string) (found bool) 
 		case d.Peers.Served(p.Group, sub, p.Name()):
 			o.State, o.Resolution, o.ResolvedAt = model.OrphanResolved, model.ResolvedTakenOver,
 				o.OpenedAt
-		case held(d, p):
+		case isOnHold(d, p):
 			o.State = model.OrphanHeld
 		default:
 			found = true
@@ -117,7 +117,7 @@ func subscriptions(a *state.Episode, in model.OrphanState) (subs []string) {
 func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 	data := model.EventData{
 		Group: p.Group, InstanceID: p.ID, Cause: model.CauseDropped, Subscriptions: subs, Uncovered: []string{},
-		Intent: p.Episode.Intent, Deadline: optional(p.Episode.Deadline), LastSeen: optional(p.Episode.Heard),
+		Intent: p.Episode.Intent, Deadline: optional(p.Episode.Deadline), LastSeen: optional(p.Episode.LastSeen),
 	}
 	most, room := max(1, maxNamedInAll/max(1, len(subs))), maxNamedBytes
 	for _, sub := range subs {
@@ -163,7 +163,7 @@ func servers(d *state.Draft, group, sub, but string) (ids []string) {
 func (r *Rules) comeBack(d *state.Draft, p *state.Peer, event model.EventType) {
 	from := p.Status
 	p.Status, p.Since, p.Serves = model.StatusHealthy, d.Now.UTC(), serving(p)
-	p.Quiet, p.Overdue, p.HandsOver = false, false, false
+	p.WorkFinished, p.Overdue, p.HandsOver = false, false, false
 	emitStatus(d, event, p, from)
 	r.rankReplaced(d, p, nil)
 	forgetDrops(p, func(drop state.Drop) bool { return drop.Due.IsZero() })
@@ -235,10 +235,10 @@ func (*Rules) Dismiss(d *state.Draft, name, id, reason string) error {
 	return nil
 }
 
-// settle ends the orphans and drops that a healthy peer serves now. It writes one peer's record at a time; if other
+// reconcileOrphans ends the orphans and drops that a healthy peer serves now. It writes one peer's record at a time; if other
 // peers left the same subscription behind, that write queues the next one.
-func (r *Rules) settle(d *state.Draft) {
-	for name := range d.Unsettled() {
+func (r *Rules) reconcileOrphans(d *state.Draft) {
+	for name := range d.DirtyOrphans() {
 		if old := d.Peers.Get(name); old != nil {
 			p := *old
 			served := forgetDrops(&p, func(drop state.Drop) bool {

@@ -9,7 +9,7 @@ import (
 
 // finishes reports whether a notification proves that the peer runs nothing any more.
 func finishes(p *state.Peer, n *model.Shutdown, drain *state.Drain) bool {
-	if !p.Quiet && p.Status != model.StatusStale && p.Incarnation != "" && drain.Incarnation != p.Incarnation {
+	if !p.WorkFinished && p.Status != model.StatusStale && p.Incarnation != "" && drain.Incarnation != p.Incarnation {
 		return false // it says nothing about the process that the heartbeats came from
 	}
 	if drain.Unconfirmed && !p.Gone() && len(p.Earlier) > 0 {
@@ -45,7 +45,7 @@ func closing(live, last *state.Drain) *state.Drain {
 }
 
 // predates reports whether a notification without an incarnation was sent before the peer's process started.
-func predates(p *state.Peer, n *model.Shutdown, clock Clock) bool {
+func predates(p *state.Peer, n *model.Shutdown, clock model.Clock) bool {
 	sent := n.ReceivedAt
 	if !n.InitiatedAt.IsZero() {
 		sent = n.InitiatedAt.Add(clock.Offset)

@@ -33,7 +33,7 @@ func (w *world) mayBegin(sub string) bool {
 	return c.Ready
 }
 
-func TestFinishedHandsOverWhateverCameBeforeOrAfter(t *testing.T) {
+func TestShutdown_FinishedHandsOverWhateverCameBeforeOrAfter(t *testing.T) {
 	t.Parallel()
 	calls := map[string]func(*world){
 		"nothing": func(*world) {},
@@ -63,7 +63,7 @@ func TestFinishedHandsOverWhateverCameBeforeOrAfter(t *testing.T) {
 	}
 }
 
-func TestFinishedOfAnotherProcessHandsNothingOver(t *testing.T) {
+func TestShutdown_FinishedOfAnotherProcessHandsNothingOver(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beat(heartbeatOf(1, "s"))
@@ -72,7 +72,7 @@ func TestFinishedOfAnotherProcessHandsNothingOver(t *testing.T) {
 	assert.Equal(t, model.OutcomeRejoined, w.beat(heartbeatOf(1, "s")))
 }
 
-func TestAnEmptyHeartbeatAndNoWindowCountAsFinished(t *testing.T) {
+func TestShutdown_AnEmptyHeartbeatAndNoWindowCountAsFinished(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beat(heartbeatOf(1, "s"))
@@ -82,7 +82,7 @@ func TestAnEmptyHeartbeatAndNoWindowCountAsFinished(t *testing.T) {
 	assert.True(t, w.mayBegin("s"))
 }
 
-func TestPendingHandsOverOneSubscriptionAtATime(t *testing.T) {
+func TestHandsOver_PendingHandsOverOneSubscriptionAtATime(t *testing.T) {
 	t.Parallel()
 	for _, uses := range []bool{true, false} {
 		w := newWorld(t, start, timeout)
@@ -139,7 +139,7 @@ func TestRejoinsAfterAnAnnouncementThatTheProcessOutlives(t *testing.T) {
 	}
 }
 
-func TestANotificationThatPredatesTheProcessIsIgnored(t *testing.T) {
+func TestPredates_ANotificationThatPredatesTheProcessIsIgnored(t *testing.T) {
 	t.Parallel()
 	const restart = 1500 * time.Millisecond
 	want := [3]model.Outcome{
@@ -172,7 +172,7 @@ func TestRejoinsWithoutWork(t *testing.T) {
 	}
 }
 
-func TestWorkAfterFinishedHoldsNewClaimsBack(t *testing.T) {
+func TestHeartbeat_WorkAfterFinishedHoldsNewClaimsBack(t *testing.T) {
 	t.Parallel()
 	around(t, inTransit, [3]bool{true, false, false}, func(w *world, at time.Duration) bool {
 		w.beat(heartbeatOf(1, "s"))
@@ -183,7 +183,7 @@ func TestWorkAfterFinishedHoldsNewClaimsBack(t *testing.T) {
 	})
 }
 
-func TestFinishedWithoutIncarnationHandsNothingOverRightAfterARestart(t *testing.T) {
+func TestShutdown_FinishedWithoutIncarnationHandsNothingOverRightAfterARestart(t *testing.T) {
 	t.Parallel()
 	w, hb := newWorld(t, start, timeout), heartbeatOf(1, "s")
 	w.beat(hb)

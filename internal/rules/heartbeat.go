@@ -9,19 +9,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Seen is what presence knows of who sends a heartbeat, from before it.
-type Seen struct {
-	// Newest: nothing that was sent later has come already.
-	Newest bool
-	// Worked: this process reported work or subscriptions.
-	Worked bool
-	// IdleSince is when it first reported subscriptions and no work after its time was up, BusyAt when it last
-	// reported work then.
-	IdleSince, BusyAt time.Time
-	// Progressed: its count of progress is another one, or its work began.
-	Progressed bool
-}
-
 // Known reports whether a heartbeat brings nothing that lasts, so that presence alone has to hear of it.
 func Known(p *state.Peer, hb *model.Heartbeat) bool {
 	if p == nil || p.Stuck != nil ||
@@ -49,7 +36,7 @@ func serving(p *state.Peer) []string {
 // Heartbeat takes in one that brings something new; lives: somebody was heard under its id within the timeout.
 // ErrLimit: there is no room for a new peer.
 func (r *Rules) Heartbeat(
-	d *state.Draft, hb *model.Heartbeat, lives bool, seen Seen,
+	d *state.Draft, hb *model.Heartbeat, lives bool, seen model.Seen,
 ) (model.Outcome, error) {
 	old := r.peer(d, state.Name(hb.Group, hb.InstanceID))
 	if old == nil {
@@ -72,7 +59,7 @@ func (r *Rules) Heartbeat(
 	if restarted {
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
-		p.StartedAt, seen = d.Now.UTC(), Seen{Newest: true}
+		p.StartedAt, seen = d.Now.UTC(), model.Seen{Newest: true}
 	}
 	r.report(d, &p, hb, seen.Newest)
 	if seen.Newest {
@@ -102,9 +89,9 @@ func (r *Rules) Heartbeat(
 
 // report takes what a heartbeat says of its sender.
 func (*Rules) report(d *state.Draft, p *state.Peer, hb *model.Heartbeat, newest bool) {
-	p.Heard = d.Now.UTC()
+	p.LastSeen = d.Now.UTC()
 	if p.Incarnation == "" && hb.Incarnation != "" {
-		p.Incarnation, p.StartedAt = hb.Incarnation, p.Heard
+		p.Incarnation, p.StartedAt = hb.Incarnation, p.LastSeen
 	}
 	if newest {
 		p.Reported, p.Labels = hb.Subscriptions, hb.Labels
@@ -138,7 +125,7 @@ func (r *Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartb
 	again := HasIDConflict(old, now, r.Timeout(p.Group))
 	late := hb.Timestamp.IsZero() || !p.Began.IsZero() && hb.Timestamp.After(p.Began)
 	confirmed := again && old.IDConflict.Confirmed
-	p.IDConflict = &state.IDConflict{Incarnation: hb.Incarnation, Heard: now, Confirmed: confirmed || late || again}
+	p.IDConflict = &state.IDConflict{Incarnation: hb.Incarnation, LastSeen: now, Confirmed: confirmed || late || again}
 	d.PutPeer(&p)
 	if p.IDConflict.Confirmed && !confirmed {
 		d.Emit(model.EventPeerIDConflict, model.EventData{
@@ -150,7 +137,7 @@ func (r *Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartb
 
 // HasIDConflict reports whether another process was heard under a peer's id within the timeout.
 func HasIDConflict(p *state.Peer, now time.Time, timeout time.Duration) bool {
-	return p.IDConflict != nil && now.Sub(p.IDConflict.Heard) <= timeout
+	return p.IDConflict != nil && now.Sub(p.IDConflict.LastSeen) <= timeout
 }
 
 // supersede makes an incarnation the present one: the process was started anew under its id.
@@ -171,11 +158,11 @@ func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	case old == nil:
 	case old.Status == model.StatusHealthy:
 		p := *old
-		p.Heard = later(p.Heard, since.UTC())
+		p.LastSeen = later(p.LastSeen, since.UTC())
 		r.leave(d, &p, model.StatusStale, model.EventPeerStale)
-	case old.Status == model.StatusTerminated && !old.Quiet:
+	case old.Status == model.StatusTerminated && !old.WorkFinished:
 		p := *old
-		p.Quiet, p.Overdue = true, false
+		p.WorkFinished, p.Overdue = true, false
 		d.PutPeer(&p)
 	}
 }

@@ -57,8 +57,8 @@ func (r *Rules) endMassStaleness(d *state.Draft) {
 	}
 }
 
-// held reports whether nobody is told yet of what a stale peer left behind.
-func held(d *state.Draft, p *state.Peer) bool { return d.Now.Before(p.Episode.HeldUntil) }
+// isOnHold reports whether nobody is told yet of what a stale peer left behind.
+func isOnHold(d *state.Draft, p *state.Peer) bool { return d.Now.Before(p.Episode.HeldUntil) }
 
 // openHeld opens what is held no longer.
 func (*Rules) openHeld(d *state.Draft) {

@@ -38,7 +38,7 @@ func (w *world) orphans(in model.OrphanState) (n int) {
 	return n
 }
 
-func TestHalfOfAGroupOfFourOrMoreThatFallsSilentIsAMass(t *testing.T) {
+func TestDetectMassStaleness_HalfOfAGroupOfFourOrMoreThatFallsSilentIsAMass(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ peers, living, held int }{{3, 0, 0}, {4, 2, 2}, {5, 3, 0}, {10, 5, 5}, {10, 0, 10}} {
 		w := group(t, c.peers, c.living)
@@ -61,7 +61,7 @@ func TestHalfOfAGroupOfFourOrMoreThatFallsSilentIsAMass(t *testing.T) {
 	}
 }
 
-func TestWhoComesBackDuringAHoldWasNeverAnOrphan(t *testing.T) {
+func TestDetectMassStaleness_WhoComesBackDuringAHoldWasNeverAnOrphan(t *testing.T) {
 	t.Parallel()
 	w := group(t, 4, 0)
 	w.beats(timeout+time.Second, "w0", 1, "s0")
@@ -86,7 +86,7 @@ func flap(t *testing.T) (w *world, at time.Duration) {
 	return w, at
 }
 
-func TestWhatAFlappingPeerLeavesIsHeldTwiceAsLongEachTime(t *testing.T) {
+func TestHold_WhatAFlappingPeerLeavesIsHeldTwiceAsLongEachTime(t *testing.T) {
 	t.Parallel()
 	w, at := flap(t)
 	for _, held := range []time.Duration{timeout, 2 * timeout, 4 * timeout, 8 * timeout, 8 * timeout} {
@@ -101,7 +101,7 @@ func TestWhatAFlappingPeerLeavesIsHeldTwiceAsLongEachTime(t *testing.T) {
 	assert.False(t, w.peer("a").Flapping)
 }
 
-func TestAPeerWithoutProgressIsStuckUntilItMovesOrLeaves(t *testing.T) {
+func TestMarkStuck_APeerWithoutProgressIsStuckUntilItMovesOrLeaves(t *testing.T) {
 	t.Parallel()
 	runs := func(w *world, incarnation string, after time.Duration, progress, inFlight int64) {
 		w.at(start.Add(after))
@@ -139,7 +139,7 @@ func TestAPeerWithoutProgressIsStuckUntilItMovesOrLeaves(t *testing.T) {
 	}
 }
 
-func TestWhoIsGoneForGoodIsForgottenAndMakesRoom(t *testing.T) {
+func TestForget_WhoIsGoneForGoodIsForgottenAndMakesRoom(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.rules.PeerRetention, w.rules.MaxPeers, w.rules.MaxPeersPerGroup = time.Hour, 3, 2
@@ -148,7 +148,7 @@ func TestWhoIsGoneForGoodIsForgottenAndMakesRoom(t *testing.T) {
 	enter := func(group, id string) error {
 		return w.entry(func(d *state.Draft) error {
 			hb := model.Heartbeat{Group: group, InstanceID: id}
-			_, err := w.rules.Heartbeat(d, &hb, false, Seen{Newest: true})
+			_, err := w.rules.Heartbeat(d, &hb, false, model.Seen{Newest: true})
 			return err
 		})
 	}
@@ -165,7 +165,7 @@ func TestWhoIsGoneForGoodIsForgottenAndMakesRoom(t *testing.T) {
 	assert.NotNil(t, w.peer("worked"), "its work is open")
 }
 
-func TestOnlyTheNewestOfWhatEndedIsKept(t *testing.T) {
+func TestForget_OnlyTheNewestOfWhatEndedIsKept(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	for i := range keptEnded + 20 {
@@ -184,7 +184,7 @@ func TestOnlyTheNewestOfWhatEndedIsKept(t *testing.T) {
 	assert.Greater(t, again.Token, uint64(keptEnded), "tokens grow, though nobody remembers the last one")
 }
 
-func TestAHeldOrphanOpensAfterTheHoldIfItsPeerComesBackWithoutIt(t *testing.T) {
+func TestOpenHeld_AHeldOrphanOpensAfterTheHoldIfItsPeerComesBackWithoutIt(t *testing.T) {
 	t.Parallel()
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")
@@ -194,7 +194,7 @@ func TestAHeldOrphanOpensAfterTheHoldIfItsPeerComesBackWithoutIt(t *testing.T) {
 	assert.Equal(t, []string{"orphan.detected a [s]"}, w.says())
 }
 
-func TestAFewThatFallSilentAreNoMassOfAGroupThatGrew(t *testing.T) {
+func TestDetectMassStaleness_AFewThatFallSilentAreNoMassOfAGroupThatGrew(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	for i := range 4 {
@@ -209,7 +209,7 @@ func TestAFewThatFallSilentAreNoMassOfAGroupThatGrew(t *testing.T) {
 	assert.Equal(t, []string{"peer.stale w1"}, w.says(), "two of fourteen")
 }
 
-func TestWhoFallsSilentAloneHasNothingToDoWithTheNext(t *testing.T) {
+func TestDetectMassStaleness_WhoFallsSilentAloneHasNothingToDoWithTheNext(t *testing.T) {
 	t.Parallel()
 	w := group(t, 4, 3)
 	assert.Equal(t, 1, w.draft.StaleGroups.Len())

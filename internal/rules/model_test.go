@@ -170,7 +170,7 @@ func (m *naive) step(w *world, rnd *rand.Rand) {
 		}
 	case n < 73:
 		_ = w.entry(func(d *state.Draft) error { w.rules.Remove(d, name, "removed"); return nil })
-		w.presence.Leave(name)
+		w.presence.Remove(name)
 		delete(m.peers, id)
 		clear(m.owed) // its orphans are removed with it
 		for sub, c := range m.claims {
@@ -199,7 +199,7 @@ func (m *naive) tryClaim(w *world, sub, id string) {
 			model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub}, id)
 		return err
 	})
-	var held *model.HeldError
+	var held *model.ClaimRefusedError
 	if errors.As(err, &held) {
 		if err = held.Reason; errors.Is(err, model.ErrHeld) { // who left it flaps
 			require.False(w.t, m.served(sub))

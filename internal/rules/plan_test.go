@@ -36,7 +36,7 @@ func (w *world) apply(id string) (p *state.Plan, err error) {
 	return p, err
 }
 
-func TestAPlanGivesAwayWhatNobodyHasAndMakesEveryAssignment(t *testing.T) {
+func TestPlan_APlanGivesAwayWhatNobodyHasAndMakesEveryAssignment(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	const targets = 150 // more than one entry holds
@@ -73,7 +73,7 @@ func TestAPlanGivesAwayWhatNobodyHasAndMakesEveryAssignment(t *testing.T) {
 	assert.Empty(t, w.plan().Choices, "all is assigned")
 }
 
-func TestAPlanIsAppliedOnlyWhileWhatItRestsOnIsSo(t *testing.T) {
+func TestApply_APlanIsAppliedOnlyWhileWhatItRestsOnIsSo(t *testing.T) {
 	t.Parallel()
 	for what, change := range map[string]func(w *world){
 		"could be applied until": func(w *world) { w.at(start.Add(planTTL)) },
@@ -94,7 +94,7 @@ func TestAPlanIsAppliedOnlyWhileWhatItRestsOnIsSo(t *testing.T) {
 	}
 }
 
-func TestWhatNobodyTakesOverIsAssignedAfterAWhile(t *testing.T) {
+func TestAssignVacant_WhatNobodyTakesOverIsAssignedAfterAWhile(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, time.Hour)
 	w.beats(0, "old", 1, "s")
@@ -113,7 +113,7 @@ func TestWhatNobodyTakesOverIsAssignedAfterAWhile(t *testing.T) {
 	assert.Equal(t, 1, look(11*time.Second), "once")
 }
 
-func TestAPlanGivesNothingToAStuckPeerNorToOneThatIsToDrain(t *testing.T) {
+func TestCandidates_APlanGivesNothingToAStuckPeerNorToOneThatIsToDrain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, time.Hour)
 	for _, id := range []string{"able", "stuck", "asked"} {

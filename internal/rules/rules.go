@@ -38,7 +38,8 @@ func (r *Rules) StuckAfter(group string) time.Duration { return r.settings(group
 func (r *Rules) Conclude(d *state.Draft) {
 	r.expireDrains(d)
 	for _, step := range []func(*state.Draft){
-		r.follow, r.settle, r.settleClaims, r.expireClaims, r.openDrops, r.expireAssignments, r.expireDirectives,
+		r.reconcilePeers, r.reconcileOrphans, r.reconcileClaims, r.expireClaims, r.openDrops, r.expireAssignments,
+		r.expireDirectives,
 		r.announceConflicts, r.endMassStaleness, r.openHeld, r.endFlapping, r.assignPlanned,
 		r.forget, r.forgetPlans, r.endSilences, r.forgetWebhooks,
 	} {
@@ -48,9 +49,9 @@ func (r *Rules) Conclude(d *state.Draft) {
 	}
 }
 
-// follow concludes what the moves of peers mean for what they were asked, and for others who serve the same.
-func (r *Rules) follow(d *state.Draft) {
-	for m := range d.Moves() {
+// reconcilePeers updates the assignments, directives and conflicts of changed peers.
+func (r *Rules) reconcilePeers(d *state.Draft) {
+	for m := range d.DirtyPeers() {
 		p := d.Peers.Get(m.Name)
 		if p != nil {
 			r.completeAssignments(d, p)
@@ -58,7 +59,7 @@ func (r *Rules) follow(d *state.Draft) {
 		r.expirePlanned(d, m.Name, p)
 		forgetWithheld(d, m.Name)
 		r.answer(d, m.Name, p)
-		r.followConflicts(d, state.Parts(m.Name)[0], m.Served)
+		r.updateConflicts(d, state.Parts(m.Name)[0], m.Served)
 		if d.Full() {
 			return
 		}
@@ -69,7 +70,7 @@ func (r *Rules) follow(d *state.Draft) {
 func emitStatus(d *state.Draft, t model.EventType, p *state.Peer, from model.Status) {
 	data := model.EventData{
 		Group: p.Group, InstanceID: p.ID, Status: p.Status, PreviousStatus: from, Incarnation: p.Incarnation,
-		Subscriptions: p.Serves, LastSeen: optional(p.Heard),
+		Subscriptions: p.Serves, LastSeen: optional(p.LastSeen),
 	}
 	if n := p.Drain; n != nil {
 		inFlight := n.InFlightCount

@@ -67,7 +67,7 @@ func around[T any](t *testing.T, deadline time.Duration, want [3]T, answer func(
 	}
 }
 
-func TestStaleIsStrictlyOlderThanTheTimeout(t *testing.T) {
+func TestExpirePeer_StaleIsStrictlyOlderThanTheTimeout(t *testing.T) {
 	t.Parallel()
 	around(t, timeout, [3]model.Status{
 		model.StatusHealthy, model.StatusHealthy, model.StatusStale,
@@ -75,7 +75,7 @@ func TestStaleIsStrictlyOlderThanTheTimeout(t *testing.T) {
 		func(w *world, at time.Duration) model.Status { w.beats(0, "a", 0); return w.status(at, "a") })
 }
 
-func TestADrainEndsAtItsDeadline(t *testing.T) {
+func TestExpireDrains_ADrainEndsAtItsDeadline(t *testing.T) {
 	t.Parallel()
 	around(t, 5*time.Second, [3]model.Status{
 		model.StatusDraining, model.StatusTerminated, model.StatusTerminated,
@@ -87,7 +87,7 @@ func TestADrainEndsAtItsDeadline(t *testing.T) {
 		})
 }
 
-func TestWhatAPeerLeavesIsTakenOverOrItsOwnOnceItIsBack(t *testing.T) {
+func TestReconcileOrphans_WhatAPeerLeavesIsTakenOverOrItsOwnOnceItIsBack(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s", "u")
@@ -107,7 +107,7 @@ func TestWhatAPeerLeavesIsTakenOverOrItsOwnOnceItIsBack(t *testing.T) {
 	assert.Nil(t, w.peer("a").Episode)
 }
 
-func TestWhatIsCoveredWhenItsPeerLeavesIsNoOrphan(t *testing.T) {
+func TestLeave_WhatIsCoveredWhenItsPeerLeavesIsNoOrphan(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")
@@ -118,7 +118,7 @@ func TestWhatIsCoveredWhenItsPeerLeavesIsNoOrphan(t *testing.T) {
 	assert.Equal(t, []string{"peer.draining b", "orphan.detected b [s]"}, w.says(), "one record tells of it")
 }
 
-func TestAnOrphanIsDismissedOnce(t *testing.T) {
+func TestDismiss_AnOrphanIsDismissedOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s", "u")
@@ -134,7 +134,7 @@ func TestAnOrphanIsDismissedOnce(t *testing.T) {
 	require.ErrorIs(t, dismiss(), model.ErrEnded)
 }
 
-func TestAnEarlierIncarnationIsIgnoredWhileThePresentOneLives(t *testing.T) {
+func TestEarlier_AnEarlierIncarnationIsIgnoredWhileThePresentOneLives(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	send := func(after time.Duration, incarnation string) model.Outcome {
@@ -150,7 +150,7 @@ func TestAnEarlierIncarnationIsIgnoredWhileThePresentOneLives(t *testing.T) {
 	assert.Equal(t, "7", w.peer("a").Incarnation)
 }
 
-func TestANewTermConcludesWhatTheLastOneHadNoRoomFor(t *testing.T) {
+func TestMarkAllDirty_ANewTermConcludesWhatTheLastOneHadNoRoomFor(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")
@@ -164,13 +164,13 @@ func TestANewTermConcludesWhatTheLastOneHadNoRoomFor(t *testing.T) {
 	w.draft = next
 	w.tick()
 	assert.Empty(t, w.says())
-	w.draft.Settle()
+	w.draft.MarkAllDirty()
 	w.tick()
 	assert.Equal(t, []string{"orphan.resolved a taken_over [s]"}, w.says())
 }
 
 // A mass event is many entries, none of them larger than a store takes.
-func TestAnEventStaysSmallHoweverManyCoverForAPeer(t *testing.T) {
+func TestOrphanData_AnEventStaysSmallHoweverManyCoverForAPeer(t *testing.T) {
 	t.Parallel()
 	limits := model.DefaultLimits()
 	leave := func(idBytes, subscriptionBytes int) (w *world, emitted model.EventData) {
@@ -195,7 +195,7 @@ func TestAnEventStaysSmallHoweverManyCoverForAPeer(t *testing.T) {
 	assert.Less(t, w.size, state.MostBytes)
 }
 
-func TestALimitThatWasLoweredIsNotMadeUpForAtOnce(t *testing.T) {
+func TestAdmit_ALimitThatWasLoweredIsNotMadeUpForAtOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	for i := range 4 {
@@ -207,7 +207,7 @@ func TestALimitThatWasLoweredIsNotMadeUpForAtOnce(t *testing.T) {
 	assert.Equal(t, 4, w.draft.Peers.Len(), "one made room for it: an entry has no room for all")
 }
 
-func TestTwoProcessesUnderOneIDAreToldOnceWhileBothAreHeard(t *testing.T) {
+func TestNoteIDConflict_TwoProcessesUnderOneIDAreToldOnceWhileBothAreHeard(t *testing.T) {
 	t.Parallel()
 	sends := func(w *world, at time.Duration, incarnation string, lives bool) (model.Outcome, []string) {
 		w.at(start.Add(at))
@@ -216,7 +216,7 @@ func TestTwoProcessesUnderOneIDAreToldOnceWhileBothAreHeard(t *testing.T) {
 		}
 		var outcome model.Outcome
 		require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
-			outcome, err = w.rules.Heartbeat(d, hb, lives, Seen{Newest: true})
+			outcome, err = w.rules.Heartbeat(d, hb, lives, model.Seen{Newest: true})
 			return err
 		}))
 		return outcome, w.says()
@@ -236,7 +236,7 @@ func TestTwoProcessesUnderOneIDAreToldOnceWhileBothAreHeard(t *testing.T) {
 	assert.Nil(t, w.peer("a").IDConflict)
 }
 
-func TestARemovalEndsTheLifeThatWasAndNoOther(t *testing.T) {
+func TestRemove_ARemovalEndsTheLifeThatWasAndNoOther(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")

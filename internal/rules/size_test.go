@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestTheLargestPeersFitIntoTheirEntries(t *testing.T) {
+func TestPutPeer_TheLargestPeersFitIntoTheirEntries(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	limits := model.DefaultLimits()
@@ -28,7 +28,7 @@ func TestTheLargestPeersFitIntoTheirEntries(t *testing.T) {
 	w.at(start.Add(timeout + 1))
 	for w.draft.Peers.Count(model.StatusStale) < 5 {
 		w.draft.Open(w.now)
-		for name := range w.presence.Silent() {
+		for name := range w.presence.PopExpired() {
 			w.rules.ExpirePeer(&w.draft, name, w.now)
 			if w.draft.Full() {
 				break
@@ -54,7 +54,7 @@ func noise(rnd *rand.Rand, bytes int) string {
 
 // A peer with all that it may have is started anew while it drains: old and new subscriptions, labels, an episode that
 // is over and all events are one command, behind as many others as an entry takes.
-func TestTheLargestCommandFitsBehindTheOthersOfItsEntry(t *testing.T) {
+func TestHalfFull_TheLargestCommandFitsBehindTheOthersOfItsEntry(t *testing.T) {
 	t.Parallel()
 	rnd, limits := rand.New(rand.NewPCG(1, 0)), model.DefaultLimits()
 	w := newWorld(t, start, timeout)
@@ -84,10 +84,10 @@ func TestTheLargestCommandFitsBehindTheOthersOfItsEntry(t *testing.T) {
 			_, err := w.rules.Heartbeat(d, &model.Heartbeat{
 				Group: model.DefaultGroup, InstanceID: fmt.Sprint("b", i),
 				Subscriptions: []string{noise(rnd, 200)},
-			}, false, Seen{Newest: true})
+			}, false, model.Seen{Newest: true})
 			require.NoError(t, err)
 		}
-		outcome, err := w.rules.Heartbeat(d, largest("two"), false, Seen{Newest: true})
+		outcome, err := w.rules.Heartbeat(d, largest("two"), false, model.Seen{Newest: true})
 		require.Equal(t, model.OutcomeRejoined, outcome)
 		return err
 	}))

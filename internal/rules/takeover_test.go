@@ -28,14 +28,14 @@ func (w *world) claimOn(sub string) *state.Claim {
 	return w.draft.Claims.Get(state.Name(model.DefaultGroup, sub))
 }
 
-func TestOneSurvivorTakesOverAndMayBeginWhenTheOldOwnerIsGone(t *testing.T) {
+func TestClaim_OneSurvivorTakesOverAndMayBeginWhenTheOldOwnerIsGone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "old", 1, "s")
 	w.beats(0, "new", 0)
 	w.beats(0, "late", 0)
 	_, err := w.claims("new", "s")
-	var held *model.HeldError
+	var held *model.ClaimRefusedError
 	require.ErrorAs(t, err, &held)
 	require.ErrorIs(t, err, model.ErrServed)
 	assert.Equal(t, "old", held.Holder)
@@ -62,7 +62,7 @@ func TestOneSurvivorTakesOverAndMayBeginWhenTheOldOwnerIsGone(t *testing.T) {
 	assert.Equal(t, "new", w.emitted[0].Data.Claimant)
 }
 
-func TestAClaimIsReadyWhenItsOldOwnerIsGoneWhateverThatOneSaidLast(t *testing.T) {
+func TestClaim_AClaimIsReadyWhenItsOldOwnerIsGoneWhateverThatOneSaidLast(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "old", 1, "s")
@@ -79,12 +79,12 @@ func TestAClaimIsReadyWhenItsOldOwnerIsGoneWhateverThatOneSaidLast(t *testing.T)
 	assert.True(t, w.claimOn("s").Ready)
 }
 
-func TestWhatAFlappingPeerLeftIsClaimedAfterItsHoldOrOnceAnotherOneLeavesIt(t *testing.T) {
+func TestClaim_WhatAFlappingPeerLeftIsClaimedAfterItsHoldOrOnceAnotherOneLeavesIt(t *testing.T) {
 	t.Parallel()
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")
 	_, err := w.claims("new", "s")
-	var held *model.HeldError
+	var held *model.ClaimRefusedError
 	require.ErrorAs(t, err, &held)
 	require.ErrorIs(t, err, model.ErrHeld)
 	assert.Equal(t, timeout, held.RetryAfter)
@@ -97,7 +97,7 @@ func TestWhatAFlappingPeerLeftIsClaimedAfterItsHoldOrOnceAnotherOneLeavesIt(t *t
 	require.NoError(t, err, "of b everybody was told")
 }
 
-func TestAClaimEndsWithItsHolderWithWhatItIsForAndWithSomebodyElsesWork(t *testing.T) {
+func TestReconcileClaims_AClaimEndsWithItsHolderWithWhatItIsForAndWithSomebodyElsesWork(t *testing.T) {
 	t.Parallel()
 	for how, test := range map[model.ClaimState]func(w *world){
 		model.ClaimExpired: func(w *world) { w.leaves(time.Second, "new", time.Minute) },
@@ -138,7 +138,7 @@ func TestAClaimEndsWithItsHolderWithWhatItIsForAndWithSomebodyElsesWork(t *testi
 	assert.Equal(t, model.ClaimRevoked, w.claimOn("s").State, "the old owner is back")
 }
 
-func TestAClaimEndsWhenItsHolderIsRemoved(t *testing.T) {
+func TestReconcileClaims_AClaimEndsWhenItsHolderIsRemoved(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "holder", 0)
@@ -151,7 +151,7 @@ func TestAClaimEndsWhenItsHolderIsRemoved(t *testing.T) {
 	assert.Equal(t, model.ClaimExpired, w.claimOn("s").State)
 }
 
-func TestAHolderOfWhomNobodyHeardHasOneTimeout(t *testing.T) {
+func TestExpireClaims_AHolderOfWhomNobodyHeardHasOneTimeout(t *testing.T) {
 	t.Parallel()
 	around(t, timeout, [3]model.ClaimState{
 		model.ClaimActive, model.ClaimExpired, model.ClaimExpired,
@@ -164,7 +164,7 @@ func TestAHolderOfWhomNobodyHeardHasOneTimeout(t *testing.T) {
 		})
 }
 
-func TestAnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
+func TestAssign_AnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 0)
@@ -199,7 +199,7 @@ func TestAnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
 	require.ErrorIs(t, acknowledge("unknown"), model.ErrNotFound)
 }
 
-func TestADirectiveEndsWhenItIsFollowedTakenBackOrOver(t *testing.T) {
+func TestAsk_ADirectiveEndsWhenItIsFollowedTakenBackOrOver(t *testing.T) {
 	t.Parallel()
 	k := model.DirectiveKey{
 		PeerKey: model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"},
@@ -241,7 +241,7 @@ func trimmed(s string) string {
 	return s
 }
 
-func TestTwoThatServeTheSameForLongerThanATimeoutAreAConflict(t *testing.T) {
+func TestUpdateConflicts_TwoThatServeTheSameForLongerThanATimeoutAreAConflict(t *testing.T) {
 	t.Parallel()
 	around(t, timeout, [3]int{0, 0, 1}, func(w *world, at time.Duration) int {
 		w.beats(0, "a", 1, "s")
@@ -259,19 +259,19 @@ func TestTwoThatServeTheSameForLongerThanATimeoutAreAConflict(t *testing.T) {
 	assert.Zero(t, w.draft.Conflicts.Len(), "a shared group does so on purpose")
 }
 
-func TestAGroupThatIsSharedFromNowOnHasNoConflicts(t *testing.T) {
+func TestUpdateConflicts_AGroupThatIsSharedFromNowOnHasNoConflicts(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")
 	w.beats(0, "b", 1, "s")
 	assert.Equal(t, 1, w.draft.Conflicts.Len())
 	w.rules.Default.Shared = true
-	w.draft.Settle() // as a new term does
+	w.draft.MarkAllDirty() // as a new term does
 	w.tick()
 	assert.Zero(t, w.draft.Conflicts.Len())
 }
 
-func TestAnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
+func TestAcquire_AnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.rules.MaxElections = 1

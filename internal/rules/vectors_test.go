@@ -40,7 +40,7 @@ func newWorld(t testing.TB, start time.Time, timeout time.Duration) *world {
 	w.presence = presence.New(func() time.Time { return w.now })
 	w.rules.Default.HeartbeatTimeout = timeout
 	w.draft = state.Draft{State: state.New(), Epoch: 1}
-	w.presence.Look(start)
+	w.presence.Tick(start)
 	return w
 }
 
@@ -48,7 +48,7 @@ func newWorld(t testing.TB, start time.Time, timeout time.Duration) *world {
 func (w *world) at(now time.Time) {
 	for w.now.Before(now) {
 		w.now = w.now.Add(min(now.Sub(w.now), 400*time.Millisecond))
-		w.presence.Look(w.now)
+		w.presence.Tick(w.now)
 	}
 }
 
@@ -58,10 +58,10 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 	w.draft.Open(w.now)
 	err := w.draft.Try(change)
 	w.rules.Conclude(&w.draft)
-	silent := slices.Collect(w.presence.Silent())
+	silent := slices.Collect(w.presence.PopExpired())
 	w.rules.DetectMassStaleness(&w.draft, model.DefaultGroup, silent)
 	for _, name := range silent {
-		w.rules.ExpirePeer(&w.draft, name, w.presence.Heard(name))
+		w.rules.ExpirePeer(&w.draft, name, w.presence.LastSeen(name))
 	}
 	w.rules.Conclude(&w.draft)
 	w.emitted, w.size = nil, 0
@@ -77,7 +77,7 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 		}
 	}
 	for name, p := range w.draft.Peers.All() {
-		if p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.Quiet {
+		if p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished {
 			w.presence.Expect(name, w.rules.Timeout(p.Group))
 		}
 	}
@@ -90,13 +90,13 @@ func (w *world) beat(hb *model.Heartbeat) model.Outcome {
 	w.t.Helper()
 	name, timeout := state.Name(hb.Group, hb.InstanceID), w.rules.Timeout(hb.Group)
 	lives, _ := w.presence.Clock(name, timeout)
-	seen, _, waited := w.presence.Hear(w.now, name, hb, timeout, false)
+	seen, _, waited := w.presence.Record(w.now, name, hb, timeout, false)
 	if waited {
 		return model.OutcomeIgnoredStale
 	}
 	var outcome model.Outcome
 	require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
-		outcome, err = w.rules.Heartbeat(d, hb, lives, Seen(seen))
+		outcome, err = w.rules.Heartbeat(d, hb, lives, seen)
 		return err
 	}))
 	return outcome
@@ -107,7 +107,7 @@ func (w *world) announce(n *model.Shutdown) model.Outcome {
 	var outcome model.Outcome
 	lives, clock := w.presence.Clock(state.Name(n.Group, n.InstanceID), w.rules.Timeout(n.Group))
 	require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
-		outcome, err = w.rules.Shutdown(d, n, lives, Clock(clock))
+		outcome, err = w.rules.Shutdown(d, n, lives, clock)
 		return err
 	}))
 	return outcome
@@ -171,7 +171,7 @@ func (w *world) step(self, op, id string, message json.RawMessage) (removed bool
 			removed = w.rules.Remove(d, state.Name(model.DefaultGroup, id), "removed")
 			return nil
 		})
-		w.presence.Leave(state.Name(model.DefaultGroup, id))
+		w.presence.Remove(state.Name(model.DefaultGroup, id))
 		return removed
 	}
 	w.tick()

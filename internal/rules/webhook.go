@@ -93,8 +93,8 @@ func finish(d *state.Draft, r *state.Delivery, dead string) {
 	r.Dead, r.FinishedAt, r.NextAttemptAt, r.Manual = dead, d.Now.UTC(), time.Time{}, false
 }
 
-// Sent is an attempt, and what became of it.
-type Sent struct {
+// AttemptResult is an attempt, and what became of it.
+type AttemptResult struct {
 	Webhook string
 	// ID is that of the delivery, Place the event's, for a first attempt.
 	ID, Place string
@@ -109,7 +109,7 @@ type Sent struct {
 
 // Record takes down an attempt, and what it means for its delivery and its endpoint. It returns the delivery; nil
 // where it is gone.
-func (r *Rules) Record(d *state.Draft, s *Sent) *state.Delivery {
+func (r *Rules) Record(d *state.Draft, s *AttemptResult) *state.Delivery {
 	w := d.Webhooks.Get(s.Webhook)
 	one := attempted(d, s)
 	if w == nil || one == nil {
@@ -130,7 +130,7 @@ func (r *Rules) Record(d *state.Draft, s *Sent) *state.Delivery {
 		r.tryAgain(d, one, s)
 	}
 	d.PutDelivery(one)
-	r.followEndpoint(d, w, one, s)
+	r.updateEndpoint(d, w, one, s)
 	r.trimLog(d, w.ID)
 	return one
 }
@@ -148,7 +148,7 @@ func (r *Rules) trimLog(d *state.Draft, id string) {
 const maxAttempts = 100
 
 // attempted is the delivery of an attempt: its record, or a new one where it was the first.
-func attempted(d *state.Draft, s *Sent) *state.Delivery {
+func attempted(d *state.Draft, s *AttemptResult) *state.Delivery {
 	if old := d.Deliveries.Get(s.ID); old != nil {
 		one := *old
 		return &one
@@ -156,7 +156,7 @@ func attempted(d *state.Draft, s *Sent) *state.Delivery {
 	if !slices.Contains(slices.Collect(d.Dues.To(s.Place)), s.Webhook) {
 		return nil
 	}
-	d.Sent(s.Place, s.Webhook)
+	d.RemoveDue(s.Place, s.Webhook)
 	return FirstDelivery(&d.State, s.Webhook, s.Place)
 }
 
@@ -171,7 +171,7 @@ func FirstDelivery(s *state.State, webhook, place string) *state.Delivery {
 const jitterShare = 0.1
 
 // tryAgain sets when a delivery is due again, or gives it up. A receiver's Retry-After can only make the wait longer.
-func (r *Rules) tryAgain(d *state.Draft, one *state.Delivery, s *Sent) {
+func (r *Rules) tryAgain(d *state.Draft, one *state.Delivery, s *AttemptResult) {
 	one.Series++
 	one.Manual = false
 	if one.Test || one.Series > len(r.Sending.Schedule) {
@@ -182,8 +182,8 @@ func (r *Rules) tryAgain(d *state.Draft, one *state.Delivery, s *Sent) {
 	one.NextAttemptAt = d.Now.Add(wait + time.Duration(s.Jitter*jitterShare*float64(wait))).UTC()
 }
 
-// followEndpoint notes in an endpoint's record what an attempt says of it. A test never counts as a failure.
-func (r *Rules) followEndpoint(d *state.Draft, old *state.Webhook, one *state.Delivery, s *Sent) {
+// updateEndpoint notes in an endpoint's record what an attempt says of it. A test never counts as a failure.
+func (r *Rules) updateEndpoint(d *state.Draft, old *state.Webhook, one *state.Delivery, s *AttemptResult) {
 	w, now := *old, d.Now.UTC()
 	switch {
 	case !w.Enabled, one.Test && !s.Gone:
@@ -241,7 +241,7 @@ func (*Rules) forgetWebhooks(d *state.Draft) {
 	for _, id := range slices.Collect(d.Webhooks.Deleted()) {
 		for d.Dues.Count(id) > 0 && !d.Full() {
 			for place := range d.Dues.For(id) {
-				d.Sent(place, id)
+				d.RemoveDue(place, id)
 				break
 			}
 		}
@@ -263,7 +263,7 @@ func (r *Rules) ForgetEvents(d *state.Draft, most int) {
 		number := d.Events.Oldest()
 		for place := range d.Dues.Of(number) {
 			for webhook := range d.Dues.To(place) {
-				d.Sent(place, webhook)
+				d.RemoveDue(place, webhook)
 				d.PutDelivery(FirstDelivery(&d.State, webhook, place))
 				if d.Full() {
 					return

@@ -41,7 +41,7 @@ func (w *world) due(webhook string) (types []model.EventType) {
 // tries makes the first attempt that is due, or else the next one of a delivery.
 func (w *world) tries(webhook string, success, gone bool) *state.Delivery {
 	w.t.Helper()
-	s := &Sent{Webhook: webhook, Success: success, Gone: gone, Attempt: state.Attempt{At: w.now}}
+	s := &AttemptResult{Webhook: webhook, Success: success, Gone: gone, Attempt: state.Attempt{At: w.now}}
 	for place := range w.draft.Dues.For(webhook) {
 		s.Place, s.ID = place, FirstDelivery(&w.draft.State, webhook, place).ID
 		break
@@ -57,7 +57,7 @@ func (w *world) tries(webhook string, success, gone bool) *state.Delivery {
 	return one
 }
 
-func TestAnEventGoesToThoseWhoAskedForItWhenItHappened(t *testing.T) {
+func TestRecipients_AnEventGoesToThoseWhoAskedForItWhenItHappened(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"orphans": {"orphan.*"}, "joins": {"peer.joined"}, "all": {"*"}})
 	w.beats(0, "a", 1, "s")
@@ -74,7 +74,7 @@ func TestAnEventGoesToThoseWhoAskedForItWhenItHappened(t *testing.T) {
 	assert.Len(t, w.due("all"), 3, "nobody else's are touched")
 }
 
-func TestADeliveryIsTriedAgainByItsScheduleAndGivenUp(t *testing.T) {
+func TestRecord_ADeliveryIsTriedAgainByItsScheduleAndGivenUp(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	w.beats(0, "a", 0)
@@ -97,7 +97,7 @@ func TestADeliveryIsTriedAgainByItsScheduleAndGivenUp(t *testing.T) {
 	assert.Empty(t, w.due("e"), "it is sent nothing any more")
 }
 
-func TestAReceiverThatIsGoneIsDisabledAtOnceAndASuccessForgetsFailures(t *testing.T) {
+func TestRecord_AReceiverThatIsGoneIsDisabledAtOnceAndASuccessForgetsFailures(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	w.beats(0, "a", 0)
@@ -110,7 +110,7 @@ func TestAReceiverThatIsGoneIsDisabledAtOnceAndASuccessForgetsFailures(t *testin
 	assert.False(t, w.draft.Webhooks.Get("e").Enabled)
 }
 
-func TestQueueAndLogOfAnEndpointAreBounded(t *testing.T) {
+func TestTrimLog_QueueAndLogOfAnEndpointAreBounded(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	for i := range 5 {
@@ -124,7 +124,7 @@ func TestQueueAndLogOfAnEndpointAreBounded(t *testing.T) {
 	assert.Equal(t, 2, w.draft.Deliveries.Len(), "the newest are kept")
 }
 
-func TestWhatIsYetToBeSentOutlivesTheJournalAndADeletedEndpointLeavesNothing(t *testing.T) {
+func TestForgetEvents_WhatIsYetToBeSentOutlivesTheJournalAndADeletedEndpointLeavesNothing(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	w.beats(0, "a", 0)
@@ -143,7 +143,7 @@ func TestWhatIsYetToBeSentOutlivesTheJournalAndADeletedEndpointLeavesNothing(t *
 	assert.Zero(t, w.draft.Webhooks.Len()+w.draft.Dues.Len()+w.draft.Deliveries.Len())
 }
 
-func TestASilenceHoldsBackWhatItIsAboutAndOpenOrphansAreToldAfterwards(t *testing.T) {
+func TestWithhold_ASilenceHoldsBackWhatItIsAboutAndOpenOrphansAreToldAfterwards(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"orphan.*", "peer.joined"}})
 	w.draft.Open(w.now)
@@ -167,7 +167,7 @@ func TestASilenceHoldsBackWhatItIsAboutAndOpenOrphansAreToldAfterwards(t *testin
 	assert.Zero(t, w.draft.Silences.Len())
 }
 
-func TestASilenceMatchesWhatFitsAllItNames(t *testing.T) {
+func TestSilences_ASilenceMatchesWhatFitsAllItNames(t *testing.T) {
 	t.Parallel()
 	event := func(group, id string, subs ...string) *model.Event {
 		return &model.Event{Data: model.EventData{Group: group, InstanceID: id, Subscriptions: subs}}
@@ -193,7 +193,7 @@ func TestASilenceMatchesWhatFitsAllItNames(t *testing.T) {
 	}
 }
 
-func TestAnEndpointGetsTheTypesAndGroupsThatItAskedFor(t *testing.T) {
+func TestWants_AnEndpointGetsTheTypesAndGroupsThatItAskedFor(t *testing.T) {
 	t.Parallel()
 	event := func(typ model.EventType, group string) *model.Event {
 		return &model.Event{Type: typ, Data: model.EventData{Group: group}}
@@ -218,7 +218,7 @@ func TestAnEndpointGetsTheTypesAndGroupsThatItAskedFor(t *testing.T) {
 	}
 }
 
-func TestEndpointIsDisabledAfterFiveDaysOfFailures(t *testing.T) {
+func TestUpdateEndpoint_EndpointIsDisabledAfterFiveDaysOfFailures(t *testing.T) {
 	t.Parallel()
 	const fiveDays = 5 * 24 * time.Hour
 	type step struct {
@@ -249,7 +249,7 @@ func TestEndpointIsDisabledAfterFiveDaysOfFailures(t *testing.T) {
 		w.draft.PutWebhook(&state.Webhook{ID: "e", Enabled: true})
 		for i, s := range steps {
 			w.draft.Now = start.Add(s.at)
-			w.rules.followEndpoint(&w.draft, w.draft.Webhooks.Get("e"), &state.Delivery{}, &Sent{Success: s.success})
+			w.rules.updateEndpoint(&w.draft, w.draft.Webhooks.Get("e"), &state.Delivery{}, &AttemptResult{Success: s.success})
 			assert.Equal(t, s.enabled, w.draft.Webhooks.Get("e").Enabled, "%s: step %d", name, i)
 		}
 	}

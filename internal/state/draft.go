@@ -65,14 +65,14 @@ type results struct {
 	ExpiredSilences []*Silence
 }
 
-// touched is what is yet to be looked at because of a change.
+// touched holds the records that a change has marked dirty.
 type touched struct {
-	// unsettled are the peers that left something behind around which something moved; see Unsettled.
-	unsettled btree.Set[string]
-	// moves are what peers began or ceased to serve; see Moves.
+	// dirtyOrphans are the peers that left something behind around which something moved; see DirtyOrphans.
+	dirtyOrphans btree.Set[string]
+	// moves are what peers began or ceased to serve; see DirtyPeers.
 	moves []Move
-	// claimed are the claims around which something moved; see Claimed.
-	claimed btree.Set[string]
+	// dirtyClaims are the claims around which something moved; see DirtyClaims.
+	dirtyClaims btree.Set[string]
 }
 
 // Move is what a peer serves, or served before.
@@ -81,9 +81,8 @@ type Move struct {
 	Served []string
 }
 
-// Moves hands out the peers whose records changed, each time with what they began or ceased to serve. What is not taken
-// is for the next entry.
-func (d *Draft) Moves() iter.Seq[Move] {
+// DirtyPeers pops the changed peers, each with what it began or ceased to serve. The rest stays for the next entry.
+func (d *Draft) DirtyPeers() iter.Seq[Move] {
 	return func(yield func(Move) bool) {
 		for len(d.moves) > 0 {
 			next := d.moves[0]
@@ -106,8 +105,8 @@ func (d *Draft) Move(name string, served []string) {
 	d.moves = append(d.moves, Move{name, served})
 }
 
-// Claimed hands out the names of the claims around which something moved, once each.
-func (d *Draft) Claimed() iter.Seq[string] { return taken(&d.claimed) }
+// DirtyClaims pops the names of the claims that must be re-evaluated.
+func (d *Draft) DirtyClaims() iter.Seq[string] { return taken(&d.dirtyClaims) }
 
 func taken(from *btree.Set[string]) iter.Seq[string] {
 	return func(yield func(string) bool) {
@@ -132,12 +131,12 @@ func (d *Draft) Handovers() []string { return d.handovers }
 // Assigned are the assignments that the entry made.
 func (d *Draft) Assigned() []*Assignment { return d.assigned }
 
-// Unsettled hands out the peers that left something behind that somebody began or ceased to serve, or of which a record
-// changed: also those of which one changes while they are handed out. What is not taken is for the next entry.
-func (d *Draft) Unsettled() iter.Seq[string] { return taken(&d.unsettled) }
+// DirtyOrphans pops the peers whose orphans must be re-evaluated, including those marked meanwhile. The rest stays for
+// the next entry.
+func (d *Draft) DirtyOrphans() iter.Seq[string] { return taken(&d.dirtyOrphans) }
 
-// Settle has everything looked at that a move can affect: a new term does not know what moved in the last one.
-func (d *Draft) Settle() {
+// MarkAllDirty queues every record that a change can affect. A new leader does not know what was pending.
+func (d *Draft) MarkAllDirty() {
 	for _, a := range d.Assignments.All() {
 		if a.Open() {
 			d.Move(Name(a.Group, a.Target), nil)
@@ -159,12 +158,12 @@ func (d *Draft) Settle() {
 	}
 	for name, c := range d.Claims.All() {
 		if c.Active() {
-			d.claimed.Insert(name)
+			d.dirtyClaims.Insert(name)
 		}
 	}
 	for name, p := range d.Peers.All() {
 		if p.Episode != nil || len(p.Drops) > 0 {
-			d.unsettled.Insert(name)
+			d.dirtyOrphans.Insert(name)
 		}
 	}
 }

@@ -104,9 +104,9 @@ func (t *Dues) Before(webhook, place string) iter.Seq[string] {
 	}
 }
 
-// Sent takes an event off what is yet to be sent to an endpoint for the first time. A record names thousands of such
-// pairs, so Sent updates only this pair's index entry, and Close encodes the record once.
-func (d *Draft) Sent(place, webhook string) {
+// RemoveDue takes an event off what is yet to be sent to an endpoint for the first time. A record names thousands of such
+// pairs, so RemoveDue updates only this pair's index entry, and Close encodes the record once.
+func (d *Draft) RemoveDue(place, webhook string) {
 	number, i, _ := strings.Cut(place, "-")
 	at, _ := strconv.Atoi(i)
 	t := &d.Dues.Table
@@ -132,14 +132,14 @@ func (d *Draft) Sent(place, webhook string) {
 	}
 	pair := &Due{Number: old.Number, To: map[int][]string{at: {webhook}}}
 	t.rows.Set(number, r)
-	t.follow(number, pair, nil)
+	t.update(number, pair, nil)
 	d.undo = append(d.undo, func() {
 		t.rows.Set(number, old)
-		t.follow(number, nil, pair)
+		t.update(number, nil, pair)
 	})
 }
 
-// recordDues writes the recipients of the entry's events, and the records that Sent reduced.
+// recordDues writes the recipients of the entry's events, and the records that RemoveDue reduced.
 func (d *Draft) recordDues() {
 	for _, number := range d.reduced {
 		write(d, &d.Dues.Table, number, d.Dues.Get(number))

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestSentUpdatesOnePairAndStoresTheRest(t *testing.T) {
+func TestRemoveDueUpdatesOnePairAndStoresTheRest(t *testing.T) {
 	var endpoints []string
 	for i := range 100 {
 		endpoints = append(endpoints, fmt.Sprint("wh_", i))
@@ -26,8 +26,8 @@ func TestSentUpdatesOnePairAndStoresTheRest(t *testing.T) {
 	d.Close()
 	d.Open(time.Time{})
 	sent := 0
-	assert.Less(t, testing.AllocsPerRun(49, func() { d.Sent(EventPlace(1, 0), endpoints[sent]); sent++ }), 100.0)
-	_ = d.Try(func(*Draft) error { d.Sent(EventPlace(1, 1), "wh_0"); return assert.AnError })
+	assert.Less(t, testing.AllocsPerRun(49, func() { d.RemoveDue(EventPlace(1, 0), endpoints[sent]); sent++ }), 100.0)
+	_ = d.Try(func(*Draft) error { d.RemoveDue(EventPlace(1, 1), "wh_0"); return assert.AnError })
 	loaded := New()
 	require.NoError(t, loaded.Load(d.Close()))
 	assert.Equal(t, 2950, d.Dues.Count(""))

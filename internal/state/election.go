@@ -27,8 +27,8 @@ func (e *Election) Key() model.ElectionKey {
 	return model.ElectionKey{Group: e.Group, Name: e.Name}
 }
 
-// Held reports whether somebody leads.
-func (e *Election) Held() bool { return e != nil && e.State == model.ElectionHeld }
+// Active reports whether somebody leads.
+func (e *Election) Active() bool { return e != nil && e.State == model.ElectionHeld }
 
 // Elections are all there ever were, by group and name: their epochs must only grow.
 type Elections struct{ Table[Election] }

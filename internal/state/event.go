@@ -34,7 +34,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &stored); err != nil {
 		return err
 	}
-	var said struct {
+	var fields struct {
 		ID        string          `json:"id"`
 		Type      model.EventType `json:"type"`
 		Timestamp time.Time       `json:"timestamp"`
@@ -43,12 +43,13 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 			InstanceID string `json:"instance_id"`
 		} `json:"data"`
 	}
-	if err := json.Unmarshal(stored.Event, &said); err != nil {
+	if err := json.Unmarshal(stored.Event, &fields); err != nil {
 		return err
 	}
 	*e = Event{
-		JSON: stored.Event, ID: said.ID, Type: said.Type, Group: said.Data.Group, InstanceID: said.Data.InstanceID,
-		Timestamp: said.Timestamp,
+		JSON: stored.Event, ID: fields.ID, Type: fields.Type, Group: fields.Data.Group,
+		InstanceID: fields.Data.InstanceID,
+		Timestamp:  fields.Timestamp,
 	}
 	return nil
 }

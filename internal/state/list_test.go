@@ -44,7 +44,7 @@ func changePeerOrClaim(t *rapid.T, d *Draft) {
 	default:
 		p := &Peer{
 			Group: group, ID: id, Status: pick(t, model.Statuses()...), Drain: &Drain{}, Episode: &Episode{},
-			Quiet: pick(t, false, true), Serves: pick(t, []string{"x"}, []string{"y"}, []string{"y", "x"}, nil),
+			WorkFinished: pick(t, false, true), Serves: pick(t, []string{"x"}, []string{"y"}, []string{"y", "x"}, nil),
 		}
 		for i, sub := range p.Serves {
 			o := Orphan{ID: d.ID("orp"), Subscription: sub}

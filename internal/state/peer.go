@@ -19,8 +19,8 @@ type Peer struct {
 	FirstSeen time.Time    `json:"first_seen"`
 	Status    model.Status `json:"status"`
 	Since     time.Time    `json:"since"`
-	// Heard is when a heartbeat last changed the record; zero for a peer that only announced its shutdown.
-	Heard time.Time `json:"heard,omitzero"`
+	// LastSeen is when a heartbeat last changed the record; zero for a peer that only announced its shutdown.
+	LastSeen time.Time `json:"heard,omitzero"`
 
 	Incarnation string `json:"incarnation,omitempty"`
 	// Earlier are those before it, and Began what the sender's clock showed when it took over.
@@ -51,8 +51,8 @@ type Peer struct {
 	Drain  *Drain `json:"drain,omitempty"`
 	Undone *Drain `json:"undone,omitempty"`
 	// Overdue: past the deadline with work in flight. Quiet: nobody needs to wait for it any more.
-	Overdue bool `json:"overdue,omitempty"`
-	Quiet   bool `json:"quiet,omitempty"`
+	Overdue      bool `json:"overdue,omitempty"`
+	WorkFinished bool `json:"quiet,omitempty"`
 	// HandsOver: its newest heartbeat in this drain listed all that it still runs, so the rest can be taken over.
 	HandsOver bool `json:"hands_over,omitempty"`
 
@@ -79,8 +79,8 @@ type Drop struct {
 // IDConflict is an earlier process of a peer that goes on beside the present one.
 type IDConflict struct {
 	Incarnation string `json:"incarnation"`
-	// Heard is when it last was; Confirmed: it was no mere latecomer.
-	Heard     time.Time `json:"heard"`
+	// LastSeen is when it last was; Confirmed: it was no mere latecomer.
+	LastSeen  time.Time `json:"heard"`
 	Confirmed bool      `json:"confirmed,omitempty"`
 }
 
@@ -118,7 +118,7 @@ type Episode struct {
 	// Intent and Deadline are those of the drain that the peer left by, Heard is when it last was.
 	Intent   model.Intent `json:"intent,omitempty"`
 	Deadline time.Time    `json:"deadline,omitzero"`
-	Heard    time.Time    `json:"heard,omitzero"`
+	LastSeen time.Time    `json:"heard,omitzero"`
 	// HeldUntil is until when nobody is told of it: the peer flaps, or half of its group fell silent at once.
 	HeldUntil time.Time `json:"held_until,omitzero"`
 	Orphans   []Orphan  `json:"orphans,omitempty"`
@@ -161,11 +161,11 @@ func (p *Peer) Gone() bool {
 
 // Leaving reports whether the peer announced its shutdown and may still be working, before or after its deadline.
 func (p *Peer) Leaving() bool {
-	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated && !p.Quiet
+	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated && !p.WorkFinished
 }
 
 // Due reports whether the peer's deadline has passed, and it is not known yet whether it still works.
-func (p *Peer) Due() bool { return p.Status == model.StatusTerminated && !p.Quiet && !p.Overdue }
+func (p *Peer) Due() bool { return p.Status == model.StatusTerminated && !p.WorkFinished && !p.Overdue }
 
 // HasOrphans reports whether any of the peer's orphans is unresolved.
 func (p *Peer) HasOrphans() bool { return p.Episode != nil && !p.Episode.over() }
@@ -192,7 +192,7 @@ func (a *Episode) over() bool {
 	return a != nil
 }
 
-// rank orders what several peers left of one subscription; see LeftBy.
+// rank orders what several peers left of one subscription; see OrphanOwner.
 func (o *Orphan) rank() string {
 	state := slices.Index([]model.OrphanState{
 		model.OrphanOpen, model.OrphanHeld, model.OrphanResolved,
@@ -239,17 +239,17 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 		d.handovers = append(d.handovers, group)
 	}
 	for _, sub := range slices.Concat(changed, old.left(), p.left()) {
-		if by := d.Peers.LeftBy(group, sub); by != nil {
-			d.unsettled.Insert(by.Name())
+		if by := d.Peers.OrphanOwner(group, sub); by != nil {
+			d.dirtyOrphans.Insert(by.Name())
 		}
 	}
 	for _, sub := range changed {
 		for by := range d.Peers.listed(byDrop, group, sub) {
-			d.unsettled.Insert(by)
+			d.dirtyOrphans.Insert(by)
 		}
 	}
 	if p != nil && !p.Gone() && p.Episode != nil {
-		d.unsettled.Insert(name)
+		d.dirtyOrphans.Insert(name)
 	}
 }
 
@@ -325,12 +325,12 @@ func (d *Draft) touch(name string, old, p *Peer) {
 		return
 	}
 	parts := Parts(name)
-	for held := range d.Claims.HeldBy(parts[0], parts[1]) {
-		d.claimed.Insert(held)
+	for claim := range d.Claims.OwnedBy(parts[0], parts[1]) {
+		d.dirtyClaims.Insert(claim)
 	}
 	for _, sub := range slices.Concat(old.served(), p.served(), old.left(), p.left(), old.mayRun()) {
 		if on := Name(parts[0], sub); d.Claims.Get(on).Active() {
-			d.claimed.Insert(on)
+			d.dirtyClaims.Insert(on)
 		}
 	}
 }

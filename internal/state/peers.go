@@ -38,7 +38,7 @@ const serving, served = "", "-"
 func newPeers() Peers {
 	t := newTable[Peer]("peer")
 	t.by((*Peer).servedKeys)                       // byServed
-	t.by(func(p *Peer, list func(key ...string)) { // byLeft: see LeftBy
+	t.by(func(p *Peer, list func(key ...string)) { // byLeft: see OrphanOwner
 		if p.Episode != nil {
 			for i := range p.Episode.Orphans {
 				o := &p.Episode.Orphans[i]
@@ -47,7 +47,7 @@ func newPeers() Peers {
 		}
 	})
 	t.by(func(p *Peer, list func(key ...string)) { // byLeaving: see LastToLeave
-		if p.Status == model.StatusStale || p.Quiet || p.Drain == nil {
+		if p.Status == model.StatusStale || p.WorkFinished || p.Drain == nil {
 			return
 		}
 		end := p.Drain.Deadline
@@ -67,7 +67,7 @@ func newPeers() Peers {
 		if !p.nextDrop().IsZero() {
 			return
 		}
-		if p.Episode == nil && p.Gone() || p.Episode.over() && (p.Status == model.StatusStale || p.Quiet) {
+		if p.Episode == nil && p.Gone() || p.Episode.over() && (p.Status == model.StatusStale || p.WorkFinished) {
 			list("", dueKey(p.Since))
 			list(p.Group, dueKey(p.Since))
 		}
@@ -202,9 +202,9 @@ func (t *Peers) Served(group, subscription, but string) bool {
 	return false
 }
 
-// LeftBy is who left a subscription behind, or dropped it; nil for nobody. Of several it is the newest whose record
+// OrphanOwner is who left a subscription behind, or dropped it; nil for nobody. Of several it is the newest whose record
 // is open, else the newest whose record is held, else the newest.
-func (t *Peers) LeftBy(group, subscription string) *Peer {
+func (t *Peers) OrphanOwner(group, subscription string) *Peer {
 	return first(&t.Table, byLeft, subscription, group)
 }
 
@@ -218,7 +218,7 @@ func (t *Peers) OpenOrphan(group, subscription, id string) bool {
 	return strings.HasPrefix(newest, open+sep) && !strings.HasPrefix(next, held)
 }
 
-// leftBy are all peers that left a subscription behind, within a group in the order of LeftBy. "" is all groups.
+// leftBy are all peers that left a subscription behind, within a group in the order of OrphanOwner. "" is all groups.
 func (t *Peers) leftBy(group, subscription string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
 		for key := range t.span(byLeft, subscription).inGroup(group).from("") {
@@ -236,8 +236,8 @@ func (t *Peers) LastToLeave(group, subscription string, as model.Status) *Peer {
 	return first(&t.Table, byLeaving, group, subscription, string(as))
 }
 
-// Overrun is the first peer whose drain is over at an instant, and was not concluded; nil for none.
-func (t *Peers) Overrun(now time.Time) *Peer {
+// DrainExpired is the first peer whose drain is over at an instant, and was not concluded; nil for none.
+func (t *Peers) DrainExpired(now time.Time) *Peer {
 	return due(&t.Table, byDeadline, now)
 }
 

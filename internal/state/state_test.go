@@ -35,7 +35,7 @@ func samples() Table[sample] {
 
 // What follows from the records is the same as if they were loaded now, whatever was put, deleted, taken back
 // and read before.
-func TestIndexesAndCountsFollowFromTheRecords(t *testing.T) {
+func TestTable_IndexesAndCountsFollowFromTheRecords(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		d := Draft{State: New()}
@@ -110,7 +110,7 @@ func all(t *Table[sample]) map[string]sample {
 	return found
 }
 
-func TestKeysKeepNamesWhateverTheyHold(t *testing.T) {
+func TestParseKey_KeysKeepNamesWhateverTheyHold(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		parts := rapid.SliceOfN(rapid.StringMatching(`[^\x00]+`), 1, 3).Draw(t, "parts")
@@ -121,7 +121,7 @@ func TestKeysKeepNamesWhateverTheyHold(t *testing.T) {
 	})
 }
 
-func TestWhatIsStoredIsLoaded(t *testing.T) {
+func TestLoad_WhatIsStoredIsLoaded(t *testing.T) {
 	t.Parallel()
 	stored := map[string][]byte{}
 	d := Draft{State: New(), Epoch: 7}
@@ -148,7 +148,7 @@ func TestWhatIsStoredIsLoaded(t *testing.T) {
 	require.ErrorContains(t, loaded.Load(map[string][]byte{"event/1": []byte("{")}), "event/1")
 }
 
-func TestTheOldestEventsGoFirst(t *testing.T) {
+func TestForgetOldestEvents_TheOldestEventsGoFirst(t *testing.T) {
 	t.Parallel()
 	d := Draft{State: New()}
 	for range 10 {
@@ -167,7 +167,7 @@ func TestTheOldestEventsGoFirst(t *testing.T) {
 		"those of the entry itself are not there yet when others go")
 }
 
-func TestAnEntryThatChangesNothingHasNoNumber(t *testing.T) {
+func TestClose_AnEntryThatChangesNothingHasNoNumber(t *testing.T) {
 	t.Parallel()
 	d := Draft{State: New()}
 	d.Number = 5
@@ -220,7 +220,7 @@ func TestOrphansAreListedNewestFirstWhereverTheyAreKept(t *testing.T) {
 	}
 }
 
-func TestAPeerIsLookedAtOnceHoweverMuchItLeft(t *testing.T) {
+func TestDirtyOrphans_APeerIsLookedAtOnceHoweverMuchItLeft(t *testing.T) {
 	t.Parallel()
 	d := Draft{State: New()}
 	d.Open(time.Time{})
@@ -230,5 +230,5 @@ func TestAPeerIsLookedAtOnceHoweverMuchItLeft(t *testing.T) {
 		p.Episode.Orphans = append(p.Episode.Orphans, Orphan{ID: "orp_1_" + on, Subscription: on})
 	}
 	d.PutPeer(&p)
-	assert.Equal(t, []string{p.Name()}, slices.Collect(d.Unsettled()))
+	assert.Equal(t, []string{p.Name()}, slices.Collect(d.DirtyOrphans()))
 }

@@ -123,24 +123,24 @@ func (t *Table[R]) set(s *State, name string, r *R) {
 	} else {
 		old, _ = t.rows.Set(name, r)
 	}
-	t.follow(name, old, r)
+	t.update(name, old, r)
 	if t.joined != nil {
 		t.joined(s, name, old, r)
 	}
 }
 
-// follow updates the indexes and tallies.
-func (t *Table[R]) follow(name string, old, r *R) {
+// update updates the indexes and tallies.
+func (t *Table[R]) update(name string, old, r *R) {
 	for i := range t.indexes {
-		t.indexes[i].follow(name, old, r)
+		t.indexes[i].update(name, old, r)
 	}
 	for i := range t.tallies {
-		t.tallies[i].follow(old, r)
+		t.tallies[i].update(old, r)
 	}
 }
 
-// follow writes only the keys that differ: each write copies nodes that readers share.
-func (ix *index[R]) follow(name string, old, r *R) {
+// update writes only the keys that differ: each write copies nodes that readers share.
+func (ix *index[R]) update(name string, old, r *R) {
 	gone, come := ix.keysOf(name, old), ix.keysOf(name, r)
 	if slices.Equal(gone, come) {
 		return
@@ -168,7 +168,7 @@ func (ix *index[R]) keysOf(name string, r *R) (keys []string) {
 	return keys
 }
 
-func (ta *tally[R]) follow(old, r *R) {
+func (ta *tally[R]) update(old, r *R) {
 	if old == nil {
 		ta.amounts(r, func(n int, of ...string) { ta.add(Name(of...), n) })
 		return

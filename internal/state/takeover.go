@@ -78,11 +78,11 @@ func newClaims() Claims {
 	return Claims{t}
 }
 
-// HeldBy are the names of the active claims of a peer.
-func (t *Claims) HeldBy(group, id string) iter.Seq[string] { return t.listed(byHolder, group, id) }
+// OwnedBy are the names of the active claims of a peer.
+func (t *Claims) OwnedBy(group, id string) iter.Seq[string] { return t.listed(byHolder, group, id) }
 
-// CountHeldBy counts them.
-func (t *Claims) CountHeldBy(group, id string) int { return t.span(byHolder, group, id).count() }
+// CountOwnedBy counts them.
+func (t *Claims) CountOwnedBy(group, id string) int { return t.span(byHolder, group, id).count() }
 
 // Newest lists the claims of a scope in some states (none for all), newest first.
 func (t *Claims) Newest(scope Scope, states ...model.ClaimState) List[*Claim] {
@@ -123,8 +123,8 @@ func first[R any](t *Table[R], index int, parts ...string) *R {
 // ForgetClaim removes a claim's record.
 func (d *Draft) ForgetClaim(name string) { put(d, &d.Claims.Table, name, nil) }
 
-// Unheard is the first claim whose holder was to be heard by an instant; nil for none.
-func (t *Claims) Unheard(now time.Time) *Claim { return due(&t.Table, claimsByDeadline, now) }
+// Expired is the first claim whose holder was to be heard by an instant; nil for none.
+func (t *Claims) Expired(now time.Time) *Claim { return due(&t.Table, claimsByDeadline, now) }
 
 // due is the first record of an index of deadlines that is due; nil for none.
 func due[R any](t *Table[R], index int, now time.Time) *R {
@@ -141,7 +141,7 @@ func due[R any](t *Table[R], index int, now time.Time) *R {
 // PutClaim writes a claim's record.
 func (d *Draft) PutClaim(c *Claim) {
 	put(d, &d.Claims.Table, c.Name(), c)
-	d.claimed.Insert(c.Name())
+	d.dirtyClaims.Insert(c.Name())
 	d.handovers = append(d.handovers, c.Group)
 }
 

@@ -12,7 +12,7 @@ import (
 func (s *State) UnservedOrphans(group string) List[Left] {
 	return listOf(span{keys: s.unserved}.inGroup(group), func(name string) (string, Left) {
 		in, sub, _ := strings.Cut(name, sep)
-		p := s.Peers.LeftBy(in, sub)
+		p := s.Peers.OrphanOwner(in, sub)
 		return name, p.Left(p.Episode.Find(sub))
 	})
 }
@@ -20,7 +20,7 @@ func (s *State) UnservedOrphans(group string) List[Left] {
 // IsUnserved reports whether a dismissed orphan is the latest of a subscription that no peer works on.
 func (s *State) IsUnserved(o Left) bool {
 	return o.Resolution == model.ResolvedDismissed && o.Peer != nil && !o.Running() &&
-		s.Peers.LeftBy(o.Group, o.Subscription) == o.Peer && !s.Peers.Served(o.Group, o.Subscription, "")
+		s.Peers.OrphanOwner(o.Group, o.Subscription) == o.Peer && !s.Peers.Served(o.Group, o.Subscription, "")
 }
 
 func (p *Peer) hasDismissed() bool {
@@ -36,7 +36,7 @@ func (s *State) indexUnserved(old, now *Peer) {
 		return
 	}
 	for sub := range Set(slices.Concat(old.subscriptions(), now.subscriptions())) {
-		if p := s.Peers.LeftBy(group, sub); p != nil && s.IsUnserved(p.Left(p.Episode.Find(sub))) {
+		if p := s.Peers.OrphanOwner(group, sub); p != nil && s.IsUnserved(p.Left(p.Episode.Find(sub))) {
 			s.unserved.Insert(Name(group, sub))
 		} else {
 			s.unserved.Delete(Name(group, sub))

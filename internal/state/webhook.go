@@ -130,7 +130,11 @@ func newDeliveries() Deliveries {
 }
 
 // The statuses of a delivery. A dead one was given up, and can be retried by hand.
-const DeliveryPending, DeliveryDelivered, DeliveryDead = "pending", "delivered", "dead"
+const (
+	DeliveryPending   = "pending"
+	DeliveryDelivered = "delivered"
+	DeliveryDead      = "dead"
+)
 
 // Status is one of them.
 func (r *Delivery) Status() string {

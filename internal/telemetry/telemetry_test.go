@@ -46,7 +46,7 @@ func scrape(t *testing.T, m *telemetry.Metrics) string {
 	return string(body)
 }
 
-func TestEveryMetricIsShownUnderItsName(t *testing.T) {
+func TestHandler_EveryMetricIsShownUnderItsName(t *testing.T) {
 	m := newMetrics(t)
 	for range 3 {
 		m.Heartbeat("accepted", "http")
@@ -115,7 +115,7 @@ func TestEveryMetricIsShownUnderItsName(t *testing.T) {
 	assert.NotContains(t, text, "otel_scope")
 }
 
-func TestCountingCostsAHeartbeatNoAllocation(t *testing.T) {
+func TestRequestTook_CountingCostsAHeartbeatNoAllocation(t *testing.T) {
 	m := newMetrics(t)
 	m.RequestTook("/v1/heartbeats", "POST", 200, time.Millisecond)
 	assert.Zero(t, testing.AllocsPerRun(100, func() {
@@ -124,7 +124,7 @@ func TestCountingCostsAHeartbeatNoAllocation(t *testing.T) {
 	}))
 }
 
-func TestGroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
+func TestFold_GroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 	m := newMetrics(t)
 	groups := func(from, n int) []coordinator.GroupSummary {
 		var all []coordinator.GroupSummary
@@ -158,7 +158,7 @@ func TestGroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 	assert.NotContains(t, text, `group="bbb"`)
 }
 
-func TestAGroupNamedOtherSharesTheSeriesOfTheRest(t *testing.T) {
+func TestFold_AGroupNamedOtherSharesTheSeriesOfTheRest(t *testing.T) {
 	m := newMetrics(t)
 	m.ReadState(func() telemetry.State {
 		return telemetry.State{Summary: coordinator.Summary{
@@ -168,7 +168,7 @@ func TestAGroupNamedOtherSharesTheSeriesOfTheRest(t *testing.T) {
 	assert.Contains(t, scrape(t, m), `coordsvc_peers{group="other",status="stale"} 1`)
 }
 
-func TestLogsAreWrittenInTheChosenFormatAndLevel(t *testing.T) {
+func TestNewLogger_LogsAreWrittenInTheChosenFormatAndLevel(t *testing.T) {
 	var out bytes.Buffer
 	level := new(slog.LevelVar)
 	logger, err := telemetry.NewLogger(&out, telemetry.LogFormatJSON, level)

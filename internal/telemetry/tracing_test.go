@@ -31,7 +31,7 @@ func tracingOf(t *testing.T, env map[string]string) (*Tracing, error) {
 	})
 }
 
-func TestTracingIsOffUnlessThereIsSomebodyToSendTo(t *testing.T) {
+func TestNewTracing_TracingIsOffUnlessThereIsSomebodyToSendTo(t *testing.T) {
 	for name, env := range map[string]map[string]string{
 		"no endpoint": {},
 		"no exporter": {"OTEL_EXPORTER_OTLP_ENDPOINT": "http://127.0.0.1:1", "OTEL_TRACES_EXPORTER": "none"},
@@ -65,7 +65,7 @@ func TestNewTracingWarnsOfWhatItDoesNotSupport(t *testing.T) {
 	}
 }
 
-func TestSpansAreSentWithWhoSendsThem(t *testing.T) {
+func TestNewTracing_SpansAreSentWithWhoSendsThem(t *testing.T) {
 	sent := make(chan *collectorpb.ExportTraceServiceRequest, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -95,7 +95,7 @@ func TestSpansAreSentWithWhoSendsThem(t *testing.T) {
 	assert.Equal(t, "work", req.GetResourceSpans()[0].GetScopeSpans()[0].GetSpans()[0].GetName())
 }
 
-func TestRecordsOfATraceNameIt(t *testing.T) {
+func TestNewLogger_RecordsOfATraceNameIt(t *testing.T) {
 	tracing, err := tracingOf(t, map[string]string{"OTEL_EXPORTER_OTLP_ENDPOINT": "http://127.0.0.1:1"})
 	require.NoError(t, err)
 	ctx, span := tracing.Tracer().Start(t.Context(), "work")

@@ -37,7 +37,7 @@ func (s *site) askAssign(f *form) (*question, error) {
 		Facts: s.orphanFacts(&o), Consequences: assignConsequences(&o), Fields: []views.Field{targetField(peers)},
 	}
 	if a := o.Assignment; a != nil {
-		q.page.Warning = say(named(a.Target), words(" was already asked to take it. Both peers may start."))
+		q.page.Warning = sentence(named(a.Target), words(" was already asked to take it. Both peers may start."))
 	}
 	if len(others) > 0 {
 		q.page.Fields = append(q.page.Fields, views.Field{
@@ -47,7 +47,7 @@ func (s *site) askAssign(f *form) (*question, error) {
 		})
 	}
 	if suggested := leastLoaded(peers); suggested != nil {
-		q.page.Suggestion = say(words("Least loaded: "), named(suggested.InstanceID),
+		q.page.Suggestion = sentence(words("Least loaded: "), named(suggested.InstanceID),
 			words(", "+peerLoad(suggested)+". Nothing is chosen for you."))
 	}
 	switch {
@@ -68,14 +68,14 @@ func (s *site) askAssign(f *form) (*question, error) {
 
 func assignConsequences(o *coordinator.Orphan) []views.Sentence {
 	list := []views.Sentence{
-		say(words("The peer is told in the answer to its next heartbeat, for ten minutes or until it takes the work. It is advice: the peer decides.")),
-		say(words("The orphan resolves when a healthy peer reports the subscription.")),
+		sentence(words("The peer is told in the answer to its next heartbeat, for ten minutes or until it takes the work. It is advice: the peer decides.")),
+		sentence(words("The orphan resolves when a healthy peer reports the subscription.")),
 	}
 	if o.Claim != nil {
-		list = append(list, say(named(o.Claim.Holder),
+		list = append(list, sentence(named(o.Claim.Holder),
 			words(" holds the claim on it. Two peers may work at once if both take it.")))
 	} else if o.Cause == model.StatusDraining || o.Due || o.Overdue {
-		list = append(list, say(named(o.InstanceID),
+		list = append(list, sentence(named(o.InstanceID),
 			words(" is still draining and may be at work on it. A worker that wants to be sure claims it first.")))
 	}
 	return list

@@ -86,7 +86,8 @@ func (c *chosen[T]) question(m views.Confirm, gone string, key func(*T) []string
 		m.NamedMore = "and " + grouped(more) + " more"
 	}
 	if c.gone > 0 {
-		m.Warning = say(words(counted(c.gone, c.noun+" that was ticked is ", c.noun+"s that were ticked are ") + gone))
+		m.Warning = sentence(words(counted(c.gone, c.noun+" that was ticked is ", c.noun+"s that were ticked are ") +
+			gone))
 	}
 	return &question{page: m, seen: digest(keys...), typed: pick(len(c.list) > typedAbove, len(c.list), 0)}
 }

@@ -29,11 +29,11 @@ func (s *site) askRelease(f *form) (*question, error) {
 			{Name: "Fencing token", Text: decimal(c.Token)},
 		},
 		Consequences: []views.Sentence{
-			say(words("Any peer can claim the subscription then, and gets a larger fencing token.")),
+			sentence(words("Any peer can claim the subscription then, and gets a larger fencing token.")),
 		},
 	}
 	if c.Ready {
-		q.page.Warning = say(named(c.Holder), words(" may have started without reporting it. This does not stop it."))
+		q.page.Warning = sentence(named(c.Holder), words(" may have started without reporting it. This does not stop it."))
 	}
 	if c.State != model.ClaimActive {
 		q.already = alreadySo("The claim on "+short(c.Subscription)+" has ended already", "")

@@ -91,22 +91,22 @@ func drainObstacle(now time.Time, p *coordinator.Peer) (already *views.Result, b
 
 func (s *site) drainConsequences(c *chosenPeers) []views.Sentence {
 	list := []views.Sentence{
-		say(words("It is told in the answer to its next heartbeat, and should announce its shutdown, finish its work and leave.")),
-		say(words("What it serves and no healthy peer serves too becomes orphaned, for the others to take over.")),
-		say(words("It is a request. A worker that does not know of it goes on; after " + length(s.DirectiveTTL) +
+		sentence(words("It is told in the answer to its next heartbeat, and should announce its shutdown, finish its work and leave.")),
+		sentence(words("What it serves and no healthy peer serves too becomes orphaned, for the others to take over.")),
+		sentence(words("It is a request. A worker that does not know of it goes on; after " + length(s.DirectiveTTL) +
 			" it is not asked any more.")),
 	}
 	p := c.single()
 	if p == nil {
-		list[0] = say(words("Each is told in the answer to its next heartbeat, and should announce its shutdown, finish its work and leave."))
-		list[1] = say(words("What they serve and no healthy peer serves too becomes orphaned. All at once leave the fewest to take it over."))
-		list[2] = say(words("It is a request. Those that leave already, or were asked, stay as they are. After " +
+		list[0] = sentence(words("Each is told in the answer to its next heartbeat, and should announce its shutdown, finish its work and leave."))
+		list[1] = sentence(words("What they serve and no healthy peer serves too becomes orphaned. Draining all at once leaves fewer peers to take over."))
+		list[2] = sentence(words("It is a request. Those that leave already, or were asked, stay as they are. After " +
 			length(s.DirectiveTTL) + " nobody is asked any more."))
 		return list
 	}
 	switch p.Status {
 	case model.StatusStale, model.StatusUnknown:
-		list[0] = say(words("It is not heard now: it is told only if it beats again."))
+		list[0] = sentence(words("No heartbeats are arriving. It will see the request in the answer to its next one."))
 	case model.StatusHealthy, model.StatusDraining, model.StatusTerminated:
 	}
 	return list
@@ -123,8 +123,8 @@ func (s *site) askWithdraw(f *form) (*question, error) {
 		Before: "No longer ask ", Name: p.InstanceID, Group: p.Group, After: " to drain?",
 		Button: "Withdraw the request",
 		Consequences: []views.Sentence{
-			say(words("Its next heartbeats are answered without the request.")),
-			say(words("If it has heard of it already, it may drain all the same.")),
+			sentence(words("Its next heartbeats are answered without the request.")),
+			sentence(words("If it has heard of it already, it may drain all the same.")),
 		},
 		Facts: peerFacts(s.Now(), p),
 	}
@@ -151,9 +151,9 @@ func (s *site) askCancelDrain(f *form) (*question, error) {
 	q.page = views.Confirm{
 		Before: "Cancel the drain of ", Name: p.InstanceID, Group: p.Group, After: "?", Button: "Cancel the drain",
 		Consequences: []views.Sentence{
-			say(words("Its announcement is withdrawn; its status is again what its heartbeats say, and its open orphans resolve as recovered.")),
-			say(words("Claims on its subscriptions are revoked.")),
-			say(words("The worker itself is not stopped from leaving: it only reads its status in the answers to its heartbeats. If it goes all the same, it turns stale.")),
+			sentence(words("Its announcement is withdrawn; its status is again what its heartbeats say, and its open orphans resolve as recovered.")),
+			sentence(words("Claims on its subscriptions are revoked.")),
+			sentence(words("The worker itself is not stopped from leaving: it only reads its status in the answers to its heartbeats. If it goes all the same, it turns stale.")),
 		},
 		Facts: peerFacts(s.Now(), p),
 	}

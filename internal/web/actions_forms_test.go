@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestAFormThatIsSentTwiceDoesItOnce(t *testing.T) {
+func TestDecide_AFormThatIsSentTwiceDoesItOnce(t *testing.T) {
 	s := draining()
 	h := site1(t, s)
 	for range 2 {
@@ -46,7 +46,7 @@ func TestAFormThatIsSentTwiceDoesItOnce(t *testing.T) {
 	}
 }
 
-func TestALargeNumberMustBeTyped(t *testing.T) {
+func TestDecide_ALargeNumberMustBeTyped(t *testing.T) {
 	s := crowded()
 	h := site1(t, s)
 	for _, typed := range []string{"", "24", "25x", "all"} {
@@ -61,7 +61,7 @@ func TestALargeNumberMustBeTyped(t *testing.T) {
 	assert.NotContains(t, get(t, h, "/actions/forget?all=1&q=alive").Body.String(), `name="typed"`)
 }
 
-func TestABulkActionThatIsTooLargeIsRefused(t *testing.T) {
+func TestChoosePeers_ABulkActionThatIsTooLargeIsRefused(t *testing.T) {
 	s := newStage()
 	for i := range maxBulk + 1 {
 		s.peers = append(s.peers, peer("g", decimal(uint64(i)), model.StatusHealthy, 0))
@@ -71,7 +71,7 @@ func TestABulkActionThatIsTooLargeIsRefused(t *testing.T) {
 	assert.Contains(t, w.Body.String(), "1,001 peers match; one step takes at most 1,000")
 }
 
-func TestFormsLeadNowhereElse(t *testing.T) {
+func TestLocalPath_FormsLeadNowhereElse(t *testing.T) {
 	h := site1(t, rollout())
 	for _, back := range []string{
 		"//evil.example", "https://evil.example/", `/\evil.example`, "javascript:alert(1)", "/\tx", "evil", "http:/x",
@@ -84,7 +84,7 @@ func TestFormsLeadNowhereElse(t *testing.T) {
 	}
 }
 
-func TestFormsAreBounded(t *testing.T) {
+func TestReadForm_FormsAreBounded(t *testing.T) {
 	s := rollout()
 	h := site1(t, s)
 	action, form := asked(t, get(t, h, "/actions/drain?peer=orders%2Forders-worker-85c6d-kf8ww").Body.String())
@@ -134,7 +134,7 @@ func TestActionsWorkBelowABasePath(t *testing.T) {
 }
 
 // A bulk action means what its list shows: the filter goes along.
-func TestAllThatMatchAreThoseThatTheListShows(t *testing.T) {
+func TestChoosePeers_AllThatMatchAreThoseThatTheListShows(t *testing.T) {
 	h := site1(t, rollout())
 	for _, path := range []string{
 		"/peers?status=stale", "/peers?group=orders", "/peers?q=POLLER", "/peers?label=version%3D2.15.0",

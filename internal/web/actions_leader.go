@@ -19,12 +19,12 @@ func (s *site) askHandOver(*form) (*question, error) {
 	}
 	if len(sum.Replicas) > 1 {
 		q.page.Consequences = []views.Sentence{
-			say(words("Another replica takes over, usually within a second; the leader stands back for five.")),
-			say(words("Requests wait until then, and none is lost.")),
+			sentence(words("Another replica takes over, usually within a second; the leader stands back for five.")),
+			sentence(words("Requests wait until then, and none is lost.")),
 		}
 	} else {
 		q.page.Consequences = []views.Sentence{
-			say(words("No other replica is here: this one takes leadership again at once, with a new epoch.")),
+			sentence(words("No other replica is here: this one takes leadership again at once, with a new epoch.")),
 		}
 	}
 	if l.Identity == "" {

@@ -98,18 +98,18 @@ func dismissConsequences(c *chosenOrphans) []views.Sentence {
 		}
 	}
 	list := []views.Sentence{
-		say(words("It counts as resolved: nobody is asked to take it over, and it cannot be claimed as an orphan any more. This cannot be taken back.")),
+		sentence(words("It counts as resolved: nobody is asked to take it over, and it cannot be claimed as an orphan any more. This cannot be taken back.")),
 	}
 	if len(c.list) > 1 {
-		list[0] = say(words("They count as resolved: nobody is asked to take them over. This cannot be taken back."))
+		list[0] = sentence(words("They count as resolved: nobody is asked to take them over. This cannot be taken back."))
 	}
 	switch o := c.single(); {
 	case o != nil && o.Claim != nil:
-		list = append(list, say(words("The claim of "), named(o.Claim.Holder),
+		list = append(list, sentence(words("The claim of "), named(o.Claim.Holder),
 			words(" is revoked: it must stop serving it.")))
 	case claimed > 0:
-		list = append(list, say(words(counted(claimed, "claim is revoked: its holder must stop.",
+		list = append(list, sentence(words(counted(claimed, "claim is revoked: its holder must stop.",
 			"claims are revoked: their holders must stop."))))
 	}
-	return append(list, say(words("It opens anew when a peer that serves it leaves or drops it.")))
+	return append(list, sentence(words("It opens anew when a peer that serves it leaves or drops it.")))
 }

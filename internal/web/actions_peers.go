@@ -108,22 +108,22 @@ func forgetConsequences(c *chosenPeers) []views.Sentence {
 		orphans += c.list[i].OpenOrphans
 	}
 	list := []views.Sentence{
-		say(words("What is known of it goes, on every replica, at once: its status, its heartbeats, its labels. This cannot be taken back.")),
+		sentence(words("What is known of it goes, on every replica, at once: its status, its heartbeats, its labels. This cannot be taken back.")),
 	}
 	if len(c.list) > 1 {
-		list[0] = say(words("What is known of them goes, on every replica, at once: status, heartbeats, labels. This cannot be taken back."))
+		list[0] = sentence(words("What is known of them goes, on every replica, at once: status, heartbeats, labels. This cannot be taken back."))
 	}
 	if orphans > 0 {
-		list = append(list, say(words(counted(orphans, "open orphan resolves", "open orphans resolve")+
+		list = append(list, sentence(words(counted(orphans, "open orphan resolves", "open orphans resolve")+
 			" as removed: nobody is asked to take over what nobody serves.")))
 	}
-	return append(list, say(words("Whoever beats again is known anew, as if never heard before.")))
+	return append(list, sentence(words("A peer that sends another heartbeat is registered again.")))
 }
 
 func forgetWarning(c *chosenPeers, alive int) views.Sentence {
 	if c.single() != nil {
-		return say(words("It is alive, and will be back with its next heartbeat. To make a worker leave, ask it to drain."))
+		return sentence(words("It is alive, and will be back with its next heartbeat. To make a worker leave, ask it to drain."))
 	}
-	return say(words(counted(alive, "of them is", "of them are") +
+	return sentence(words(counted(alive, "of them is", "of them are") +
 		" alive, and will be back with the next heartbeat. To make workers leave, ask them to drain."))
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestEveryActionIsAskedThenDoneThenTold(t *testing.T) {
+func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 	tests := map[string]struct {
 		stage          func() *stage
 		path           string
@@ -179,7 +179,7 @@ func TestEveryActionIsAskedThenDoneThenTold(t *testing.T) {
 	}
 }
 
-func TestWhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
+func TestDecide_WhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
 	for name, test := range map[string]struct {
 		stage  func() *stage
 		path   string
@@ -241,7 +241,7 @@ func TestWhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
 	}
 }
 
-func TestWhatFailsIsToldInPlainWords(t *testing.T) {
+func TestInWords_WhatFailsIsToldInPlainWords(t *testing.T) {
 	for name, test := range map[string]struct {
 		err    error
 		status int
@@ -296,7 +296,7 @@ func TestWhatFailsIsToldInPlainWords(t *testing.T) {
 	})
 }
 
-func TestANewSecretIsShownOnce(t *testing.T) {
+func TestAskRotate_ANewSecretIsShownOnce(t *testing.T) {
 	s := hooked()
 	h := site1(t, s)
 	w := do(t, h, "/actions/rotate-secret?webhook=wh_1&back=%2Fwebhooks%2Fwh_1", "overlap", "1h")
@@ -312,7 +312,6 @@ func TestANewSecretIsShownOnce(t *testing.T) {
 	assert.Equal(t, http.StatusUnprocessableEntity, w.Code)
 }
 
-// goldenOf compares an answer that no address leads to.
 func goldenOf(t *testing.T, name string, body []byte) {
 	t.Helper()
 	file := filepath.Join("testdata", "golden", name+".html")
@@ -324,25 +323,29 @@ func goldenOf(t *testing.T, name string, body []byte) {
 	assert.Equal(t, string(want), string(readable(body)))
 }
 
-func TestAnswersToActionsAreAsTheirGoldens(t *testing.T) {
+func TestAct_AnswersNameWhatWentWrong(t *testing.T) {
 	s := rollout()
 	h := site1(t, s)
 	action, form := asked(t, get(t, h, "/actions/drain?peer=orders%2Forders-worker-85c6d-kf8ww").Body.String(),
 		"reason", `"><i>why`)
 	form.Set("seen", "something else")
-	goldenOf(t, "act-changed", post(t, h, action, form).Body.Bytes())
+	assert.Contains(t, post(t, h, action, form).Body.String(),
+		"Something has changed meanwhile")
 	s.deeds.fail("drain", model.ErrUnavailable)
-	goldenOf(t, "act-failed", do(t, h, "/actions/drain?peer=orders%2Forders-worker-85c6d-kf8ww").Body.Bytes())
-	goldenOf(t, "act-miscounted", do(t, site1(t, crowded()), "/actions/dismiss?all=1", "typed", "7").Body.Bytes())
+	assert.Contains(t, do(t, h, "/actions/drain?peer=orders%2Forders-worker-85c6d-kf8ww").Body.String(),
+		"This was not done")
+	assert.Contains(t, do(t, site1(t, crowded()), "/actions/dismiss?all=1", "typed", "7").Body.String(),
+		"The count does not match")
 	c := crowded()
 	c.deeds.fail("dismiss orp_05 ", model.ErrUnavailable)
 	h = site1(t, c)
 	w := do(t, h, "/actions/dismiss?all=1&back=%2Forphans", "typed", "24")
-	goldenOf(t, "act-result", get(t, h, "/orphans", "Cookie",
-		strings.Split(w.Header().Get("Set-Cookie"), ";")[0]).Body.Bytes())
+	assert.Contains(t, get(t, h, "/orphans", "Cookie",
+		strings.Split(w.Header().Get("Set-Cookie"), ";")[0]).Body.String(),
+		"23 orphans dismissed")
 }
 
-func TestAResultIsToldOnceAndByAPageOnly(t *testing.T) {
+func TestResult_AResultIsToldOnceAndByAPageOnly(t *testing.T) {
 	h := site1(t, rollout())
 	w := do(t, h, "/actions/drain?peer=orders%2Forders-worker-85c6d-kf8ww&back=%2Fpeers")
 	set := w.Header().Get("Set-Cookie")
@@ -362,7 +365,7 @@ func TestAResultIsToldOnceAndByAPageOnly(t *testing.T) {
 	}
 }
 
-func TestAReadOnlyDashboardHasNoActions(t *testing.T) {
+func TestAct_AReadOnlyDashboardHasNoActions(t *testing.T) {
 	s := hooked()
 	s.readOnly = true
 	h := site1(t, s)

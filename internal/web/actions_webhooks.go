@@ -34,8 +34,8 @@ func (s *site) askTest(f *form) (*question, error) {
 	q.page = views.Confirm{
 		Before: "Send a test to ", Name: w.URL, After: "?", Button: "Send a test", Facts: webhookFacts(&w),
 		Consequences: []views.Sentence{
-			say(words("One event of the type webhook.test is sent, signed like any other, once; a failure is not repeated.")),
-			say(words("It stands in the delivery log with what the receiver answered.")),
+			sentence(words("One event of the type webhook.test is sent, signed like any other, once; a failure is not repeated.")),
+			sentence(words("It stands in the delivery log with what the receiver answered.")),
 		},
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
@@ -59,13 +59,13 @@ func (s *site) askRotate(f *form) (*question, error) {
 		Before: "Rotate the secret of ", Name: w.URL, After: "?", Button: "Rotate the secret", Danger: true,
 		Facts: webhookFacts(&w),
 		Consequences: []views.Sentence{
-			say(words("A new secret is made and shown once, on the next page. Give it to the receiver.")),
-			say(words("Until the overlap ends, every delivery carries the signatures of both secrets; then the old one signs no more.")),
+			sentence(words("A new secret is made and shown once, on the next page. Give it to the receiver.")),
+			sentence(words("Until the overlap ends, every delivery carries the signatures of both secrets; then the old one signs no more.")),
 		},
 		Fields: []views.Field{{Name: paramOverlap, Kind: views.FieldSelect, Label: "Overlap", Choices: overlaps()}},
 	}
 	if w.OldSecretExpiresAt.After(s.Now()) {
-		q.page.Warning = say(words("An earlier secret still signs beside the present one. It stops at once: two at most are in use."))
+		q.page.Warning = sentence(words("The previous secret is still valid. Rotating now revokes it immediately."))
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		overlap, err := time.ParseDuration(f.values.Get(paramOverlap))
@@ -111,8 +111,8 @@ func (s *site) askEnable(f *form) (*question, error) {
 	q.page = views.Confirm{
 		Before: "Enable ", Name: w.URL, After: "?", Button: "Enable", Facts: webhookFacts(&w),
 		Consequences: []views.Sentence{
-			say(words("It hears of events from now on. What happened while it was disabled is not sent.")),
-			say(words("Deliveries that waited are made: " + grouped(w.Counts.Pending) +
+			sentence(words("It hears of events from now on. What happened while it was disabled is not sent.")),
+			sentence(words("Deliveries that waited are made: " + grouped(w.Counts.Pending) +
 				". Its count of failures begins anew.")),
 		},
 	}
@@ -135,8 +135,9 @@ func (s *site) askDisable(f *form) (*question, error) {
 	q.page = views.Confirm{
 		Before: "Disable ", Name: w.URL, After: "?", Button: "Disable", Danger: true, Facts: webhookFacts(&w),
 		Consequences: []views.Sentence{
-			say(words("It is not called any more. Events that happen meanwhile are not sent to it, not even later.")),
-			say(words("Deliveries that wait are held until it is enabled again: " + grouped(w.Counts.Pending) + ".")),
+			sentence(words("It is not called any more. Events that happen meanwhile are not sent to it, not even later.")),
+			sentence(words("Deliveries that wait are held until it is enabled again: " + grouped(w.Counts.Pending) +
+				".")),
 		},
 	}
 	if !w.Enabled {
@@ -175,7 +176,7 @@ func (s *site) askRetry(f *form) (*question, error) {
 			{Name: "Attempts", Text: grouped(d.AttemptCount)},
 		},
 		Consequences: []views.Sentence{
-			say(words("It is due at once, with a fresh schedule of retries, under the same id: a receiver that has it already can tell.")),
+			sentence(words("It is due at once, with a fresh schedule of retries, under the same id: a receiver that has it already can tell.")),
 		},
 	}
 	if !w.Enabled && !d.Test {

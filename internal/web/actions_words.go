@@ -62,8 +62,8 @@ func inWords(err error) (status int, text string) {
 	return http.StatusInternalServerError, "The service failed; its log says why."
 }
 
-// say makes a sentence of texts and names. Names are set apart, because they may hold anything.
-func say(pieces ...views.Piece) views.Sentence { return pieces }
+// sentence makes a sentence of texts and names. Names are set apart, because they may hold anything.
+func sentence(pieces ...views.Piece) views.Sentence { return pieces }
 
 func words(s string) views.Piece { return views.Piece{Text: s} }
 

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/net/html"
 )
 
-func TestFiltersStandInTheAddress(t *testing.T) {
+func TestParseView_FiltersStandInTheAddress(t *testing.T) {
 	s := rollout()
 	s.pageSize = 20
 	h := site1(t, s)
@@ -49,7 +49,7 @@ func TestFiltersStandInTheAddress(t *testing.T) {
 	}
 }
 
-func TestPagingFollowsLinksAndKeepsFilters(t *testing.T) {
+func TestTable_PagingFollowsLinksAndKeepsFilters(t *testing.T) {
 	s := rollout()
 	s.pageSize = 3
 	h := site1(t, s)
@@ -79,7 +79,7 @@ func TestPagingFollowsLinksAndKeepsFilters(t *testing.T) {
 	assert.Equal(t, "/?group=shipping&status=stale&time=local", tile)
 }
 
-func TestAddressesWriteBackWhatTheySaid(t *testing.T) {
+func TestValues_AddressesWriteBackWhatTheySaid(t *testing.T) {
 	for _, q := range []string{
 		"", "group=a+b&q=%2F%26&status=stale", "cursor=x%3D&orphans=all&time=local",
 		"by=zone&cause=stale&claim=no&instance=a&label=a%3Db&sort=load&type=peer.%2A",
@@ -92,7 +92,7 @@ func TestAddressesWriteBackWhatTheySaid(t *testing.T) {
 	}
 }
 
-func TestWrongAddressesNameTheParameter(t *testing.T) {
+func TestParseView_WrongAddressesNameTheParameter(t *testing.T) {
 	h := site1(t, rollout())
 	tests := []struct {
 		path string
@@ -134,7 +134,7 @@ func TestWrongAddressesNameTheParameter(t *testing.T) {
 	}
 }
 
-func TestTheThemeIsKeptInACookieAndLeavesTheAddress(t *testing.T) {
+func TestSwitchTheme_TheThemeIsKeptInACookieAndLeavesTheAddress(t *testing.T) {
 	h := site1(t, rollout())
 	w := get(t, h, "/?theme=dark&group=orders&time=local")
 	require.Equal(t, http.StatusSeeOther, w.Code)
@@ -152,7 +152,7 @@ func TestTheThemeIsKeptInACookieAndLeavesTheAddress(t *testing.T) {
 	assert.Contains(t, get(t, h, "/", "Cookie", cookie.Name+`=<script>`).Body.String(), `data-theme=""`)
 }
 
-func TestLinksStandBehindTheBasePath(t *testing.T) {
+func TestURL_LinksStandBehindTheBasePath(t *testing.T) {
 	s := hooked()
 	h, err := New(Options{Service: s, Webhooks: s.hooks, BasePath: "/coord/", Now: func() time.Time { return now }})
 	require.NoError(t, err)
@@ -189,7 +189,7 @@ func TestDrainsKeepTheirFiltersInTheAddress(t *testing.T) {
 	assert.Equal(t, http.StatusBadRequest, get(t, h, "/drains?part=nothing").Code)
 }
 
-func TestTheGroupSwitchKeepsTheViewAndBeginsAtItsFirstPage(t *testing.T) {
+func TestGroupSwitch_TheGroupSwitchKeepsTheViewAndBeginsAtItsFirstPage(t *testing.T) {
 	s := rollout()
 	s.pageSize = 5
 	h := site1(t, s)

@@ -4,6 +4,7 @@
 // # Files
 //
 //	routes.go, handler.go   which page answers          view.go, narrow.go   what an address says
+//	screen.go               pages, parts and tables     share.go             one rendering for many readers
 //	actions.go              asking before acting        actions_*.go         what each action asks, does and says
 //	result.go               what became of an action    live.go              the stream
 //

@@ -106,7 +106,7 @@ func (s *stage) MakePlan(_ context.Context, r coordinator.PlanRequest) (state.Pl
 	return p, s.deeds.do("plan", r.Group+" "+string(r.Strategy))
 }
 
-func (s *stage) ApplyPlan(ctx context.Context, id string) (state.Plan, error) {
+func (s *stage) ApplyPlan(_ context.Context, id string) (state.Plan, error) {
 	p, err := s.PlanByID(id)
 	if err != nil {
 		return p, err

@@ -203,11 +203,11 @@ func replicated() *stage {
 		},
 	}
 	s.settings = []model.Setting{
-		{"listen", "0.0.0.0:8080", "flag --listen"},
-		{"heartbeat-timeout", "15s", "default"},
-		{"amqp-url", "amqps://coordsvc:xxxxx@rabbitmq.internal:5671/", "environment COORDSVC_AMQP_URL"},
-		{"trusted-proxies", "", "default"},
-		{"groups.orders.heartbeat-timeout", "5s", "/etc/coordsvc/coordsvc.yaml, line 12"},
+		{Name: "listen", Value: "0.0.0.0:8080", Origin: "flag --listen"},
+		{Name: "heartbeat-timeout", Value: "15s", Origin: "default"},
+		{Name: "amqp-url", Value: "amqps://coordsvc:xxxxx@rabbitmq.internal:5671/", Origin: "environment COORDSVC_AMQP_URL"},
+		{Name: "trusted-proxies", Value: "", Origin: "default"},
+		{Name: "groups.orders.heartbeat-timeout", Value: "5s", "/etc/coordsvc/coordsvc.yaml, Origin: line 12"},
 	}
 	return s
 }
@@ -242,7 +242,7 @@ func hostileSystem() *stage {
 		Parts: []model.PartHealth{{Name: evil, Kind: evil, Reason: evil}},
 	}
 	s.summary.Replicas[1].URL = `https://x/"onmouseover="alert(1)`
-	s.settings = []model.Setting{{evil, evil, evil}}
+	s.settings = []model.Setting{{Name: evil, Value: evil, Origin: evil}}
 	return s
 }
 

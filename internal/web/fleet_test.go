@@ -104,7 +104,7 @@ func (f *fleet) shows(path string, texts ...string) {
 	}
 }
 
-func TestPagesShowCrashedWorkFirstAndThenWhoEndsNext(t *testing.T) {
+func TestOverview_PagesShowCrashedWorkFirstAndThenWhoEndsNext(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.crash("z")
 		for i := range 70 {
@@ -119,7 +119,7 @@ func TestPagesShowCrashedWorkFirstAndThenWhoEndsNext(t *testing.T) {
 	})
 }
 
-func TestPagesDoNotCallALateWorkerDead(t *testing.T) {
+func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 	withFleet(t, func(_ *testing.T, f *fleet) {
 		f.drain("a", 5*time.Second)
 		f.shows("/subscriptions", "work-a Draining under a minute a until 00:00:05")
@@ -141,7 +141,7 @@ func TestPagesDoNotCallALateWorkerDead(t *testing.T) {
 	})
 }
 
-func TestPagesShowDismissedWorkUntilItIsServed(t *testing.T) {
+func TestUnserved_PagesShowDismissedWorkUntilItIsServed(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.must(f.DismissOrphan(t.Context(), f.crash("z"), ""))
 		f.beat("a", "work-a")
@@ -165,7 +165,7 @@ func TestElectionsShowTheExpiredFirst(t *testing.T) {
 	})
 }
 
-func TestPagesShowWhoWasAskedToTakeAnOrphan(t *testing.T) {
+func TestOrphanRow_PagesShowWhoWasAskedToTakeAnOrphan(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		orphan := f.crash("z")
 		f.beat("a")
@@ -207,7 +207,7 @@ func TestAskDrainWarnsOfAGroupWithoutSurvivors(t *testing.T) {
 	})
 }
 
-func TestSearchFindsEventsAndPeersBySubscription(t *testing.T) {
+func TestFilter_SearchFindsEventsAndPeersBySubscription(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.crash("z")
 		f.beat("a")

@@ -107,7 +107,7 @@ func (p picture) serve(w http.ResponseWriter, r *http.Request, status int) {
 	send := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if status != http.StatusOK {
 			w.WriteHeader(status)
-			_, _ = w.Write(p.body) // the reader may have left
+			_, _ = w.Write(p.body) //nolint:gosec // templ has escaped it
 			return
 		}
 		w.Header().Set("ETag", `W/"`+p.tag+`"`) // weak, because it stands for each encoding

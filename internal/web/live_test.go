@@ -89,7 +89,7 @@ func liveServer(t *testing.T, o Options) *httptest.Server {
 	return srv
 }
 
-func TestAStreamGreetsWithTheClockAndCarriesScopesOnly(t *testing.T) {
+func TestLive_AStreamGreetsWithTheClockAndCarriesScopesOnly(t *testing.T) {
 	s := rollout()
 	srv := liveServer(t, Options{Service: s, Now: func() time.Time { return now }})
 	l := listen(t, t.Context(), srv.URL)
@@ -114,7 +114,7 @@ func TestInvalidationsGiveAnIDToTheLastScopeOnly(t *testing.T) {
 	assert.Regexp(t, `-22$`, l.id)
 }
 
-func TestStreamsAreLimitedAndTheirPlaceIsGivenBack(t *testing.T) {
+func TestLive_StreamsAreLimitedAndTheirPlaceIsGivenBack(t *testing.T) {
 	srv := liveServer(t, Options{Service: rollout(), MaxStreams: 1})
 	ctx, cancel := context.WithCancel(t.Context())
 	first := listen(t, ctx, srv.URL)
@@ -131,7 +131,7 @@ func TestStreamsAreLimitedAndTheirPlaceIsGivenBack(t *testing.T) {
 	}, time.Minute, 20*time.Millisecond)
 }
 
-func TestStreamsEndWhenTheSiteStops(t *testing.T) {
+func TestLive_StreamsEndWhenTheSiteStops(t *testing.T) {
 	term, end := context.WithCancel(t.Context())
 	srv := liveServer(t, Options{Service: rollout(), Term: func() context.Context { return term }})
 	l := listen(t, t.Context(), srv.URL)
@@ -156,7 +156,7 @@ func (*session) Renew(http.ResponseWriter, *http.Request) {}
 
 func (*session) Logout(http.ResponseWriter, *http.Request) {}
 
-func TestNothingIsToldToAReaderWhoseSessionIsOver(t *testing.T) {
+func TestLive_NothingIsToldToAReaderWhoseSessionIsOver(t *testing.T) {
 	stage, reader := rollout(), &session{}
 	srv := liveServer(t, Options{Service: stage, Login: reader})
 	l := listen(t, t.Context(), srv.URL)
@@ -168,13 +168,13 @@ func TestNothingIsToldToAReaderWhoseSessionIsOver(t *testing.T) {
 	assert.Empty(t, string(rest))
 }
 
-func TestHeadOfTheStreamAnswersAndEnds(t *testing.T) {
+func TestLive_HeadOfTheStreamAnswersAndEnds(t *testing.T) {
 	w := serve(site1(t, rollout()), request(t, http.MethodHead, "/live"))
 	assert.Equal(t, http.StatusOK, w.Code)
 	assert.Equal(t, "text/event-stream", w.Header().Get("Content-Type"))
 }
 
-func TestAReaderThatComesBackLearnsWhetherItMissedAnything(t *testing.T) {
+func TestLive_AReaderThatComesBackLearnsWhetherItMissedAnything(t *testing.T) {
 	s := rollout()
 	srv := liveServer(t, Options{Service: s, Now: func() time.Time { return now }})
 	first := listen(t, t.Context(), srv.URL)

@@ -17,7 +17,7 @@ import (
 
 // What leaves no state that a second submission could find is told apart by its form; the answer is the same, secret
 // included, because a browser without script shows the second answer only.
-func TestATestAndARotationThatAreSentTwiceAreDoneOnce(t *testing.T) {
+func TestOnce_ATestAndARotationThatAreSentTwiceAreDoneOnce(t *testing.T) {
 	for _, c := range []struct{ path, did string }{
 		{"/actions/test?webhook=wh_1", "test wh_1"},
 		{"/actions/rotate-secret?webhook=wh_1", "rotate wh_1 24h0m0s"},
@@ -40,7 +40,7 @@ func TestATestAndARotationThatAreSentTwiceAreDoneOnce(t *testing.T) {
 	}
 }
 
-func TestAFormThatFailedMayBeSentAgain(t *testing.T) {
+func TestOnce_AFormThatFailedMayBeSentAgain(t *testing.T) {
 	s := hooked()
 	h := site1(t, s)
 	action, form := asked(t, get(t, h, "/actions/test?webhook=wh_1").Body.String())
@@ -52,7 +52,7 @@ func TestAFormThatFailedMayBeSentAgain(t *testing.T) {
 }
 
 // The browser hangs up on the first of two clicks: what it began goes on, and the second waits for it.
-func TestASecondClickWaitsForTheFirstAndGetsItsAnswer(t *testing.T) {
+func TestOnce_ASecondClickWaitsForTheFirstAndGetsItsAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := once{sent: map[string]*sending{}}
 		began, goOn := make(chan struct{}), make(chan struct{})

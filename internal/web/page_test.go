@@ -40,7 +40,7 @@ func attr(n *html.Node, name string) string {
 	return ""
 }
 
-func TestNoPageHasInlineScriptStyleOrHandler(t *testing.T) {
+func TestShow_NoPageHasInlineScriptStyleOrHandler(t *testing.T) {
 	for _, st := range stories {
 		t.Run(st.name, func(t *testing.T) {
 			w := get(t, site1(t, st.stage()), st.path)
@@ -77,7 +77,7 @@ func TestNoPageHasInlineScriptStyleOrHandler(t *testing.T) {
 }
 
 // Nothing that a peer is named may become an element: only the elements that pages are made of are there.
-func TestHostileNamesStayText(t *testing.T) {
+func TestShow_HostileNamesStayText(t *testing.T) {
 	for _, path := range []string{
 		"/", "/peers/%3Cscript%3Ealert(1)%3C%2Fscript%3E?group=%3Cb%3Eg%3C%2Fb%3E", `/?q="><script>alert(1)</script>`,
 		`/?group="><img/src=x>`, `/?status=<script>`, `/<script>`,
@@ -122,7 +122,7 @@ func text(n *html.Node) string {
 }
 
 // Every peer is reachable by its link, whatever its id; ids that no path can carry are found by search.
-func TestEveryPeerIsReachableByItsLink(t *testing.T) {
+func TestPeerURL_EveryPeerIsReachableByItsLink(t *testing.T) {
 	s := hostile()
 	h := site1(t, s)
 	links := map[string]string{}
@@ -141,7 +141,7 @@ func TestEveryPeerIsReachableByItsLink(t *testing.T) {
 	assert.Equal(t, "/?group=%3Cb%3Eg%3C%2Fb%3E&q=..", links[".."])
 }
 
-func TestEqualPicturesAreNotSentTwice(t *testing.T) {
+func TestServe_EqualPicturesAreNotSentTwice(t *testing.T) {
 	clock := now
 	s := hooked()
 	h, err := New(Options{
@@ -180,7 +180,7 @@ func TestEqualPicturesAreNotSentTwice(t *testing.T) {
 	}
 }
 
-func TestAPartChangesItsTagWithItsContentOnly(t *testing.T) {
+func TestServe_APartChangesItsTagWithItsContentOnly(t *testing.T) {
 	s := rollout()
 	h := site1(t, s)
 	peers, events := get(t, h, "/?part=peers").Header().Get("ETag"), get(t, h, "/?part=events").Header().Get("ETag")
@@ -204,7 +204,7 @@ func names(t *testing.T, h http.Handler, path string) []string {
 	return list
 }
 
-func TestOnlyReading(t *testing.T) {
+func TestHandler_OnlyReading(t *testing.T) {
 	for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodPatch} {
 		r := request(t, method, "/")
 		w := serve(site1(t, rollout()), r)
@@ -217,7 +217,7 @@ func TestOnlyReading(t *testing.T) {
 	assert.NotEmpty(t, w.Header().Get("ETag"))
 }
 
-func TestTheCommandForTheFirstPeerCannotCarryAShellIntoIt(t *testing.T) {
+func TestSafeHost_TheCommandForTheFirstPeerCannotCarryAShellIntoIt(t *testing.T) {
 	tests := []struct{ host, want string }{
 		{"coord.internal:8080", "http://coord.internal:8080/v1/heartbeats"},
 		{"[::1]:8080", "http://[::1]:8080/v1/heartbeats"},
@@ -240,7 +240,7 @@ func TestTheCommandForTheFirstPeerCannotCarryAShellIntoIt(t *testing.T) {
 	}
 }
 
-func TestADrainReadsAsWhatItIs(t *testing.T) {
+func TestDrain_ADrainReadsAsWhatItIs(t *testing.T) {
 	draining := shutdown(peer("g", "p", model.StatusDraining, time.Second), model.IntentHealthFailure,
 		30*time.Second, 4)
 	over := shutdown(peer("g", "p", model.StatusTerminated, time.Second), model.IntentGraceful,
@@ -267,7 +267,7 @@ func TestADrainReadsAsWhatItIs(t *testing.T) {
 	assert.False(t, drain(now, &overdue).Over)
 }
 
-func TestWhatIsOrphanedOrServedTwiceStandsAboveTheFirstPage(t *testing.T) {
+func TestSubscriptionTable_WhatIsOrphanedOrServedTwiceStandsAboveTheFirstPage(t *testing.T) {
 	s := troubled()
 	s.pageSize = 3
 	h := site1(t, s)
@@ -289,8 +289,7 @@ func TestWhatIsOrphanedOrServedTwiceStandsAboveTheFirstPage(t *testing.T) {
 	assert.Equal(t, http.StatusBadRequest, get(t, h, "/subscriptions?cursor=nonsense").Code)
 }
 
-
-func TestAStoreThatIsAwayIsToldAsThat(t *testing.T) {
+func TestFailWith_AStoreThatIsAwayIsToldAsThat(t *testing.T) {
 	s := rollout()
 	s.hooks.away = true
 	w := get(t, site1(t, s), "/webhooks")
@@ -299,7 +298,7 @@ func TestAStoreThatIsAwayIsToldAsThat(t *testing.T) {
 	assert.Contains(t, w.Body.String(), "comes back by itself")
 }
 
-func TestAnEndpointsLogIsNarrowedByState(t *testing.T) {
+func TestDeliveryLog_AnEndpointsLogIsNarrowedByState(t *testing.T) {
 	h := site1(t, hooked())
 	page := get(t, h, "/webhooks/wh_1?state=dead&time=local").Body.String()
 	assert.Contains(t, page, "orphan.escalated")
@@ -310,7 +309,7 @@ func TestAnEndpointsLogIsNarrowedByState(t *testing.T) {
 		`<a href="/webhooks" aria-current="page">Webhooks</a>`)
 }
 
-func TestOnlyTheWebBecomesALink(t *testing.T) {
+func TestIsWeb_OnlyTheWebBecomesALink(t *testing.T) {
 	for text, want := range map[string]bool{
 		"https://coordsvc-1.internal/": true, "http://10.0.0.1:8080/x": true, "javascript:alert(1)": false,
 		"//evil.example": false, "/peers": false, "https:evil": false, "ftp://x/": false, "": false, "http://[": false,
@@ -319,7 +318,7 @@ func TestOnlyTheWebBecomesALink(t *testing.T) {
 	}
 }
 
-func TestTheIconShowsTheNumberOfOpenOrphans(t *testing.T) {
+func TestIcon_TheIconShowsTheNumberOfOpenOrphans(t *testing.T) {
 	h := site1(t, rollout())
 	assert.Contains(t, get(t, h, "/").Body.String(), `href="/icon.svg?n=5"`)
 	for query, text := range map[string]string{"1": ">1<", "42": ">42<", "100": ">99+<", "9999999": ">99+<"} {

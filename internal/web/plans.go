@@ -118,8 +118,8 @@ func (s *site) askPlan(f *form) (*question, error) {
 	q.page = views.Confirm{
 		Before: "Plan who takes over what nobody serves?", Button: "Make the plan",
 		Consequences: []views.Sentence{
-			say(words("A plan is a proposal. Nothing is assigned until you apply it.")),
-			say(words("It covers the open orphans of one group that nobody claims or was assigned, and the healthy peers that are neither stuck nor asked to drain.")),
+			sentence(words("A plan is a proposal. Nothing is assigned until you apply it.")),
+			sentence(words("It covers the open orphans of one group that nobody claims or was assigned, and the healthy peers that are neither stuck nor asked to drain.")),
 		},
 		Fields: []views.Field{s.planGroupField(f), strategyField()},
 	}
@@ -189,8 +189,8 @@ func (s *site) askApply(f *form) (*question, error) {
 		Before: "Assign ", Noun: planContent(&p), After: "?", Group: p.Group, Button: "Apply the plan",
 		Facts: planFacts(now, &p),
 		Consequences: []views.Sentence{
-			say(words("Each peer is told in the answer to its next heartbeat, until it takes the work or the assignment expires. It is advice: the peer decides.")),
-			say(words("If what the plan rests on has changed since, nothing is assigned, and you are told what has changed.")),
+			sentence(words("Each peer is told in the answer to its next heartbeat, until it takes the work or the assignment expires. It is advice: the peer decides.")),
+			sentence(words("If what the plan rests on has changed since, nothing is assigned, and you are told what has changed.")),
 		},
 	}
 	if len(p.Choices) > typedAbove {

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestWhoAsksAtOnceSharesOneRendering(t *testing.T) {
+func TestSharing_WhoAsksAtOnceSharesOneRendering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := sharing{turns: map[string]*turn{}}
 		var rendered atomic.Int64
@@ -44,7 +44,7 @@ func TestWhoAsksAtOnceSharesOneRendering(t *testing.T) {
 	})
 }
 
-func TestWhoAsksWhileOneIsRenderedGetsTheNext(t *testing.T) {
+func TestSharing_WhoAsksWhileOneIsRenderedGetsTheNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := sharing{turns: map[string]*turn{}}
 		hold := make(chan struct{})
@@ -63,7 +63,7 @@ func TestWhoAsksWhileOneIsRenderedGetsTheNext(t *testing.T) {
 	})
 }
 
-func TestAReaderWhoLeavesDoesNotEndTheRenderingOfOthers(t *testing.T) {
+func TestSharing_AReaderWhoLeavesDoesNotEndTheRenderingOfOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := sharing{turns: map[string]*turn{}}
 		render := func(ctx context.Context) picture { return picture{tag: "there", err: ctx.Err()} }
@@ -82,7 +82,7 @@ func TestAReaderWhoLeavesDoesNotEndTheRenderingOfOthers(t *testing.T) {
 	})
 }
 
-func TestFragmentsThatNobodyAsksForAreForgotten(t *testing.T) {
+func TestSharing_FragmentsThatNobodyAsksForAreForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := sharing{turns: map[string]*turn{}}
 		for i := range 3 * turnsKept {
@@ -95,7 +95,7 @@ func TestFragmentsThatNobodyAsksForAreForgotten(t *testing.T) {
 	})
 }
 
-func TestAFragmentIsSharedBetweenEqualAddressesOnly(t *testing.T) {
+func TestSharing_AFragmentIsSharedBetweenEqualAddressesOnly(t *testing.T) {
 	h := site1(t, newStage().settle())
 	get := func(host string) string {
 		r := request(t, http.MethodGet, "/?part=body")

@@ -94,9 +94,9 @@ func (s *site) askSilence(f *form) (*question, error) {
 	q.page = views.Confirm{
 		Before: "Silence deliveries for maintenance?", Button: "Silence deliveries",
 		Consequences: []views.Sentence{
-			say(words("Choose a group, peers or subscriptions. To silence everything, enter * for peers.")),
-			say(words("No webhook is called about what you name. Orphans are detected, shown and claimed as ever.")),
-			say(words("At the end, orphans that were silenced and are still open are told, once. Nothing else is sent afterwards.")),
+			sentence(words("Choose a group, peers or subscriptions. To silence everything, enter * for peers.")),
+			sentence(words("No webhook is called about what you name. Orphans are detected, shown and claimed as ever.")),
+			sentence(words("At the end, orphans that were silenced and are still open are told, once. Nothing else is sent afterwards.")),
 		},
 		Fields: []views.Field{
 			s.silenceGroupField(),
@@ -147,7 +147,7 @@ func (s *site) askEndSilence(f *form) (*question, error) {
 			{Name: "Deliveries silenced", Text: grouped(one.Silenced)},
 		},
 		Consequences: []views.Sentence{
-			say(words("Orphans that were silenced and are still open are told within seconds. Nothing else is sent afterwards.")),
+			sentence(words("Orphans that were silenced and are still open are told within seconds. Nothing else is sent afterwards.")),
 		},
 	}
 	if !one.Active(now) {

@@ -114,8 +114,8 @@ func elementID(prefix string, parts ...string) string {
 }
 
 // badge shows the state of a record in the colour and with the icon of a peer's status.
-func badge[S ~string](of S, looks map[S]string) views.Status {
-	return views.Status{Key: cmp.Or(looks[of], "unknown"), Label: capital(string(of))}
+func badge[S ~string](of S, keys map[S]string) views.Status {
+	return views.Status{Key: cmp.Or(keys[of], "unknown"), Label: capital(string(of))}
 }
 
 // ageFact and clockFact show an instant as its age and as a time of day.

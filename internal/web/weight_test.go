@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/web/static"
 )
 
-func TestAFirstPaintWeighsLessThan150KiB(t *testing.T) {
+func TestShow_AFirstPaintWeighsLessThan150KiB(t *testing.T) {
 	s := newStage()
 	for i := range peersPerPage {
 		p := shutdown(peer("a-group-with-a-name", "projection-worker-7d9f4c6b8-x"+decimal(uint64(1000+i)),
@@ -50,7 +50,7 @@ func TestAFirstPaintWeighsLessThan150KiB(t *testing.T) {
 	}
 }
 
-func TestPagesAreCompressedAndPartsAreNot(t *testing.T) {
+func TestServe_PagesAreCompressedAndPartsAreNot(t *testing.T) {
 	h := site1(t, rollout())
 	plain, zipped := get(t, h, "/"), get(t, h, "/", "Accept-Encoding", "gzip")
 	require.Equal(t, "gzip", zipped.Header().Get("Content-Encoding"))
@@ -65,7 +65,7 @@ func TestPagesAreCompressedAndPartsAreNot(t *testing.T) {
 	assert.Empty(t, get(t, h, "/?part=peers", "Accept-Encoding", "gzip").Header().Get("Content-Encoding"))
 }
 
-func TestStaticFilesAreKeptByTheirHash(t *testing.T) {
+func TestAssets_StaticFilesAreKeptByTheirHash(t *testing.T) {
 	h := site1(t, rollout())
 	page := get(t, h, "/").Body.String()
 	href := regexp.MustCompile(`/static/app\.css\?v=[0-9a-f]+`).FindString(page)
@@ -83,7 +83,7 @@ func TestStaticFilesAreKeptByTheirHash(t *testing.T) {
 	assert.Empty(t, get(t, h, href, "Accept-Encoding", "gzip;q=0").Header().Get("Content-Encoding"))
 }
 
-func TestVendoredFilesComeWithTheirLicences(t *testing.T) {
+func TestAssets_VendoredFilesComeWithTheirLicences(t *testing.T) {
 	h := site1(t, rollout())
 	for _, name := range []string{"htmx.LICENSE.txt", "idiomorph.LICENSE.txt"} {
 		w := get(t, h, "/static/"+name)

@@ -29,7 +29,7 @@ func sendOnce(t *testing.T, url string, adapt func(*Options)) (state.Attempt, ve
 	return a, v
 }
 
-func TestAnswersAreJudged(t *testing.T) {
+func TestAttempt_AnswersAreJudged(t *testing.T) {
 	t.Parallel()
 	answer := func(status int, header ...string) func(int, http.ResponseWriter, *http.Request) {
 		return func(_ int, w http.ResponseWriter, _ *http.Request) {
@@ -83,7 +83,7 @@ func TestAnswersAreJudged(t *testing.T) {
 	}
 }
 
-func TestRetryAfterAsDate(t *testing.T) {
+func TestAttempt_RetryAfterAsDate(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, func(_ int, w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Retry-After", time.Now().Add(time.Minute).UTC().Format(http.TimeFormat))
@@ -93,7 +93,7 @@ func TestRetryAfterAsDate(t *testing.T) {
 	assert.InDelta(t, 60, v.retryAfter.Seconds(), 2)
 }
 
-func TestRedirectsAreNotFollowed(t *testing.T) {
+func TestAttempt_RedirectsAreNotFollowed(t *testing.T) {
 	t.Parallel()
 	target := newReceiver(t, nil)
 	rc := newReceiver(t, func(_ int, w http.ResponseWriter, r *http.Request) {
@@ -105,7 +105,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	assert.Empty(t, target.requests)
 }
 
-func TestNoAnswerIsAFailure(t *testing.T) {
+func TestAttempt_NoAnswerIsAFailure(t *testing.T) {
 	t.Parallel()
 	a, v := sendOnce(t, newReceiver(t, hang).URL, nil)
 	assert.Equal(t, OutcomeTimeout, v.outcome)
@@ -125,7 +125,7 @@ func TestNoAnswerIsAFailure(t *testing.T) {
 	assert.Contains(t, a.Error, "connection refused")
 }
 
-func TestStatusCountsThoughTheBodyDribbles(t *testing.T) {
+func TestAttempt_StatusCountsThoughTheBodyDribbles(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, func(_ int, w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, "first")
@@ -137,7 +137,7 @@ func TestStatusCountsThoughTheBodyDribbles(t *testing.T) {
 	assert.Equal(t, "first", a.Response)
 }
 
-func TestAnswerIsReadBounded(t *testing.T) {
+func TestAttempt_AnswerIsReadBounded(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, func(_ int, w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
@@ -151,7 +151,7 @@ func TestAnswerIsReadBounded(t *testing.T) {
 	assert.Equal(t, strings.Repeat("é", excerptBytes/2), a.Response)
 }
 
-func TestConnectionsAreUsedAgain(t *testing.T) {
+func TestAttempt_ConnectionsAreUsedAgain(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	connections := map[string]bool{}
@@ -172,7 +172,7 @@ func TestConnectionsAreUsedAgain(t *testing.T) {
 	assert.Len(t, connections, 1)
 }
 
-func TestDialRefusesAfterDNS(t *testing.T) {
+func TestAttempt_DialRefusesAfterDNS(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	name := strings.Replace(rc.URL, "127.0.0.1", "localhost", 1)
@@ -187,7 +187,7 @@ func TestDialRefusesAfterDNS(t *testing.T) {
 	assert.Len(t, rc.requests, 1)
 }
 
-func TestEnvironmentProxyIsIgnored(t *testing.T) {
+func TestAttempt_EnvironmentProxyIsIgnored(t *testing.T) {
 	proxy := newReceiver(t, nil)
 	t.Setenv("HTTP_PROXY", proxy.URL)
 	t.Setenv("http_proxy", proxy.URL)
@@ -199,7 +199,7 @@ func TestEnvironmentProxyIsIgnored(t *testing.T) {
 	assert.Nil(t, transport.Proxy)
 }
 
-func TestConfiguredProxyIsUsed(t *testing.T) {
+func TestAttempt_ConfiguredProxyIsUsed(t *testing.T) {
 	t.Parallel()
 	proxy := newReceiver(t, nil)
 	_, v := sendOnce(t, "http://receiver.invalid/hook", func(o *Options) { o.Proxy = mustURL(t, proxy.URL) })
@@ -207,7 +207,7 @@ func TestConfiguredProxyIsUsed(t *testing.T) {
 	assert.Equal(t, "http://receiver.invalid/hook", proxy.next(t).path)
 }
 
-func TestCutAttemptWasNotMade(t *testing.T) {
+func TestAttempt_CutAttemptWasNotMade(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, hang)
 	opts := Options{}.withDefaults()

@@ -22,7 +22,7 @@ func verifySignature(t *testing.T, secret string, got received) {
 	require.NoError(t, wh.Verify(got.body, got.header))
 }
 
-func TestEventIsDeliveredSigned(t *testing.T) {
+func TestRun_EventIsDeliveredSigned(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, func(_ int, w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("thanks\n")) })
 	r := newRig(t, func(o *Options) { o.UserAgent = "coordsvc/1.2.3" })
@@ -65,7 +65,7 @@ func TestEventIsDeliveredSigned(t *testing.T) {
 	}
 }
 
-func TestFailedAttemptsAreRepeatedUnderTheSameID(t *testing.T) {
+func TestRun_FailedAttemptsAreRepeatedUnderTheSameID(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500, 302, 200))
 	r := newRig(t, nil)
@@ -84,7 +84,7 @@ func TestFailedAttemptsAreRepeatedUnderTheSameID(t *testing.T) {
 	assert.True(t, r.webhook(hook.ID).Counts.FailingSince.IsZero(), "a success ends the failing")
 }
 
-func TestExhaustedDeliveryIsDeadUntilRetriedByHand(t *testing.T) {
+func TestRun_ExhaustedDeliveryIsDeadUntilRetriedByHand(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500, 500, 500, 500, 500, 200))
 	r := newRig(t, nil)
@@ -106,7 +106,7 @@ func TestExhaustedDeliveryIsDeadUntilRetriedByHand(t *testing.T) {
 	}
 }
 
-func TestGoneDisablesTheEndpoint(t *testing.T) {
+func TestRun_GoneDisablesTheEndpoint(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(410, 200))
 	r := newRig(t, nil)
@@ -138,7 +138,7 @@ func TestGoneDisablesTheEndpoint(t *testing.T) {
 	r.awaitDelivery(id, state.DeliveryDelivered)
 }
 
-func TestRetryAfterHoldsTheEndpoint(t *testing.T) {
+func TestRun_RetryAfterHoldsTheEndpoint(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, func(n int, w http.ResponseWriter, _ *http.Request) {
 		if n == 1 {
@@ -159,7 +159,7 @@ func TestRetryAfterHoldsTheEndpoint(t *testing.T) {
 	}
 }
 
-func TestEndpointsDoNotHoldEachOtherUp(t *testing.T) {
+func TestRun_EndpointsDoNotHoldEachOtherUp(t *testing.T) {
 	t.Parallel()
 	slow := newReceiver(t, hang)
 	quick := newReceiver(t, nil)
@@ -182,7 +182,7 @@ func TestEndpointsDoNotHoldEachOtherUp(t *testing.T) {
 	r.awaitDelivery(deliveryID(id, hook.ID), state.DeliveryDelivered)
 }
 
-func TestAttemptsOfOneEndpointAreBounded(t *testing.T) {
+func TestRun_AttemptsOfOneEndpointAreBounded(t *testing.T) {
 	t.Parallel()
 	release := make(chan struct{})
 	entered := make(chan struct{}, 100)
@@ -204,7 +204,7 @@ func TestAttemptsOfOneEndpointAreBounded(t *testing.T) {
 	r.await("all to be delivered", func() bool { return r.webhook(hook.ID).Counts.Delivered == 8 })
 }
 
-func TestFullQueueStoresDeadDeliveries(t *testing.T) {
+func TestRun_FullQueueStoresDeadDeliveries(t *testing.T) {
 	t.Parallel()
 	release := make(chan struct{})
 	rc := newReceiver(t, func(int, http.ResponseWriter, *http.Request) { <-release })
@@ -253,7 +253,7 @@ func TestTestSend(t *testing.T) {
 	require.ErrorIs(t, err, model.ErrNotFound)
 }
 
-func TestRotatedSecretSignsForTheOverlap(t *testing.T) {
+func TestRotateSecret_RotatedSecretSignsForTheOverlap(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)
@@ -281,7 +281,7 @@ func TestRotatedSecretSignsForTheOverlap(t *testing.T) {
 	assert.ElementsMatch(t, []string{"/secret", "/overlap_seconds"}, pointers(err))
 }
 
-func TestOldSecretEndsAtItsInstant(t *testing.T) {
+func TestSecrets_OldSecretEndsAtItsInstant(t *testing.T) {
 	t.Parallel()
 	until := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	w := &state.Webhook{Secret: "new", OldSecret: "old", OldSecretUntil: until}
@@ -290,7 +290,7 @@ func TestOldSecretEndsAtItsInstant(t *testing.T) {
 	assert.Equal(t, []string{"new"}, secrets(w, until.Add(1)))
 }
 
-func TestDisabledEndpointHoldsItsQueue(t *testing.T) {
+func TestRun_DisabledEndpointHoldsItsQueue(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500, 200))
 	r := newRig(t, func(o *Options) { o.RetrySchedule = []time.Duration{time.Second} })
@@ -310,7 +310,7 @@ func TestDisabledEndpointHoldsItsQueue(t *testing.T) {
 	r.awaitDelivery(id, state.DeliveryDelivered)
 }
 
-func TestFailingEndpointIsDisabledWithAnEvent(t *testing.T) {
+func TestRun_FailingEndpointIsDisabledWithAnEvent(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, statuses(500))
 	r := newRig(t, func(o *Options) { o.DisableAfter = time.Nanosecond })

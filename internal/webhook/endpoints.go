@@ -34,7 +34,7 @@ type Ledger interface {
 	// Change makes a change, and returns once that is stored.
 	Change(ctx context.Context, change func(*state.Draft) error) error
 	// RecordAttempt takes an attempt down; nil: its delivery is gone.
-	RecordAttempt(ctx context.Context, s *rules.Sent) (*state.Delivery, error)
+	RecordAttempt(ctx context.Context, s *rules.AttemptResult) (*state.Delivery, error)
 }
 
 // Webhooks registers endpoints on the ledger, and sends them what they asked for while this replica leads.

@@ -67,7 +67,7 @@ func TestDeleteTakesTheLogAlong(t *testing.T) {
 	assert.Zero(t, r.w.Pending())
 }
 
-func TestLogIsTrimmedToTheNewestFinished(t *testing.T) {
+func TestDeliveries_LogIsTrimmedToTheNewestFinished(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, func(o *Options) { o.LogLimit, o.AttemptsPerEndpoint = 5, 1 })

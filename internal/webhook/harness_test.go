@@ -195,7 +195,7 @@ func (r *rig) delivery(id string) state.Delivery {
 	return v
 }
 
-func (r *rig) awaitDelivery(id string, status string) state.Delivery {
+func (r *rig) awaitDelivery(id, status string) state.Delivery {
 	r.t.Helper()
 	var v state.Delivery
 	r.await(fmt.Sprintf("delivery %s to be %s", id, status), func() bool {

@@ -72,7 +72,7 @@ func (e *Webhooks) Deliveries(
 
 // logged are the deliveries to an endpoint with a status, after a place in its log. "" is any, and the start.
 func logged(
-	s *state.State, webhook string, status string, after string,
+	s *state.State, webhook, status, after string,
 ) iter.Seq2[string, *state.Delivery] {
 	return func(yield func(string, *state.Delivery) bool) {
 		if after < rest && (status == "" || status == state.DeliveryPending) {

@@ -42,7 +42,7 @@ func (m *countingMetrics) Dropped(r string, n int) {
 	m.dropped[r] += n
 }
 
-func TestMetricsHearOfEveryAttempt(t *testing.T) {
+func TestSend_MetricsHearOfEveryAttempt(t *testing.T) {
 	t.Parallel()
 	metrics := &countingMetrics{}
 	rc := newReceiver(t, statuses(500, 200, 410))

@@ -13,7 +13,7 @@ import (
 )
 
 // Whatever the instant: every event arrives, under one id.
-func TestRestartedAtRandomInstants(t *testing.T) {
+func TestRun_RestartedAtRandomInstants(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	rc := newReceiver(t, statuses(200, 500, 200, 200, 500, 200))
@@ -43,7 +43,7 @@ func TestRestartedAtRandomInstants(t *testing.T) {
 	assert.Equal(t, expected, seen)
 }
 
-func TestWhatIsCutOffWasNotMadeAndWaitsForTheNextLeader(t *testing.T) {
+func TestRun_WhatIsCutOffWasNotMadeAndWaitsForTheNextLeader(t *testing.T) {
 	t.Parallel()
 	slow := newReceiver(t, hang)
 	r := newRig(t, func(o *Options) { o.AttemptsPerEndpoint = 1 })

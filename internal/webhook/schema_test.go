@@ -143,7 +143,7 @@ func exampleEvents() []model.Event {
 	return events
 }
 
-func TestEveryEventHasASchemaAndAGolden(t *testing.T) {
+func TestEventSchema_EveryEventHasASchemaAndAGolden(t *testing.T) {
 	t.Parallel()
 	schema := compileSchema(t)
 	seen := map[model.EventType]bool{}
@@ -179,7 +179,7 @@ func TestEventSchemaAcceptsTheSampleOfTheGuide(t *testing.T) {
 	require.NoError(t, compileSchema(t).Validate(value))
 }
 
-func TestSchemaRefuses(t *testing.T) {
+func TestEventSchema_SchemaRefuses(t *testing.T) {
 	t.Parallel()
 	schema := compileSchema(t)
 	const head = `{"id":"evt_1","timestamp":"2026-12-01T12:00:00Z",`
@@ -205,7 +205,7 @@ func TestSchemaRefuses(t *testing.T) {
 	require.NoError(t, schema.Validate(value), "types and keys may be added")
 }
 
-func TestSchemaNamesEveryKeyAndType(t *testing.T) {
+func TestEventSchema_SchemaNamesEveryKeyAndType(t *testing.T) {
 	t.Parallel()
 	var doc struct {
 		Properties map[string]any

@@ -181,7 +181,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 	if err != nil {
 		return end // it was not made
 	}
-	e.record(ctx, &rules.Sent{
+	e.record(ctx, &rules.AttemptResult{
 		Webhook: w.ID, ID: d.ID, Place: d.At, Due: d.NextAttemptAt, Attempt: a, Success: v.success, Gone: v.gone,
 		Jitter: e.opts.Random(),
 	})
@@ -193,7 +193,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 
 // record takes an attempt down. It goes on until that is done or another replica leads: an attempt that is made twice
 // because its record was given up early is a nuisance.
-func (e *Webhooks) record(ctx context.Context, s *rules.Sent) {
+func (e *Webhooks) record(ctx context.Context, s *rules.AttemptResult) {
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		d, err := e.ledger.RecordAttempt(context.WithoutCancel(ctx), s)
 		if err == nil {

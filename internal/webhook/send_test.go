@@ -23,7 +23,7 @@ type overloaded struct {
 
 func (l *overloaded) Fence() (model.Fence, bool) { return model.Fence{}, l.calls < 1000 }
 
-func (l *overloaded) RecordAttempt(context.Context, *rules.Sent) (*state.Delivery, error) {
+func (l *overloaded) RecordAttempt(context.Context, *rules.AttemptResult) (*state.Delivery, error) {
 	l.calls++
 	return nil, model.ErrUnavailable
 }
@@ -33,7 +33,7 @@ func TestRecordBacksOffFromABusyLedger(t *testing.T) {
 		l := &overloaded{}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), 10*time.Second, errCut)
 		defer cancel()
-		New(l, Options{Elector: l}).record(ctx, &rules.Sent{})
+		New(l, Options{Elector: l}).record(ctx, &rules.AttemptResult{})
 		assert.Equal(t, 17, l.calls)
 	})
 }

@@ -25,7 +25,7 @@ func TestSignatureOfTheSpecification(t *testing.T) {
 	assert.Equal(t, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=", got)
 }
 
-func TestEverySecretSigns(t *testing.T) {
+func TestSignAll_EverySecretSigns(t *testing.T) {
 	t.Parallel()
 	newer, older := newSecret(), newSecret()
 	now := time.Now()
@@ -48,7 +48,7 @@ func TestEverySecretSigns(t *testing.T) {
 	require.Error(t, wh.Verify(body, header), "another secret")
 }
 
-func TestSecretForm(t *testing.T) {
+func TestSecretKey_SecretForm(t *testing.T) {
 	t.Parallel()
 	encode := func(n int) string { return secretPrefix + base64.StdEncoding.EncodeToString(make([]byte, n)) }
 	for secret, valid := range map[string]bool{
@@ -65,7 +65,7 @@ func TestSecretForm(t *testing.T) {
 	}
 }
 
-func TestIDs(t *testing.T) {
+func TestTimedID_IDs(t *testing.T) {
 	t.Parallel()
 	assert.Equal(t, "msg_tsvpbs74c3tur7kha4197sev3g", deliveryID("evt_1", "wh_1"), "the same in every version")
 	assert.NotEqual(t, deliveryID("evt_1", "wh_1"), deliveryID("evt_1", "wh_2"))

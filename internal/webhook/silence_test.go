@@ -26,7 +26,7 @@ func (r *rig) leaves(id string) {
 	require.NoError(r.t, err)
 }
 
-func TestASilenceAndWhatItWithholdsSurviveAChangeOfLeader(t *testing.T) {
+func TestCreateSilence_ASilenceAndWhatItWithholdsSurviveAChangeOfLeader(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)
@@ -64,7 +64,7 @@ func TestASilenceAndWhatItWithholdsSurviveAChangeOfLeader(t *testing.T) {
 	require.ErrorIs(t, r.w.EndSilence(t.Context(), "sil_none"), model.ErrNotFound)
 }
 
-func TestASilenceEndsAtItsTimeAndTheLogSaysSo(t *testing.T) {
+func TestCreateSilence_ASilenceEndsAtItsTimeAndTheLogSaysSo(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestAttemptsContinueTheTraceOfTheEvent(t *testing.T) {
+func TestBeginAttempt_AttemptsContinueTheTraceOfTheEvent(t *testing.T) {
 	t.Parallel()
 	const traceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 	rc := newReceiver(t, statuses(http.StatusInternalServerError, http.StatusOK))

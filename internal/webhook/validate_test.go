@@ -37,7 +37,7 @@ func pointers(err error) []string {
 	return list
 }
 
-func TestRegistrationRefusesWhatCannotWork(t *testing.T) {
+func TestCreate_RegistrationRefusesWhatCannotWork(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, func(o *Options) {
 		o.Resolver = fakeResolver{"metadata.internal": "169.254.169.254", "good.internal": "10.0.0.1"}
@@ -126,7 +126,7 @@ func TestRegistrationRefusesWhatCannotWork(t *testing.T) {
 	assert.Zero(t, list.Total, "nothing was registered")
 }
 
-func TestRegistrationAccepts(t *testing.T) {
+func TestCreate_RegistrationAccepts(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, func(o *Options) { o.Resolver = fakeResolver{"good.internal": "10.0.0.1"} })
 	for _, url := range []string{
@@ -153,7 +153,7 @@ func TestRegistrationAccepts(t *testing.T) {
 		"the default")
 }
 
-func TestRegistrationsAreLimited(t *testing.T) {
+func TestCreate_RegistrationsAreLimited(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, func(o *Options) { o.MaxWebhooks = 2 })
 	for range 2 {

@@ -94,7 +94,7 @@ func (w *world) checkOrphans(s *state.State) {
 // checkElections: nobody renewed for longer than the lease.
 func (w *world) checkElections(s *state.State) {
 	for _, e := range s.Elections.All() {
-		if e.Held() {
+		if e.Active() {
 			w.failf("%s still leads", e.Identity)
 		}
 	}

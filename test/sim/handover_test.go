@@ -116,7 +116,7 @@ func (w *world) checkEntry(before, after *state.State) {
 		}
 	}
 	for _, p := range after.Peers.All() {
-		if !p.Quiet && w.given["the end of "+p.ID+" 0"] != "" {
+		if !p.WorkFinished && w.given["the end of "+p.ID+" 0"] != "" {
 			w.failf("%s has finished, and others must wait for it", p.ID)
 		}
 	}
@@ -126,7 +126,7 @@ func (w *world) checkEntry(before, after *state.State) {
 			if c.Ready && (old == nil || !old.Ready) && stopping(p, c) && stopping(before.Peers.Get(name), c) {
 				w.failf("%s may begin %s, which %s is still stopping", c.Holder, c.Subscription, p.ID)
 			}
-			waits = waits || p.Drain != nil && !p.Quiet &&
+			waits = waits || p.Drain != nil && !p.WorkFinished &&
 				(!p.HandsOver || slices.Contains(p.Reported, c.Subscription) || stopping(p, c))
 		}
 		if !c.Ready && !waits {
@@ -136,5 +136,5 @@ func (w *world) checkEntry(before, after *state.State) {
 }
 
 func stopping(p *state.Peer, c *state.Claim) bool {
-	return p != nil && p.HandsOver && !p.Quiet && slices.Contains(p.Pending, c.Subscription)
+	return p != nil && p.HandsOver && !p.WorkFinished && slices.Contains(p.Pending, c.Subscription)
 }

@@ -27,17 +27,17 @@ var mistakes = []mistake{
 	{"answers do not wait for the store", "ledger/ledger.go", "cmp.Or(err, refusals[i])", "cmp.Or(refusals[i])"},
 	{
 		"a term begins with what the last one knew", "ledger/ledger.go",
-		"l.term, l.draft = term, state.Draft{State: state.New(), Recipients: l.opts.Recipients}",
-		"l.term = term\n	if l.draft.Number == 0 {\n		l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}\n	}",
+		"l.session, l.draft = session, state.Draft{State: state.New(), Recipients: l.opts.Recipients}",
+		"l.session = session\n	if l.draft.Number == 0 {\n		l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}\n	}",
 	},
 	{
 		"who becomes healthy is not expected", "coordinator/conclude.go",
-		"		c.follow(name, p)\n	}\n	for _, e := range d.Emitted()",
+		"		c.track(name, p)\n	}\n	for _, e := range d.Emitted()",
 		"	}\n	for _, e := range d.Emitted()",
 	},
 	{
 		"a new leader expects nobody", "coordinator/coordinator.go",
-		"		c.follow(name, p)\n	}\n	if c.ledger",
+		"		c.track(name, p)\n	}\n	if c.ledger",
 		"		_, _ = name, p\n	}\n	if c.ledger",
 	},
 	{
@@ -73,17 +73,17 @@ var mistakes = []mistake{
 		"case ",
 	},
 	{
-		"an election is won while somebody leads", "rules/election.go", "case old.Held() && old.Identity != identity:",
+		"an election is won while somebody leads", "rules/election.go", "case old.Active() && old.Identity != identity:",
 		"case false:",
 	},
 	{
-		"leases never run out", "coordinator/conclude.go", "c.rules.ExpireElection(d, name, c.leases.Heard(name));",
+		"leases never run out", "coordinator/conclude.go", "c.rules.ExpireElection(d, name, c.leases.LastSeen(name));",
 		"_ = name;",
 	},
 	{"drains never end", "rules/rules.go", "	r.expireDrains(d)\n", ""},
 	{"what is claimed is given to another one", "rules/claim.go", "case old.Active():", "case false:"},
 	{
-		"who is silent stays healthy", "coordinator/conclude.go", "for name := range c.presence.Silent() {",
+		"who is silent stays healthy", "coordinator/conclude.go", "for name := range c.presence.PopExpired() {",
 		"for _, name := range []string{} {",
 	},
 	{"tokens repeat", "rules/claim.go", "max(c.Token, old.Token+1)", "old.Token"},
@@ -102,7 +102,7 @@ var mistakes = []mistake{
 		"		putOrphan(p.Episode, &o)\n", "",
 	},
 	{
-		"a webhook that arrived stays due", "rules/webhook.go", "	d.Sent(s.Place, s.Webhook)\n	return First",
+		"a webhook that arrived stays due", "rules/webhook.go", "	d.RemoveDue(s.Place, s.Webhook)\n	return First",
 		"	return First",
 	},
 	{

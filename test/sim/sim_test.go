@@ -232,7 +232,7 @@ func (w *world) sleep(d time.Duration) {
 	synctest.Wait() // whoever gave up meanwhile is heard first
 	for _, r := range w.replicas {
 		if !r.stopped {
-			r.Look()
+			r.Tick()
 		}
 	}
 }

@@ -83,8 +83,8 @@ func (s *engine) remember(e ledger.Entry) {
 	}
 	s.w.checkEntry(before, &s.ever)
 	for name, c := range s.ever.Elections.All() {
-		if old := before.Elections.Get(name); c.Held() && old != nil && c.Identity != old.Identity &&
-			(c.Epoch <= old.Epoch || old.Held()) {
+		if old := before.Elections.Get(name); c.Active() && old != nil && c.Identity != old.Identity &&
+			(c.Epoch <= old.Epoch || old.Active()) {
 			s.w.failf("%s won epoch %d, after %s had %d and it was %s", c.Identity, c.Epoch, old.Identity, old.Epoch,
 				old.State)
 		}

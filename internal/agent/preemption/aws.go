@@ -38,7 +38,7 @@ type aws struct {
 // pause is what AWS advises.
 func (a *aws) pause() time.Duration { return 5 * time.Second }
 
-func (a *aws) look(ctx context.Context) (*Notice, error) {
+func (a *aws) poll(ctx context.Context) (*Notice, error) {
 	r, err := a.get(ctx, awsAction)
 	if err != nil {
 		return nil, err
@@ -59,10 +59,10 @@ func (a *aws) look(ctx context.Context) (*Notice, error) {
 		}
 		return n, nil
 	}
-	return a.lookForRecommendation(ctx)
+	return a.pollRecommendation(ctx)
 }
 
-func (a *aws) lookForRecommendation(ctx context.Context) (*Notice, error) {
+func (a *aws) pollRecommendation(ctx context.Context) (*Notice, error) {
 	r, err := a.get(ctx, awsRebalance)
 	if err != nil || r == nil {
 		return nil, err

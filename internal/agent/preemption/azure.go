@@ -26,7 +26,7 @@ type azure struct {
 // share a machine, and so what its metadata service takes, which is five requests a second.
 func (a *azure) pause() time.Duration { return 2 * time.Second }
 
-func (a *azure) look(ctx context.Context) (*Notice, error) {
+func (a *azure) poll(ctx context.Context) (*Notice, error) {
 	r, err := a.get(ctx, azureEvents)
 	if err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ type gcp struct {
 // pause is for a server that does not wait.
 func (g *gcp) pause() time.Duration { return time.Second }
 
-func (g *gcp) look(ctx context.Context) (*Notice, error) {
+func (g *gcp) poll(ctx context.Context) (*Notice, error) {
 	path, within := gcpPreempted, answerTimeout
 	if g.seen != "" {
 		wait := url.Values{

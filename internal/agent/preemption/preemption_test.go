@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/test/metadata"
 )
 
-func TestAnInterruptionOfASpotInstanceIsHeardWithinFiveSeconds(t *testing.T) {
+func TestWatch_AnInterruptionOfASpotInstanceIsHeardWithinFiveSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &metadata.AWS{}
 		w := watch(t, service, Options{Clouds: []string{AWS}})
@@ -37,7 +37,7 @@ func TestAnInterruptionOfASpotInstanceIsHeardWithinFiveSeconds(t *testing.T) {
 	})
 }
 
-func TestTheTokenIsRenewedBeforeItExpiresAndWhenItIsRefused(t *testing.T) {
+func TestWatch_TheTokenIsRenewedBeforeItExpiresAndWhenItIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &metadata.AWS{TokenLife: 100 * time.Second}
 		var refused int
@@ -77,7 +77,7 @@ func (n *noting) WriteHeader(status int) {
 	n.ResponseWriter.WriteHeader(status)
 }
 
-func TestATokenThatCannotBeRenewedIsUsedAsLongAsItIsTaken(t *testing.T) {
+func TestWatch_ATokenThatCannotBeRenewedIsUsedAsLongAsItIsTaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &metadata.AWS{TokenLife: 100 * time.Second}
 		w := watch(t, service, Options{Clouds: []string{AWS}})
@@ -93,7 +93,7 @@ func TestATokenThatCannotBeRenewedIsUsedAsLongAsItIsTaken(t *testing.T) {
 	})
 }
 
-func TestARebalanceRecommendationIsLoggedOnceAndANoticeOnlyIfAskedFor(t *testing.T) {
+func TestWatch_ARebalanceRecommendationIsLoggedOnceAndANoticeOnlyIfAskedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &metadata.AWS{}
 		w := watch(t, service, Options{Clouds: []string{AWS}})
@@ -122,7 +122,7 @@ func TestARebalanceRecommendationIsLoggedOnceAndANoticeOnlyIfAskedFor(t *testing
 	})
 }
 
-func TestAPreemptedInstanceIsHeardOfAtOnce(t *testing.T) {
+func TestWatch_APreemptedInstanceIsHeardOfAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &metadata.GCP{}
 		w := watch(t, service, Options{Clouds: []string{GCP}})
@@ -138,7 +138,7 @@ func TestAPreemptedInstanceIsHeardOfAtOnce(t *testing.T) {
 	})
 }
 
-func TestAPreemptionBetweenTwoQuestionsOrBeforeTheFirstIsNotMissed(t *testing.T) {
+func TestWatch_APreemptionBetweenTwoQuestionsOrBeforeTheFirstIsNotMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &metadata.GCP{}
 		w := watch(t, service, Options{Clouds: []string{GCP}})
@@ -155,7 +155,7 @@ func TestAPreemptionBetweenTwoQuestionsOrBeforeTheFirstIsNotMissed(t *testing.T)
 }
 
 // A proxy or a captive page answers everything with 200.
-func TestWhoeverIsNotTheMetadataServerIsNotBelieved(t *testing.T) {
+func TestWatch_WhoeverIsNotTheMetadataServerIsNotBelieved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		page := http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("TRUE")) })
 		w := watch(t, page, Options{Clouds: []string{AWS, GCP, Azure}})
@@ -165,7 +165,7 @@ func TestWhoeverIsNotTheMetadataServerIsNotBelieved(t *testing.T) {
 	})
 }
 
-func TestAScheduledEventCountsWhenItTakesThisMachineAway(t *testing.T) {
+func TestWatch_AScheduledEventCountsWhenItTakesThisMachineAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &metadata.Azure{Name: "WestNO_0"}
 		w := watch(t, service, Options{Clouds: []string{Azure}})
@@ -189,7 +189,7 @@ func TestAScheduledEventCountsWhenItTakesThisMachineAway(t *testing.T) {
 	})
 }
 
-func TestAnEventThatHasBegunLeavesASecond(t *testing.T) {
+func TestWatch_AnEventThatHasBegunLeavesASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &metadata.Azure{Name: "vm"}
 		service.Schedule("Preempt", time.Time{}, "vm")
@@ -201,7 +201,7 @@ func TestAnEventThatHasBegunLeavesASecond(t *testing.T) {
 }
 
 // The machine's clock is an hour late or early.
-func TestTheTimeThatIsLeftIsCountedOnTheMetadataServicesClock(t *testing.T) {
+func TestWatch_TheTimeThatIsLeftIsCountedOnTheMetadataServicesClock(t *testing.T) {
 	for _, ahead := range []time.Duration{time.Hour, -time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			spot := &metadata.AWS{}
@@ -251,7 +251,7 @@ func each() map[string]func() (standIn, func()) {
 }
 
 // Whatever the service does for an hour, it is asked seldom, logged seldomer, and heard within seconds of its recovery.
-func TestAServiceInTroubleIsAskedSeldomAndHeardWhenItRecovers(t *testing.T) {
+func TestWatch_AServiceInTroubleIsAskedSeldomAndHeardWhenItRecovers(t *testing.T) {
 	flap := 0
 	for name, trouble := range map[string]func(http.ResponseWriter, *http.Request) bool{
 		"failing":    metadata.Failing(http.StatusServiceUnavailable),
@@ -297,12 +297,12 @@ func TestAServiceInTroubleIsAskedSeldomAndHeardWhenItRecovers(t *testing.T) {
 }
 
 // What a proxy would answer is about another machine.
-func TestNoProxyIsAsked(t *testing.T) {
+func TestWatch_NoProxyIsAsked(t *testing.T) {
 	t.Setenv("HTTP_PROXY", "http://127.0.0.1:1")
 	assert.Nil(t, transport(&Options{}).Proxy)
 }
 
-func TestAServiceThatIsNotThereEndsWithItsContext(t *testing.T) {
+func TestWatch_AServiceThatIsNotThereEndsWithItsContext(t *testing.T) {
 	for cloud := range each() {
 		synctest.Test(t, func(t *testing.T) {
 			w := watch(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }),
@@ -316,7 +316,7 @@ func TestAServiceThatIsNotThereEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestWrongOptionsAreNamed(t *testing.T) {
+func TestValidate_WrongOptionsAreNamed(t *testing.T) {
 	for want, o := range map[string]Options{
 		`"ibm" is none of aws, gcp and azure`:              {Clouds: []string{"ibm"}},
 		"aws is named twice":                               {Clouds: []string{AWS, AWS}},
@@ -332,7 +332,7 @@ func TestWrongOptionsAreNamed(t *testing.T) {
 	}).Validate())
 }
 
-func TestAzureGetsTwoMinutesForItsFirstAnswer(t *testing.T) {
+func TestWatch_AzureGetsTwoMinutesForItsFirstAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &metadata.Azure{Name: "vm"}
 		service.Trouble(metadata.Slow)

@@ -18,8 +18,8 @@ const (
 
 // source is a cloud's metadata service.
 type source interface {
-	// look asks once, or waits there for something to tell. It answers nil while there is no notice.
-	look(ctx context.Context) (*Notice, error)
+	// poll asks once, or waits there for something to tell. It answers nil while there is no notice.
+	poll(ctx context.Context) (*Notice, error)
 	// pause is the time between two looks.
 	pause() time.Duration
 }
@@ -76,7 +76,7 @@ func (w *watcher) watch(ctx context.Context) *Notice {
 			return nil
 		case <-timer.C:
 		}
-		notice, err := w.source.look(ctx)
+		notice, err := w.source.poll(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return nil

@@ -25,8 +25,8 @@ const (
 
 // Load implements ledger.Store. It ends by writing the head that it read first, which proves that no record changed
 // between the pages.
-func (s *Store) Load(ctx context.Context, term string) (map[string][]byte, uint64, error) {
-	stored, keys, err := s.list(ctx, term)
+func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, uint64, error) {
+	stored, keys, err := s.list(ctx, session)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -35,14 +35,14 @@ func (s *Store) Load(ctx context.Context, term string) (map[string][]byte, uint6
 		return nil, 0, err
 	}
 	number := ledger.NextNumber(stored, time.Now())
-	if err := s.write(ctx, term, head{number, hash(term, ledger.Entry{Number: number})}, nil); err != nil {
+	if err := s.write(ctx, session, head{number, hash(session, ledger.Entry{Number: number})}, nil); err != nil {
 		return nil, 0, err
 	}
 	return loaded, number, nil
 }
 
 // list returns the highest number that may have been given out, and the keys of the records.
-func (s *Store) list(ctx context.Context, term string) (stored uint64, keys []string, err error) {
+func (s *Store) list(ctx context.Context, session string) (stored uint64, keys []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, loadPatience)
 	defer cancel()
 	kv := s.opts.Client.KV()
@@ -50,7 +50,7 @@ func (s *Store) list(ctx context.Context, term string) (stored uint64, keys []st
 	if err != nil {
 		return 0, nil, unavailable(err)
 	}
-	if lock == nil || lock.Session != term {
+	if lock == nil || lock.Session != session {
 		return 0, nil, ledger.ErrDeposed
 	}
 	found, _, err := kv.Get(s.opts.Prefix+headKey, consistent(ctx))

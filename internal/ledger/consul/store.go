@@ -73,28 +73,28 @@ type head struct {
 }
 
 // Append implements ledger.Store.
-func (s *Store) Append(ctx context.Context, term string, e ledger.Entry) error {
-	if term == "" { // a key that nobody holds has this session
+func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) error {
+	if session == "" { // a key that nobody holds has this session
 		return ledger.ErrDeposed
 	}
-	next := head{Number: e.Number, Hash: hash(term, e)}
+	next := head{Number: e.Number, Hash: hash(session, e)}
 	switch {
 	case next == s.last:
 		return nil
 	case e.Number != s.last.Number+1:
 		return ledger.ErrDeposed
 	}
-	return s.write(ctx, term, next, e.Writes)
+	return s.write(ctx, session, next, e.Writes)
 }
 
 // write stores the next head with some records, if the term leads and the head is as it was seen.
-func (s *Store) write(ctx context.Context, term string, next head, writes map[string][]byte) error {
+func (s *Store) write(ctx context.Context, session string, next head, writes map[string][]byte) error {
 	value, err := json.Marshal(next)
 	if err != nil {
 		return err
 	}
 	ops := api.TxnOps{
-		{KV: &api.KVTxnOp{Verb: api.KVCheckSession, Key: s.opts.LeaderKey, Session: term}},
+		{KV: &api.KVTxnOp{Verb: api.KVCheckSession, Key: s.opts.LeaderKey, Session: session}},
 		{KV: &api.KVTxnOp{Verb: api.KVCAS, Key: s.opts.Prefix + headKey, Value: value, Index: s.seen}},
 	}
 	size := 0
@@ -121,9 +121,9 @@ func (s *Store) write(ctx context.Context, term string, next head, writes map[st
 }
 
 // hash names an entry, and the term that wrote it.
-func hash(term string, e ledger.Entry) string {
+func hash(session string, e ledger.Entry) string {
 	h := sha256.New()
-	h.Write(fmt.Appendf(nil, "%q %d\n", term, e.Number))
+	h.Write(fmt.Appendf(nil, "%q %d\n", session, e.Number))
 	for _, name := range slices.Sorted(maps.Keys(e.Writes)) {
 		h.Write(fmt.Appendf(nil, "%q %t %d\n", name, e.Writes[name] == nil, len(e.Writes[name])))
 		h.Write(e.Writes[name])

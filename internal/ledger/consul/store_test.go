@@ -119,7 +119,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-func TestWhoeverDoesNotLeadReadsNothing(t *testing.T) {
+func TestLoad_WhoeverDoesNotLeadReadsNothing(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t, shared)
 	_, _, err := p.open().Load(t.Context(), "nobody")
@@ -130,7 +130,7 @@ func TestWhoeverDoesNotLeadReadsNothing(t *testing.T) {
 }
 
 // An older snapshot takes back what was written since, and the numbers that were given out may stand anywhere.
-func TestNumbersGoOnAfterAnOlderSnapshotIsRestored(t *testing.T) {
+func TestLoad_NumbersGoOnAfterAnOlderSnapshotIsRestored(t *testing.T) {
 	t.Parallel()
 	consul := engine.StartConsul(t, 1)
 	p := newPlace(t, consul)
@@ -207,7 +207,7 @@ func TestTransactNamesNamespaceAndPartitionInEachOperation(t *testing.T) {
 	assert.Equal(t, "team/eu", op.Namespace+"/"+op.Partition)
 }
 
-func TestAnEntryIsWrittenOnceThoughItsAnswerIsLostOrConsulDies(t *testing.T) {
+func TestAppend_AnEntryIsWrittenOnceThoughItsAnswerIsLostOrConsulDies(t *testing.T) {
 	t.Parallel()
 	consul := engine.StartConsul(t, 1)
 	p := newPlace(t, consul)
@@ -228,7 +228,7 @@ func TestAnEntryIsWrittenOnceThoughItsAnswerIsLostOrConsulDies(t *testing.T) {
 		10*time.Millisecond)
 }
 
-func TestAStoreOfAnEarlierFormatIsRefusedAndLeftAsItIs(t *testing.T) {
+func TestLoad_AStoreOfAnEarlierFormatIsRefusedAndLeftAsItIs(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t, shared)
 	_, err := p.client.KV().Put(&api.KVPair{Key: p.prefix + "peer/default/a", Value: []byte("{}")}, nil)

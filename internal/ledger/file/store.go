@@ -25,9 +25,9 @@ type Options struct {
 
 // Store implements ledger.Store.
 type Store struct {
-	dir  Directory
-	db   *bolt.DB
-	term string
+	dir     Directory
+	db      *bolt.DB
+	session string
 	// moved: the file was replaced, and the directory has not been synced since. cramped: compacting failed.
 	moved, cramped bool
 }
@@ -109,7 +109,7 @@ func createEmpty(path string) error {
 
 // Load implements ledger.Store. It writes that a term began, so that its numbers are above all that an
 // earlier one gave out.
-func (s *Store) Load(_ context.Context, term string) (records map[string][]byte, newest uint64, err error) {
+func (s *Store) Load(_ context.Context, session string) (records map[string][]byte, newest uint64, err error) {
 	defer contain(&err)()
 	var found head
 	err = s.update(func(tx *bolt.Tx) error {
@@ -122,7 +122,7 @@ func (s *Store) Load(_ context.Context, term string) (records map[string][]byte,
 	if err != nil {
 		return nil, 0, classify(err)
 	}
-	s.term, s.cramped = term, false
+	s.session, s.cramped = session, false
 	s.compact(math.MaxInt64)
 	return records, found.number, nil
 }
@@ -156,8 +156,8 @@ func read(tx *bolt.Tx) (map[string][]byte, head, error) {
 }
 
 // Append implements ledger.Store.
-func (s *Store) Append(_ context.Context, term string, e ledger.Entry) (err error) {
-	if term != s.term {
+func (s *Store) Append(_ context.Context, session string, e ledger.Entry) (err error) {
+	if session != s.session {
 		return ledger.ErrDeposed
 	}
 	defer contain(&err)()

@@ -77,7 +77,7 @@ func refuses(t *testing.T, dir string, says ...string) {
 	assert.Equal(t, before, after)
 }
 
-func TestADamagedRecordIsRefusedAndLeftAsItIs(t *testing.T) {
+func TestLoad_ADamagedRecordIsRefusedAndLeftAsItIs(t *testing.T) {
 	t.Parallel()
 	for what, damage := range map[string]func(tx *bolt.Tx) error{
 		"a record fails its checksum": func(tx *bolt.Tx) error {
@@ -106,7 +106,7 @@ func TestADamagedRecordIsRefusedAndLeftAsItIs(t *testing.T) {
 	}
 }
 
-func TestADamagedFileIsAnErrorAndNoCrash(t *testing.T) {
+func TestOpen_ADamagedFileIsAnErrorAndNoCrash(t *testing.T) {
 	t.Parallel()
 	dir, database := filled(t)
 	whole, err := os.ReadFile(database)
@@ -127,7 +127,7 @@ func TestADamagedFileIsAnErrorAndNoCrash(t *testing.T) {
 	}
 }
 
-func TestAMissingDatabaseIsNotReplacedByAnEmptyOne(t *testing.T) {
+func TestOpen_AMissingDatabaseIsNotReplacedByAnEmptyOne(t *testing.T) {
 	t.Parallel()
 	dir, database := filled(t)
 	require.NoError(t, os.Remove(database))
@@ -135,7 +135,7 @@ func TestAMissingDatabaseIsNotReplacedByAnEmptyOne(t *testing.T) {
 	require.ErrorIs(t, err, ErrMissing)
 }
 
-func TestOneProcessUsesADirectory(t *testing.T) {
+func TestOpen_OneProcessUsesADirectory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	open(t, dir)
@@ -144,7 +144,7 @@ func TestOneProcessUsesADirectory(t *testing.T) {
 }
 
 // An entry is stored when its bytes are on the disk: bbolt sees to that, unless it is told otherwise.
-func TestEveryEntryIsSynced(t *testing.T) {
+func TestAppend_EveryEntryIsSynced(t *testing.T) {
 	t.Parallel()
 	s, err := Open(t.Context(), Options{Dir: t.TempDir()})
 	require.NoError(t, err)

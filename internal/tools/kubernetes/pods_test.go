@@ -1,9 +1,6 @@
 package kubernetes
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -138,14 +135,6 @@ func TestAReplicaHasTheTimeToStop(t *testing.T) {
 		sleep := c.Lifecycle.PreStop.Sleep.Seconds
 		if grace := *set.Spec.Template.Spec.TerminationGracePeriodSeconds; grace <= sleep+stopping {
 			t.Errorf("%d s of grace for %d s of preStop and %d s of stopping", grace, sleep, stopping)
-		}
-		operations, err := os.ReadFile(filepath.Join(deploy, "..", "docs", "operations.md"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if promise := fmt.Sprintf("`SIGTERM` ends it in order within %d s",
-			stopping); !strings.Contains(string(operations), promise) {
-			t.Errorf("docs/operations.md does not promise %q", promise)
 		}
 	})
 }

@@ -235,7 +235,7 @@ func EndpointsPart(t Table[EndpointRow], curl string) templ.Component {
 			return templ_7745c5c3_Err
 		}
 		if len(t.Rows) == 0 {
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 21, "<div class=\"none first\"><div><p>Nothing is called yet. Register an endpoint, and it hears of every orphan:</p><div class=\"snippet\"><pre id=\"curl\" tabindex=\"0\"><code>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 21, "<div class=\"none first\"><div><p>No webhooks yet. Register an endpoint to receive orphan events:</p><div class=\"snippet\"><pre id=\"curl\" tabindex=\"0\"><code>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

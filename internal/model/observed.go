@@ -1,0 +1,24 @@
+package model
+
+import "time"
+
+// Clock is what a peer's heartbeats show of its clock.
+type Clock struct {
+	// Offset is ours minus the sender's, from the fastest recent heartbeat. Known: one had a timestamp.
+	Offset time.Duration
+	Known  bool
+	// Newest is the timestamp of the newest heartbeat, LastSeen its arrival.
+	Newest, LastSeen time.Time
+}
+
+// Seen relates a heartbeat to the earlier ones of its peer.
+type Seen struct {
+	// Newest: no later heartbeat has arrived.
+	Newest bool
+	// Worked: this process reported work or subscriptions.
+	Worked bool
+	// After the drain deadline, IdleSince is when it first reported no work, and BusyAt when it last reported work.
+	IdleSince, BusyAt time.Time
+	// Progressed: its progress count changed, or its work began.
+	Progressed bool
+}
