@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// gcPercent is by how much the heap may grow between two collections. Go's default doubles it, which is cheap for a
-// small heap. A large fleet's records would need hundreds of megabytes more.
+// gcPercent is by how much the heap may grow between two collections. Go's default doubles it. For a large fleet that
+// takes hundreds of megabytes. For a small one, a few more megabytes save most of the collector's time.
 func gcPercent(live uint64) int {
-	const headroom = 256 << 20
-	return int(min(100, max(33, 100*headroom/max(live, 1))))
+	const least, most = 64 << 20, 256 << 20
+	return int(min(300, max(33, 100*min(max(live, least), most)/max(live, 1))))
 }
 
 // limitHeapGrowth applies gcPercent until ctx ends.

@@ -3,10 +3,12 @@ package amqpbus
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 	"go.opentelemetry.io/otel/propagation"
@@ -68,9 +70,13 @@ func (c carrier) Keys() []string {
 	return keys
 }
 
-// object is a JSON object's values by its exact keys: encoding/json fills a struct whatever the case of a key, and the
-// decoders of messages do not.
-type object map[string]json.RawMessage
+// object is a JSON object's values by key.
+type object map[string]jsontext.Value
+
+// read is lenient, because an envelope is not ours to judge. The message's decoder refuses what is wrong with it.
+func (o *object) read(body []byte) bool {
+	return json.Unmarshal(body, o, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)) == nil
+}
 
 // has: null means that the key is not there.
 func (o object) has(key string) bool { return len(o[key]) > 0 && string(o[key]) != "null" }
@@ -85,7 +91,7 @@ func unwrap(body []byte) []byte {
 		return body // most messages: nothing to parse
 	}
 	var outer object
-	if json.Unmarshal(body, &outer) != nil || outer.isMessage() {
+	if !outer.read(body) || outer.isMessage() {
 		return body
 	}
 	for _, key := range keys {
@@ -138,5 +144,5 @@ func decode(topic string, body []byte, group string) (incoming, error) {
 // namesGroup: the decoders fill the default group in.
 func namesGroup(body []byte) bool {
 	var m object
-	return json.Unmarshal(body, &m) == nil && m.has("group")
+	return m.read(body) && m.has("group")
 }

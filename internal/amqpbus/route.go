@@ -1,7 +1,6 @@
 package amqpbus
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -37,7 +36,7 @@ func topicOf(d *amqp.Delivery) string {
 	}
 	var m object
 	switch {
-	case len(d.Body) > maxBody || json.Unmarshal(unwrap(d.Body), &m) != nil:
+	case len(d.Body) > maxBody || !m.read(unwrap(d.Body)):
 	case m.has("target_instance_id") && m.has("subscriptions"):
 		return model.TopicWorkAssignment
 	case m.has("instance_id") && m.has("intent"):

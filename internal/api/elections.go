@@ -17,9 +17,8 @@ func (h *handlers) AcquireElection(
 	if err != nil {
 		return nil, err
 	}
-	e, won, err := h.service.AcquireElection(ctx, coordinator.AcquireRequest{
-		Group: t.Group, GroupInBody: t.GroupInBody, Name: t.Name, Identity: t.Identity, TTL: duration(b.TTLSeconds),
-	})
+	t.TTL = duration(b.TTLSeconds)
+	e, won, err := h.service.AcquireElection(ctx, t)
 	return apigen.AcquireElection200JSONResponse(electionAttempt(e, b.Identity, won)), err
 }
 

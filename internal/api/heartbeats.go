@@ -144,6 +144,9 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 
 // appendSeconds writes a duration as json.Marshal writes its seconds; intervals are neither tiny nor huge.
 func appendSeconds(dst []byte, d time.Duration) []byte {
+	if d%time.Second == 0 {
+		return strconv.AppendInt(dst, int64(d/time.Second), 10)
+	}
 	return strconv.AppendFloat(dst, d.Seconds(), 'f', -1, 64)
 }
 

@@ -23,7 +23,8 @@ func (h *handlers) ListPeers(
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Status: statuses,
 		Subscription: wire.Value(p.Subscription),
 		Q:            wire.Value(p.Q),
-		Labels:       labels, Overdue: wire.Value(p.Overdue), Stuck: wire.Value(p.Stuck), Flapping: wire.Value(p.Flapping),
+		Labels:       labels, Overdue: wire.Value(p.Overdue), Stuck: wire.Value(p.Stuck),
+		Flapping: wire.Value(p.Flapping),
 	})
 	return apigen.ListPeers200JSONResponse{
 		Items: each(list.Items, peer), NextCursor: orNull(list.NextCursor), Total: list.Total,

@@ -40,9 +40,11 @@ func newAnswer(slug, detail string) answer {
 	return a
 }
 
-func (a answer) withErrors(fields []apigen.FieldError) answer {
+func (a answer) withErrors(fields []model.FieldError) answer {
 	if len(fields) > 0 {
-		a.problem.Errors = &fields
+		a.problem.Errors = new(each(fields, func(f model.FieldError) apigen.FieldError {
+			return apigen.FieldError{Pointer: f.Pointer, Detail: f.Detail}
+		}))
 	}
 	return a
 }
@@ -65,9 +67,9 @@ func (a *API) answerTo(err error) answer {
 	case errors.As(err, &no):
 		return newAnswer("forbidden", no.detail)
 	case errors.As(err, &body) && body.Malformed:
-		return newAnswer("malformed-json", body.Fields[0].Detail).withErrors(fieldErrors(body.Fields))
+		return newAnswer("malformed-json", body.Fields[0].Detail).withErrors(body.Fields)
 	case errors.As(err, &body):
-		return newAnswer("wrong-type", fieldsText(body.Fields)).withErrors(fieldErrors(body.Fields))
+		return newAnswer("wrong-type", fieldsText(body.Fields)).withErrors(body.Fields)
 	case errors.As(err, &media):
 		return newAnswer("unsupported-media-type", media.detail)
 	case errors.As(err, &large):
@@ -92,7 +94,7 @@ func (k *kind) answer(err error) answer {
 	out.retryAfter = k.retryAfter
 	var wrong *model.InvalidError
 	if errors.As(err, &wrong) {
-		out = newAnswer(k.slug, fieldsText(wrong.Fields)).withErrors(fieldErrors(wrong.Fields))
+		out = newAnswer(k.slug, fieldsText(wrong.Fields)).withErrors(wrong.Fields)
 	}
 	var refused *model.ClaimRefusedError
 	if errors.As(err, &refused) {
@@ -117,14 +119,6 @@ func fieldsText(fields []model.FieldError) string {
 	return strings.Join(parts, "; ")
 }
 
-func fieldErrors(fields []model.FieldError) []apigen.FieldError {
-	out := make([]apigen.FieldError, len(fields))
-	for i, f := range fields {
-		out[i] = apigen.FieldError{Pointer: f.Pointer, Detail: f.Detail}
-	}
-	return out
-}
-
 // answerToRouter translates what echo and the generated wrapper say: no such route, method or readable parameter.
 func answerToRouter(err *echo.HTTPError) answer {
 	switch err.Code {
@@ -139,7 +133,7 @@ func answerToRouter(err *echo.HTTPError) answer {
 		}
 		const detail = "cannot be read, or stands more than once; see /docs for what it takes"
 		return newAnswer("bad-parameter", name+" "+detail).
-			withErrors([]apigen.FieldError{{Pointer: "/" + name, Detail: detail}})
+			withErrors([]model.FieldError{{Pointer: "/" + name, Detail: detail}})
 	}
 	return newAnswer("internal", "The cause is in the service's log.")
 }

@@ -14,7 +14,7 @@ func (h *handlers) GetSummary(
 	s := h.service.Summary()
 	return apigen.GetSummary200JSONResponse{
 		Now:         shown(s.Now),
-		Peers:       peerCounts(s.Peers, s.Overdue, s.Stuck, s.Flapping),
+		Peers:       peerCounts(&s.GroupSummary),
 		OpenOrphans: s.OpenOrphans,
 		OpenClaims:  s.OpenClaims,
 		Groups:      each(s.Groups, groupSummary),
@@ -47,7 +47,7 @@ func replica(r model.ReplicaView) apigen.Replica {
 func groupSummary(g coordinator.GroupSummary) apigen.GroupSummary {
 	return apigen.GroupSummary{
 		Group:                   g.Group,
-		Peers:                   peerCounts(g.Peers, g.Overdue, g.Stuck, g.Flapping),
+		Peers:                   peerCounts(&g),
 		OpenOrphans:             g.OpenOrphans,
 		Conflicts:               g.Conflicts,
 		HeartbeatTimeoutSeconds: g.HeartbeatTimeout.Seconds(),
@@ -56,16 +56,16 @@ func groupSummary(g coordinator.GroupSummary) apigen.GroupSummary {
 	}
 }
 
-func peerCounts(counts map[model.Status]int, overdue, stuck, flapping int) apigen.PeerCounts {
+func peerCounts(g *coordinator.GroupSummary) apigen.PeerCounts {
 	out := apigen.PeerCounts{
-		Healthy:    counts[model.StatusHealthy],
-		Stale:      counts[model.StatusStale],
-		Draining:   counts[model.StatusDraining],
-		Terminated: counts[model.StatusTerminated],
-		Unknown:    counts[model.StatusUnknown],
-		Overdue:    overdue,
-		Stuck:      stuck,
-		Flapping:   flapping,
+		Healthy:    g.Peers[model.StatusHealthy],
+		Stale:      g.Peers[model.StatusStale],
+		Draining:   g.Peers[model.StatusDraining],
+		Terminated: g.Peers[model.StatusTerminated],
+		Unknown:    g.Peers[model.StatusUnknown],
+		Overdue:    g.Overdue,
+		Stuck:      g.Stuck,
+		Flapping:   g.Flapping,
 	}
 	out.Total = out.Healthy + out.Stale + out.Draining + out.Terminated + out.Unknown
 	return out

@@ -11,7 +11,7 @@ import (
 
 // track caches a peer's record, and starts its timer if it is healthy or may still work.
 func (c *Coordinator) track(name string, p *state.Peer) {
-	c.term.peers.Store(name, p)
+	c.term.peers.update(func(all map[string]*state.Peer) { all[name] = p })
 	if p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished {
 		c.presence.Expect(name, c.rules.Timeout(p.Group))
 	}
@@ -23,7 +23,7 @@ func (c *Coordinator) onStored(d *state.Draft) {
 		p := d.Peers.Get(name)
 		switch {
 		case p == nil:
-			c.term.peers.Delete(name)
+			c.term.peers.update(func(all map[string]*state.Peer) { delete(all, name) })
 			c.presence.Remove(name)
 			c.progress.Remove(name)
 			continue

@@ -57,7 +57,24 @@ type term struct {
 	// silent are peers that are to be concluded on: a mass of them is more than one entry.
 	silent []timedOut
 	// peers has the newest record of each by its name: a heartbeat finds its own as quickly in a large fleet.
-	peers sync.Map
+	peers peerCache
+}
+
+type peerCache struct {
+	mu     sync.RWMutex
+	byName map[string]*state.Peer
+}
+
+func (c *peerCache) get(name string) *state.Peer {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.byName[name]
+}
+
+func (c *peerCache) update(change func(map[string]*state.Peer)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change(c.byName)
 }
 
 // intake counts what this replica receives, and tracks its outages.
@@ -101,7 +118,7 @@ func New(o Options) *Coordinator {
 		opts: o, presence: presence.New(o.Now), leases: presence.New(o.Now), progress: presence.New(o.Now),
 		rules: o.Rules, broken: make(chan error, 1), assigned: make(chan *state.Assignment, 1000),
 	}
-	c.around.since = o.Now()
+	c.around.since, c.term.peers.byName = o.Now(), map[string]*state.Peer{}
 	c.ledger = ledger.New(ledger.Options{
 		Store: o.Store, Conclude: c.conclude, Recipients: c.rules.Recipients, Stored: c.onStored,
 		Leads: o.Elector.IsLeader, Appended: o.Metrics.Commit, Logger: o.Logger,
@@ -120,7 +137,7 @@ func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, 
 	c.leases.Forget()
 	c.progress.Forget()
 	c.term.silent = nil
-	c.term.peers.Clear()
+	c.term.peers.update(func(all map[string]*state.Peer) { clear(all) })
 	if epoch, err = c.ledger.Begin(ctx, session); err != nil {
 		if errors.Is(err, ledger.ErrCorrupt) {
 			select {

@@ -24,22 +24,14 @@ type Election struct {
 	Version string
 }
 
-// AcquireRequest asks once for an election.
-type AcquireRequest struct {
-	Group    string
-	Name     string
-	Identity string
-	TTL      time.Duration
-	// GroupInBody is as in Lease.
-	GroupInBody bool
-}
-
-// Lease is what a caller claims to hold.
+// Lease is what a caller asks for, or claims to hold.
 type Lease struct {
 	Group    string
 	Name     string
 	Identity string
-	Epoch    uint64
+	// TTL is for acquiring, Epoch for renewing and releasing.
+	TTL   time.Duration
+	Epoch uint64
 	// GroupInBody: only the body of the request named Group. See rules.ElectionOf.
 	GroupInBody bool
 }
@@ -100,15 +92,12 @@ func (c *Coordinator) checkLease(t *Lease, more ...model.FieldError) error {
 }
 
 // AcquireElection makes one attempt to lead an election; the holder's own renews its lease.
-func (c *Coordinator) AcquireElection(
-	ctx context.Context, r AcquireRequest,
-) (e Election, won bool, err error) {
-	t := Lease{Group: r.Group, Name: r.Name, Identity: r.Identity, GroupInBody: r.GroupInBody}
+func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e Election, won bool, err error) {
 	var more []model.FieldError
-	if r.TTL < minElectionTTL || r.TTL > maxElectionTTL {
+	if t.TTL < minElectionTTL || t.TTL > maxElectionTTL {
 		more = append(more, model.FieldError{
 			Pointer: "/ttl_seconds",
-			Detail: fmt.Sprintf("is %v; it must be from %v to %v", r.TTL.Seconds(), minElectionTTL.Seconds(),
+			Detail: fmt.Sprintf("is %v; it must be from %v to %v", t.TTL.Seconds(), minElectionTTL.Seconds(),
 				maxElectionTTL.Seconds()),
 		})
 	}
@@ -117,14 +106,14 @@ func (c *Coordinator) AcquireElection(
 	}
 	k := c.ElectionOf(t)
 	name := state.Name(k.Group, k.Name)
-	if current := c.View().Elections.Get(name); current.Active() && current.Identity == r.Identity &&
-		current.TTL == r.TTL &&
+	if current := c.View().Elections.Get(name); current.Active() && current.Identity == t.Identity &&
+		current.TTL == t.TTL &&
 		c.renew(current) {
 		c.opts.Metrics.Acquire("renewed")
 		return c.election(current), true, nil
 	}
 	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Election], error) {
-		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), r.Identity, r.TTL)
+		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
 		return made[*state.Election]{is, leads}, refused
 	})
 	switch {
@@ -137,8 +126,8 @@ func (c *Coordinator) AcquireElection(
 		k = done.record.Key()
 		c.renew(done.record) // the lease runs from when it was stored: its holder's began before
 		c.opts.Metrics.Acquire("won")
-		c.opts.Logger.Info("election won", "group", k.Group, "election", k.Name, "identity", r.Identity,
-			"epoch", done.record.Epoch, "ttl_seconds", r.TTL.Seconds())
+		c.opts.Logger.Info("election won", "group", k.Group, "election", k.Name, "identity", t.Identity,
+			"epoch", done.record.Epoch, "ttl_seconds", t.TTL.Seconds())
 	}
 	return c.election(done.record), done.created, nil
 }

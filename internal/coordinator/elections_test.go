@@ -24,7 +24,7 @@ func TestAcquireElection_ALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		go func() { _ = c.Lead(t.Context()) }()
 		const ttl = 10 * time.Second
 		acquire := func(who string) (Election, bool) {
-			e, won, err := c.AcquireElection(t.Context(), AcquireRequest{Name: "e", Identity: who, TTL: ttl})
+			e, won, err := c.AcquireElection(t.Context(), Lease{Name: "e", Identity: who, TTL: ttl})
 			require.NoError(t, err)
 			return e, won
 		}
@@ -55,7 +55,7 @@ func TestAcquireElection_ALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 func TestRenewElectionAndLostAttemptsStoreNothing(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
-	ask := AcquireRequest{Name: "e", Identity: "a", TTL: time.Hour}
+	ask := Lease{Name: "e", Identity: "a", TTL: time.Hour}
 	e, _, err := c.AcquireElection(t.Context(), ask)
 	require.NoError(t, err)
 	stored := c.View().Number

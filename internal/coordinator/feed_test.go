@@ -100,7 +100,7 @@ func TestInvalidations_ARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
 				return err
 			}},
 			{"elections", func() error {
-				_, _, err := c.AcquireElection(t.Context(), AcquireRequest{
+				_, _, err := c.AcquireElection(t.Context(), Lease{
 					Name: "e", Identity: "a", TTL: time.Minute,
 				})
 				return err

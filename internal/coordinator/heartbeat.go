@@ -74,7 +74,7 @@ func (c *Coordinator) receive(
 		Leader: c.opts.Elector.CurrentLeader(),
 	}
 	name := state.Name(hb.Group, hb.InstanceID)
-	p := c.storedPeer(name)
+	p := c.term.peers.get(name)
 	if p == nil || rules.Earlier(p, hb.Incarnation) {
 		// Presence hears of it once it is recorded: it remembers nobody for whom there is no room, and an earlier
 		// process says nothing about whether the present one lives, unless it turns out to be that itself.
@@ -82,10 +82,10 @@ func (c *Coordinator) receive(
 			reply.Outcome != model.OutcomeIgnoredStale {
 			c.record(now, name, &hb, timeout, from)
 		}
-		p = c.storedPeer(name)
+		p = c.term.peers.get(name)
 	} else if seen, known := c.answerKnown(now, name, p, &hb, from, &reply); !known {
 		err = c.storeHeartbeat(ctx, hb, seen, &reply)
-		p = c.storedPeer(name)
+		p = c.term.peers.get(name)
 	}
 	reply.Lost = c.rules.Lost(c.View(), p, &hb)
 	if err != nil {
@@ -97,13 +97,6 @@ func (c *Coordinator) receive(
 	c.intake.beats.Add(1)
 	c.opts.Metrics.Heartbeat(reply.Outcome, from)
 	return reply, err
-}
-
-// storedPeer is the newest record of a peer; nil for none.
-func (c *Coordinator) storedPeer(name string) *state.Peer {
-	newest, _ := c.term.peers.Load(name)
-	p, _ := newest.(*state.Peer)
-	return p
 }
 
 // record passes a heartbeat to presence, and watches its sender's progress.

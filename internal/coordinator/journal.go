@@ -7,7 +7,6 @@ import (
 	"iter"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -65,29 +64,13 @@ type EventQuery struct {
 
 // Matches reports whether an event of a type and about a peer passes the filter.
 func (q *EventQuery) Matches(t model.EventType, group, instanceID string) bool {
-	if q.Group != "" && group != q.Group {
-		return false
-	}
-	if q.InstanceID != "" && instanceID != q.InstanceID {
-		return false
-	}
-	if q.Q != "" && !strings.Contains(strings.ToLower(instanceID), strings.ToLower(q.Q)) {
-		return false
-	}
-	return q.MatchesType(t)
+	return (q.Group == "" || group == q.Group) && (q.InstanceID == "" || instanceID == q.InstanceID) &&
+		containsFold(instanceID, q.Q) && q.MatchesType(t)
 }
 
 // MatchesType reports whether a type passes the filter.
 func (q *EventQuery) MatchesType(t model.EventType) bool {
-	if len(q.Types) == 0 {
-		return true
-	}
-	for _, p := range q.Types {
-		if model.MatchEventType(p, t) {
-			return true
-		}
-	}
-	return false
+	return len(q.Types) == 0 || slices.ContainsFunc(q.Types, func(p string) bool { return model.MatchEventType(p, t) })
 }
 
 // Invalidation tells a live reader that something in some scopes changed. It never carries rows.

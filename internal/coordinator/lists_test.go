@@ -63,7 +63,7 @@ func populate(t *testing.T, c *Coordinator) {
 			Group: group, TargetInstanceID: id, Subscriptions: []string{"more"},
 		})
 		require.NoError(t, err)
-		_, _, err = c.AcquireElection(t.Context(), AcquireRequest{
+		_, _, err = c.AcquireElection(t.Context(), Lease{
 			Group: group, Name: "e" + id, Identity: id, TTL: time.Hour,
 		})
 		require.NoError(t, err)

@@ -45,17 +45,14 @@ type GroupSummary struct {
 
 // Summary is the state of the whole at a glance; reading it costs nothing per peer.
 type Summary struct {
-	Now          time.Time
-	Groups       []GroupSummary
-	Peers        map[model.Status]int
-	TotalPeers   int
-	Due, Overdue int
-	Stuck        int
-	Flapping     int
-	OpenOrphans  int
-	OpenClaims   int
-	Leader       Leader
-	Parts        []model.PartHealth
+	// GroupSummary counts all groups together.
+	GroupSummary
+
+	Now        time.Time
+	Groups     []GroupSummary
+	TotalPeers int
+	Leader     Leader
+	Parts      []model.PartHealth
 	// Replicas are those that are registered, this one too; none where there is only one by design.
 	Replicas []model.ReplicaView
 	// CrashDetectionSuspended: the bus is away, and peers that are heard over it do not turn stale.
@@ -159,9 +156,8 @@ func (c *Coordinator) summary(v *state.State, groups []string) Summary {
 	now, all := c.opts.Now(), c.groupSummary(v, "")
 	sum := Summary{
 		Now: now, GraceUntil: c.graceUntil(now), CrashDetectionSuspended: c.intake.busAway.Load(),
-		Leader: c.Leader(), Parts: c.Health(), Replicas: c.opts.Replicas(), Peers: all.Peers, TotalPeers: v.Peers.Len(),
-		Overdue: all.Overdue, Stuck: all.Stuck, Flapping: all.Flapping, OpenOrphans: all.OpenOrphans,
-		OpenClaims: all.OpenClaims, Due: all.Due,
+		Leader: c.Leader(), Parts: c.Health(), Replicas: c.opts.Replicas(), GroupSummary: all,
+		TotalPeers: v.Peers.Len(),
 	}
 	for _, group := range groups {
 		sum.Groups = append(sum.Groups, c.groupSummary(v, group))

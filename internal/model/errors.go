@@ -56,7 +56,7 @@ func (e *InvalidError) Error() string {
 // Unwrap makes errors.Is(err, ErrInvalid) hold.
 func (e *InvalidError) Unwrap() error { return ErrInvalid }
 
-// ClaimRefusedError says who stands in a claim's way and when to ask again. It unwraps to ErrClaimHeld, ErrServed or ErrHeld.
+// ClaimRefusedError names the obstacle and when to retry. It unwraps to ErrClaimHeld, ErrServed or ErrHeld.
 type ClaimRefusedError struct {
 	Reason error
 	// Holder is the instance that holds the claim or serves the subscription; "" for ErrHeld.

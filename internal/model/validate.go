@@ -1,7 +1,6 @@
 package model
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -49,27 +48,6 @@ func DefaultLimits() Limits {
 		MinPriority:        math.MinInt32,
 		MaxPriority:        math.MaxInt32,
 	}
-}
-
-// Validate names the first limit that no message could keep.
-func (l Limits) Validate() error {
-	switch {
-	case l.IDBytes < 1:
-		return fmt.Errorf("id limit is %d bytes; it must be at least 1", l.IDBytes)
-	case l.Subscriptions < 1 || l.SubscriptionsBytes < 1:
-		return errors.New("subscription limits must be at least 1")
-	case l.Labels < 0 || l.LabelKeyBytes < 1 || l.LabelValueBytes < 0:
-		return errors.New("label limits must not be negative, and keys need at least 1 byte")
-	case l.MetadataBytes < len("{}"):
-		return fmt.Errorf("metadata limit is %d bytes; it must be at least 2", l.MetadataBytes)
-	case l.MaxInFlight < 0:
-		return fmt.Errorf("in-flight limit is %d; it must not be negative", l.MaxInFlight)
-	case l.MaxDrain <= 0:
-		return fmt.Errorf("longest drain is %s; it must be positive", l.MaxDrain)
-	case l.MinPriority > l.MaxPriority:
-		return fmt.Errorf("lowest priority %d is above the highest %d", l.MinPriority, l.MaxPriority)
-	}
-	return nil
 }
 
 // maxProgress is what every JSON reader can hold exactly.

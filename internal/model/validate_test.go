@@ -324,24 +324,6 @@ func TestCheckID(t *testing.T) {
 	checkFields(t, tight.CheckID("/group", "abcd"), []string{"/group: has 4 bytes; it may have 3"})
 }
 
-func TestLimitsValidate(t *testing.T) {
-	if err := DefaultLimits().Validate(); err != nil {
-		t.Errorf("the defaults are refused: %v", err)
-	}
-	for name, change := range map[string]func(*Limits){
-		"id": func(l *Limits) { l.IDBytes = 0 }, "subscription": func(l *Limits) { l.Subscriptions = 0 },
-		"subscription limits": func(l *Limits) { l.SubscriptionsBytes = 0 }, "label": func(l *Limits) { l.Labels = -1 },
-		"metadata": func(l *Limits) { l.MetadataBytes = 1 }, "in-flight": func(l *Limits) { l.MaxInFlight = -1 },
-		"drain": func(l *Limits) { l.MaxDrain = 0 }, "priority": func(l *Limits) { l.MinPriority = math.MaxInt64 },
-	} {
-		l := DefaultLimits()
-		change(&l)
-		if err := l.Validate(); err == nil || !strings.Contains(err.Error(), name) {
-			t.Errorf("%s: error %v does not name it", name, err)
-		}
-	}
-}
-
 func TestCheckingAValidMessageDoesNotAllocate(t *testing.T) {
 	limits := DefaultLimits()
 	h := validHeartbeat()

@@ -235,8 +235,8 @@ func (*Rules) Dismiss(d *state.Draft, name, id, reason string) error {
 	return nil
 }
 
-// reconcileOrphans ends the orphans and drops that a healthy peer serves now. It writes one peer's record at a time; if other
-// peers left the same subscription behind, that write queues the next one.
+// reconcileOrphans ends the orphans and drops that a healthy peer serves now. It writes one peer's record at a time.
+// If other peers left the same subscription behind, that write queues the next one.
 func (r *Rules) reconcileOrphans(d *state.Draft) {
 	for name := range d.DirtyOrphans() {
 		if old := d.Peers.Get(name); old != nil {

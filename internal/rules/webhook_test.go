@@ -249,7 +249,8 @@ func TestUpdateEndpoint_EndpointIsDisabledAfterFiveDaysOfFailures(t *testing.T) 
 		w.draft.PutWebhook(&state.Webhook{ID: "e", Enabled: true})
 		for i, s := range steps {
 			w.draft.Now = start.Add(s.at)
-			w.rules.updateEndpoint(&w.draft, w.draft.Webhooks.Get("e"), &state.Delivery{}, &AttemptResult{Success: s.success})
+			w.rules.updateEndpoint(&w.draft, w.draft.Webhooks.Get("e"), &state.Delivery{},
+				&AttemptResult{Success: s.success})
 			assert.Equal(t, s.enabled, w.draft.Webhooks.Get("e").Enabled, "%s: step %d", name, i)
 		}
 	}

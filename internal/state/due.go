@@ -104,8 +104,8 @@ func (t *Dues) Before(webhook, place string) iter.Seq[string] {
 	}
 }
 
-// RemoveDue takes an event off what is yet to be sent to an endpoint for the first time. A record names thousands of such
-// pairs, so RemoveDue updates only this pair's index entry, and Close encodes the record once.
+// RemoveDue takes an event off what is yet to be sent to an endpoint for the first time. A record names thousands of
+// such pairs, so RemoveDue updates only this pair's index entry, and Close encodes the record once.
 func (d *Draft) RemoveDue(place, webhook string) {
 	number, i, _ := strings.Cut(place, "-")
 	at, _ := strconv.Atoi(i)

@@ -57,22 +57,21 @@ func (s *State) IsClaimed(o Left) bool {
 
 // orphanClass is what the orphans of one branch of the index have in common, apart from being claimed.
 type orphanClass struct {
-	state                    model.OrphanState
-	cause                    model.Status
-	past, running, dismissed bool
+	state         model.OrphanState
+	cause         model.Status
+	past, running bool
 }
 
 func (o Left) class() orphanClass {
 	return orphanClass{
 		o.State, o.Episode.CauseOf(o.Orphan), o.Peer == nil, o.Running(),
-		o.Resolution == model.ResolvedDismissed,
 	}
 }
 
 // keys lists the orphan at index i of the record name: among all, under its group, and under its subscription.
 func (o Left) keys(name string, i int, claimed bool, list func(string)) {
 	c := o.class()
-	class := flags(c.past, claimed, c.running, c.dismissed) + string(c.state) + string(c.cause)
+	class := flags(c.past, claimed, c.running) + string(c.state) + string(c.cause)
 	key := Name(o.Subscription, o.Group, class, Place(o.ID), strconv.Itoa(i), name)
 	list(key)
 	list(key[len(o.Subscription):])

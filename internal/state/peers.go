@@ -202,8 +202,8 @@ func (t *Peers) Served(group, subscription, but string) bool {
 	return false
 }
 
-// OrphanOwner is who left a subscription behind, or dropped it; nil for nobody. Of several it is the newest whose record
-// is open, else the newest whose record is held, else the newest.
+// OrphanOwner is who left a subscription behind, or dropped it; nil for nobody. Of several it is the newest whose
+// record is open, else the newest whose record is held, else the newest.
 func (t *Peers) OrphanOwner(group, subscription string) *Peer {
 	return first(&t.Table, byLeft, subscription, group)
 }

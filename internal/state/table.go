@@ -129,7 +129,7 @@ func (t *Table[R]) set(s *State, name string, r *R) {
 	}
 }
 
-// update updates the indexes and tallies.
+// update adjusts the indexes and tallies.
 func (t *Table[R]) update(name string, old, r *R) {
 	for i := range t.indexes {
 		t.indexes[i].update(name, old, r)

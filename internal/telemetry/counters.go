@@ -22,7 +22,10 @@ type counters struct {
 	Actions, Refusals Counter
 
 	shutdowns, pauses, claims, acquires, events, attempts, silenced, forwarded, dropped Counter
-	heartbeats                                                                          *prometheus.CounterVec
+
+	heartbeats *prometheus.CounterVec
+	// acceptedHTTP spares the usual heartbeat a lookup.
+	acceptedHTTP prometheus.Counter
 }
 
 func (m *Metrics) instrumentCounters(meter metric.Meter, o *Options) (faults error) {
@@ -75,12 +78,16 @@ func (m *Metrics) instrumentHeartbeats() error {
 		all.WithLabelValues(outcome, string(model.EntranceHTTP))
 		all.WithLabelValues(outcome, string(model.EntranceBus))
 	}
-	m.heartbeats = all
+	m.heartbeats, m.acceptedHTTP = all, all.WithLabelValues("accepted", "http")
 	return m.registry.Register(all)
 }
 
 // Heartbeat implements coordinator.Metrics.
 func (m *Metrics) Heartbeat(outcome model.Outcome, entrance model.Entrance) {
+	if outcome == model.OutcomeAccepted && entrance == model.EntranceHTTP {
+		m.acceptedHTTP.Inc()
+		return
+	}
 	m.heartbeats.WithLabelValues(string(outcome), string(entrance)).Inc()
 }
 

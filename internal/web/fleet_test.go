@@ -157,7 +157,7 @@ func TestUnserved_PagesShowDismissedWorkUntilItIsServed(t *testing.T) {
 func TestElectionsShowTheExpiredFirst(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		for name, ttl := range map[string]time.Duration{"a": time.Hour, "ledger-close": time.Second} {
-			_, _, err := f.AcquireElection(t.Context(), coordinator.AcquireRequest{Name: name, Identity: "w", TTL: ttl})
+			_, _, err := f.AcquireElection(t.Context(), coordinator.Lease{Name: name, Identity: "w", TTL: ttl})
 			require.NoError(t, err)
 		}
 		<-time.After(2 * time.Second)

@@ -79,7 +79,8 @@ func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan
 		id, pause := s.boot+"-"+decimal(i.Revision), pace
 		if len(i.Scopes) == 0 { // the first one
 			missed := id != cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get(paramLastEventID))
-			fmt.Fprintf(&b, "id: %s\nevent: hello\ndata: {\"now\":%d,\"missed\":%t}\n\n", id, s.Now().UnixMilli(), missed)
+			fmt.Fprintf(&b, "id: %s\nevent: hello\ndata: {\"now\":%d,\"missed\":%t}\n\n", id, s.Now().UnixMilli(),
+				missed)
 			pause = 0
 		}
 		for n, scope := range i.Scopes {

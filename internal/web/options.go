@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -61,12 +62,8 @@ func (o Options) withDefaults() Options {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.Version == "" {
-		o.Version = "unversioned"
-	}
-	if o.DirectiveTTL == 0 {
-		o.DirectiveTTL = 10 * time.Minute
-	}
+	o.Version = cmp.Or(o.Version, "unversioned")
+	o.DirectiveTTL = cmp.Or(o.DirectiveTTL, 10*time.Minute)
 	if o.Term == nil {
 		o.Term = context.Background
 	}
@@ -76,9 +73,7 @@ func (o Options) withDefaults() Options {
 	if o.ReadOnly == nil {
 		o.ReadOnly = func(context.Context) bool { return false }
 	}
-	if o.MaxStreams == 0 {
-		o.MaxStreams = defaultMaxStreams
-	}
+	o.MaxStreams = cmp.Or(o.MaxStreams, defaultMaxStreams)
 	o.BasePath = strings.TrimRight(o.BasePath, "/")
 	return o
 }

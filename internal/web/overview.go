@@ -52,10 +52,7 @@ type scope struct {
 func scopeOf(sum coordinator.Summary, group string) scope {
 	var g coordinator.GroupSummary
 	if group == "" {
-		g = coordinator.GroupSummary{
-			Peers: sum.Peers, Due: sum.Due, Overdue: sum.Overdue, OpenOrphans: sum.OpenOrphans, Stuck: sum.Stuck,
-			Flapping: sum.Flapping, OpenClaims: sum.OpenClaims,
-		}
+		g = sum.GroupSummary
 	} else if i := slices.IndexFunc(sum.Groups,
 		func(g coordinator.GroupSummary) bool { return g.Group == group }); i >= 0 {
 		g = sum.Groups[i]

@@ -135,15 +135,8 @@ func inFlight(p *coordinator.Peer) int64 {
 
 func load(factor float64) *views.Load {
 	return &views.Load{
-		Text:  strconv.FormatFloat(factor, 'f', loadDecimals(factor), 64),
+		Text:  strconv.FormatFloat(factor, 'f', pick(factor < 100, 2, 0), 64),
 		Width: strconv.Itoa(int(math.Round(min(factor, 1) * loadUnits))),
 		High:  factor >= loadHigh,
 	}
-}
-
-func loadDecimals(factor float64) int {
-	if factor < 100 {
-		return 2
-	}
-	return 0
 }

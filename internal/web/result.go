@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
@@ -18,13 +19,6 @@ const (
 	maxResult = 2500
 )
 
-func (s *site) cookiePath() string {
-	if s.BasePath == "" {
-		return "/"
-	}
-	return s.BasePath
-}
-
 func (s *site) keepResult(w http.ResponseWriter, result views.Result) {
 	raw, err := json.Marshal(result)
 	if err != nil || len(raw) > maxResult {
@@ -39,7 +33,7 @@ func (s *site) keepResult(w http.ResponseWriter, result views.Result) {
 func (s *site) setResult(w http.ResponseWriter, value string, age int) {
 	//nolint:gosec // G124: a result is no secret, and plain http is the default.
 	http.SetCookie(w, &http.Cookie{
-		Name: resultCookie, Value: value, Path: s.cookiePath(), MaxAge: age, HttpOnly: true,
+		Name: resultCookie, Value: value, Path: cmp.Or(s.BasePath, "/"), MaxAge: age, HttpOnly: true,
 		SameSite: http.SameSiteStrictMode,
 	})
 }

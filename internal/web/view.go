@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -216,7 +217,7 @@ func (s *site) switchTheme(w http.ResponseWriter, r *http.Request, v view) bool 
 	}
 	//nolint:gosec // G124: a theme is no secret, and plain http is the default.
 	c := &http.Cookie{
-		Name: themeCookie, Value: want, Path: s.cookiePath(), MaxAge: 365 * 24 * 3600, HttpOnly: true,
+		Name: themeCookie, Value: want, Path: cmp.Or(s.BasePath, "/"), MaxAge: 365 * 24 * 3600, HttpOnly: true,
 		SameSite: http.SameSiteLaxMode,
 	}
 	if want != "light" && want != "dark" {

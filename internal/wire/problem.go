@@ -13,5 +13,6 @@ func WriteProblem(w http.ResponseWriter, status int, kind, title, detail string)
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
 	problem := map[string]any{"type": kind, "title": title, "status": status, "detail": detail}
-	_ = json.MarshalWrite(w, problem, json.Deterministic(true), jsontext.AllowInvalidUTF8(true)) // the caller may be gone
+	_ = json.MarshalWrite(w, problem, json.Deterministic(true),
+		jsontext.AllowInvalidUTF8(true)) // the caller may be gone
 }

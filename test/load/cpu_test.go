@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -53,24 +54,27 @@ func (p process) cpuSeconds(b *testing.B) float64 {
 func BenchmarkHeartbeatCPU(b *testing.B) {
 	self, err := os.Executable()
 	require.NoError(b, err)
-	service, bare := spawn(b), spawnProgram(b, self)
-	microseconds := func(p process) float64 {
-		before := p.cpuSeconds(b)
-		rate, err := crowd.Saturate(b.Context(), p.address, crowd.Requests(p.address, 10_000), time.Second)
-		require.NoError(b, err)
-		return (p.cpuSeconds(b) - before) / rate * 1e6
-	}
-	_, err = crowd.Saturate(b.Context(), service.address, crowd.Requests(service.address, 10_000), 5*time.Second)
+	const peers, turn = 10_000, 200 * time.Millisecond // short turns expose both to the same noise
+	servers := [2]process{spawn(b), spawnProgram(b, self)}
+	requests := crowd.Requests(servers[0].address, peers)
+	_, err = crowd.Saturate(b.Context(), servers[0].address, requests, 5*time.Second)
 	require.NoError(b, err)
-	await(b, service.address, "/v1/peers?limit=1", 10_000)
-	var ours, ratios []float64
+	await(b, servers[0].address, "/v1/peers?limit=1", peers)
+	var answered, cpu [2]float64
 	for b.Loop() {
-		for range 5 {
-			cost := microseconds(service)
-			ours, ratios = append(ours, cost), append(ratios, microseconds(bare)/cost)
+		for range 40 {
+			requests = slices.Concat(requests[peers/4:], requests[:peers/4]) // one turn does not reach all peers
+			for i, p := range servers {
+				before := p.cpuSeconds(b)
+				rate, err := crowd.Saturate(b.Context(), p.address, requests, turn)
+				require.NoError(b, err)
+				answered[i] += rate * turn.Seconds()
+				cpu[i] += p.cpuSeconds(b) - before
+			}
 		}
 	}
+	ours, bare := cpu[0]/answered[0], cpu[1]/answered[1]
 	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(median(ours), "cpu-µs")
-	b.ReportMetric(median(ratios), "ratio")
+	b.ReportMetric(ours*1e6, "cpu-µs")
+	b.ReportMetric(bare/ours, "ratio")
 }

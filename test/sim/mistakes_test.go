@@ -73,7 +73,8 @@ var mistakes = []mistake{
 		"case ",
 	},
 	{
-		"an election is won while somebody leads", "rules/election.go", "case old.Active() && old.Identity != identity:",
+		"an election is won while somebody leads", "rules/election.go",
+		"case old.Active() && old.Identity != identity:",
 		"case false:",
 	},
 	{

@@ -167,7 +167,7 @@ func (w *world) release(i int) {
 func (w *world) stand(i int) {
 	id := w.workers[i].hb.InstanceID
 	w.ask(w.workers[i], func(ctx context.Context, r *replica) error {
-		e, won, err := r.AcquireElection(ctx, coordinator.AcquireRequest{
+		e, won, err := r.AcquireElection(ctx, coordinator.Lease{
 			Group: "g", Name: "report", Identity: id, TTL: 2 * time.Second,
 		})
 		w.logf("%s runs: %t %d %v", id, won, e.Epoch, err)
