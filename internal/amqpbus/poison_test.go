@@ -34,7 +34,7 @@ func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
 		topic, reason string
 		body          []byte
 	}{
-		"a heartbeat that is no JSON": {model.TopicHeartbeat, "is not JSON", []byte("{")},
+		"a heartbeat that is no JSON": {model.TopicHeartbeat, "invalid: invalid JSON at byte 1", []byte("{")},
 		"an assignment without target": {
 			model.TopicWorkAssignment, "/target_instance_id: is required",
 			[]byte(`{"subscriptions":[],"source_instance_id":"v","assigned_at":"2026-07-27T12:00:00Z"}`),
@@ -43,7 +43,7 @@ func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
 			model.TopicShutdown, "/intent: is required",
 			[]byte(`{"instance_id":"w","initiated_at":"2026-07-27T12:00:00Z","expected_completion_at":"2026-07-27T12:00:00Z"}`),
 		},
-		"an empty shutdown":            {model.TopicShutdown, "is not JSON", nil},
+		"an empty shutdown":            {model.TopicShutdown, "the body is empty", nil},
 		"a shutdown that is too large": {model.TopicShutdown, "too large", bytes.Repeat([]byte(" "), maxBody+5)},
 		"a receiver's bug":             {model.TopicHeartbeat, "panicked: a bug", beat("panic")},
 		"what the receiver refuses":    {model.TopicShutdown, "invalid", leaving("invalid")},

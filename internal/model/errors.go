@@ -48,7 +48,7 @@ type InvalidError struct{ Fields []FieldError }
 func (e *InvalidError) Error() string {
 	parts := make([]string, len(e.Fields))
 	for i, f := range e.Fields {
-		parts[i] = f.Pointer + ": " + f.Detail
+		parts[i] = strings.TrimPrefix(f.Pointer+": "+f.Detail, ": ")
 	}
 	return "invalid: " + strings.Join(parts, "; ")
 }
