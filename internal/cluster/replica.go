@@ -111,9 +111,10 @@ func (r *Replica) AsOf() time.Time {
 
 // Run tracks the leader until ctx ends. It calls lead at the start of each own term, and stop at its end.
 func (r *Replica) Run(ctx context.Context, lead func() (stop func())) error {
-	var beside sync.WaitGroup
+	var beside, ending sync.WaitGroup
 	defer r.close()
 	defer beside.Wait()
+	defer ending.Wait()
 	beside.Go(func() { r.pauses.run(ctx) })
 	beside.Go(func() { r.reportStatus(ctx) })
 	for {
@@ -128,13 +129,14 @@ func (r *Replica) Run(ctx context.Context, lead func() (stop func())) error {
 		term, end := context.WithCancel(r.stopping)
 		r.term.Store(&term)
 		r.reset()
+		ending.Wait()
 		stop := lead()
 		r.active.Store(true)
 		r.log.Info("became active leader", "epoch", fence.Epoch)
 		r.trackUntil(ctx, func() bool { return r.opts.Elector.Epoch() != fence.Epoch })
 		r.active.Store(false)
 		end()
-		stop()
+		ending.Go(stop) // a slow broker must not delay forwarding to the next leader
 	}
 }
 

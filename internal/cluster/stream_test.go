@@ -97,3 +97,37 @@ func TestForward_AStreamIsPassedOnAsItComesAndEndsWithTheReplica(t *testing.T) {
 	require.ErrorIs(t, err, io.EOF, "it is not cut off")
 	http.DefaultClient.CloseIdleConnections()
 }
+
+func TestForward_SendsHeadersAtOnceAndPassesABreakOnBothWays(t *testing.T) {
+	t.Parallel()
+	crash, left := make(chan struct{}), make(chan struct{})
+	leader := server(t, "", func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == statusPath {
+			return
+		}
+		w.Header().Set("Content-Type", "text/event-stream")
+		_ = http.NewResponseController(w).Flush()
+		select {
+		case <-crash:
+			breaks(w, r)
+		case <-r.Context().Done():
+			close(left)
+		}
+	})
+	front := server(t, "", standbyOf(t, leader).ServeHTTP)
+	open := func() io.ReadCloser {
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, front.URL+"/v1/events", http.NoBody)
+		require.NoError(t, err)
+		r.Header.Set("Accept", "text/event-stream")
+		resp, err := front.Client().Do(r)
+		require.NoError(t, err, "the headers arrive before any event")
+		return resp.Body
+	}
+	require.NoError(t, open().Close())
+	<-left
+	stream := open()
+	defer stream.Close()
+	close(crash)
+	_, err := io.ReadAll(stream)
+	assert.ErrorIs(t, err, io.ErrUnexpectedEOF)
+}

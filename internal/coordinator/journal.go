@@ -84,7 +84,7 @@ type Invalidation struct {
 // listEvents names the list in its cursors.
 const listEvents = "events"
 
-// Events pages the journal, newest first unless asked otherwise. Only a search reads more than its page, for the total.
+// Events pages the journal, newest first unless asked otherwise. A search examines at most maxExamined events.
 func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
 	list := model.List[JournalEntry]{Items: []JournalEntry{}}
 	limit, place, err := q.Read(listEvents)
@@ -102,19 +102,29 @@ func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
 		}
 	}
 	selected := c.View().Events.Select(q.Group, q.InstanceID, q.MatchesType)
-	if list.Total = selected.Len; q.Q != "" {
-		list.Total = 0
-		for range matchingEvents(selected, q, start) {
-			list.Total++
+	searches, found := q.Q != "", eventSearch(q.Q)
+	list.Partial = searches && selected.Len > maxExamined
+	if q.Q = ""; !searches {
+		list.Total = selected.Len
+	} else if !list.Partial {
+		for _, e := range matchingEvents(selected, q, start) {
+			if found(e) {
+				list.Total++
+			}
 		}
 	}
+	examined := 0
 	for at, e := range matchingEvents(selected, q, after) {
-		if len(list.Items) == limit {
-			list.NextCursor = model.Cursor(listEvents, list.Items[limit-1].String())
+		hit := found(e)
+		if hit && len(list.Items) == limit || examined == maxExamined {
+			list.NextCursor = model.Cursor(listEvents, after.String())
 			break
 		}
-		list.Items = append(list.Items, entry(at, e))
+		if examined, after = examined+1, at; hit {
+			list.Items = append(list.Items, entry(at, e))
+		}
 	}
+	list.Total = max(list.Total, len(list.Items))
 	return list, nil
 }
 
@@ -122,8 +132,8 @@ func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
 func matchingEvents(
 	in state.EventSelection, q EventQuery, after Position,
 ) iter.Seq2[Position, *state.Event] {
-	found, order := eventSearch(q.Q), slices.Backward[[]state.Event]
-	if q.Q = ""; q.OldestFirst {
+	order := slices.Backward[[]state.Event]
+	if q.OldestFirst {
 		order = slices.All[[]state.Event]
 	}
 	return func(yield func(Position, *state.Event) bool) {
@@ -131,7 +141,7 @@ func matchingEvents(
 			for i := range order(events) {
 				at, e := Position{Revision: number, Index: i}, &events[i]
 				follows := at != after && after.Before(at) == q.OldestFirst
-				if follows && q.Matches(e.Type, e.Group, e.InstanceID) && found(e) && !yield(at, e) {
+				if follows && q.Matches(e.Type, e.Group, e.InstanceID) && !yield(at, e) {
 					return
 				}
 			}

@@ -2,12 +2,14 @@ package coordinator
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestEventsAgreeWithAScanOfTheJournal(t *testing.T) {
@@ -37,4 +39,26 @@ func TestEventsAgreeWithAScanOfTheJournal(t *testing.T) {
 			slices.Reverse(want)
 		}
 	}
+}
+
+func TestEventsSearchStopsAtItsBoundAndGoesOn(t *testing.T) {
+	t.Parallel()
+	c := inMemory(t, Options{JournalSize: 2 * maxExamined})
+	for range maxExamined/100 + 1 {
+		require.NoError(t, c.Change(t.Context(), func(d *state.Draft) error {
+			for i := range 100 {
+				d.Emit(model.EventPeerJoined, model.EventData{InstanceID: "w" + strconv.Itoa(i)})
+			}
+			return nil
+		}))
+	}
+	q := EventQuery{Q: "w99", Page: model.Page{Limit: model.MaxLimit}}
+	for _, want := range []int{maxExamined / 100, 1} {
+		list, err := c.Events(q)
+		require.NoError(t, err)
+		assert.True(t, list.Partial)
+		assert.Len(t, list.Items, want)
+		q.Cursor = list.NextCursor
+	}
+	assert.Empty(t, q.Cursor)
 }

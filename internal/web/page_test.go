@@ -157,7 +157,7 @@ func TestServe_EqualPicturesAreNotSentTwice(t *testing.T) {
 		"/webhooks/deliveries/msg_2", "/webhooks/deliveries/msg_2?part=delivery", "/peers", "/peers?part=peers",
 		"/peers?part=glance", "/peers?by=version", "/peers?by=version&part=labels", "/peers?part=header",
 		"/peers?part=body", "/orphans", "/orphans?part=orphans", "/orphans?part=glance", "/orphans?part=header",
-		"/events", "/events?part=events", "/events?part=glance", "/?part=groups",
+		"/events", "/events?part=events", "/events?part=glance", "/?part=groups", "/peers/forgotten?part=groups",
 		"/peers/billing-consumer-0?group=billing&part=groups", "/system", "/system?part=system", "/system?part=events",
 		"/drains", "/drains?part=glance", "/drains?part=drains", "/drains?part=events", "/", "/?part=glance",
 		"/?part=peers", "/?part=orphans", "/?part=events", "/?part=header", "/?part=body",

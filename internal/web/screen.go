@@ -53,6 +53,9 @@ func (p *screen) fixed(name string, c templ.Component) templ.Component {
 func (s *site) drawScreen(ctx context.Context, r *http.Request, v view, page *route, id string) picture {
 	p := &screen{r: r, v: v, sum: s.Service.Glance(v.group), id: id, title: page.label}
 	p.parts = map[string]templ.Component{}
+	if g := s.groupSwitch(v, p.sum); g != nil && partName(r) == "groups" {
+		return draw(ctx, views.GroupsPart(*g))
+	}
 	body, err := page.compose(p)
 	if err != nil {
 		return picture{err: err}
@@ -65,9 +68,6 @@ func (s *site) drawScreen(ctx context.Context, r *http.Request, v view, page *ro
 	case "header":
 		body = views.HeaderPart(s.page(r, v, p.sum, title))
 	default:
-		if g := s.groupSwitch(v, p.sum); g != nil {
-			p.fixed("groups", views.GroupsPart(*g))
-		}
 		if body = p.parts[name]; body == nil {
 			return picture{err: model.Invalid("/"+paramPart, "this page has no part "+name)}
 		}

@@ -45,6 +45,7 @@ type Webhooks struct {
 	ledger Ledger
 	log    *slog.Logger
 	client *client
+	dues   dueIndex
 }
 
 // New returns webhooks that send nothing before Run runs.
@@ -315,7 +316,7 @@ func (e *Webhooks) Test(ctx context.Context, id string) (state.Delivery, error) 
 
 // Retry makes a delivery due at once, with a fresh schedule.
 func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error) {
-	seen, err := findDelivery(e.ledger.View(), id)
+	seen, err := e.findDelivery(id)
 	if err != nil {
 		return state.Delivery{}, err
 	}

@@ -5,22 +5,51 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// findDelivery may hash the id of every event that waits for its first attempt. It must not run in the writer.
-func findDelivery(s *state.State, id string) (*state.Delivery, error) {
+// dueIndex maps the ids of unattempted deliveries to the places of their events. It is kept outside the writer, because
+// hashing there halves the rate of registrations with 100 endpoints. It may have deliveries that were attempted since.
+type dueIndex struct {
+	sync.Mutex
+
+	places         map[string]string
+	epoch, through uint64
+}
+
+// indexDues brings the index up to the newest view, and looks an id up.
+func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
+	x := &e.dues
+	x.Lock()
+	defer x.Unlock()
+	fence, _ := e.opts.Elector.Fence()
+	if s = e.ledger.View(); x.places == nil || fence.Epoch > x.epoch || len(x.places) > 2*s.Dues.Count("")+1000 {
+		x.places, x.epoch, x.through = map[string]string{}, fence.Epoch, 0
+	}
+	for number := range s.Dues.From(state.EventName(x.through + 1)) {
+		for at := range s.Dues.Of(number) {
+			event := s.Event(at).ID
+			for webhook := range s.Dues.To(at) {
+				x.places[rules.DeliveryID(event, webhook)] = at
+			}
+		}
+	}
+	x.through = s.Number
+	return s, x.places[id]
+}
+
+func (e *Webhooks) findDelivery(id string) (*state.Delivery, error) {
+	s, place := e.indexDues(id)
 	if d := s.Deliveries.Get(id); d != nil {
 		return d, nil
 	}
-	for webhook := range s.Webhooks.All() {
-		for place := range s.Dues.For(webhook) {
-			if rules.DeliveryID(s.Event(place).ID, webhook) == id {
-				return rules.FirstDelivery(s, webhook, place), nil
-			}
+	for webhook := range s.Dues.To(place) {
+		if d := rules.FirstDelivery(s, webhook, place); d.ID == id {
+			return d, nil
 		}
 	}
 	return nil, model.NotFound("delivery", id)
@@ -28,7 +57,7 @@ func findDelivery(s *state.State, id string) (*state.Delivery, error) {
 
 // Delivery reads one delivery.
 func (e *Webhooks) Delivery(id string) (state.Delivery, error) {
-	d, err := findDelivery(e.ledger.View(), id)
+	d, err := e.findDelivery(id)
 	if err != nil {
 		return state.Delivery{}, err
 	}

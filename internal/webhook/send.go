@@ -48,6 +48,7 @@ func (e *Webhooks) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		v, newer := e.ledger.Watch()
 		timer := time.NewTimer(s.start(attempts, v))
+		e.indexDues("")
 		select {
 		case <-newer:
 		case end := <-s.done:

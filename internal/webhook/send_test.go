@@ -2,12 +2,15 @@ package webhook
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
@@ -67,6 +70,42 @@ func TestStartForgetsThePauseOfADeletedEndpoint(t *testing.T) {
 func (*overloaded) View() *state.State { return new(state.New()) }
 
 func TestRetryRefusesAnUnknownDeliveryWithoutTheWriter(t *testing.T) {
-	_, err := New(&overloaded{}, Options{}).Retry(t.Context(), "msg_unknown") // its Change would panic
+	_, err := New(&overloaded{}, Options{Elector: &elector{}}).Retry(t.Context(),
+		"msg_unknown") // its Change would panic
 	assert.ErrorIs(t, err, model.ErrNotFound)
+}
+
+// drafted is a ledger that the test writes by hand.
+type drafted struct {
+	Ledger
+
+	draft state.Draft
+}
+
+func (l *drafted) View() *state.State { return &l.draft.State }
+
+func TestIndexDuesFindsWithoutAScanAndShrinks(t *testing.T) {
+	l := &drafted{draft: state.Draft{State: state.New()}}
+	d, e := &l.draft, New(l, Options{Elector: &elector{}})
+	d.Recipients = func(*state.Draft, *model.Event, json.RawMessage, string) []string { return []string{"a", "b"} }
+	var id string
+	for range 1000 {
+		d.Open(time.Now())
+		d.Emit(model.EventPeerJoined, model.EventData{})
+		d.Close()
+		id = rules.DeliveryID(d.Emitted()[0].ID, "b")
+		found, err := e.Delivery(id)
+		require.NoError(t, err)
+		require.Equal(t, "b", found.WebhookID)
+	}
+	assert.Less(t, testing.AllocsPerRun(10, func() { _, _ = e.Delivery("msg_unknown") }), 50.0)
+	d.Open(time.Now())
+	for _, webhook := range []string{"b", "a"} {
+		for _, place := range slices.Collect(d.Dues.For(webhook)) {
+			d.RemoveDue(place, webhook)
+		}
+		_, err := e.Delivery(id)
+		require.ErrorIs(t, err, model.ErrNotFound)
+	}
+	assert.Empty(t, e.dues.places)
 }
