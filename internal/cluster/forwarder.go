@@ -2,9 +2,10 @@ package cluster
 
 import (
 	"context"
-	"log/slog"
+	"errors"
+	"io"
+	"maps"
 	"net/http"
-	"net/http/httputil"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,7 +19,7 @@ import (
 // forwarder sends requests to the leader.
 type forwarder struct {
 	opts      Options
-	proxy     httputil.ReverseProxy
+	buffers   sync.Pool
 	transport http.RoundTripper
 	close     func()
 	pauses    pauses
@@ -51,10 +52,7 @@ func newForwarder(o Options) *forwarder {
 	s.pauses.began, s.logFailures.Interval = time.Now(), 10*time.Second
 	pool := &connections{dialTLS: o.DialTLS, repeatable: s.repeatable, idle: make(chan *connection, maxIdle)}
 	s.transport, s.close = pool, pool.closeIdle
-	s.proxy = httputil.ReverseProxy{
-		Rewrite: s.rewrite, Transport: s, ErrorHandler: s.fail, BufferPool: &buffers{},
-		ErrorLog: slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
-	}
+	s.buffers.New = func() any { return new([32 << 10]byte) }
 	s.stopping, s.Stop = context.WithCancel(context.Background())
 	return s
 }
@@ -83,58 +81,63 @@ func (s *forwarder) setLeader(address coordinator.Address) {
 // LeaderChanged returns a channel that is closed when requests next go to another leader, or to none.
 func (s *forwarder) LeaderChanged() <-chan struct{} { return s.changes.Changed() }
 
+// forward does without httputil.ReverseProxy, with which BenchmarkHeartbeatsThroughAStandby can miss its target.
 func (s *forwarder) forward(w http.ResponseWriter, r *http.Request) {
 	if isLongLived(r) {
-		w = &slidingDeadline{w, http.NewResponseController(w)}
+		w = &streaming{w, http.NewResponseController(w)}
 	}
-	s.proxy.ServeHTTP(w, r)
+	resp, err := s.traced(s.outgoing(r))
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	defer resp.Body.Close()
+	delete(resp.Header, "Connection")
+	maps.Copy(w.Header(), resp.Header)
+	if w.WriteHeader(resp.StatusCode); isStream(resp) {
+		if !isLongLived(r) {
+			w = &streaming{w, http.NewResponseController(w)}
+		}
+		_, _ = w.Write(nil) // sends the headers
+	}
+	buffer, _ := s.buffers.Get().(*[32 << 10]byte)
+	defer s.buffers.Put(buffer)
+	if _, err := io.CopyBuffer(struct{ io.Writer }{w}, resp.Body, buffer[:]); err != nil {
+		panic(http.ErrAbortHandler) // the caller must see that the answer is incomplete
+	}
 }
 
-func (s *forwarder) rewrite(r *httputil.ProxyRequest) {
-	r.Out.URL.RawQuery = r.In.URL.RawQuery // the proxy drops malformed parameters, but the leader must refuse them
-	for _, name := range []string{"Connection", "Upgrade", "Expect"} {
-		delete(r.Out.Header, name)
+// outgoing drops the headers of this hop, and names the caller.
+func (s *forwarder) outgoing(r *http.Request) *http.Request {
+	out := r.WithContext(r.Context())
+	out.URL, out.Header, out.RequestURI, out.Close = new(*r.URL), maps.Clone(r.Header), "", false
+	for name := range strings.SplitSeq(strings.Join(r.Header["Connection"], ","), ",") {
+		out.Header.Del(strings.TrimSpace(name))
 	}
-	r.Out.Header.Set(headerCaller, caller{
-		address: r.In.RemoteAddr, https: r.In.TLS != nil || r.In.URL.Scheme == "https", readOnly: s.opts.ReadOnly,
-		receivedAt: time.Now(),
-	}.String())
+	for _, name := range []string{
+		"Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authorization", "Te", "Trailer", "Transfer-Encoding",
+		"Upgrade", "Expect", "Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto",
+	} {
+		delete(out.Header, name)
+	}
+	https := r.TLS != nil || r.URL.Scheme == "https"
+	out.Header[headerCaller] = []string{caller{r.RemoteAddr, https, s.opts.ReadOnly, time.Now()}.String()}
+	out.Header["User-Agent"] = []string{r.UserAgent()} // or net/http makes one up
+	return out
 }
 
 func (s *forwarder) repeatable(r *http.Request) bool {
 	return s.opts.Contract.Repeatable(r.Method, strings.TrimPrefix(r.URL.EscapedPath(), s.opts.BasePath))
 }
 
-type buffers struct{ pool sync.Pool }
-
-func (b *buffers) Put(buffer []byte) { b.pool.Put(&buffer) }
-
-func (b *buffers) Get() []byte {
-	if buffer, ok := b.pool.Get().(*[]byte); ok {
-		return *buffer
-	}
-	return make([]byte, 32<<10)
-}
-
-// slidingDeadline is an answer that may take longer than the server allows others: each write has a time of its own.
-type slidingDeadline struct {
+// streaming sends each write at once, with its own deadline instead of the server's.
+type streaming struct {
 	http.ResponseWriter
 	control *http.ResponseController
 }
 
-// writeLimit cuts off a client that does not read.
-const writeLimit = 10 * time.Second
-
-func (l *slidingDeadline) extend() { _ = l.control.SetWriteDeadline(time.Now().Add(writeLimit)) }
-
-// Write implements http.ResponseWriter.
-func (l *slidingDeadline) Write(p []byte) (int, error) {
-	l.extend()
-	return l.ResponseWriter.Write(p)
-}
-
-// FlushError is what http.ResponseController calls.
-func (l *slidingDeadline) FlushError() error {
-	l.extend()
-	return l.control.Flush()
+func (s *streaming) Write(p []byte) (int, error) {
+	_ = s.control.SetWriteDeadline(time.Now().Add(10 * time.Second))
+	n, err := s.ResponseWriter.Write(p)
+	return n, errors.Join(err, s.control.Flush())
 }

@@ -21,8 +21,8 @@ const maxKept = 1 << 20
 
 const retryAfter = 20 * time.Millisecond
 
-// RoundTrip forwards a request in a span between the caller's and the leader's.
-func (s *forwarder) RoundTrip(r *http.Request) (*http.Response, error) {
+// traced forwards a request in a span between the caller's and the leader's.
+func (s *forwarder) traced(r *http.Request) (*http.Response, error) {
 	if s.opts.Tracer == nil || isLongLived(r) {
 		return s.retry(r)
 	}
