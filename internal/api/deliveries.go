@@ -50,7 +50,7 @@ func delivery(d state.Delivery) apigen.Delivery {
 		Attempts:      each(d.Attempts, attempt),
 	}
 	if len(d.Event) > 0 {
-		out.Event = &d.Event
+		out.Event = new(object(d.Event))
 	}
 	return out
 }

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	jsonv1 "encoding/json"
 	"errors"
 	"fmt"
 
@@ -101,10 +100,10 @@ func readStringMap(dec *jsontext.Decoder) (map[string]string, error) {
 }
 
 // readRaw copies a value without its white space.
-func readRaw(dec *jsontext.Decoder) (jsonv1.RawMessage, error) {
+func readRaw(dec *jsontext.Decoder) (jsontext.Value, error) {
 	value, err := dec.ReadValue()
 	if value = value.Clone(); err == nil {
 		err = value.Compact()
 	}
-	return jsonv1.RawMessage(value), err
+	return value, err
 }

@@ -6,9 +6,9 @@ package apigen
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"github.com/go-json-experiment/json/v1"
 	"io"
 	"net/http"
 	"time"
