@@ -224,6 +224,7 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var beside sync.WaitGroup
 	beside.Go(func() { c.runClock(ctx) })
+	beside.Go(func() { c.stepDownOnFailingWrites(ctx); cancel() })
 	beside.Go(func() { c.publish(ctx) })
 	beside.Go(func() { c.autoAssign(ctx) })
 	defer func() { cancel(); beside.Wait() }()

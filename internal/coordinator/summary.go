@@ -90,19 +90,6 @@ func (c *Coordinator) Handoff(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// Health reports the store, and the parts that this replica depends on besides.
-func (c *Coordinator) Health() []model.PartHealth {
-	store := model.PartHealth{Name: "store", Kind: c.opts.StoreKind, Ready: true, Since: c.around.since}
-	// A replica that follows does not use the store, so it would never learn that its trouble is over.
-	l := c.Leader()
-	if t := c.ledger.Trouble(); t != nil && (l.Identity == "" || l.Identity == l.Replica) {
-		store.Ready, store.Reason, store.Since = false, t.Reason.Error(), t.Since
-	} else if c.Loading() {
-		store.Ready, store.Reason = false, "it is being loaded"
-	}
-	return append([]model.PartHealth{store}, c.opts.Parts()...)
-}
-
 // ElectionCounts counts the elections by state.
 func (c *Coordinator) ElectionCounts() map[model.ElectionState]int {
 	counts := map[model.ElectionState]int{}

@@ -42,6 +42,8 @@ type Ledger struct {
 	session string
 	// behind: commands left no room for conclusions in the last entry, so the next one takes no commands.
 	behind bool
+	// verified is when the store last had to confirm the newest entry.
+	verified time.Time
 	// trouble is what the store answered last, where that was no success.
 	trouble atomic.Pointer[Trouble]
 }
@@ -238,9 +240,9 @@ func (l *Ledger) append(ctx context.Context) (changed bool, err error) {
 		if !l.opts.Leads() {
 			return false, ErrDeposed
 		}
-		return false, nil
+		return false, l.verify(ctx)
 	}
-	e.Number = l.draft.Number
+	e.Number, l.verified = l.draft.Number, l.draft.Now
 	err = l.store(ctx, e)
 	for pause := retryMin; errors.Is(err, ErrUnavailable); pause = min(2*pause, retryMax) {
 		select {
@@ -254,4 +256,21 @@ func (l *Ledger) append(ctx context.Context) (changed bool, err error) {
 		}
 	}
 	return true, err
+}
+
+const verifyEvery, verifyTimeout = 5 * time.Second, 250 * time.Millisecond
+
+// verify lets an idle leader notice a restore. It leaves outages to the elector.
+func (l *Ledger) verify(ctx context.Context) error {
+	store, can := l.opts.Store.(Verifier)
+	if !can || l.draft.Now.Sub(l.verified) < verifyEvery {
+		return nil
+	}
+	l.verified = l.draft.Now
+	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
+	defer cancel()
+	if err := store.Verify(ctx); errors.Is(err, ErrDeposed) {
+		return err
+	}
+	return nil
 }

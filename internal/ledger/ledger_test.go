@@ -26,8 +26,9 @@ type memory struct {
 	records map[string][]byte
 	newest  uint64
 	// answer is asked before an entry is written; nil: it is.
-	answer func(e Entry) error
-	asked  int
+	answer   func(e Entry) error
+	asked    int
+	restored atomic.Bool
 }
 
 func (m *memory) Load(context.Context, string) (map[string][]byte, uint64, error) {
@@ -254,5 +255,25 @@ func TestDo_TurnLeavesRoomForConclusionsBetweenLargeCommands(t *testing.T) {
 		b.opts.Conclude = func(d *state.Draft) { room = append(room, !d.Full()) }
 		b.backlog(func(string) func(*state.Draft) error { return emit(strings.Repeat("x", 120<<10)) }, "a", "a", "a")
 		assert.Equal(t, []bool{false, true, false, true, false, true}, room)
+	})
+}
+
+func (m *memory) Verify(context.Context) error {
+	if m.restored.Load() {
+		return ErrDeposed
+	}
+	return nil
+}
+
+func TestLead_EndsWhenAnIdleStoreWasRestored(t *testing.T) {
+	t.Parallel()
+	bubble(t, func(t *testing.T, b *bench) {
+		t.Helper()
+		synctest.Wait()
+		b.store.restored.Store(true)
+		time.Sleep(verifyEvery + time.Second)
+		require.Len(t, b.ended, 1)
+		require.ErrorIs(t, <-b.ended, ErrDeposed)
+		assert.Zero(t, b.store.asked)
 	})
 }

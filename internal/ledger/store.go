@@ -37,6 +37,12 @@ type Store interface {
 	Append(ctx context.Context, session string, e Entry) error
 }
 
+// Verifier is a Store that an operator can restore while the leader runs.
+type Verifier interface {
+	// Verify returns ErrDeposed if the newest entry is not this writer's. It writes nothing.
+	Verify(ctx context.Context) error
+}
+
 // What an entry holds at the most, keys included.
 const (
 	MostRecords = state.MostRecords

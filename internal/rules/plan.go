@@ -46,7 +46,7 @@ func (r *Rules) vacancies(
 	s *state.State, now time.Time, group string, after time.Duration,
 ) (found []model.Vacancy, omitted int) {
 	open := s.OldestOrphans(group, func(o state.Left) bool {
-		return o.State == model.OrphanOpen && !s.IsClaimed(o)
+		return o.State == model.OrphanOpen && !s.IsClaimed(o) && !s.IsPlanned(o)
 	})
 	unseen := open.Len
 	for _, o := range open.From("") {
@@ -194,6 +194,7 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 				SourceInstanceID: model.PlanSource,
 				AssignedAt:       p.AppliedAt,
 			})
+			d.Move(state.Name(p.Group, to.id), nil) // it may have left since the plan was applied
 			if p.Assigned++; d.Full() {
 				break
 			}

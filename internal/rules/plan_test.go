@@ -173,3 +173,19 @@ func TestPlanPrefersAnyPeerToTheOneThatDroppedTheSubscription(t *testing.T) {
 		}
 	}
 }
+
+func TestPropose_DoesNotVisitWhatEarlierPlansAssigned(t *testing.T) {
+	w := newWorld(t, start, time.Hour)
+	w.beats(0, "new", 0)
+	for i := range 1000 {
+		w.beats(0, fmt.Sprint("old", i), 1, fmt.Sprint("s", i))
+		w.leaves(0, fmt.Sprint("old", i), 0)
+	}
+	for range 2 {
+		_, err := w.apply(w.plan().ID)
+		require.NoError(t, err)
+	}
+	assert.Less(t, testing.AllocsPerRun(5, func() { assert.Empty(t, w.choose(0)) }), 100.0)
+	w.status(time.Minute, "new")
+	assert.Len(t, w.choose(0), maxPlanned, "the assignments have expired")
+}

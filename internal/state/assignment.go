@@ -27,6 +27,14 @@ func (a *Assignment) Open() bool {
 	return a.State == model.AssignmentPending || a.State == model.AssignmentDelivered
 }
 
+// planned lists the subscriptions of an open assignment that a plan made.
+func (a *Assignment) planned() []string {
+	if a == nil || !a.Open() || a.Source != model.PlanSource {
+		return nil
+	}
+	return a.Subscriptions
+}
+
 // Assignments are those that are remembered, by id.
 type Assignments struct{ Table[Assignment] }
 
@@ -36,6 +44,8 @@ const (
 	assignmentsByEnd
 	assignmentsByPlace
 	assignmentsBySubscription
+
+	countPlanned = 1
 )
 
 func newAssignments() Assignments {
@@ -73,6 +83,12 @@ func newAssignments() Assignments {
 			count(len(a.Subscriptions), "subscriptions")
 		}
 	})
+	t.counting(func(a *Assignment, count func(n int, of ...string)) { // countPlanned
+		for _, sub := range a.planned() {
+			count(1, a.Group, sub)
+		}
+	})
+	t.joined = (*State).indexAssignment
 	return Assignments{t}
 }
 

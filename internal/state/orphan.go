@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"strconv"
@@ -55,7 +56,15 @@ func (s *State) IsClaimed(o Left) bool {
 	return o.State != model.OrphanResolved && s.Claims.Get(Name(o.Group, o.Subscription)).Active()
 }
 
-// orphanClass is what the orphans of one branch of the index have in common, apart from being claimed.
+// IsPlanned reports whether a plan has an open assignment for an unresolved orphan.
+func (s *State) IsPlanned(o Left) bool {
+	return o.State != model.OrphanResolved && s.Assignments.counted(countPlanned, o.Group, o.Subscription) > 0
+}
+
+// taken is the part of an orphan's class that follows from other tables.
+func (s *State) taken(o Left) string { return flags(s.IsClaimed(o), s.IsPlanned(o)) }
+
+// orphanClass is what the orphans of one branch of the index have in common, apart from being taken.
 type orphanClass struct {
 	state         model.OrphanState
 	cause         model.Status
@@ -69,9 +78,9 @@ func (o Left) class() orphanClass {
 }
 
 // keys lists the orphan at index i of the record name: among all, under its group, and under its subscription.
-func (o Left) keys(name string, i int, claimed bool, list func(string)) {
+func (o Left) keys(name string, i int, taken string, list func(string)) {
 	c := o.class()
-	class := flags(c.past, claimed, c.running) + string(c.state) + string(c.cause)
+	class := flags(c.past, c.running) + taken + string(c.state) + string(c.cause)
 	key := Name(o.Subscription, o.Group, class, Place(o.ID), strconv.Itoa(i), name)
 	list(key)
 	list(key[len(o.Subscription):])
@@ -106,33 +115,44 @@ func (s *State) indexEpisode(name string, old, now Left) {
 		case old.Orphan != nil && now.Orphan != nil && old.ID == now.ID && old.class() == now.class():
 			continue
 		case old.Orphan != nil:
-			old.keys(name, i, s.IsClaimed(old), s.orphans.Delete)
+			old.keys(name, i, s.taken(old), s.orphans.Delete)
 		}
 		if now.Orphan != nil {
-			now.keys(name, i, s.IsClaimed(now), s.orphans.Insert)
+			now.keys(name, i, s.taken(now), s.orphans.Insert)
 		}
 	}
 }
 
-// indexClaim updates the index after a claim was replaced.
-func (s *State) indexClaim(name string, old, c *Claim) {
-	if old.Active() == c.Active() {
-		return
+func (s *State) indexClaim(_ string, old, c *Claim) {
+	if old.Active() != c.Active() {
+		c = cmp.Or(c, old)
+		s.indexTaken(c.Group, c.Subscription)
 	}
-	group, sub, _ := strings.Cut(name, sep)
+}
+
+func (s *State) indexAssignment(_ string, old, a *Assignment) {
+	for _, sub := range difference(old.planned(), a.planned()) {
+		s.indexTaken(cmp.Or(a, old).Group, sub)
+	}
+}
+
+// indexTaken updates the index after a subscription's claim or assignments changed.
+func (s *State) indexTaken(group, sub string) {
 	for p := range s.Peers.leftBy(group, sub) {
 		i := p.Episode.index(sub)
 		o := p.origin().at(i)
 		if o.State == model.OrphanResolved { // as are all that follow
 			return
 		}
-		o.keys(p.Name(), i, old.Active(), s.orphans.Delete)
-		o.keys(p.Name(), i, c.Active(), s.orphans.Insert)
+		for _, before := range []string{"00", "01", "10", "11"} {
+			o.keys(p.Name(), i, before, s.orphans.Delete)
+		}
+		o.keys(p.Name(), i, s.taken(o), s.orphans.Insert)
 	}
 }
 
 // Orphans lists those of a group, "" for all, newest first. keep sees one orphan of each class, so it may ask only for
-// state, cause, dismissal, Running, IsClaimed, and whether Peer is nil.
+// state, cause, dismissal, Running, IsClaimed, IsPlanned, and whether Peer is nil.
 func (s *State) Orphans(group string, keep func(Left) bool) List[Left] {
 	return s.selectOrphans(s.orphansIn("", group), keep, listOf)
 }

@@ -87,6 +87,12 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 	return s.write(ctx, session, next, e.Writes)
 }
 
+// Verify implements ledger.Verifier.
+func (s *Store) Verify(ctx context.Context) error {
+	_, err := s.there(ctx, s.last, fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed))
+	return err
+}
+
 // write stores the next head with some records, if the term leads and the head is as it was seen.
 func (s *Store) write(ctx context.Context, session string, next head, writes map[string][]byte) error {
 	value, err := json.Marshal(next)
