@@ -37,7 +37,8 @@ func (c *Coordinator) stepDownOnFailingWrites(ctx context.Context) {
 			return
 		case <-time.After(time.Second):
 		}
-		if failing += time.Second; c.ledger.Trouble() == nil || !c.opts.Elector.IsLeader() || len(c.opts.Replicas()) < 2 {
+		if failing += time.Second; c.ledger.Trouble() == nil || !c.opts.Elector.IsLeader() ||
+			len(c.opts.Replicas()) < 2 {
 			failing = 0
 		}
 	}
