@@ -1,13 +1,13 @@
 package wire
 
 import (
+	"encoding/json"
 	"errors"
 	"strconv"
 	"strings"
 	"testing"
 
-	json "github.com/go-json-experiment/json/v1"
-
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -211,7 +211,7 @@ func TestDecodeHeartbeatKeepsNothingOfTheBuffer(t *testing.T) {
 
 	data = []byte(`{"instance_id":"w","intent":"graceful","metadata":{"a": [1], "a": "\u0041"}}`)
 	var s struct {
-		Metadata *json.RawMessage `json:"metadata"`
+		Metadata *jsontext.Value `json:"metadata"`
 	}
 	require.NoError(t, Unmarshal(data, &s))
 	for i := range data {

@@ -19,7 +19,7 @@ func ParseTimestamp(s string) (time.Time, error) {
 	switch _, offset := t.Zone(); {
 	case err != nil:
 	// The time package also takes hours of one digit, and offsets up to 24:60.
-	case s[12] < '0' || s[12] > '9', max(offset, -offset) >= 24*3600, strings.HasSuffix(s, ":60"):
+	case s[12] < '0' || s[12] > '9', max(offset, -offset) >= 24*3600, hasSixtyInOffset(s):
 		err = errTimestamp
 	case min(t.Year(), t.UTC().Year()) < 1 || t.UTC().Year() > 9999:
 		err = errors.New("lies outside the years 0001 to 9999; send a time near the present")
@@ -31,11 +31,18 @@ func ParseTimestamp(s string) (time.Time, error) {
 
 var errTimestamp = errors.New("must be an RFC 3339 timestamp with an offset")
 
+func hasSixtyInOffset(s string) bool {
+	zone := s[strings.LastIndexAny(s, "+-Zz"):]
+	return len(zone) > len("+00") && strings.Contains(zone[len("+00"):min(len(zone), len("+00:00:00"))], "60")
+}
+
 func parseLayouts(s string) (time.Time, error) {
 	var fraction time.Duration // of the offset's seconds, for which there is no layout
 	if i := strings.LastIndexAny(s, ".,"); i > len(time.DateTime) {
-		if d, err := time.ParseDuration(s[i-9:i-8] + "0." + s[i+1:] + "s"); err == nil && d.Abs() < time.Second {
-			s, fraction = s[:i], d.Truncate(time.Microsecond)
+		sign, digits := s[i-9:i-8], s[i+1:]
+		if (sign == "+" || sign == "-") && digits != "" && strings.Trim(digits, "0123456789") == "" {
+			d, _ := time.ParseDuration(sign + "0." + digits[:min(len(digits), 6)] + "s") // only digits
+			s, fraction = s[:i], d
 		}
 	}
 	for _, clock := range []string{"15:04:05", "15:04", "15"} {

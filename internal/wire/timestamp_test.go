@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestParseTimestamp(t *testing.T) {
@@ -151,4 +153,12 @@ func FuzzParseTimestamp(f *testing.F) {
 			t.Fatalf("%q reads as %s, by RFC 3339 it is %s", s, first, std)
 		}
 	})
+}
+
+func TestParseTimestamp_RefusesOffsetsThatTheTimePackageTakes(t *testing.T) {
+	t.Parallel()
+	for _, offset := range []string{"+0160", "+01:60:00", "+01:00:60.5", "+01:00:00.", "+01:00:00.5m", "+0100.5"} {
+		_, err := ParseTimestamp("2026-07-27T12:00:00" + offset)
+		assert.Error(t, err, offset)
+	}
 }
