@@ -53,8 +53,10 @@ func (p *screen) fixed(name string, c templ.Component) templ.Component {
 func (s *site) drawScreen(ctx context.Context, r *http.Request, v view, page *route, id string) picture {
 	p := &screen{r: r, v: v, sum: s.Service.Glance(v.group), id: id, title: page.label}
 	p.parts = map[string]templ.Component{}
-	if g := s.groupSwitch(v, p.sum); g != nil && partName(r) == "groups" {
-		return draw(ctx, views.GroupsPart(*g))
+	if partName(r) == "groups" {
+		if g := s.groupSwitch(v, p.sum); g != nil {
+			return draw(ctx, views.GroupsPart(*g))
+		}
 	}
 	body, err := page.compose(p)
 	if err != nil {
