@@ -238,7 +238,7 @@ func limitSettings() []*setting {
 			func(o *app.Options) *int { return &o.Limits.SSEClients }),
 		count("max-long-polls", "Requests that wait for a change at a time.",
 			func(o *app.Options) *int { return &o.Limits.LongPolls }),
-		count("max-elections", "Elections. At the limit, a new one replaces the one that ended first.",
+		count("max-elections", "Names of elections, which are kept for ever.",
 			func(o *app.Options) *int { return &o.Limits.Elections }),
 	}
 }

@@ -23,7 +23,7 @@ type Config struct {
 	// MaxPeers and MaxPeersPerGroup bound what heartbeats can create.
 	MaxPeers         int
 	MaxPeersPerGroup int
-	// MaxElections bounds the records of elections.
+	// MaxElections bounds the names of elections, which are never forgotten.
 	MaxElections int
 }
 

@@ -20,12 +20,9 @@ func (r *Rules) Acquire(
 	case old.Active() && old.TTL == ttl:
 		return old, true, nil
 	case old == nil && d.Elections.Len() >= r.MaxElections:
-		oldest := d.Elections.OldestEnded()
-		if oldest == nil || oldest.Epoch >= d.Number { // its next epoch must be larger than the forgotten one
-			return nil, false, fmt.Errorf("election %s would be one of more than %d with a leader (--max-elections): %w",
-				k, r.MaxElections, model.ErrLimit)
-		}
-		d.ForgetElection(oldest)
+		return nil, false, fmt.Errorf(
+			"election %s would be one of more than %d; names are kept for ever, for their epochs must only grow: %w",
+			k, r.MaxElections, model.ErrLimit)
 	}
 	e = &state.Election{
 		Group: k.Group, Name: k.Name, Identity: identity, Epoch: d.Number, State: model.ElectionHeld, TTL: ttl,

@@ -307,27 +307,8 @@ func TestAcquire_AnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
 		return nil
 	}))
 	require.ErrorIs(t, resign("b", second.Epoch), model.ErrNotHolder)
-	acquire("b")
 	require.ErrorIs(t, w.entry(func(d *state.Draft) error {
 		_, _, err := w.rules.Acquire(d, model.ElectionKey{Group: "g", Name: "more"}, "a", time.Minute)
 		return err
 	}), model.ErrLimit)
-}
-
-func TestAcquire_AtTheLimitReplacesAnEndedElection(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, start, timeout)
-	w.rules.MaxElections = 1
-	var last uint64
-	for _, group := range []string{"a", "b", "a"} {
-		require.NoError(t, w.entry(func(d *state.Draft) error {
-			e, _, err := w.rules.Acquire(d, model.ElectionKey{Group: group, Name: "e"}, "w", time.Minute)
-			require.NoError(t, err)
-			assert.Greater(t, e.Epoch, last)
-			last = e.Epoch
-			_, err = w.rules.Resign(d, e.Key(), "w", last, w.now)
-			return err
-		}))
-	}
-	assert.Equal(t, 1, w.draft.Elections.Len())
 }

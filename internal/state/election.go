@@ -30,7 +30,7 @@ func (e *Election) Key() model.ElectionKey {
 // Active reports whether somebody leads.
 func (e *Election) Active() bool { return e != nil && e.State == model.ElectionHeld }
 
-// Elections are keyed by group and name.
+// Elections are all there ever were, by group and name: their epochs must only grow.
 type Elections struct{ Table[Election] }
 
 func newElections() Elections {
@@ -39,19 +39,8 @@ func newElections() Elections {
 		list("", string(e.State))
 		list(e.Group, string(e.State))
 	})
-	t.by(func(e *Election, list func(key ...string)) {
-		if !e.Active() {
-			list(dueKey(e.EndedAt))
-		}
-	})
 	return Elections{t}
 }
-
-// OldestEnded is the election that has had no leader for longest; nil for none.
-func (t *Elections) OldestEnded() *Election { return first(&t.Table, 1) }
-
-// ForgetElection removes an election's record.
-func (d *Draft) ForgetElection(e *Election) { put(d, &d.Elections.Table, Name(e.Group, e.Name), nil) }
 
 // Count counts the elections in a state.
 func (t *Elections) Count(s model.ElectionState) int { return t.span(0, "", string(s)).count() }
