@@ -238,13 +238,13 @@ func (*Rules) Dismiss(d *state.Draft, name, id, reason string) error {
 // reconcileOrphans ends the orphans and drops that a healthy peer serves now. It writes one peer's record at a time.
 // If other peers left the same subscription behind, that write queues the next one.
 func (r *Rules) reconcileOrphans(d *state.Draft) {
-	for name := range d.DirtyOrphans() {
+	for name, dirty := range d.DirtyOrphans() {
 		if old := d.Peers.Get(name); old != nil {
 			p := *old
 			served := forgetDrops(&p, func(drop state.Drop) bool {
 				return d.Peers.Served(p.Group, drop.Subscription, "")
 			})
-			taken := r.takeOver(d, &p)
+			taken := r.takeOver(d, &p, dirty)
 			if reduced := !p.Gone() && keepDropped(d, &p); reduced || taken || len(served) > 0 {
 				d.PutPeer(&p)
 			}
@@ -256,10 +256,10 @@ func (r *Rules) reconcileOrphans(d *state.Draft) {
 }
 
 // takeOver resolves what somebody else serves now: one event for each who had claimed it, and one for the rest.
-func (*Rules) takeOver(d *state.Draft, p *state.Peer) (taken bool) {
+func (*Rules) takeOver(d *state.Draft, p *state.Peer, dirty func(string) bool) (taken bool) {
 	by := map[string]string{}
 	for o := range p.Episode.Open() {
-		if d.Peers.Served(p.Group, o.Subscription, p.Name()) {
+		if dirty(o.Subscription) && d.Peers.Served(p.Group, o.Subscription, p.Name()) {
 			by[o.Subscription] = claimant(d, model.SubscriptionKey{Group: p.Group, Subscription: o.Subscription})
 		}
 	}

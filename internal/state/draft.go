@@ -67,7 +67,7 @@ type results struct {
 
 // touched holds the records that a change has marked dirty.
 type touched struct {
-	// dirtyOrphans are the peers that left something behind around which something moved; see DirtyOrphans.
+	// dirtyOrphans are names of peers, alone or followed by one subscription; see DirtyOrphans.
 	dirtyOrphans btree.Set[string]
 	// moves are what peers began or ceased to serve; see DirtyPeers.
 	moves []Move
@@ -131,9 +131,23 @@ func (d *Draft) Handovers() []string { return d.handovers }
 // Assigned are the assignments that the entry made.
 func (d *Draft) Assigned() []*Assignment { return d.assigned }
 
-// DirtyOrphans pops the peers whose orphans must be re-evaluated, including those marked meanwhile. The rest stays for
-// the next entry.
-func (d *Draft) DirtyOrphans() iter.Seq[string] { return taken(&d.dirtyOrphans) }
+// DirtyOrphans pops the peers whose orphans must be re-evaluated, including those marked meanwhile. With each comes
+// a test for the subscriptions that are concerned. The rest stays for the next entry.
+func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool] {
+	return func(yield func(string, func(string) bool) bool) {
+		for first := range taken(&d.dirtyOrphans) {
+			name := Name(Parts(first)[:2]...)
+			subs := map[string]bool{strings.TrimPrefix(first, name+sep): true}
+			for key, _ := d.dirtyOrphans.Min(); strings.HasPrefix(key, name+sep); key, _ = d.dirtyOrphans.Min() {
+				d.dirtyOrphans.Delete(key)
+				subs[key[len(name+sep):]] = true
+			}
+			if !yield(name, func(sub string) bool { return first == name || subs[sub] }) {
+				return
+			}
+		}
+	}
+}
 
 // MarkAllDirty queues every record that a change can affect. A new leader does not know what was pending.
 func (d *Draft) MarkAllDirty() {

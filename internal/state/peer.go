@@ -231,6 +231,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	old := d.Peers.Get(name)
 	put(d, &d.Peers.Table, name, p)
 	d.moved = append(d.moved, name)
+	old, p = narrowToResolved(old, p)
 	d.touch(name, old, p)
 	changed := difference(old.served(), p.served())
 	d.Move(name, changed)
@@ -240,7 +241,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	}
 	for _, sub := range slices.Concat(changed, old.left(), p.left()) {
 		if by := d.Peers.OrphanOwner(group, sub); by != nil {
-			d.dirtyOrphans.Insert(by.Name())
+			d.dirtyOrphans.Insert(Name(by.Group, by.ID, sub))
 		}
 	}
 	for _, sub := range changed {

@@ -3,6 +3,7 @@ package state
 import (
 	"iter"
 	"math"
+	"reflect"
 	"strings"
 	"time"
 
@@ -117,7 +118,40 @@ func newPeers() Peers {
 		s.indexEpisode(name, old.origin(), p.origin())
 		s.indexUnserved(old, p)
 	}
+	t.narrow, t.tallies[countSubscriptions].wide = narrowToResolved, true
+	for _, ix := range []int{byServed, byLeft, byLeaving} {
+		t.indexes[ix].wide = true
+	}
 	return Peers{t}
+}
+
+// narrowToResolved reduces two versions of a record to the orphans that were resolved, if nothing else differs. A
+// takeover from a peer with a thousand subscriptions then touches the keys of one.
+func narrowToResolved(old, p *Peer) (before, after *Peer) {
+	if old == nil || p == nil || old.Episode == nil || p.Episode == nil ||
+		len(old.Episode.Orphans) != len(p.Episode.Orphans) {
+		return old, p
+	}
+	bare := func(of Peer) *Peer {
+		of.Episode = new(*of.Episode)
+		of.Episode.Orphans = nil
+		return &of
+	}
+	if before, after = bare(*old), bare(*p); !reflect.DeepEqual(before, after) {
+		return old, p
+	}
+	for i, was := range old.Episode.Orphans {
+		switch is := p.Episode.Orphans[i]; {
+		case was == is:
+		case was.ID != is.ID || was.Dropped || is.Dropped:
+			return old, p
+		default:
+			before.Episode.Orphans = append(before.Episode.Orphans, was)
+			after.Episode.Orphans = append(after.Episode.Orphans, is)
+		}
+	}
+	before.Serves, before.Reported, after.Serves, after.Reported = nil, nil, nil, nil
+	return before, after
 }
 
 func (p *Peer) servedKeys(list func(key ...string)) {

@@ -29,6 +29,8 @@ type Table[R any] struct {
 	tallies []tally[R]
 	// joined updates what follows from this table and another one together; nil: nothing does.
 	joined func(s *State, name string, old, r *R)
+	// narrow reduces two versions of a record to what the wide indexes and tallies must see; nil: there are none.
+	narrow func(old, r *R) (*R, *R)
 	// changed is the number of the newest entry that wrote a record.
 	changed uint64
 }
@@ -37,12 +39,15 @@ type Table[R any] struct {
 type index[R any] struct {
 	keys func(r *R, list func(key ...string))
 	set  *btree.Set[string]
+	// wide: a record has many keys.
+	wide bool
 }
 
 // tally counts what follows from a table's records.
 type tally[R any] struct {
 	amounts func(r *R, count func(n int, of ...string))
 	counts  *btree.Map[string, int]
+	wide    bool
 }
 
 // degree is that of the trees: a copy on write copies nodes of that size.
@@ -54,12 +59,12 @@ func newTable[R any](family string) Table[R] {
 
 // by adds an index; its number is that of the call.
 func (t *Table[R]) by(keys func(r *R, list func(key ...string))) {
-	t.indexes = append(t.indexes, index[R]{keys, new(btree.Set[string])})
+	t.indexes = append(t.indexes, index[R]{keys: keys, set: new(btree.Set[string])})
 }
 
 // counting adds a tally; its number is that of the call.
 func (t *Table[R]) counting(amounts func(r *R, count func(n int, of ...string))) {
-	t.tallies = append(t.tallies, tally[R]{amounts, btree.NewMap[string, int](degree)})
+	t.tallies = append(t.tallies, tally[R]{amounts: amounts, counts: btree.NewMap[string, int](degree)})
 }
 
 // Get returns nil where there is no such record.
@@ -131,11 +136,23 @@ func (t *Table[R]) set(s *State, name string, r *R) {
 
 // update adjusts the indexes and tallies.
 func (t *Table[R]) update(name string, old, r *R) {
+	was, is := old, r
+	if t.narrow != nil {
+		was, is = t.narrow(old, r)
+	}
 	for i := range t.indexes {
-		t.indexes[i].update(name, old, r)
+		if ix := &t.indexes[i]; ix.wide {
+			ix.update(name, was, is)
+		} else {
+			ix.update(name, old, r)
+		}
 	}
 	for i := range t.tallies {
-		t.tallies[i].update(old, r)
+		if ta := &t.tallies[i]; ta.wide {
+			ta.update(was, is)
+		} else {
+			ta.update(old, r)
+		}
 	}
 }
 
@@ -197,14 +214,13 @@ func (ta *tally[R]) add(key string, n int) {
 // fork makes the table its own copy, of what a State that was copied shares with it.
 func (t *Table[R]) fork() {
 	t.rows = t.rows.Copy()
-	indexes, tallies := make([]index[R], len(t.indexes)), make([]tally[R], len(t.tallies))
+	t.indexes, t.tallies = slices.Clone(t.indexes), slices.Clone(t.tallies)
 	for i := range t.indexes {
-		indexes[i] = index[R]{t.indexes[i].keys, t.indexes[i].set.Copy()}
+		t.indexes[i].set = t.indexes[i].set.Copy()
 	}
 	for i := range t.tallies {
-		tallies[i] = tally[R]{t.tallies[i].amounts, t.tallies[i].counts.Copy()}
+		t.tallies[i].counts = t.tallies[i].counts.Copy()
 	}
-	t.indexes, t.tallies = indexes, tallies
 }
 
 func (t *Table[R]) familyName() string { return t.family }

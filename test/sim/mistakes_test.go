@@ -49,8 +49,8 @@ var mistakes = []mistake{
 		"case p.Drain == nil, !hb.Timestamp.After(d.Now):\n		p.Drain = nil",
 	},
 	{
-		"what is taken over stays open", "rules/episode.go", "if d.Peers.Served(p.Group, o.Subscription, p.Name()) {",
-		"if false {",
+		"what is taken over stays open", "rules/episode.go", "d.Peers.Served(p.Group, o.Subscription, p.Name()) {",
+		"false {",
 	},
 	{"a shorter list drops nothing", "rules/heartbeat.go", "r.dropUnreported(d, old, &p)", ""},
 	{"a drop never becomes an orphan", "rules/drop.go", "orphanDropped(d, &p, subs)", "_ = subs"},
