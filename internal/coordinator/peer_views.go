@@ -128,6 +128,8 @@ type PeerQuery struct {
 	Dashboard bool
 	// Leaving keeps those that announced their shutdown and may still be working.
 	Leaving bool
+	// HideEnded leaves out terminated peers that have stopped and left no open orphan.
+	HideEnded bool
 	// Stuck and Flapping keep those of which that is said.
 	Stuck, Flapping bool
 	// Order is by group, then instance id, unless it says otherwise. Where a search or an order would have to look at

@@ -138,6 +138,7 @@ func matchesPeerClass(q *PeerQuery, r *state.Peer) bool {
 	switch {
 	case q.Overdue && !r.Overdue,
 		q.Leaving && !r.Leaving(),
+		q.HideEnded && r.Status == model.StatusTerminated && !r.Leaving() && !r.HasOrphans(),
 		q.Stuck && r.Stuck == nil,
 		q.Flapping && !r.Flapping:
 		return false

@@ -65,7 +65,7 @@ func TestTable_PagingFollowsLinksAndKeepsFilters(t *testing.T) {
 	first := "/?group=shipping&time=local"
 	next := link(first, "Next page")
 	assert.Equal(t, "/?cursor=page2&group=shipping&time=local", next)
-	assert.Equal(t, []string{"shipping-poller-e", "shipping-poller-d"}, names(t, h, next))
+	assert.Equal(t, []string{"shipping-poller-e"}, names(t, h, next))
 	assert.Equal(t, first, link(next, "First page"))
 	assert.Empty(t, link(first, "First page"))
 	assert.Empty(t, link(next, "Next page"))

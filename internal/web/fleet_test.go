@@ -141,6 +141,21 @@ func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 	})
 }
 
+func TestPeers_TheOverviewFoldsEndedPeersIntoOneRow(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		for i := range 12 {
+			f.must(f.Shutdown(t.Context(), model.Shutdown{
+				InstanceID: fmt.Sprint("old", i), Intent: model.IntentGraceful, Finished: true,
+			}))
+		}
+		f.shows("/", "No peer is running. 12 ended peers")
+		f.beat("new")
+		assert.Equal(t, []string{"new"}, names(t, f.site, "/"))
+		assert.Len(t, names(t, f.site, "/?status=terminated"), 12)
+		assert.Len(t, names(t, f.site, "/peers"), 13)
+	})
+}
+
 func TestUnserved_PagesShowDismissedWorkUntilItIsServed(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.must(f.DismissOrphan(t.Context(), f.crash("z"), ""))

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -22,9 +23,15 @@ const (
 )
 
 func (s *site) peers(p *screen) (templ.Component, error) {
-	list, err := s.Service.Peers(p.v.peerQuery())
+	v, q := p.v, p.v.peerQuery()
+	q.HideEnded = v.route == "/" && cmp.Or(v.q, v.status, v.label, v.flag) == ""
+	list, err := s.Service.Peers(q)
 	t := table(s, p, "peers", list, s.peerRow)
-	t.Bulk = s.peerBulk(p.v, list.Total)
+	ended := pick(q.HideEnded, max(scopeOf(p.sum, v.group).total-list.Total, 0), 0)
+	if t.Bulk = s.peerBulk(v, list.Total+ended); ended > 0 {
+		v.status, v.cursor = string(model.StatusTerminated), ""
+		t.Toggle, t.ToggleLabel = s.url(v), counted(ended, "ended peer", "ended peers")
+	}
 	return views.PeersPart(t), err
 }
 

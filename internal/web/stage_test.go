@@ -62,6 +62,7 @@ func (s *stage) Peers(q coordinator.PeerQuery) (model.List[coordinator.Peer], er
 	var l model.List[coordinator.Peer]
 	for _, p := range s.peers {
 		if (q.Group == "" || q.Group == p.Group) && (len(q.Status) == 0 || slices.Contains(q.Status, p.Status)) &&
+			(!q.HideEnded || p.Status != model.StatusTerminated || p.Overdue || p.OpenOrphans > 0) &&
 			(!q.Leaving || p.Overdue || p.Status == model.StatusDraining) &&
 			(!q.Overdue || p.Overdue) && (!q.Stuck || p.Stuck) && (!q.Flapping || p.Flapping) &&
 			labelled(&p, q.Labels) && strings.Contains(strings.ToLower(p.InstanceID), strings.ToLower(q.Q)) {
