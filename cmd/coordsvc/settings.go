@@ -238,7 +238,7 @@ func limitSettings() []*setting {
 			func(o *app.Options) *int { return &o.Limits.SSEClients }),
 		count("max-long-polls", "Requests that wait for a change at a time.",
 			func(o *app.Options) *int { return &o.Limits.LongPolls }),
-		count("max-elections", "Names of elections, which are kept for ever.",
+		count("max-elections", "Names of elections, which are kept for ever. Beyond it, a group may still reach 1% of it.",
 			func(o *app.Options) *int { return &o.Limits.Elections }),
 	}
 }

@@ -50,3 +50,27 @@ func TestDo_CommandsByIDDoNotWaitBehindTheOperatorLane(t *testing.T) {
 		assert.NotZero(t, seen.Plans.Get(made.ID).AppliedAt)
 	})
 }
+
+func TestApplyPlan_SeesAPeerThatJoinsWhileItWaits(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, ctx := inMemory(t, Options{}), t.Context()
+		orphaning(t, c, "g", 3)
+		_, joined := c.Heartbeat(ctx, model.Heartbeat{Group: "g", InstanceID: "b"})
+		made, planned := c.MakePlan(ctx, PlanRequest{Group: "g"})
+		require.NoError(t, errors.Join(joined, planned))
+
+		resume := make(chan struct{})
+		var all errgroup.Group
+		for _, command := range []func() error{
+			func() error { return c.Change(ctx, func(*state.Draft) error { <-resume; return nil }) },
+			func() error { _, err := c.Heartbeat(ctx, model.Heartbeat{Group: "g", InstanceID: "c"}); return err },
+			func() error { _, err := c.ApplyPlan(ctx, made.ID); return err },
+		} {
+			all.Go(command)
+			synctest.Wait()
+		}
+		close(resume)
+		require.ErrorIs(t, all.Wait(), model.ErrPlanChanged)
+	})
+}

@@ -44,11 +44,15 @@ func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, 
 
 // ApplyPlan assigns what a plan proposes, if what it rests on is still so; doing so again answers the same.
 func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (state.Plan, error) {
-	basis, lane := rules.CurrentBasis(c.View(), id), operatorLane
-	if r := c.View().Plans.Get(id); r != nil {
+	v := c.View()
+	basis, lane := rules.CurrentBasis(v, id), operatorLane
+	if r := v.Plans.Get(id); r != nil {
 		lane = r.Group
 	}
 	return do(ctx, c, lane, func(d *state.Draft) (state.Plan, error) {
+		if max(d.Peers.Changed(), d.Assignments.Changed(), d.Directives.Changed()) > v.Number {
+			basis = rules.CurrentBasis(&d.State, id) // a peer may have joined while this command waited
+		}
 		r, refused := c.rules.Apply(d, id, basis)
 		if refused != nil {
 			return state.Plan{}, refused

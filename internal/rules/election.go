@@ -19,7 +19,7 @@ func (r *Rules) Acquire(
 		return old, false, nil
 	case old.Active() && old.TTL == ttl:
 		return old, true, nil
-	case old == nil && d.Elections.Len() >= r.MaxElections:
+	case old == nil && !r.roomForElection(d, k.Group):
 		return nil, false, fmt.Errorf(
 			"election %s would be one of more than %d; names are kept for ever, for their epochs must only grow: %w",
 			k, r.MaxElections, model.ErrLimit)
@@ -36,6 +36,13 @@ func (r *Rules) Acquire(
 	}
 	d.PutElection(e)
 	return e, true, nil
+}
+
+// roomForElection keeps one group from using up all names for good. Beyond the limit, each group may still have a
+// hundredth of it, until there are twice as many.
+func (r *Rules) roomForElection(d *state.Draft, group string) bool {
+	all := d.Elections.Len()
+	return all < r.MaxElections || all < 2*r.MaxElections && d.Elections.Select(group).Len < r.MaxElections/100
 }
 
 // ElectionOf returns the election of a call that names its group in the body; epoch is 0 if the call has none.
