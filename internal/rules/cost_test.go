@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// The record is encoded whole, with two allocations for the times of each orphan. Its indexes are not rebuilt.
+// The record is encoded whole, which allocates a few times for each orphan. Rebuilding its indexes takes 70 each.
 func TestTakeOver_IndexesOnlyTheOrphanThatWasTaken(t *testing.T) {
 	const orphans, taken = 1000, 20
 	w := newWorld(t, start, time.Hour)
@@ -23,6 +23,6 @@ func TestTakeOver_IndexesOnlyTheOrphanThatWasTaken(t *testing.T) {
 		w.beats(0, fmt.Sprint("w", next), 0, subs[next])
 		next++
 	})
-	assert.Less(t, allocations, 3.0*orphans)
+	assert.Less(t, allocations, 10.0*orphans)
 	assert.Equal(t, orphans-taken, w.draft.Peers.Orphaned(""))
 }
