@@ -44,6 +44,8 @@ security:
 tags:
   - name: workers
     description: What a worker sends - heartbeats and shutdown notifications.
+  - name: workloads
+    description: What should run in a group, and which worker runs it.
   - name: peers
     description: Who is alive, who is leaving, who has gone.
   - name: orphans
@@ -134,6 +136,74 @@ paths:
                         orphan_id: orp_9f2c
                     assignments: []
                     directives: []
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/heartbeats/held:
+    post:
+      tags: [workers]
+      operationId: postHeldHeartbeat
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
+      x-coordsvc-repeatable: true
+      summary: Report that a peer is alive, and wait for news
+      description: |
+        The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+        `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+
+        When something changes on the worker, send another one and leave the first open: the service then answers it.
+        If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+        After an error, retry at once without `seen`.
+      parameters:
+        - name: seen
+          in: query
+          description: The `etag` of the newest answer. Without it, the answer comes at once.
+          schema: {type: string}
+          example: 1x9k2m0q7c3ab
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/HeartbeatRequest'}
+            examples:
+              placed:
+                summary: A worker that takes its work from the service
+                value:
+                  instance_id: worker-1
+                  group: orders
+                  incarnation: 2f6c1d0e
+                  can_serve: ['invoices-{0..15}', stock]
+                  subscriptions: [stock]
+                  follows: 57
+                  work: {stock: {position: 1042, behind_seconds: 3.2}}
+      responses:
+        '200':
+          description: The heartbeat counts.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/HeartbeatReply'}
+              examples:
+                one:
+                  value:
+                    status: healthy
+                    outcome: accepted
+                    received_at: '2026-07-27T12:00:00.124001Z'
+                    heartbeat_timeout_seconds: 15
+                    next_heartbeat_seconds: 4.83
+                    leader: node-a
+                    claims: []
+                    assignments: []
+                    directives: []
+                    serve: [{subscription: invoices-3, fencing_token: 58}, {subscription: stock, fencing_token: 41}]
+                    revision: 58
+                    when_cut_off: continue
+                    etag: 3v1c8w2r5n0zd
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -323,6 +393,223 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    put:
+      tags: [workloads]
+      operationId: putWorkload
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-repeatable: true
+      summary: Declare what should run
+      description: |
+        Replaces the group's declaration. A setting that is left out gets its default. The service emits
+        `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+      parameters:
+        - name: dry_run
+          in: query
+          description: Store nothing, and list the subscriptions that would move.
+          schema: {type: boolean}
+          example: true
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/WorkloadRequest'}
+            examples:
+              ranges:
+                value: {subscriptions: ['invoices-{0..15}', stock], alert_after_seconds: 60}
+      responses:
+        '200':
+          description: The workload, with `changes`. Its counts may take a moment to follow.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Workload'}
+              examples:
+                one: {$ref: '#/components/examples/Workload'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    get:
+      tags: [workloads]
+      operationId: getWorkload
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: Read a workload
+      description: A group that declares nothing has the default settings while its workers send `can_serve`.
+      responses:
+        '200':
+          description: The workload.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Workload'}
+              examples:
+                one: {$ref: '#/components/examples/Workload'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [workloads]
+      operationId: deleteWorkload
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      summary: Delete a workload
+      description: What workers offer in `can_serve` goes on, with the default settings.
+      responses:
+        '204':
+          description: The declaration is gone.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/subscriptions:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: listPlacements
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: List what should run, with its owners
+      description: Declared and offered subscriptions, by name.
+      parameters:
+        - name: condition
+          in: query
+          description: Only those in one of these conditions.
+          schema:
+            type: array
+            items: {$ref: '#/components/schemas/PlacementCondition'}
+          example: [unserved]
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: One page.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PlacementList'}
+              examples:
+                one:
+                  value: {items: [], next_cursor: null, total: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/subscriptions/{name}/pause:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+      - {$ref: '#/components/parameters/SubscriptionPath'}
+    post:
+      tags: [workloads]
+      operationId: pauseSubscription
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-repeatable: true
+      summary: Pause a subscription
+      description: |
+        Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
+        `can_serve` is not told. Pausing again replaces the reason and the end.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/PauseRequest'}
+            examples:
+              migration:
+                value: {reason: the table is being migrated, duration_seconds: 3600}
+      responses:
+        '200':
+          description: The subscription. It has stopped when its `phase` is `free`.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Placement'}
+              examples:
+                one: {$ref: '#/components/examples/Placement'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/subscriptions/{name}/resume:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+      - {$ref: '#/components/parameters/SubscriptionPath'}
+    post:
+      tags: [workloads]
+      operationId: resumeSubscription
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-repeatable: true
+      summary: Resume a subscription
+      description: Ends a pause, a rest after crashes, and the wait after a failed start.
+      responses:
+        '200':
+          description: The subscription.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Placement'}
+              examples:
+                one: {$ref: '#/components/examples/Placement'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/subscriptions/{name}/force-handover:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+      - {$ref: '#/components/parameters/SubscriptionPath'}
+    post:
+      tags: [workloads]
+      operationId: forceHandover
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      summary: Stop waiting for an owner that does not stop
+      description: |
+        The next worker starts although the old one may still run. Only the fencing token then protects the data.
+        The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+      responses:
+        '200':
+          description: The subscription.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Placement'}
+              examples:
+                one: {$ref: '#/components/examples/Placement'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         '422': {$ref: '#/components/responses/Invalid'}
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
@@ -2481,6 +2768,20 @@ components:
       description: The group that the name in the path belongs to.
       schema: {type: string, default: default}
       example: orders
+    GroupPath:
+      name: group
+      in: path
+      required: true
+      description: The group, percent-encoded (a slash as `%2F`).
+      schema: {type: string, minLength: 1, maxLength: 255}
+      example: orders
+    SubscriptionPath:
+      name: name
+      in: path
+      required: true
+      description: The subscription, percent-encoded (a slash as `%2F`).
+      schema: {type: string, minLength: 1, maxLength: 255}
+      example: stock
     InstanceIDPath:
       name: instance_id
       in: path
@@ -2741,7 +3042,7 @@ components:
         (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
         (405), `peer-terminated`,
         `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-        `webhook-disabled`, `plan-changed` (409),
+        `webhook-disabled`, `plan-changed`, `not-stopping` (409),
         `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
         `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
       required: [type, title, status]
@@ -2851,6 +3152,57 @@ components:
           maxProperties: 64
           additionalProperties: {type: string, maxLength: 255}
           description: Anything worth filtering by, such as version or zone.
+        can_serve:
+          type: array
+          nullable: true
+          maxItems: 1000
+          description: |
+            Asks the service for work: the answer then has `serve`. Names, or ranges such as `invoices-{0..15}`, for up
+            to 10,000 names in 32 KiB. It needs `incarnation`. `subscriptions` and `pending` must list all that runs.
+          items: {type: string, minLength: 1, maxLength: 255}
+        capacity:
+          type: integer
+          format: int64
+          nullable: true
+          minimum: 0
+          description: With `can_serve`, the most subscriptions that the worker takes. 0 or absent means 1,000.
+        cannot:
+          type: object
+          nullable: true
+          maxProperties: 1000
+          additionalProperties: {type: string, maxLength: 16384}
+          description: |
+            With `can_serve`, subscriptions that the worker refuses, each with a reason; 16 KiB in all. Another worker gets
+            them after a growing wait. To try one again, leave it out once it is no longer in `serve`.
+        follows:
+          type: integer
+          format: int64
+          nullable: true
+          minimum: 0
+          description: With `can_serve`, the `revision` of the newest list that the worker has applied.
+        work:
+          type: object
+          nullable: true
+          maxProperties: 1000
+          additionalProperties: {$ref: '#/components/schemas/Work'}
+          description: How far the worker is, by subscription. Names that are not in `subscriptions` are ignored.
+    Work:
+      type: object
+      properties:
+        position:
+          type: integer
+          format: int64
+          nullable: true
+          description: A number that changes whenever the subscription moves on, such as an offset.
+        behind_seconds:
+          type: number
+          format: double
+          nullable: true
+          maximum: 10000000000
+          description: |
+            The age of the oldest message that is not handled; 0 if there is none. Behind at one `position` for the
+            group's `stuck_after`, the subscription is stalled.
+        in_flight: {type: integer, format: int64, nullable: true, minimum: 0, description: 'Messages being handled.'}
     HeartbeatReply:
       type: object
       required: [status, outcome, received_at, heartbeat_timeout_seconds, next_heartbeat_seconds, leader, claims, assignments, directives]
@@ -2891,6 +3243,185 @@ components:
             What this heartbeat reported although another process has taken it over. Stop that work, and stop reporting
             it. Absent if there is none.
           items: {$ref: '#/components/schemas/Loss'}
+        serve:
+          type: array
+          description: |
+            For a sender of `can_serve`, all that it is to run. Start what is missing and stop what is not listed. Restart
+            what runs under another token. If the key is absent, go on as before.
+          items: {$ref: '#/components/schemas/Grant'}
+        revision:
+          type: integer
+          format: int64
+          minimum: 0
+          description: Comes with `serve`. Ignore a list with a lower one than you follow.
+        when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
+        etag: {type: string, description: 'In the answer to a held heartbeat. Send it as `seen` with the next one.'}
+    Grant:
+      type: object
+      required: [subscription, fencing_token]
+      properties:
+        subscription: {type: string}
+        fencing_token:
+          type: integer
+          format: int64
+          minimum: 1
+          description: Larger than every earlier one. Store it before you read the subscription's position.
+    WhenCutOff:
+      type: string
+      description: |
+        What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
+        With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+      enum: [continue, stop]
+      x-enum-varnames: [CutOffContinue, CutOffStop]
+    WorkloadRequest:
+      type: object
+      required: [subscriptions]
+      properties:
+        subscriptions:
+          type: array
+          maxItems: 1000
+          description: Names, or ranges such as `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It may be empty.
+          items: {type: string, minLength: 1, maxLength: 255}
+        alert_after_seconds:
+          type: number
+          format: double
+          minimum: 1
+          maximum: 86400
+          description: How long a subscription may be free or stopping before `subscription.unserved`. Default - 30.
+        start_within_seconds:
+          type: number
+          format: double
+          minimum: 1
+          maximum: 86400
+          description: How long a start may take before another worker is tried, and the alarm is raised. Default - 300.
+        return_within_seconds:
+          type: number
+          format: double
+          minimum: 0
+          maximum: 86400
+          description: How long work waits for the same `instance_id` to come back. Default - 0.
+        place:
+          type: boolean
+          description: Whether the service tells senders of `can_serve` what to serve. With false it only watches. Default - true.
+        when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
+    Workload:
+      type: object
+      required: [group, subscriptions, alert_after_seconds, start_within_seconds, return_within_seconds, place, when_cut_off, updated_at, counts]
+      properties:
+        group: {type: string}
+        subscriptions:
+          type: array
+          items: {type: string}
+        alert_after_seconds: {type: number, format: double}
+        start_within_seconds: {type: number, format: double}
+        return_within_seconds: {type: number, format: double}
+        place: {type: boolean}
+        when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
+        updated_at: {type: string, format: date-time, nullable: true, description: 'Null if the group declares nothing.'}
+        counts: {$ref: '#/components/schemas/WorkloadCounts'}
+        changes: {$ref: '#/components/schemas/WorkloadChanges'}
+    WorkloadCounts:
+      type: object
+      required: [declared, served, missing, unserved, paused]
+      properties:
+        declared: {type: integer, minimum: 0, description: 'Subscriptions that the workload names or a healthy worker offers.'}
+        served: {type: integer, minimum: 0, description: 'Those that a worker runs.'}
+        missing: {type: integer, minimum: 0, description: 'Those that are neither served nor paused.'}
+        unserved: {type: integer, minimum: 0, description: 'The missing ones for which `subscription.unserved` was emitted.'}
+        paused: {type: integer, minimum: 0, description: 'Those that an operator has paused.'}
+    WorkloadChanges:
+      type: object
+      required: [added, removed, moves]
+      properties:
+        added:
+          type: array
+          description: Names that were not declared before.
+          items: {type: string}
+        removed:
+          type: array
+          description: Names that are no longer declared. They go on while a worker offers them.
+          items: {type: string}
+        moves:
+          type: array
+          description: In a dry run, the subscriptions that would get another owner at once.
+          items: {$ref: '#/components/schemas/Move'}
+    Move:
+      type: object
+      required: [subscription, from, to]
+      properties:
+        subscription: {type: string}
+        from: {type: string, nullable: true, description: 'The present owner; null for none.'}
+        to: {type: string, nullable: true, description: 'The next owner; null for none.'}
+    PlacementCondition:
+      type: string
+      description: '`unserved` is `missing` after `subscription.unserved` was emitted.'
+      enum: [served, missing, unserved, paused]
+      x-enum-varnames: [ConditionServed, ConditionMissing, ConditionUnserved, ConditionPaused]
+    Placement:
+      type: object
+      required: [group, subscription, condition, phase, since, owner, fencing_token, next_owner, served_by, missing_since, reason, failure, retry_at, pause, work, stalled]
+      properties:
+        group: {type: string}
+        subscription: {type: string}
+        condition: {$ref: '#/components/schemas/PlacementCondition'}
+        phase:
+          type: string
+          description: One of `free`, `starting`, `serving` and `stopping`. What a worker without `can_serve` serves is `free`.
+        since: {type: string, format: date-time, description: 'When the phase began.'}
+        owner: {type: string, nullable: true, description: 'The worker that the service gave it to.'}
+        fencing_token: {type: integer, format: int64, minimum: 0, description: 'That of the newest owner; 0 before the first.'}
+        next_owner: {type: string, nullable: true, description: 'The worker that gets it after the stop.'}
+        served_by:
+          type: array
+          description: Up to 20 healthy peers that report it.
+          items: {type: string}
+        missing_since: {type: string, format: date-time, nullable: true, description: 'Null while it is served or paused.'}
+        reason:
+          type: string
+          nullable: true
+          description: |
+            Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `resting`,
+            `awaiting_return` or `claimed`. More may be added.
+        failure: {type: string, nullable: true, description: 'While it is missing, the reason of its newest refusal or failed start.'}
+        retry_at: {type: string, format: date-time, nullable: true, description: 'When a rest or a wait ends.'}
+        pause:
+          type: object
+          nullable: true
+          description: Null unless it is paused.
+          allOf: [{$ref: '#/components/schemas/Pause'}]
+        work:
+          type: object
+          nullable: true
+          description: What the newest heartbeat said; null for nothing.
+          allOf: [{$ref: '#/components/schemas/Work'}]
+        stalled: {type: boolean, description: 'It is behind, and its position does not move.'}
+    PlacementList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          items: {$ref: '#/components/schemas/Placement'}
+        next_cursor: {type: string, nullable: true}
+        total: {type: integer, minimum: 0}
+    PauseRequest:
+      type: object
+      required: [reason]
+      properties:
+        reason: {type: string, minLength: 1, maxLength: 255, description: 'Shown on the dashboard and in the event.'}
+        duration_seconds:
+          type: number
+          format: double
+          minimum: 1
+          maximum: 31536000
+          description: After this it resumes by itself. Default - never.
+    Pause:
+      type: object
+      required: [reason, since, until]
+      properties:
+        reason: {type: string}
+        since: {type: string, format: date-time}
+        until: {type: string, format: date-time, nullable: true, description: 'Null for no end.'}
     Loss:
       type: object
       required: [subscription, holder, fencing_token]
@@ -3207,8 +3738,8 @@ components:
       type: string
       description: |
         `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
-        `removed` its peer was forgotten.
-      enum: [recovered, taken_over, dismissed, removed]
+        `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
+      enum: [recovered, taken_over, dismissed, removed, retired, paused]
     Orphan:
       type: object
       required: [id, group, subscription, instance_id, episode, cause, intent, state, resolution, dismiss_reason, opened_at, resolved_at, deadline, last_seen, covered_by, held_until, claim]
@@ -3606,6 +4137,7 @@ components:
           nullable: true
           description: At least half of four or more healthy peers turned stale at once. Further orphans are held until then. Else null.
         shared_subscriptions: {type: boolean, description: 'Whether several peers may report one subscription without a conflict.'}
+        subscriptions: {$ref: '#/components/schemas/WorkloadCounts'}
     Part:
       type: object
       required: [name, kind, ready, reason, since]
@@ -3680,6 +4212,8 @@ components:
         One of `peer.joined`, `peer.draining`, `peer.terminated`, `peer.stale`, `peer.recovered`, `peer.rejoined`,
         `peer.removed`, `peer.id_conflict`, `peer.stuck`, `peer.stuck_ended`, `peer.flapping`, `peer.flapping_ended`,
         `peer.drain_requested`, `peer.drain_request_ended`, `orphan.detected`, `orphan.escalated`, `orphan.claimed`, `orphan.resolved`, `subscription.conflict`, `subscription.conflict_resolved`,
+        `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
+        `subscription.paused`, `subscription.resumed`,
         `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
         `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `webhook.disabled`, and in a test send
         `webhook.test`. More may be added.
@@ -3731,7 +4265,7 @@ components:
         resolution: {$ref: '#/components/schemas/OrphanResolution'}
         claim_id: {type: string, description: 'In `orphan.claimed` and `orphan.resolved`.'}
         fencing_token: {type: integer, format: int64, minimum: 1}
-        subscription: {type: string, description: 'In `subscription.conflict` and its end.'}
+        subscription: {type: string, description: 'In `subscription.conflict`, `subscription.stalled` and their ends.'}
         peers:
           type: array
           description: Everybody who reports the subscription.
@@ -3748,6 +4282,8 @@ components:
         held_until: {type: string, format: date-time}
         progress: {type: integer, format: int64, minimum: 0, description: 'The peer''s count, in `peer.stuck` and `peer.stuck_ended`.'}
         progress_at: {type: string, format: date-time, description: 'When that count last moved or the work began, in `peer.stuck`.'}
+        behind_seconds: {type: number, format: double, description: 'In `subscription.stalled`.'}
+        position: {type: integer, format: int64, description: 'In `subscription.stalled`.'}
         swings: {type: integer, minimum: 0, description: 'Returns from staleness that led to it, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}
         previous_identity: {type: string, description: 'Who led before, in `leader.changed`.'}
@@ -3962,6 +4498,35 @@ components:
           description: With `?verbose` only.
           items: {$ref: '#/components/schemas/Part'}
   examples:
+    Workload:
+      value:
+        group: orders
+        subscriptions: ['invoices-{0..15}', stock]
+        alert_after_seconds: 60
+        start_within_seconds: 300
+        return_within_seconds: 0
+        place: true
+        when_cut_off: continue
+        updated_at: '2026-07-27T12:00:00Z'
+        counts: {declared: 17, served: 16, missing: 1, unserved: 0, paused: 0}
+    Placement:
+      value:
+        group: orders
+        subscription: stock
+        condition: served
+        phase: serving
+        since: '2026-07-27T12:00:00Z'
+        owner: worker-1
+        fencing_token: 41
+        next_owner: null
+        served_by: [worker-1]
+        missing_since: null
+        reason: null
+        failure: null
+        retry_at: null
+        pause: null
+        work: {position: 1042, behind_seconds: 3.2, in_flight: 2}
+        stalled: false
     Directive:
       summary: A request to drain
       value: {type: drain, reason: node pool is replaced, requested_at: '2026-07-27T12:00:00Z', expires_at: '2026-07-27T12:10:00Z'}

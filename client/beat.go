@@ -67,6 +67,12 @@ func (w *Worker) beatOnce(life context.Context, retry *backoff.ExponentialBackOf
 		return wait
 	}
 	retry.Reset()
+	w.obey(reply)
+	return w.interval
+}
+
+// obey does what an answer asks of the worker itself.
+func (w *Worker) obey(reply *answer) {
 	if reply.Outcome == rest.HeartbeatReplyOutcomeIgnoredStale {
 		w.opts.Logger.Warn("another process beats under this id", "group", w.opts.Group,
 			"instance_id", w.opts.InstanceID)
@@ -74,7 +80,6 @@ func (w *Worker) beatOnce(life context.Context, retry *backoff.ExponentialBackOf
 	if asked := slices.ContainsFunc(reply.Directives, func(d Directive) bool { return d.Type == "drain" }); asked {
 		w.Drain(Departure{Intent: Maintenance, Within: w.opts.DrainTimeout})
 	}
-	return w.interval
 }
 
 // send makes one call with a heartbeat and notes what came of it.
@@ -87,12 +92,12 @@ func (w *Worker) send(ctx context.Context, m *rest.HeartbeatRequest) (*answer, e
 	reply, err := ask[answer](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.PostHeartbeatWithBody(ctx, "application/json", bytes.NewReader(text))
 	})
-	w.note(reply, err)
+	w.note(reply, err, w.lastSent)
 	return reply, err
 }
 
 // note keeps an answer for Snapshot and the handlers.
-func (w *Worker) note(reply *answer, err error) {
+func (w *Worker) note(reply *answer, err error, sent time.Time) {
 	if reply != nil {
 		timeout := seconds(reply.HeartbeatTimeoutSeconds)
 		// Whatever is advised, silence for a whole timeout is never right, and a loop without a pause neither.
@@ -103,8 +108,11 @@ func (w *Worker) note(reply *answer, err error) {
 	if reply != nil {
 		w.state.newest = reply
 		w.state.timeout = seconds(reply.HeartbeatTimeoutSeconds)
-		w.state.seen.Status, w.state.seen.AnsweredAt = reply.Status, w.lastSent
+		w.state.seen.Status, w.state.seen.AnsweredAt = reply.Status, sent
 		w.state.seen.Server = w.replicas.answering()
+		if w.shares != nil {
+			w.applyList(reply)
+		}
 	}
 	w.mu.Unlock()
 	if reply != nil {
@@ -133,6 +141,9 @@ func (w *Worker) message() *rest.HeartbeatRequest {
 		if len(s.subscriptions) == 0 && s.inFlight != nil && *s.inFlight == 0 {
 			m.InFlightCount = nil
 		}
+	}
+	if w.shares != nil {
+		w.shares.describe(m, w.opts.Capacity)
 	}
 	return m
 }

@@ -1,4 +1,9 @@
-// Package client is what a worker written in Go needs of coordsvc:
+// Package client is what a worker written in Go needs of coordsvc. With Run, the service decides what it serves:
+//
+//	err := client.Run(ctx, client.Options{Servers: []string{"http://127.0.0.1:8080"}, Group: "orders"},
+//		map[string]client.Handler{"invoices-{0..15}": consumeInvoices, "stock": consumeStock})
+//
+// With Start, the worker decides:
 //
 //	worker, err := client.Start(ctx, client.Options{
 //		Servers: []string{"http://127.0.0.1:8080"}, Group: "orders", InstanceID: "worker-1",
@@ -22,8 +27,8 @@
 //     this process' own clock.
 //   - When Done is closed, no goroutine of the worker is left.
 //
-// What it does not do: it takes nothing over unless asked (Claim, Campaign), and it cannot keep a process that was
-// paused for minutes from writing afterwards. For that, hand the fencing token or epoch to what you write to.
+// What it does not do: it takes nothing over unless asked (Run, Claim, Campaign), and it cannot keep a process that
+// was paused for minutes from writing afterwards. For that, hand the fencing token or epoch to what you write to.
 //
 // The calls themselves, all of them, are in the package rest.
 package client

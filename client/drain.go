@@ -35,6 +35,9 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 	}()
 	departure := w.departure()
 	within, cancel := context.WithDeadline(life, began.Add(departure.Within))
+	if w.shares != nil {
+		w.drainShares(departure.Within)
+	}
 	err := w.contained("OnDrain", func() error { return w.opts.drained(within, w, departure) })
 	cancel()
 	w.edit(func(s *state) { s.workEnded, s.failure, s.finished = true, err, w.opts.finished(s, err) })

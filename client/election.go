@@ -20,6 +20,10 @@ type Candidacy struct {
 	// Lead is called when this worker leads, with the epoch for whatever it writes. It stops when its context ends,
 	// which is before anybody else can lead. When it returns by itself, the term is given up.
 	Lead func(ctx context.Context, epoch int64)
+	// Once makes one attempt, for a job that cron starts on several machines. The candidacy ends if another process
+	// leads, if no server answers, or after one term. That term is not given up but runs out, so that a machine whose
+	// clock is late by less than two thirds of TTL does not run the job again.
+	Once bool
 }
 
 // Election is a candidacy that goes on until the worker leaves or Resign is called.
@@ -33,6 +37,7 @@ type Election struct {
 	mu    sync.Mutex
 	epoch int64
 	sent  time.Time // of the request that the lease counts from; zero: not the leader
+	err   error
 }
 
 // Campaign takes part in an election until the worker leaves. It does not wait for the service.
@@ -75,6 +80,13 @@ func (e *Election) Epoch() int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.epoch
+}
+
+// Err is why the newest attempt got no answer; nil if it got one.
+func (e *Election) Err() error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.err
 }
 
 // Resign ends the candidacy, and the term where this worker leads. It does not wait; Done is closed when that is over.
@@ -131,6 +143,9 @@ func (e *Election) run(ctx context.Context) {
 			leading = e.campaign(ctx, leading)
 			due.Reset(e.c.TTL / 3)
 		}
+		if e.c.Once && leading == nil {
+			return
+		}
 	}
 }
 
@@ -146,6 +161,9 @@ func (e *Election) campaign(ctx context.Context, leading *leadRun) *leadRun {
 			return at.AcquireElection(ctx, e.c.Name, &rest.AcquireElectionParams{Group: &e.w.opts.Group},
 				rest.AcquireRequest{Identity: e.identity, TTLSeconds: e.c.TTL.Seconds()})
 		})
+	e.mu.Lock()
+	e.err = err
+	e.mu.Unlock()
 	switch {
 	case err != nil: // the lease so far goes on
 		if ctx.Err() == nil {
@@ -195,7 +213,7 @@ func (e *Election) step(leading *leadRun) {
 	<-leading.returned
 	leads := e.left() > 0
 	e.set(leading.epoch, time.Time{})
-	if !leads {
+	if !leads || e.c.Once {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), e.w.opts.FarewellTimeout)

@@ -54,6 +54,10 @@ type Options struct {
 	// Subscriptions are what the worker serves at first, Labels what it can be found by.
 	Subscriptions []string
 	Labels        map[string]string
+	// Handlers make the worker take its subscriptions from the service; see Run. Set the label "version" with them, so
+	// that a rollout moves each subscription once. Capacity is the most that it takes; 0 is the service's limit.
+	Handlers map[string]Handler
+	Capacity int
 
 	// Token is sent as a bearer token. TokenFile is a file with one, read again for each request, so that it
 	// may be replaced.
@@ -129,6 +133,9 @@ func (o Options) withDefaults() (Options, error) {
 	if o.InstanceID == "" {
 		return o, errors.New("client: Options.InstanceID is empty; give a name that is unique in the group")
 	}
+	if err := o.checkHandlers(); err != nil {
+		return o, err
+	}
 	if o.Token != "" && o.TokenFile != "" {
 		return o, errors.New("client: Options.Token and Options.TokenFile are both set; give one of them")
 	}
@@ -157,6 +164,20 @@ func (o Options) withDefaults() (Options, error) {
 		o.Servers[i] = strings.TrimRight(o.Servers[i], "/")
 	}
 	return o, nil
+}
+
+func (o Options) checkHandlers() error {
+	switch {
+	case o.Handlers == nil:
+		return nil
+	case len(o.Subscriptions) > 0 || o.OnClaim != nil || o.TakeOver != nil || o.OnAssignment != nil ||
+		o.OnClaimLost != nil:
+		return errors.New("client: with handlers the service chooses the work; leave out Options.Subscriptions, TakeOver, OnClaim, OnClaimLost and OnAssignment")
+	case o.Capacity < 0:
+		return fmt.Errorf("client: Options.Capacity is %d; give 0 or more", o.Capacity)
+	}
+	_, err := newShares(o.Handlers)
+	return err
 }
 
 func orElse[T comparable](value, otherwise T) T {

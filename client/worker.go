@@ -25,6 +25,8 @@ type Worker struct {
 
 	mu    sync.Mutex
 	state state
+	// shares is nil without Options.Handlers.
+	shares *shares
 }
 
 // signals are what a worker's goroutines wait for.
@@ -34,6 +36,7 @@ type signals struct {
 	// ended is closed when OnDrain has returned, announced when the departure was acknowledged or need not be any more,
 	// done at the end.
 	ended, announced, done chan struct{}
+	refused                chan error
 }
 
 // spans are those of a worker's goroutines. abandon ends everything. beating ends with the work, and with it whatever
@@ -109,6 +112,7 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 		signals: signals{
 			wake: make(chan struct{}, 1), answered: make(chan struct{}, 1), claimed: make(chan struct{}, 1),
 			ended: make(chan struct{}), announced: make(chan struct{}), done: make(chan struct{}),
+			refused: make(chan error, 1),
 		},
 		state: state{
 			subscriptions: unique(o.Subscriptions), labels: maps.Clone(o.Labels), changed: make(chan struct{}),
@@ -117,7 +121,12 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	}
 	w.beating, w.stopBeating = context.WithCancel(life)
 	w.staying, w.leave = context.WithCancel(w.beating)
-	w.running.Go(func() { w.beat(life) })
+	if o.Handlers != nil {
+		w.shares, _ = newShares(o.Handlers) // withDefaults has checked them
+		w.running.Go(func() { w.beatHeld(life) })
+	} else {
+		w.running.Go(func() { w.beat(life) })
+	}
 	w.running.Go(func() { w.handle(life) })
 	w.running.Go(func() { w.drain(life, ctx.Done()) })
 	if o.OnClaim != nil {

@@ -248,8 +248,10 @@ func (e OrphanCause) Valid() bool {
 // Defines values for OrphanResolution.
 const (
 	Dismissed OrphanResolution = "dismissed"
+	Paused    OrphanResolution = "paused"
 	Recovered OrphanResolution = "recovered"
 	Removed   OrphanResolution = "removed"
+	Retired   OrphanResolution = "retired"
 	TakenOver OrphanResolution = "taken_over"
 )
 
@@ -258,9 +260,13 @@ func (e OrphanResolution) Valid() bool {
 	switch e {
 	case Dismissed:
 		return true
+	case Paused:
+		return true
 	case Recovered:
 		return true
 	case Removed:
+		return true
+	case Retired:
 		return true
 	case TakenOver:
 		return true
@@ -317,6 +323,30 @@ func (e PeerStatus) Valid() bool {
 	}
 }
 
+// Defines values for PlacementCondition.
+const (
+	ConditionMissing  PlacementCondition = "missing"
+	ConditionPaused   PlacementCondition = "paused"
+	ConditionServed   PlacementCondition = "served"
+	ConditionUnserved PlacementCondition = "unserved"
+)
+
+// Valid indicates whether the value is a known member of the PlacementCondition enum.
+func (e PlacementCondition) Valid() bool {
+	switch e {
+	case ConditionMissing:
+		return true
+	case ConditionPaused:
+		return true
+	case ConditionServed:
+		return true
+	case ConditionUnserved:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for PlanStrategy.
 const (
 	LeastLoaded PlanStrategy = "least_loaded"
@@ -353,6 +383,24 @@ func (e ShutdownReplyOutcome) Valid() bool {
 	case ShutdownReplyOutcomeIgnoredStale:
 		return true
 	case ShutdownReplyOutcomeMerged:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for WhenCutOff.
+const (
+	CutOffContinue WhenCutOff = "continue"
+	CutOffStop     WhenCutOff = "stop"
+)
+
+// Valid indicates whether the value is a known member of the WhenCutOff enum.
+func (e WhenCutOff) Valid() bool {
+	switch e {
+	case CutOffContinue:
+		return true
+	case CutOffStop:
 		return true
 	default:
 		return false
@@ -721,8 +769,11 @@ type Event = json.RawMessage
 // EventData What the type carries; absent keys do not apply. Every `orphan.*` event has `instance_id`, `cause`, `intent`, `subscriptions`, `uncovered`, `covered_by`, `deadline`, `last_seen` and `orphan_ids`, null or empty where they do not apply. Keys are only ever added.
 type EventData struct {
 	// AssignmentID In `assignment.*`.
-	AssignmentID *string      `json:"assignment_id,omitempty"`
-	Cause        *OrphanCause `json:"cause,omitempty"`
+	AssignmentID *string `json:"assignment_id,omitempty"`
+
+	// BehindSeconds In `subscription.stalled`.
+	BehindSeconds *float64     `json:"behind_seconds,omitempty"`
+	Cause         *OrphanCause `json:"cause,omitempty"`
 
 	// ClaimID In `orphan.claimed` and `orphan.resolved`.
 	ClaimID *string `json:"claim_id,omitempty"`
@@ -767,6 +818,9 @@ type EventData struct {
 	// Peers Everybody who reports the subscription.
 	Peers *[]string `json:"peers,omitempty"`
 
+	// Position In `subscription.stalled`.
+	Position *int64 `json:"position,omitempty"`
+
 	// PreviousIdentity Who led before, in `leader.changed`.
 	PreviousIdentity *string `json:"previous_identity,omitempty"`
 
@@ -785,7 +839,7 @@ type EventData struct {
 	Reason     *string    `json:"reason,omitempty"`
 
 	// Resolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
-	// `removed` its peer was forgotten.
+	// `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
 	Resolution       *OrphanResolution `json:"resolution,omitempty"`
 	SourceInstanceID *string           `json:"source_instance_id,omitempty"`
 
@@ -798,7 +852,7 @@ type EventData struct {
 	// shutdown notification from the past, about a peer that is not held.
 	Status *PeerStatus `json:"status,omitempty"`
 
-	// Subscription In `subscription.conflict` and its end.
+	// Subscription In `subscription.conflict`, `subscription.stalled` and their ends.
 	Subscription *string `json:"subscription,omitempty"`
 
 	// Subscriptions All of this event.
@@ -833,6 +887,8 @@ type EventList struct {
 // EventType One of `peer.joined`, `peer.draining`, `peer.terminated`, `peer.stale`, `peer.recovered`, `peer.rejoined`,
 // `peer.removed`, `peer.id_conflict`, `peer.stuck`, `peer.stuck_ended`, `peer.flapping`, `peer.flapping_ended`,
 // `peer.drain_requested`, `peer.drain_request_ended`, `orphan.detected`, `orphan.escalated`, `orphan.claimed`, `orphan.resolved`, `subscription.conflict`, `subscription.conflict_resolved`,
+// `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
+// `subscription.paused`, `subscription.resumed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
 // `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `webhook.disabled`, and in a test send
 // `webhook.test`. More may be added.
@@ -845,6 +901,13 @@ type FieldError struct {
 
 	// Pointer JSON pointer (RFC 6901) into the body; for a parameter, a slash and its name.
 	Pointer string `json:"pointer"`
+}
+
+// Grant defines model for Grant.
+type Grant struct {
+	// FencingToken Larger than every earlier one. Store it before you read the subscription's position.
+	FencingToken int64  `json:"fencing_token"`
+	Subscription string `json:"subscription"`
 }
 
 // GroupList defines model for GroupList.
@@ -878,7 +941,8 @@ type GroupSummary struct {
 	Peers       PeerCounts `json:"peers"`
 
 	// SharedSubscriptions Whether several peers may report one subscription without a conflict.
-	SharedSubscriptions bool `json:"shared_subscriptions"`
+	SharedSubscriptions bool            `json:"shared_subscriptions"`
+	Subscriptions       *WorkloadCounts `json:"subscriptions,omitempty"`
 }
 
 // HandoffReply defines model for HandoffReply.
@@ -932,6 +996,9 @@ type HeartbeatReply struct {
 	// Directives What an operator asks of this peer.
 	Directives []Directive `json:"directives"`
 
+	// Etag In the answer to a held heartbeat. Send it as `seen` with the next one.
+	Etag *string `json:"etag,omitempty"`
+
 	// HeartbeatTimeoutSeconds Silence for longer than this makes the peer stale.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
@@ -952,11 +1019,22 @@ type HeartbeatReply struct {
 	// ReceivedAt The service's clock.
 	ReceivedAt time.Time `json:"received_at"`
 
+	// Revision Comes with `serve`. Ignore a list with a lower one than you follow.
+	Revision *int64 `json:"revision,omitempty"`
+
+	// Serve For a sender of `can_serve`, all that it is to run. Start what is missing and stop what is not listed. Restart
+	// what runs under another token. If the key is absent, go on as before.
+	Serve *[]Grant `json:"serve,omitempty"`
+
 	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
 	// `terminated` is past its drain deadline or finished early. Over a restart of
 	// the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
+
+	// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
+	// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
 }
 
 // HeartbeatReplyOutcome `accepted` in full; `ignored_older` refreshed liveness but older than the content held; `ignored_stale` of a
@@ -965,6 +1043,20 @@ type HeartbeatReplyOutcome string
 
 // HeartbeatRequest defines model for HeartbeatRequest.
 type HeartbeatRequest struct {
+	// CanServe Asks the service for work: the answer then has `serve`. Names, or ranges such as `invoices-{0..15}`, for up
+	// to 10,000 names in 32 KiB. It needs `incarnation`. `subscriptions` and `pending` must list all that runs.
+	CanServe *[]string `json:"can_serve,omitempty"`
+
+	// Cannot With `can_serve`, subscriptions that the worker refuses, each with a reason; 16 KiB in all. Another worker gets
+	// them after a growing wait. To try one again, leave it out once it is no longer in `serve`.
+	Cannot *map[string]string `json:"cannot,omitempty"`
+
+	// Capacity With `can_serve`, the most subscriptions that the worker takes. 0 or absent means 1,000.
+	Capacity *int64 `json:"capacity,omitempty"`
+
+	// Follows With `can_serve`, the `revision` of the newest list that the worker has applied.
+	Follows *int64 `json:"follows,omitempty"`
+
 	// Group The workload; its peers share subscriptions.
 	Group *string `json:"group,omitempty"`
 
@@ -1000,6 +1092,9 @@ type HeartbeatRequest struct {
 
 	// Timestamp The sender's clock, with an offset. Default - when the service received it.
 	Timestamp *string `json:"timestamp,omitempty"`
+
+	// Work How far the worker is, by subscription. Names that are not in `subscriptions` are ignored.
+	Work *map[string]Work `json:"work,omitempty"`
 }
 
 // Intent Why a peer leaves, from least to most urgent.
@@ -1036,6 +1131,16 @@ type Loss struct {
 	// Holder The peer that has it now. The sender's own id means a newer process under that id.
 	Holder       string `json:"holder"`
 	Subscription string `json:"subscription"`
+}
+
+// Move defines model for Move.
+type Move struct {
+	// From The present owner; null for none.
+	From         *string `json:"from"`
+	Subscription string  `json:"subscription"`
+
+	// To The next owner; null for none.
+	To *string `json:"to"`
 }
 
 // NodeTermination What the guide's template makes of the handler's event.
@@ -1140,7 +1245,7 @@ type OrphanList struct {
 }
 
 // OrphanResolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
-// `removed` its peer was forgotten.
+// `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
 type OrphanResolution string
 
 // OrphanState `open` waits for somebody; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
@@ -1164,6 +1269,24 @@ type Part struct {
 
 	// Since When it became so.
 	Since *time.Time `json:"since"`
+}
+
+// Pause defines model for Pause.
+type Pause struct {
+	Reason string    `json:"reason"`
+	Since  time.Time `json:"since"`
+
+	// Until Null for no end.
+	Until *time.Time `json:"until"`
+}
+
+// PauseRequest defines model for PauseRequest.
+type PauseRequest struct {
+	// DurationSeconds After this it resumes by itself. Default - never.
+	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
+
+	// Reason Shown on the dashboard and in the event.
+	Reason string `json:"reason"`
 }
 
 // Peer defines model for Peer.
@@ -1262,6 +1385,64 @@ type PeerList struct {
 // shutdown notification from the past, about a peer that is not held.
 type PeerStatus string
 
+// Placement defines model for Placement.
+type Placement struct {
+	// Condition `unserved` is `missing` after `subscription.unserved` was emitted.
+	Condition PlacementCondition `json:"condition"`
+
+	// Failure While it is missing, the reason of its newest refusal or failed start.
+	Failure *string `json:"failure"`
+
+	// FencingToken That of the newest owner; 0 before the first.
+	FencingToken int64  `json:"fencing_token"`
+	Group        string `json:"group"`
+
+	// MissingSince Null while it is served or paused.
+	MissingSince *time.Time `json:"missing_since"`
+
+	// NextOwner The worker that gets it after the stop.
+	NextOwner *string `json:"next_owner"`
+
+	// Owner The worker that the service gave it to.
+	Owner *string `json:"owner"`
+
+	// Pause Null unless it is paused.
+	Pause *Pause `json:"pause"`
+
+	// Phase One of `free`, `starting`, `serving` and `stopping`. What a worker without `can_serve` serves is `free`.
+	Phase string `json:"phase"`
+
+	// Reason Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `resting`,
+	// `awaiting_return` or `claimed`. More may be added.
+	Reason *string `json:"reason"`
+
+	// RetryAt When a rest or a wait ends.
+	RetryAt *time.Time `json:"retry_at"`
+
+	// ServedBy Up to 20 healthy peers that report it.
+	ServedBy []string `json:"served_by"`
+
+	// Since When the phase began.
+	Since time.Time `json:"since"`
+
+	// Stalled It is behind, and its position does not move.
+	Stalled      bool   `json:"stalled"`
+	Subscription string `json:"subscription"`
+
+	// Work What the newest heartbeat said; null for nothing.
+	Work *Work `json:"work"`
+}
+
+// PlacementCondition `unserved` is `missing` after `subscription.unserved` was emitted.
+type PlacementCondition string
+
+// PlacementList defines model for PlacementList.
+type PlacementList struct {
+	Items      []Placement `json:"items"`
+	NextCursor *string     `json:"next_cursor"`
+	Total      int         `json:"total"`
+}
+
 // Plan defines model for Plan.
 type Plan struct {
 	// AppliedAt When it was turned into assignments.
@@ -1332,7 +1513,7 @@ type PlanStrategy string
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Problem struct {
@@ -1374,7 +1555,7 @@ type RejectedHeartbeat struct {
 	// (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 	// (405), `peer-terminated`,
 	// `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-	// `webhook-disabled`, `plan-changed` (409),
+	// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 	// `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 	// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 	Problem Problem `json:"problem"`
@@ -1721,6 +1902,94 @@ type WebhookRequest struct {
 	URL string `json:"url"`
 }
 
+// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
+// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+type WhenCutOff string
+
+// Work defines model for Work.
+type Work struct {
+	// BehindSeconds The age of the oldest message that is not handled; 0 if there is none. Behind at one `position` for the
+	// group's `stuck_after`, the subscription is stalled.
+	BehindSeconds *float64 `json:"behind_seconds,omitempty"`
+
+	// InFlight Messages being handled.
+	InFlight *int64 `json:"in_flight,omitempty"`
+
+	// Position A number that changes whenever the subscription moves on, such as an offset.
+	Position *int64 `json:"position,omitempty"`
+}
+
+// Workload defines model for Workload.
+type Workload struct {
+	AlertAfterSeconds   float64          `json:"alert_after_seconds"`
+	Changes             *WorkloadChanges `json:"changes,omitempty"`
+	Counts              WorkloadCounts   `json:"counts"`
+	Group               string           `json:"group"`
+	Place               bool             `json:"place"`
+	ReturnWithinSeconds float64          `json:"return_within_seconds"`
+	StartWithinSeconds  float64          `json:"start_within_seconds"`
+	Subscriptions       []string         `json:"subscriptions"`
+
+	// UpdatedAt Null if the group declares nothing.
+	UpdatedAt *time.Time `json:"updated_at"`
+
+	// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
+	// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+	WhenCutOff WhenCutOff `json:"when_cut_off"`
+}
+
+// WorkloadChanges defines model for WorkloadChanges.
+type WorkloadChanges struct {
+	// Added Names that were not declared before.
+	Added []string `json:"added"`
+
+	// Moves In a dry run, the subscriptions that would get another owner at once.
+	Moves []Move `json:"moves"`
+
+	// Removed Names that are no longer declared. They go on while a worker offers them.
+	Removed []string `json:"removed"`
+}
+
+// WorkloadCounts defines model for WorkloadCounts.
+type WorkloadCounts struct {
+	// Declared Subscriptions that the workload names or a healthy worker offers.
+	Declared int `json:"declared"`
+
+	// Missing Those that are neither served nor paused.
+	Missing int `json:"missing"`
+
+	// Paused Those that an operator has paused.
+	Paused int `json:"paused"`
+
+	// Served Those that a worker runs.
+	Served int `json:"served"`
+
+	// Unserved The missing ones for which `subscription.unserved` was emitted.
+	Unserved int `json:"unserved"`
+}
+
+// WorkloadRequest defines model for WorkloadRequest.
+type WorkloadRequest struct {
+	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. Default - 30.
+	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
+
+	// Place Whether the service tells senders of `can_serve` what to serve. With false it only watches. Default - true.
+	Place *bool `json:"place,omitempty"`
+
+	// ReturnWithinSeconds How long work waits for the same `instance_id` to come back. Default - 0.
+	ReturnWithinSeconds *float64 `json:"return_within_seconds,omitempty"`
+
+	// StartWithinSeconds How long a start may take before another worker is tried, and the alarm is raised. Default - 300.
+	StartWithinSeconds *float64 `json:"start_within_seconds,omitempty"`
+
+	// Subscriptions Names, or ranges such as `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It may be empty.
+	Subscriptions []string `json:"subscriptions"`
+
+	// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
+	// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
+}
+
 // Cursor defines model for Cursor.
 type Cursor = string
 
@@ -1736,6 +2005,9 @@ type GroupFilter = string
 // GroupOfPath defines model for GroupOfPath.
 type GroupOfPath = string
 
+// GroupPath defines model for GroupPath.
+type GroupPath = string
+
 // IDPath defines model for IDPath.
 type IDPath = string
 
@@ -1748,11 +2020,14 @@ type Limit = int
 // SubscriptionFilter defines model for SubscriptionFilter.
 type SubscriptionFilter = string
 
+// SubscriptionPath defines model for SubscriptionPath.
+type SubscriptionPath = string
+
 // BadRequest An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type BadRequest = Problem
@@ -1761,7 +2036,7 @@ type BadRequest = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Conflict = Problem
@@ -1770,7 +2045,7 @@ type Conflict = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Forbidden = Problem
@@ -1779,7 +2054,7 @@ type Forbidden = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Internal = Problem
@@ -1788,7 +2063,7 @@ type Internal = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Invalid = Problem
@@ -1797,7 +2072,7 @@ type Invalid = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Limited = Problem
@@ -1806,7 +2081,7 @@ type Limited = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type NotFound = Problem
@@ -1815,7 +2090,7 @@ type NotFound = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type TooLarge = Problem
@@ -1824,7 +2099,7 @@ type TooLarge = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unauthorized = Problem
@@ -1833,7 +2108,7 @@ type Unauthorized = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unavailable = Problem
@@ -1842,7 +2117,7 @@ type Unavailable = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type UnsupportedMediaType = Problem
@@ -1981,6 +2256,12 @@ type ListGroupsParams struct {
 
 	// Cursor `next_cursor` of the page before.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+}
+
+// PostHeldHeartbeatParams defines parameters for PostHeldHeartbeat.
+type PostHeldHeartbeatParams struct {
+	// Seen The `etag` of the newest answer. Without it, the answer comes at once.
+	Seen *string `form:"seen,omitempty" json:"seen,omitempty"`
 }
 
 // GetOrphanedSubscriptionsParams defines parameters for GetOrphanedSubscriptions.
@@ -2122,6 +2403,24 @@ type ListDeliveriesParams struct {
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
+// PutWorkloadParams defines parameters for PutWorkload.
+type PutWorkloadParams struct {
+	// DryRun Store nothing, and list the subscriptions that would move.
+	DryRun *bool `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+}
+
+// ListPlacementsParams defines parameters for ListPlacements.
+type ListPlacementsParams struct {
+	// Condition Only those in one of these conditions.
+	Condition *[]PlacementCondition `form:"condition,omitempty" json:"condition,omitempty"`
+
+	// Limit Records a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Cursor `next_cursor` of the page before.
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+}
+
 // DeliverEventParams defines parameters for DeliverEvent.
 type DeliverEventParams struct {
 	// WebhookID The event's and endpoint's, the same on every attempt. Deduplicate by it.
@@ -2156,6 +2455,9 @@ type PostHeartbeatJSONRequestBody = HeartbeatRequest
 // PostHeartbeatBatchJSONRequestBody defines body for PostHeartbeatBatch for application/json ContentType.
 type PostHeartbeatBatchJSONRequestBody = HeartbeatBatchRequest
 
+// PostHeldHeartbeatJSONRequestBody defines body for PostHeldHeartbeat for application/json ContentType.
+type PostHeldHeartbeatJSONRequestBody = HeartbeatRequest
+
 // PostNodeTerminationJSONRequestBody defines body for PostNodeTermination for application/json ContentType.
 type PostNodeTerminationJSONRequestBody = NodeTermination
 
@@ -2182,6 +2484,12 @@ type UpdateWebhookJSONRequestBody = WebhookPatch
 
 // RotateWebhookSecretJSONRequestBody defines body for RotateWebhookSecret for application/json ContentType.
 type RotateWebhookSecretJSONRequestBody = RotateSecretRequest
+
+// PutWorkloadJSONRequestBody defines body for PutWorkload for application/json ContentType.
+type PutWorkloadJSONRequestBody = WorkloadRequest
+
+// PauseSubscriptionJSONRequestBody defines body for PauseSubscription for application/json ContentType.
+type PauseSubscriptionJSONRequestBody = PauseRequest
 
 // DeliverEventJSONRequestBody defines body for DeliverEvent for application/json ContentType.
 type DeliverEventJSONRequestBody = Event
@@ -2556,6 +2864,34 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/heartbeats/batch (the `PostHeartbeatBatch` operationId).
 	PostHeartbeatBatch(ctx context.Context, body PostHeartbeatBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostHeldHeartbeatWithBody Report that a peer is alive, and wait for news
+	//
+	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+	//
+	// When something changes on the worker, send another one and leave the first open: the service then answers it.
+	// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+	// After an error, retry at once without `seen`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
+	PostHeldHeartbeatWithBody(ctx context.Context, params *PostHeldHeartbeatParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostHeldHeartbeat Report that a peer is alive, and wait for news
+	//
+	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+	//
+	// When something changes on the worker, send another one and leave the first open: the service then answers it.
+	// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+	// After an error, retry at once without `seen`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
+	PostHeldHeartbeat(ctx context.Context, params *PostHeldHeartbeatParams, body PostHeldHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PostNodeTerminationWithBody Drain the peers of a node that AWS takes away
 	//
@@ -2947,6 +3283,82 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/webhooks/{id}/test (the `TestWebhook` operationId).
 	TestWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DeleteWorkload Delete a workload
+	//
+	// What workers offer in `can_serve` goes on, with the default settings.
+	//
+	// Corresponds with DELETE /v1/workloads/{group} (the `DeleteWorkload` operationId).
+	DeleteWorkload(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetWorkload Read a workload
+	//
+	// A group that declares nothing has the default settings while its workers send `can_serve`.
+	//
+	// Corresponds with GET /v1/workloads/{group} (the `GetWorkload` operationId).
+	GetWorkload(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutWorkloadWithBody Declare what should run
+	//
+	// Replaces the group's declaration. A setting that is left out gets its default. The service emits
+	// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
+	PutWorkloadWithBody(ctx context.Context, group GroupPath, params *PutWorkloadParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutWorkload Declare what should run
+	//
+	// Replaces the group's declaration. A setting that is left out gets its default. The service emits
+	// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
+	PutWorkload(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListPlacements List what should run, with its owners
+	//
+	// Declared and offered subscriptions, by name.
+	//
+	// Corresponds with GET /v1/workloads/{group}/subscriptions (the `ListPlacements` operationId).
+	ListPlacements(ctx context.Context, group GroupPath, params *ListPlacementsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ForceHandover Stop waiting for an owner that does not stop
+	//
+	// The next worker starts although the old one may still run. Only the fencing token then protects the data.
+	// The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/force-handover (the `ForceHandover` operationId).
+	ForceHandover(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PauseSubscriptionWithBody Pause a subscription
+	//
+	// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
+	// `can_serve` is not told. Pausing again replaces the reason and the end.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/pause (the `PauseSubscription` operationId).
+	PauseSubscriptionWithBody(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PauseSubscription Pause a subscription
+	//
+	// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
+	// `can_serve` is not told. Pausing again replaces the reason and the end.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/pause (the `PauseSubscription` operationId).
+	PauseSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, body PauseSubscriptionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ResumeSubscription Resume a subscription
+	//
+	// Ends a pause, a rest after crashes, and the wait after a failed start.
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
+	ResumeSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 }
 
 // GetHealthz The same as /livez
@@ -3526,6 +3938,54 @@ func (c *Client) PostHeartbeatBatchWithBody(ctx context.Context, contentType str
 // Corresponds with POST /v1/heartbeats/batch (the `PostHeartbeatBatch` operationId).
 func (c *Client) PostHeartbeatBatch(ctx context.Context, body PostHeartbeatBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPostHeartbeatBatchRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostHeldHeartbeatWithBody Report that a peer is alive, and wait for news
+//
+// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+//
+// When something changes on the worker, send another one and leave the first open: the service then answers it.
+// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+// After an error, retry at once without `seen`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
+func (c *Client) PostHeldHeartbeatWithBody(ctx context.Context, params *PostHeldHeartbeatParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostHeldHeartbeatRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostHeldHeartbeat Report that a peer is alive, and wait for news
+//
+// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+//
+// When something changes on the worker, send another one and leave the first open: the service then answers it.
+// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+// After an error, retry at once without `seen`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
+func (c *Client) PostHeldHeartbeat(ctx context.Context, params *PostHeldHeartbeatParams, body PostHeldHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostHeldHeartbeatRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -4327,6 +4787,172 @@ func (c *Client) RotateWebhookSecret(ctx context.Context, id IDPath, body Rotate
 // Corresponds with POST /v1/webhooks/{id}/test (the `TestWebhook` operationId).
 func (c *Client) TestWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewTestWebhookRequest(c.Server, id)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DeleteWorkload Delete a workload
+//
+// What workers offer in `can_serve` goes on, with the default settings.
+//
+// Corresponds with DELETE /v1/workloads/{group} (the `DeleteWorkload` operationId).
+func (c *Client) DeleteWorkload(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDeleteWorkloadRequest(c.Server, group)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetWorkload Read a workload
+//
+// A group that declares nothing has the default settings while its workers send `can_serve`.
+//
+// Corresponds with GET /v1/workloads/{group} (the `GetWorkload` operationId).
+func (c *Client) GetWorkload(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetWorkloadRequest(c.Server, group)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutWorkloadWithBody Declare what should run
+//
+// Replaces the group's declaration. A setting that is left out gets its default. The service emits
+// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
+func (c *Client) PutWorkloadWithBody(ctx context.Context, group GroupPath, params *PutWorkloadParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutWorkloadRequestWithBody(c.Server, group, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutWorkload Declare what should run
+//
+// Replaces the group's declaration. A setting that is left out gets its default. The service emits
+// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
+func (c *Client) PutWorkload(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutWorkloadRequest(c.Server, group, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListPlacements List what should run, with its owners
+//
+// Declared and offered subscriptions, by name.
+//
+// Corresponds with GET /v1/workloads/{group}/subscriptions (the `ListPlacements` operationId).
+func (c *Client) ListPlacements(ctx context.Context, group GroupPath, params *ListPlacementsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListPlacementsRequest(c.Server, group, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ForceHandover Stop waiting for an owner that does not stop
+//
+// The next worker starts although the old one may still run. Only the fencing token then protects the data.
+// The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/force-handover (the `ForceHandover` operationId).
+func (c *Client) ForceHandover(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewForceHandoverRequest(c.Server, group, name)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PauseSubscriptionWithBody Pause a subscription
+//
+// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
+// `can_serve` is not told. Pausing again replaces the reason and the end.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/pause (the `PauseSubscription` operationId).
+func (c *Client) PauseSubscriptionWithBody(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPauseSubscriptionRequestWithBody(c.Server, group, name, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PauseSubscription Pause a subscription
+//
+// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
+// `can_serve` is not told. Pausing again replaces the reason and the end.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/pause (the `PauseSubscription` operationId).
+func (c *Client) PauseSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, body PauseSubscriptionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPauseSubscriptionRequest(c.Server, group, name, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ResumeSubscription Resume a subscription
+//
+// Ends a pause, a rest after crashes, and the wait after a failed start.
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
+func (c *Client) ResumeSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewResumeSubscriptionRequest(c.Server, group, name)
 	if err != nil {
 		return nil, err
 	}
@@ -5641,6 +6267,73 @@ func NewPostHeartbeatBatchRequestWithBody(server string, contentType string, bod
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewPostHeldHeartbeatRequest calls the generic PostHeldHeartbeat builder with application/json body
+func NewPostHeldHeartbeatRequest(server string, params *PostHeldHeartbeatParams, body PostHeldHeartbeatJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostHeldHeartbeatRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewPostHeldHeartbeatRequestWithBody constructs an http.Request for the PostHeldHeartbeat method, with any body, and a specified content type
+func NewPostHeldHeartbeatRequestWithBody(server string, params *PostHeldHeartbeatParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/heartbeats/held")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Seen != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "seen", *params.Seen, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
@@ -7350,6 +8043,369 @@ func NewTestWebhookRequest(server string, id IDPath) (*http.Request, error) {
 	return req, nil
 }
 
+// NewDeleteWorkloadRequest constructs an http.Request for the DeleteWorkload method
+func NewDeleteWorkloadRequest(server string, group GroupPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetWorkloadRequest constructs an http.Request for the GetWorkload method
+func NewGetWorkloadRequest(server string, group GroupPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPutWorkloadRequest calls the generic PutWorkload builder with application/json body
+func NewPutWorkloadRequest(server string, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPutWorkloadRequestWithBody(server, group, params, "application/json", bodyReader)
+}
+
+// NewPutWorkloadRequestWithBody constructs an http.Request for the PutWorkload method, with any body, and a specified content type
+func NewPutWorkloadRequestWithBody(server string, group GroupPath, params *PutWorkloadParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.DryRun != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "dry_run", *params.DryRun, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewListPlacementsRequest constructs an http.Request for the ListPlacements method
+func NewListPlacementsRequest(server string, group GroupPath, params *ListPlacementsParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/subscriptions", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Condition != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "condition", *params.Condition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Cursor != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "cursor", *params.Cursor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewForceHandoverRequest constructs an http.Request for the ForceHandover method
+func NewForceHandoverRequest(server string, group GroupPath, name SubscriptionPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/subscriptions/%s/force-handover", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPauseSubscriptionRequest calls the generic PauseSubscription builder with application/json body
+func NewPauseSubscriptionRequest(server string, group GroupPath, name SubscriptionPath, body PauseSubscriptionJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPauseSubscriptionRequestWithBody(server, group, name, "application/json", bodyReader)
+}
+
+// NewPauseSubscriptionRequestWithBody constructs an http.Request for the PauseSubscription method, with any body, and a specified content type
+func NewPauseSubscriptionRequestWithBody(server string, group GroupPath, name SubscriptionPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/subscriptions/%s/pause", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewResumeSubscriptionRequest constructs an http.Request for the ResumeSubscription method
+func NewResumeSubscriptionRequest(server string, group GroupPath, name SubscriptionPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/subscriptions/%s/resume", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 func (c *Client) applyEditors(ctx context.Context, req *http.Request, additionalEditors []RequestEditorFn) error {
 	for _, r := range c.RequestEditors {
 		if err := r(ctx, req); err != nil {
@@ -7720,6 +8776,34 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/heartbeats/batch (the `PostHeartbeatBatch` operationId).
 	PostHeartbeatBatchWithResponse(ctx context.Context, body PostHeartbeatBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*PostHeartbeatBatchResponse, error)
+
+	// PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for news
+	//
+	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+	//
+	// When something changes on the worker, send another one and leave the first open: the service then answers it.
+	// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+	// After an error, retry at once without `seen`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
+	PostHeldHeartbeatWithBodyWithResponse(ctx context.Context, params *PostHeldHeartbeatParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostHeldHeartbeatResponse, error)
+
+	// PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for news
+	//
+	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+	//
+	// When something changes on the worker, send another one and leave the first open: the service then answers it.
+	// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+	// After an error, retry at once without `seen`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
+	PostHeldHeartbeatWithResponse(ctx context.Context, params *PostHeldHeartbeatParams, body PostHeldHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*PostHeldHeartbeatResponse, error)
 
 	// PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS takes away
 	//
@@ -8157,6 +9241,92 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/webhooks/{id}/test (the `TestWebhook` operationId).
 	TestWebhookWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*TestWebhookResponse, error)
+
+	// DeleteWorkloadWithResponse Delete a workload
+	//
+	// What workers offer in `can_serve` goes on, with the default settings.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/workloads/{group} (the `DeleteWorkload` operationId).
+	DeleteWorkloadWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*DeleteWorkloadResponse, error)
+
+	// GetWorkloadWithResponse Read a workload
+	//
+	// A group that declares nothing has the default settings while its workers send `can_serve`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group} (the `GetWorkload` operationId).
+	GetWorkloadWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*GetWorkloadResponse, error)
+
+	// PutWorkloadWithBodyWithResponse Declare what should run
+	//
+	// Replaces the group's declaration. A setting that is left out gets its default. The service emits
+	// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
+	PutWorkloadWithBodyWithResponse(ctx context.Context, group GroupPath, params *PutWorkloadParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutWorkloadResponse, error)
+
+	// PutWorkloadWithResponse Declare what should run
+	//
+	// Replaces the group's declaration. A setting that is left out gets its default. The service emits
+	// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
+	PutWorkloadWithResponse(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWorkloadResponse, error)
+
+	// ListPlacementsWithResponse List what should run, with its owners
+	//
+	// Declared and offered subscriptions, by name.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/subscriptions (the `ListPlacements` operationId).
+	ListPlacementsWithResponse(ctx context.Context, group GroupPath, params *ListPlacementsParams, reqEditors ...RequestEditorFn) (*ListPlacementsResponse, error)
+
+	// ForceHandoverWithResponse Stop waiting for an owner that does not stop
+	//
+	// The next worker starts although the old one may still run. Only the fencing token then protects the data.
+	// The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/force-handover (the `ForceHandover` operationId).
+	ForceHandoverWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*ForceHandoverResponse, error)
+
+	// PauseSubscriptionWithBodyWithResponse Pause a subscription
+	//
+	// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
+	// `can_serve` is not told. Pausing again replaces the reason and the end.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/pause (the `PauseSubscription` operationId).
+	PauseSubscriptionWithBodyWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PauseSubscriptionResponse, error)
+
+	// PauseSubscriptionWithResponse Pause a subscription
+	//
+	// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
+	// `can_serve` is not told. Pausing again replaces the reason and the end.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/pause (the `PauseSubscription` operationId).
+	PauseSubscriptionWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, body PauseSubscriptionJSONRequestBody, reqEditors ...RequestEditorFn) (*PauseSubscriptionResponse, error)
+
+	// ResumeSubscriptionWithResponse Resume a subscription
+	//
+	// Ends a pause, a rest after crashes, and the wait after a failed start.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
+	ResumeSubscriptionWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*ResumeSubscriptionResponse, error)
 }
 
 type GetHealthzResponse struct {
@@ -10672,6 +11842,131 @@ func (r PostHeartbeatBatchResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r PostHeartbeatBatchResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PostHeldHeartbeatResponse401Headers the declared response headers of an HTTP 401 response for PostHeldHeartbeat
+type PostHeldHeartbeatResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// PostHeldHeartbeatResponse429Headers the declared response headers of an HTTP 429 response for PostHeldHeartbeat
+type PostHeldHeartbeatResponse429Headers struct {
+	RetryAfter *int
+}
+
+// PostHeldHeartbeatResponse503Headers the declared response headers of an HTTP 503 response for PostHeldHeartbeat
+type PostHeldHeartbeatResponse503Headers struct {
+	RetryAfter *int
+}
+
+type PostHeldHeartbeatResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *HeartbeatReply
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *PostHeldHeartbeatResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *PostHeldHeartbeatResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *PostHeldHeartbeatResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PostHeldHeartbeatResponse) GetJSON200() *HeartbeatReply {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r PostHeldHeartbeatResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r PostHeldHeartbeatResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r PostHeldHeartbeatResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r PostHeldHeartbeatResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r PostHeldHeartbeatResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r PostHeldHeartbeatResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r PostHeldHeartbeatResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r PostHeldHeartbeatResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r PostHeldHeartbeatResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r PostHeldHeartbeatResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PostHeldHeartbeatResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostHeldHeartbeatResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PostHeldHeartbeatResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -14510,6 +15805,839 @@ func (r TestWebhookResponse) ContentType() string {
 	return ""
 }
 
+// DeleteWorkloadResponse401Headers the declared response headers of an HTTP 401 response for DeleteWorkload
+type DeleteWorkloadResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// DeleteWorkloadResponse429Headers the declared response headers of an HTTP 429 response for DeleteWorkload
+type DeleteWorkloadResponse429Headers struct {
+	RetryAfter *int
+}
+
+// DeleteWorkloadResponse503Headers the declared response headers of an HTTP 503 response for DeleteWorkload
+type DeleteWorkloadResponse503Headers struct {
+	RetryAfter *int
+}
+
+type DeleteWorkloadResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *DeleteWorkloadResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *DeleteWorkloadResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *DeleteWorkloadResponse503Headers
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r DeleteWorkloadResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r DeleteWorkloadResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r DeleteWorkloadResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r DeleteWorkloadResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r DeleteWorkloadResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r DeleteWorkloadResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r DeleteWorkloadResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r DeleteWorkloadResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DeleteWorkloadResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DeleteWorkloadResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DeleteWorkloadResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetWorkloadResponse401Headers the declared response headers of an HTTP 401 response for GetWorkload
+type GetWorkloadResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// GetWorkloadResponse429Headers the declared response headers of an HTTP 429 response for GetWorkload
+type GetWorkloadResponse429Headers struct {
+	RetryAfter *int
+}
+
+// GetWorkloadResponse503Headers the declared response headers of an HTTP 503 response for GetWorkload
+type GetWorkloadResponse503Headers struct {
+	RetryAfter *int
+}
+
+type GetWorkloadResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Workload
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *GetWorkloadResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *GetWorkloadResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetWorkloadResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetWorkloadResponse) GetJSON200() *Workload {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetWorkloadResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetWorkloadResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetWorkloadResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r GetWorkloadResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetWorkloadResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r GetWorkloadResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetWorkloadResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r GetWorkloadResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetWorkloadResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetWorkloadResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetWorkloadResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PutWorkloadResponse401Headers the declared response headers of an HTTP 401 response for PutWorkload
+type PutWorkloadResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// PutWorkloadResponse429Headers the declared response headers of an HTTP 429 response for PutWorkload
+type PutWorkloadResponse429Headers struct {
+	RetryAfter *int
+}
+
+// PutWorkloadResponse503Headers the declared response headers of an HTTP 503 response for PutWorkload
+type PutWorkloadResponse503Headers struct {
+	RetryAfter *int
+}
+
+type PutWorkloadResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Workload
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *PutWorkloadResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *PutWorkloadResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *PutWorkloadResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PutWorkloadResponse) GetJSON200() *Workload {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r PutWorkloadResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PutWorkloadResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PutWorkloadResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PutWorkloadResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ListPlacementsResponse401Headers the declared response headers of an HTTP 401 response for ListPlacements
+type ListPlacementsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ListPlacementsResponse429Headers the declared response headers of an HTTP 429 response for ListPlacements
+type ListPlacementsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ListPlacementsResponse503Headers the declared response headers of an HTTP 503 response for ListPlacements
+type ListPlacementsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ListPlacementsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *PlacementList
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ListPlacementsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ListPlacementsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ListPlacementsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListPlacementsResponse) GetJSON200() *PlacementList {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ListPlacementsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListPlacementsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ListPlacementsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ListPlacementsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ListPlacementsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ListPlacementsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ListPlacementsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ListPlacementsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListPlacementsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListPlacementsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListPlacementsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ForceHandoverResponse401Headers the declared response headers of an HTTP 401 response for ForceHandover
+type ForceHandoverResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ForceHandoverResponse409Headers the declared response headers of an HTTP 409 response for ForceHandover
+type ForceHandoverResponse409Headers struct {
+	RetryAfter *int
+}
+
+// ForceHandoverResponse429Headers the declared response headers of an HTTP 429 response for ForceHandover
+type ForceHandoverResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ForceHandoverResponse503Headers the declared response headers of an HTTP 503 response for ForceHandover
+type ForceHandoverResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ForceHandoverResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Placement
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationProblemJSON409 *Conflict
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ForceHandoverResponse401Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *ForceHandoverResponse409Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ForceHandoverResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ForceHandoverResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ForceHandoverResponse) GetJSON200() *Placement {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ForceHandoverResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ForceHandoverResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ForceHandoverResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r ForceHandoverResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r ForceHandoverResponse) GetApplicationProblemJSON409() *Conflict {
+	return r.ApplicationProblemJSON409
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ForceHandoverResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ForceHandoverResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ForceHandoverResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ForceHandoverResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ForceHandoverResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ForceHandoverResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ForceHandoverResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ForceHandoverResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PauseSubscriptionResponse401Headers the declared response headers of an HTTP 401 response for PauseSubscription
+type PauseSubscriptionResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// PauseSubscriptionResponse429Headers the declared response headers of an HTTP 429 response for PauseSubscription
+type PauseSubscriptionResponse429Headers struct {
+	RetryAfter *int
+}
+
+// PauseSubscriptionResponse503Headers the declared response headers of an HTTP 503 response for PauseSubscription
+type PauseSubscriptionResponse503Headers struct {
+	RetryAfter *int
+}
+
+type PauseSubscriptionResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Placement
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *PauseSubscriptionResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *PauseSubscriptionResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *PauseSubscriptionResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PauseSubscriptionResponse) GetJSON200() *Placement {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r PauseSubscriptionResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r PauseSubscriptionResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PauseSubscriptionResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PauseSubscriptionResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PauseSubscriptionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ResumeSubscriptionResponse401Headers the declared response headers of an HTTP 401 response for ResumeSubscription
+type ResumeSubscriptionResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ResumeSubscriptionResponse429Headers the declared response headers of an HTTP 429 response for ResumeSubscription
+type ResumeSubscriptionResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ResumeSubscriptionResponse503Headers the declared response headers of an HTTP 503 response for ResumeSubscription
+type ResumeSubscriptionResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ResumeSubscriptionResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Placement
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ResumeSubscriptionResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ResumeSubscriptionResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ResumeSubscriptionResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ResumeSubscriptionResponse) GetJSON200() *Placement {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ResumeSubscriptionResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ResumeSubscriptionResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ResumeSubscriptionResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r ResumeSubscriptionResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ResumeSubscriptionResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ResumeSubscriptionResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ResumeSubscriptionResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ResumeSubscriptionResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ResumeSubscriptionResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ResumeSubscriptionResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ResumeSubscriptionResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ResumeSubscriptionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetHealthzWithResponse The same as /livez
 //
 // Returns a wrapper object for the known response body format(s).
@@ -15009,6 +17137,46 @@ func (c *ClientWithResponses) PostHeartbeatBatchWithResponse(ctx context.Context
 		return nil, err
 	}
 	return ParsePostHeartbeatBatchResponse(rsp)
+}
+
+// PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for news
+//
+// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+//
+// When something changes on the worker, send another one and leave the first open: the service then answers it.
+// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+// After an error, retry at once without `seen`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
+func (c *ClientWithResponses) PostHeldHeartbeatWithBodyWithResponse(ctx context.Context, params *PostHeldHeartbeatParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostHeldHeartbeatResponse, error) {
+	rsp, err := c.PostHeldHeartbeatWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostHeldHeartbeatResponse(rsp)
+}
+
+// PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for news
+//
+// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+//
+// When something changes on the worker, send another one and leave the first open: the service then answers it.
+// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+// After an error, retry at once without `seen`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
+func (c *ClientWithResponses) PostHeldHeartbeatWithResponse(ctx context.Context, params *PostHeldHeartbeatParams, body PostHeldHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*PostHeldHeartbeatResponse, error) {
+	rsp, err := c.PostHeldHeartbeat(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostHeldHeartbeatResponse(rsp)
 }
 
 // PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS takes away
@@ -15692,6 +17860,146 @@ func (c *ClientWithResponses) TestWebhookWithResponse(ctx context.Context, id ID
 		return nil, err
 	}
 	return ParseTestWebhookResponse(rsp)
+}
+
+// DeleteWorkloadWithResponse Delete a workload
+//
+// What workers offer in `can_serve` goes on, with the default settings.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/workloads/{group} (the `DeleteWorkload` operationId).
+func (c *ClientWithResponses) DeleteWorkloadWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*DeleteWorkloadResponse, error) {
+	rsp, err := c.DeleteWorkload(ctx, group, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDeleteWorkloadResponse(rsp)
+}
+
+// GetWorkloadWithResponse Read a workload
+//
+// A group that declares nothing has the default settings while its workers send `can_serve`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group} (the `GetWorkload` operationId).
+func (c *ClientWithResponses) GetWorkloadWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*GetWorkloadResponse, error) {
+	rsp, err := c.GetWorkload(ctx, group, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetWorkloadResponse(rsp)
+}
+
+// PutWorkloadWithBodyWithResponse Declare what should run
+//
+// Replaces the group's declaration. A setting that is left out gets its default. The service emits
+// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
+func (c *ClientWithResponses) PutWorkloadWithBodyWithResponse(ctx context.Context, group GroupPath, params *PutWorkloadParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutWorkloadResponse, error) {
+	rsp, err := c.PutWorkloadWithBody(ctx, group, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutWorkloadResponse(rsp)
+}
+
+// PutWorkloadWithResponse Declare what should run
+//
+// Replaces the group's declaration. A setting that is left out gets its default. The service emits
+// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
+func (c *ClientWithResponses) PutWorkloadWithResponse(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWorkloadResponse, error) {
+	rsp, err := c.PutWorkload(ctx, group, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutWorkloadResponse(rsp)
+}
+
+// ListPlacementsWithResponse List what should run, with its owners
+//
+// Declared and offered subscriptions, by name.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/subscriptions (the `ListPlacements` operationId).
+func (c *ClientWithResponses) ListPlacementsWithResponse(ctx context.Context, group GroupPath, params *ListPlacementsParams, reqEditors ...RequestEditorFn) (*ListPlacementsResponse, error) {
+	rsp, err := c.ListPlacements(ctx, group, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListPlacementsResponse(rsp)
+}
+
+// ForceHandoverWithResponse Stop waiting for an owner that does not stop
+//
+// The next worker starts although the old one may still run. Only the fencing token then protects the data.
+// The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/force-handover (the `ForceHandover` operationId).
+func (c *ClientWithResponses) ForceHandoverWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*ForceHandoverResponse, error) {
+	rsp, err := c.ForceHandover(ctx, group, name, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseForceHandoverResponse(rsp)
+}
+
+// PauseSubscriptionWithBodyWithResponse Pause a subscription
+//
+// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
+// `can_serve` is not told. Pausing again replaces the reason and the end.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/pause (the `PauseSubscription` operationId).
+func (c *ClientWithResponses) PauseSubscriptionWithBodyWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PauseSubscriptionResponse, error) {
+	rsp, err := c.PauseSubscriptionWithBody(ctx, group, name, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePauseSubscriptionResponse(rsp)
+}
+
+// PauseSubscriptionWithResponse Pause a subscription
+//
+// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
+// `can_serve` is not told. Pausing again replaces the reason and the end.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/pause (the `PauseSubscription` operationId).
+func (c *ClientWithResponses) PauseSubscriptionWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, body PauseSubscriptionJSONRequestBody, reqEditors ...RequestEditorFn) (*PauseSubscriptionResponse, error) {
+	rsp, err := c.PauseSubscription(ctx, group, name, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePauseSubscriptionResponse(rsp)
+}
+
+// ResumeSubscriptionWithResponse Resume a subscription
+//
+// Ends a pause, a rest after crashes, and the wait after a failed start.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
+func (c *ClientWithResponses) ResumeSubscriptionWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*ResumeSubscriptionResponse, error) {
+	rsp, err := c.ResumeSubscription(ctx, group, name, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseResumeSubscriptionResponse(rsp)
 }
 
 // ParseGetHealthzResponse parses an HTTP response from a GetHealthzWithResponse call
@@ -18140,6 +20448,128 @@ func ParsePostHeartbeatBatchResponse(rsp *http.Response) (*PostHeartbeatBatchRes
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers PostHeartbeatBatchResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostHeldHeartbeatResponse parses an HTTP response from a PostHeldHeartbeatWithResponse call
+func ParsePostHeldHeartbeatResponse(rsp *http.Response) (*PostHeldHeartbeatResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostHeldHeartbeatResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest HeartbeatReply
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers PostHeldHeartbeatResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers PostHeldHeartbeatResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers PostHeldHeartbeatResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
@@ -21927,6 +24357,824 @@ func ParseTestWebhookResponse(rsp *http.Response) (*TestWebhookResponse, error) 
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers TestWebhookResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseDeleteWorkloadResponse parses an HTTP response from a DeleteWorkloadWithResponse call
+func ParseDeleteWorkloadResponse(rsp *http.Response) (*DeleteWorkloadResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DeleteWorkloadResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers DeleteWorkloadResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers DeleteWorkloadResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers DeleteWorkloadResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetWorkloadResponse parses an HTTP response from a GetWorkloadWithResponse call
+func ParseGetWorkloadResponse(rsp *http.Response) (*GetWorkloadResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetWorkloadResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Workload
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers GetWorkloadResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers GetWorkloadResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers GetWorkloadResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePutWorkloadResponse parses an HTTP response from a PutWorkloadWithResponse call
+func ParsePutWorkloadResponse(rsp *http.Response) (*PutWorkloadResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PutWorkloadResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Workload
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers PutWorkloadResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers PutWorkloadResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers PutWorkloadResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListPlacementsResponse parses an HTTP response from a ListPlacementsWithResponse call
+func ParseListPlacementsResponse(rsp *http.Response) (*ListPlacementsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListPlacementsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest PlacementList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ListPlacementsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ListPlacementsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ListPlacementsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseForceHandoverResponse parses an HTTP response from a ForceHandoverWithResponse call
+func ParseForceHandoverResponse(rsp *http.Response) (*ForceHandoverResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ForceHandoverResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Placement
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Conflict
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ForceHandoverResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 409:
+		var headers ForceHandoverResponse409Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers409 = &headers
+	case rsp.StatusCode == 429:
+		var headers ForceHandoverResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ForceHandoverResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePauseSubscriptionResponse parses an HTTP response from a PauseSubscriptionWithResponse call
+func ParsePauseSubscriptionResponse(rsp *http.Response) (*PauseSubscriptionResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PauseSubscriptionResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Placement
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers PauseSubscriptionResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers PauseSubscriptionResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers PauseSubscriptionResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseResumeSubscriptionResponse parses an HTTP response from a ResumeSubscriptionWithResponse call
+func ParseResumeSubscriptionResponse(rsp *http.Response) (*ResumeSubscriptionResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ResumeSubscriptionResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Placement
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ResumeSubscriptionResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ResumeSubscriptionResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ResumeSubscriptionResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/agent"
 )
 
@@ -64,10 +65,18 @@ With --watch-preemption the metadata service of the cloud is asked whether the m
 it is, the program is stopped as by a SIGTERM, with the intent preemption, and has what is left or --drain-timeout,
 whichever is shorter.
 
-A service that is away or slow never delays the program. Exit code: the program's own, or 128 and the number of the
+With --each, the service spreads subscriptions over all agents, and each agent runs the program once for each that it
+gets. With --elect, the program runs only while this agent leads an election. {subscription}, {index} and
+{fencing_token} in its arguments are replaced, and are in COORDSVC_SUBSCRIPTION, COORDSVC_INDEX and
+COORDSVC_FENCING_TOKEN. These two modes have no endpoint.
+
+Otherwise, a service that is away or slow never delays the program.
+Exit code: the program's own, or 128 and the number of the
 signal that ended it; 2 for wrong flags, 126 and 127 for a program that cannot be run or found.`,
 		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
-    --subscriptions invoices,shipping --drain-timeout 30s -- ./worker --its-own-flag`,
+    --subscriptions invoices,shipping --drain-timeout 30s -- ./worker --its-own-flag
+  coordsvc agent --group bots --each 'bot-{0..7}' -- ./bot --shard {index}
+  coordsvc agent --elect nightly --once -- ./job`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, s, args) },
 	}
@@ -75,7 +84,14 @@ signal that ended it; 2 for wrong flags, 126 and 127 for a program that cannot b
 	flags.StringVar(&f.server, "server", "",
 		"the URLs of the replicas, by commas [COORDSVC_SERVER] (default "+defaultServer+")")
 	flags.StringVar(&o.Worker.Group, "group", "default", "the worker's group")
-	flags.StringVar(&o.Worker.InstanceID, "instance-id", "", "the worker's id, unique in its group (required)")
+	flags.StringVar(&o.Worker.InstanceID, "instance-id", "",
+		"the worker's id, unique in its group (required; with --each or --elect, default host name and process id)")
+	flags.StringSliceVar(&o.Each, "each", nil,
+		"names or ranges such as 'bot-{0..7}', by commas: run the program for each that the service gives to this agent")
+	flags.IntVar(&o.Worker.Capacity, "capacity", 0, "with --each, the most programs that run here; 0: no limit")
+	flags.StringVar(&o.Elect, "elect", "", "run the program only while this agent leads the election of that name")
+	flags.DurationVar(&o.Lease, "lease", o.Lease, "with --elect, how long after a crash no agent leads")
+	flags.BoolVar(&o.Once, "once", false, "with --elect, exit with 0 at once if another agent leads; for cron")
 	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
 		"new for every start, such as the pod's UID (default made up)")
 	flags.StringSliceVar(&o.Worker.Subscriptions, "subscriptions", nil, "what the program serves, by commas")
@@ -126,6 +142,8 @@ func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
 		return &exitError{exitNotFound, err}
 	case errors.Is(err, agent.ErrNotStarted):
 		return &exitError{exitNotExecutable, err}
+	case errors.Is(err, agent.ErrUnanswered):
+		return &exitError{exitUnreachable, err}
 	case err != nil:
 		return usageError("%w", err)
 	case code != 0:
@@ -139,6 +157,12 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	o := &f.options
 	for server := range strings.SplitSeq(orDefault(f.server, s.getenv(envServer), defaultServer), ",") {
 		o.Worker.Servers = append(o.Worker.Servers, strings.TrimSpace(server))
+	}
+	for i, name := range o.Each {
+		o.Each[i] = strings.TrimSpace(name)
+	}
+	if o.Managed() {
+		o.Worker.InstanceID = orDefault(o.Worker.InstanceID, client.DefaultInstanceID())
 	}
 	if o.Worker.InstanceID == "" {
 		return usageError("--instance-id is missing")

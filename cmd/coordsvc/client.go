@@ -25,8 +25,8 @@ const (
 	envServer     = "COORDSVC_SERVER"
 	envCAFile     = "COORDSVC_TLS_CA_FILE"
 	defaultServer = "http://127.0.0.1:8080"
-	// maxAnswer bounds what is read of an answer: the answers to these calls are small.
-	maxAnswer = 1 << 20
+	// maxAnswer bounds what is read of an answer: the largest lists a workload's 10,000 names.
+	maxAnswer = 16 << 20
 )
 
 // clientFlags are the flags that all client commands share.

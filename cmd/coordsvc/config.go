@@ -109,6 +109,9 @@ func groupValues(g app.GroupOptions) [][2]string {
 	if g.AutoAssignAfter != 0 {
 		values = append(values, [2]string{"auto_assign_after", app.ShortDuration(g.AutoAssignAfter)})
 	}
+	if g.DisconnectTimeout != nil {
+		values = append(values, [2]string{"disconnect_timeout", durationOrOffText(*g.DisconnectTimeout)})
+	}
 	if g.StuckAfter != nil {
 		values = append(values, [2]string{"stuck_after", durationOrOffText(*g.StuckAfter)})
 	}

@@ -110,7 +110,7 @@ func (l *loader) environment() map[string]given {
 func clientVariables() []string {
 	return []string{
 		"SERVER", "SERVERS", "URL", "TOKEN", "TOKEN_FILE", "CA_FILE", "GROUP", "INSTANCE_ID", "INCARNATION",
-		"SUBSCRIPTIONS", "LABELS", "DRAIN_TIMEOUT", "CLIENT_…", "WORKER_…",
+		"SUBSCRIPTIONS", "LABELS", "DRAIN_TIMEOUT", "SUBSCRIPTION", "INDEX", "FENCING_TOKEN", "CLIENT_…", "WORKER_…",
 	}
 }
 
@@ -187,6 +187,14 @@ func groupSettings() map[string]groupSetting {
 			func(g *app.GroupOptions, s string) error {
 				d, err := parseDuration(s)
 				g.AutoAssignAfter = d
+				return err
+			},
+		},
+		"disconnect_timeout": {
+			"<duration>|off", "How long a peer of the group has to come back after its held heartbeat broke.",
+			func(g *app.GroupOptions, s string) error {
+				d, err := parseDurationOrOff(s)
+				g.DisconnectTimeout = &d
 				return err
 			},
 		},

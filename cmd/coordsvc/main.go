@@ -100,6 +100,7 @@ subscriptions nobody serves any more; it lets one survivor take each over, and t
                                       sends a heartbeat from a script
   coordsvc agent --instance-id w1 --subscriptions orders -- ./worker
                                       runs a program as a worker: beats, drains, reports its end
+  coordsvc workload show orders       lists what should run in a group, and who runs it
 
 Exit codes: 0 done · 1 failed · 2 wrong flags or configuration · 3 the service refused ·
 4 the service cannot be reached or cannot take the request now · 5 --wait ran out.
@@ -116,7 +117,8 @@ The agent exits with its program's code instead.`,
 	})
 	root.AddCommand(
 		serveCommand(s), configCommand(s), versionCommand(s), healthcheckCommand(s),
-		heartbeatCommand(s), shutdownCommand(s), agentCommand(s), tokenCommand(s), installCommand(s), demoCommand(s))
+		heartbeatCommand(s), shutdownCommand(s), agentCommand(s), tokenCommand(s), installCommand(s), demoCommand(s),
+		workloadCommand(s))
 	root.AddCommand(buildTimeCommands(s)...)
 	wrapArgs(root)
 	return root

@@ -14,6 +14,7 @@
 //   - The child does not outlive an agent that was killed: on Linux it gets a SIGTERM then, for the service would hand
 //     its work to somebody else while it goes on.
 //
-// What it does not do: start the child again, collect the zombies of a container (run an init for that), or
-// claim anything.
+// With Options.Each or Options.Elect the service comes first instead: a child runs only while it has a subscription or
+// leads. Without them the agent never starts the child again, and claims nothing. It does not collect the zombies of a
+// container: run an init for that.
 package agent

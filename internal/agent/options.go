@@ -40,6 +40,12 @@ type Options struct {
 	Overstay bool
 	// StopOnLost stops the child as SIGTERM does when another process has taken over one of its subscriptions.
 	StopOnLost bool
+	// Each has names and ranges. The command runs once for each of them that the service gives to this agent.
+	Each []string
+	// Elect names an election. The command runs only while this agent leads it. For Once see client.Candidacy.
+	Elect string
+	Lease time.Duration
+	Once  bool
 	// Preemption is what is watched for the notice that the machine will be taken away.
 	Preemption preemption.Options
 	Logger     *slog.Logger
@@ -50,8 +56,27 @@ func DefaultOptions() Options {
 	return Options{
 		Endpoint: "127.0.0.1:0", StateInterval: time.Second, SignalDelay: 250 * time.Millisecond,
 		Worker: client.Options{DrainTimeout: client.DefaultDrainTimeout, FarewellTimeout: time.Second},
-		Logger: slog.New(slog.DiscardHandler),
+		Lease:  15 * time.Second, Logger: slog.New(slog.DiscardHandler),
 	}
+}
+
+// Managed reports whether the service decides when the command runs.
+func (o *Options) Managed() bool { return len(o.Each) > 0 || o.Elect != "" }
+
+func (o *Options) validateManaged() error {
+	switch {
+	case len(o.Each) > 0 && o.Elect != "":
+		return errors.New("--each and --elect are both set; give one of them")
+	case o.Once && o.Elect == "":
+		return errors.New("--once needs --elect")
+	case o.Worker.Capacity != 0 && len(o.Each) == 0:
+		return errors.New("--capacity needs --each")
+	case o.Elect != "" && (o.Lease < time.Second || o.Lease > time.Hour):
+		return fmt.Errorf("--lease is %s; give 1s to 1h", o.Lease)
+	case o.Managed() && (len(o.Worker.Subscriptions) > 0 || o.StateFile+o.StateCommand != "" || o.StopOnLost):
+		return errors.New("with --each or --elect the service decides what runs; leave out --subscriptions, --state-file, --state-command and --stop-on-lost")
+	}
+	return nil
 }
 
 // Validate names what is wrong.
@@ -71,6 +96,9 @@ func (o *Options) Validate() error {
 	}
 	if o.StateInterval < 100*time.Millisecond {
 		return fmt.Errorf("--state-interval is %s; give at least 100ms", o.StateInterval)
+	}
+	if err := o.validateManaged(); err != nil {
+		return err
 	}
 	if err := o.Preemption.Validate(); err != nil {
 		return err

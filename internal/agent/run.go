@@ -45,6 +45,9 @@ func Run(ctx context.Context, o Options) (int, error) {
 	if err := o.Validate(); err != nil {
 		return 0, err
 	}
+	if o.Managed() {
+		return runManaged(ctx, o)
+	}
 	a := &agent{
 		opts: o, environ: o.Environ, ended: make(chan struct{}), due: stopped(), killed: stopped(),
 		noticed: make(chan preemption.Notice, len(o.Preemption.Clouds)),
@@ -145,7 +148,7 @@ func (a *agent) supervise(ctx context.Context) {
 			}
 		case n := <-a.noticed:
 			if a.leaving == nil {
-				announced = a.preempted(n)
+				announced = a.leave(syscall.SIGTERM, preempted(&a.opts, n))
 			}
 		case <-announced:
 			announced = nil
@@ -170,17 +173,17 @@ func (a *agent) signalled(s os.Signal) (announced <-chan struct{}) {
 	return a.leave(s, client.Departure{Within: a.opts.Worker.DrainTimeout})
 }
 
-// preempted begins the drain as a SIGTERM does, with what is left of the machine as its window where that is shorter.
-func (a *agent) preempted(n preemption.Notice) (announced <-chan struct{}) {
-	window := a.opts.Worker.DrainTimeout
+// preempted logs a notice and returns its drain. The window is what is left of the machine, where that is shorter.
+func preempted(o *Options, n preemption.Notice) client.Departure {
+	window := o.Worker.DrainTimeout
 	if n.Within > 0 {
 		window = min(window, n.Within)
 	}
-	a.opts.Logger.Warn("the machine will be taken away, the child is told to stop", "cloud", n.Cloud, "notice", n.What,
+	o.Logger.Warn("the machine will be taken away, the child is told to stop", "cloud", n.Cloud, "notice", n.What,
 		"left", n.Within.String(), "window", window.String())
-	return a.leave(syscall.SIGTERM, client.Departure{
+	return client.Departure{
 		Intent: client.Preemption, Within: window, Metadata: map[string]any{"cloud": n.Cloud, "notice": n.What},
-	})
+	}
 }
 
 // leave begins the drain; the signal follows when that was acknowledged.

@@ -32,6 +32,20 @@ type assignmentForm struct {
 	Group            *string  `json:"group,omitzero"`
 }
 
+// listForm is the assignment that carries the whole list of a worker that sends can_serve.
+type listForm struct {
+	assignmentForm
+	TargetIncarnation string      `json:"target_incarnation"`
+	Serve             []grantForm `json:"serve"`
+	Revision          uint64      `json:"revision"`
+	WhenCutOff        string      `json:"when_cut_off"`
+}
+
+type grantForm struct {
+	Subscription string `json:"subscription"`
+	FencingToken uint64 `json:"fencing_token"`
+}
+
 // decodeForm reads a form and converts it. The error is a *model.InvalidError.
 func decodeForm[Form, Message any](data []byte, convert func(*Form, *wire.Fields) Message) (none Message, err error) {
 	var form Form

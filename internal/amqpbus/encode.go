@@ -39,10 +39,21 @@ func EncodeShutdown(n model.Shutdown) []byte {
 
 // EncodeAssignment writes a checked work assignment.
 func EncodeAssignment(a model.Assignment) []byte {
-	return encodeForm(&assignmentForm{
+	form := assignmentForm{
 		TargetInstanceID: &a.TargetInstanceID, Subscriptions: a.Subscriptions, SourceInstanceID: &a.SourceInstanceID,
 		AssignedAt: new(wire.FormatTimestamp(a.AssignedAt)), Priority: a.Priority, ID: a.ID, Group: namedGroup(a.Group),
-	})
+	}
+	if a.List == nil {
+		return encodeForm(&form)
+	}
+	list := listForm{
+		assignmentForm: form, TargetIncarnation: a.TargetIncarnation, Revision: a.List.Revision,
+		WhenCutOff: model.WhenCutOff(a.List.StopWhenCutOff),
+	}
+	for _, g := range a.List.Grants {
+		list.Serve = append(list.Serve, grantForm{g.Subscription, g.Token})
+	}
+	return encodeForm(&list)
 }
 
 var encoding = json.JoinOptions( //nolint:gochecknoglobals // constant; it caches lookups

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -70,6 +71,8 @@ func (on *target) call(template string) (path string, body fields) {
 		switch {
 		case segment == "{instance_id}":
 			segments[i] = on.instance
+		case segment == "{group}":
+			segments[i] = cmp.Or(on.group, "default")
 		case segment == "{type}":
 			segments[i] = "drain"
 		case segment == "{id}" && on.ids[strings.Join(segments[:i], "/")] != "":

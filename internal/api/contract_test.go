@@ -108,6 +108,7 @@ func TestTourOfEveryOperation(t *testing.T) {
 	tourElections(h)
 	tourWebhooks(h)
 	tourReads(h, orphanID, claimID)
+	tourWorkloads(h)
 	tourEnds(h)
 	for _, item := range h.contract.doc.Paths.Map() {
 		for _, op := range item.Operations() {

@@ -30,6 +30,7 @@ func kinds() []kind {
 		{is: model.ErrPeerTerminated, slug: "peer-terminated"},
 		{is: model.ErrNotDraining, slug: "not-draining"},
 		{is: model.ErrLeaving, slug: "peer-leaving"},
+		{is: model.ErrNotStopping, slug: "not-stopping"},
 		{is: model.ErrClaimHeld, slug: "claim-held"},
 		{is: model.ErrServed, slug: "subscription-served"},
 		{is: model.ErrHeld, slug: "held", retryAfter: time.Second},

@@ -27,17 +27,35 @@ func (a *API) serveHeartbeat(w *recorder, r *http.Request) {
 	}
 }
 
-func (a *API) heartbeat(w http.ResponseWriter, r *http.Request) error {
+// heldHeartbeat answers POST /v1/heartbeats/held. The request's context ends with its connection.
+func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string) error {
 	buf := a.bodies.take()
-	defer a.bodies.put(buf)
-	if err := a.bodies.read(w, r, a.bodies.limit, buf); err != nil {
+	hb, err := a.readHeartbeat(w, r, buf)
+	if a.bodies.put(buf); err != nil { // a request that waits keeps no buffer
 		return err
 	}
-	hb, err := wire.DecodeHeartbeat(buf.data)
+	reply, err := a.service.HeldHeartbeat(r.Context(), a.opts.Term().Done(), hb, seen)
 	if err != nil {
 		return err
 	}
-	if err := a.mayBeat(r, hb.Group, hb.InstanceID); err != nil {
+	return a.sendJSON(w, http.StatusOK, heartbeatReply(&reply))
+}
+
+func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, buf *bodyBuffer) (hb model.Heartbeat, err error) {
+	if err := a.bodies.read(w, r, a.bodies.limit, buf); err != nil {
+		return hb, err
+	}
+	if hb, err = wire.DecodeHeartbeat(buf.data); err != nil {
+		return hb, err
+	}
+	return hb, a.mayBeat(r, hb.Group, hb.InstanceID)
+}
+
+func (a *API) heartbeat(w http.ResponseWriter, r *http.Request) error {
+	buf := a.bodies.take()
+	defer a.bodies.put(buf)
+	hb, err := a.readHeartbeat(w, r, buf)
+	if err != nil {
 		return err
 	}
 	reply, err := a.service.Heartbeat(r.Context(), hb)
@@ -117,7 +135,8 @@ func inBatch(index int, err error) error {
 // appendHeartbeatReply is json.Marshal(heartbeatReply(reply)), several times as fast for the usual reply, which
 // has no lists.
 func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte, error) {
-	if len(reply.Claims)+len(reply.Assignments)+len(reply.Directives)+len(reply.Lost) > 0 || !plain(reply.Leader) {
+	if len(reply.Claims)+len(reply.Assignments)+len(reply.Directives)+len(reply.Lost) > 0 || reply.List != nil ||
+		!plain(reply.Leader) {
 		raw, err := json.Marshal(heartbeatReply(reply))
 		if err != nil {
 			return nil, fmt.Errorf("encode a heartbeat's answer: %w", err)
@@ -162,7 +181,7 @@ func plain(s string) bool {
 }
 
 func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
-	return apigen.HeartbeatReply{
+	out := apigen.HeartbeatReply{
 		Status:                  apigen.PeerStatus(reply.Status),
 		Outcome:                 apigen.HeartbeatReplyOutcome(reply.Outcome),
 		ReceivedAt:              shown(reply.ReceivedAt),
@@ -173,7 +192,16 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 		Assignments:             each(reply.Assignments, assignment),
 		Directives:              each(reply.Directives, directive),
 		Lost:                    each(reply.Lost, loss),
+		Etag:                    orNull(reply.ETag),
 	}
+	if list := reply.List; list != nil {
+		out.Serve = new(each(list.Grants, func(g model.Grant) apigen.Grant {
+			return apigen.Grant{Subscription: g.Subscription, FencingToken: signed(g.Token)}
+		}))
+		out.Revision = new(signed(list.Revision))
+		out.WhenCutOff = new(apigen.WhenCutOff(model.WhenCutOff(list.StopWhenCutOff)))
+	}
+	return out
 }
 
 func loss(l model.Loss) apigen.Loss {

@@ -71,6 +71,11 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 			"No.",
 		},
 		{
+			"not-stopping", http.StatusConflict, "The subscription is not stopping",
+			"You forced a handover, but the owner of the subscription was not told to stop it.",
+			"No.",
+		},
+		{
 			"peer-leaving", http.StatusConflict, "The peer is leaving already",
 			"The peer that you asked to drain has already announced its shutdown.",
 			"No.",

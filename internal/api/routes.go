@@ -7,6 +7,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // routes is what the router calls: the strict server, but for the operations below, which need the request itself.
@@ -18,6 +19,10 @@ type routes struct {
 // PostHeartbeat is reached when the path is spelled with escapes; serve takes all others itself.
 func (r *routes) PostHeartbeat(c echo.Context) error {
 	return r.api.heartbeat(c.Response(), c.Request())
+}
+
+func (r *routes) PostHeldHeartbeat(c echo.Context, params apigen.PostHeldHeartbeatParams) error {
+	return r.api.heldHeartbeat(c.Response(), c.Request(), wire.Value(params.Seen))
 }
 
 func (r *routes) PostHeartbeatBatch(c echo.Context) error {
@@ -76,6 +81,9 @@ type handlers struct {
 // handlers has all others.
 type bypassed interface {
 	PostHeartbeat(context.Context, apigen.PostHeartbeatRequestObject) (apigen.PostHeartbeatResponseObject, error)
+	PostHeldHeartbeat(
+		context.Context, apigen.PostHeldHeartbeatRequestObject,
+	) (apigen.PostHeldHeartbeatResponseObject, error)
 	PostHeartbeatBatch(
 		context.Context, apigen.PostHeartbeatBatchRequestObject,
 	) (apigen.PostHeartbeatBatchResponseObject, error)

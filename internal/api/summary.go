@@ -53,6 +53,7 @@ func groupSummary(g coordinator.GroupSummary) apigen.GroupSummary {
 		HeartbeatTimeoutSeconds: g.HeartbeatTimeout.Seconds(),
 		MassStalenessUntil:      timeOrNull(g.MassStaleUntil),
 		SharedSubscriptions:     g.Shared,
+		Subscriptions:           new(workloadCounts(g.Subscriptions)),
 	}
 }
 

@@ -60,6 +60,7 @@ func (p *parts) state() telemetry.State {
 	}
 	if p.replica.Active() {
 		s.Elections, s.WebhookQueueDepth = p.coordinator.ElectionCounts(), p.webhooks.Pending()
+		s.HeldHeartbeats, s.Lags = p.coordinator.HeldHeartbeats(), p.coordinator.DeclaredLags(telemetry.MaxLags)
 	} else {
 		s.Groups = nil // only the leader reports on workers
 	}

@@ -65,6 +65,10 @@ func exported(t *testing.T) string {
 	s.call(http.MethodPost, "/v1/shutdowns", map[string]any{
 		"instance_id": "w1", "group": "orders", "intent": "graceful",
 	})
+	s.call(http.MethodPost, "/v1/heartbeats", map[string]any{
+		"instance_id": "w2", "group": "orders", "incarnation": "1", "can_serve": []string{"s"},
+		"subscriptions": []string{"s"}, "work": map[string]any{"s": map[string]any{"behind_seconds": 2.5}},
+	})
 	text := s.text("/metrics")
 	s.end()
 	require.True(t, slices.ContainsFunc(strings.Split(text, "\n"), func(line string) bool {

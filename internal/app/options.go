@@ -50,9 +50,11 @@ type Options struct {
 
 	HeartbeatTimeout time.Duration
 	// StuckAfter is how long work may be in flight without progress; 0: nobody is called stuck.
-	StuckAfter    time.Duration
-	PeerRetention time.Duration
-	MaxDrain      time.Duration
+	StuckAfter time.Duration
+	// DisconnectTimeout is how long a peer has to come back after its held heartbeat broke; 0: off.
+	DisconnectTimeout time.Duration
+	PeerRetention     time.Duration
+	MaxDrain          time.Duration
 	// DirectiveTTL is how long a peer is asked to do something.
 	DirectiveTTL time.Duration
 	// Groups overrides settings for single groups.
@@ -127,6 +129,8 @@ type GroupOptions struct {
 	AutoAssignAfter time.Duration
 	// StuckAfter is nil for the service's own, 0 for nobody is called stuck.
 	StuckAfter *time.Duration
+	// DisconnectTimeout is nil for the service's own, 0 for off.
+	DisconnectTimeout *time.Duration
 }
 
 // TLSOptions are PEM files to serve HTTPS with; HTTP without them.
@@ -174,16 +178,17 @@ type WebhookOptions struct {
 // Defaults are the settings of a service that was told nothing.
 func Defaults() Options {
 	return Options{
-		Listen:           "127.0.0.1:8080",
-		LeaderWait:       5 * time.Second,
-		Identity:         defaultIdentity(),
-		Cluster:          "coordsvc",
-		DataDir:          "./coordsvc-data",
-		HeartbeatTimeout: 15 * time.Second,
-		PeerRetention:    time.Hour,
-		MaxDrain:         24 * time.Hour,
-		StuckAfter:       5 * time.Minute,
-		DirectiveTTL:     10 * time.Minute,
+		Listen:            "127.0.0.1:8080",
+		LeaderWait:        5 * time.Second,
+		Identity:          defaultIdentity(),
+		Cluster:           "coordsvc",
+		DataDir:           "./coordsvc-data",
+		HeartbeatTimeout:  15 * time.Second,
+		PeerRetention:     time.Hour,
+		MaxDrain:          24 * time.Hour,
+		StuckAfter:        5 * time.Minute,
+		DisconnectTimeout: 3 * time.Second,
+		DirectiveTTL:      10 * time.Minute,
 		Limits: Limits{
 			Body: 1 << 20, BatchBody: 8 << 20, Subscriptions: 1000, Labels: 64, Metadata: 16 << 10,
 			Peers: 1_000_000, SSEClients: 1000, LongPolls: 1000,

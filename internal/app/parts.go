@@ -201,7 +201,7 @@ func autoAssign(o *Options) map[string]coordinator.AutoAssign {
 func coreConfig(o *Options) model.Config {
 	c := model.DefaultConfig()
 	c.Default.HeartbeatTimeout, c.Default.StuckAfter = o.HeartbeatTimeout, o.StuckAfter
-	c.PeerRetention = o.PeerRetention
+	c.Default.DisconnectTimeout, c.PeerRetention = o.DisconnectTimeout, o.PeerRetention
 	c.MaxPeers, c.MaxPeersPerGroup = o.Limits.Peers, cmp.Or(o.Limits.PeersPerGroup, max(1, o.Limits.Peers/2))
 	c.MaxElections = o.Limits.Elections
 	c.Groups = make(map[string]model.GroupSettings, len(o.Groups))
@@ -212,6 +212,9 @@ func coreConfig(o *Options) model.Config {
 		}
 		if g.StuckAfter != nil {
 			settings.StuckAfter = *g.StuckAfter
+		}
+		if g.DisconnectTimeout != nil {
+			settings.DisconnectTimeout = *g.DisconnectTimeout
 		}
 		settings.Shared = g.SharedSubscriptions
 		c.Groups[name] = settings

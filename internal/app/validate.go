@@ -151,6 +151,7 @@ const (
 func (v *validator) liveness(o *Options) {
 	v.between("heartbeat-timeout", o.HeartbeatTimeout, minHeartbeatTimeout, maxHeartbeatTimeout)
 	v.stuckAfter("stuck-after", o.StuckAfter)
+	v.disconnectTimeout("disconnect-timeout", o.DisconnectTimeout)
 	v.between("peer-retention", o.PeerRetention, time.Second, 10*365*24*time.Hour)
 	v.between("max-drain", o.MaxDrain, time.Second, 365*24*time.Hour)
 	v.between("directive-ttl", o.DirectiveTTL, time.Second, 24*time.Hour)
@@ -230,9 +231,19 @@ func (v *validator) groups(o *Options) {
 			v.between(prefix+".heartbeat-timeout", g.HeartbeatTimeout, minHeartbeatTimeout, maxHeartbeatTimeout)
 		}
 		v.autoAssign(prefix, g)
+		if g.DisconnectTimeout != nil {
+			v.disconnectTimeout(prefix+".disconnect-timeout", *g.DisconnectTimeout)
+		}
 		if g.StuckAfter != nil {
 			v.stuckAfter(prefix+".stuck-after", *g.StuckAfter)
 		}
+	}
+}
+
+// disconnectTimeout: 0 is off. Breaks within a second of each other are judged together, so it cannot be shorter.
+func (v *validator) disconnectTimeout(name string, d time.Duration) {
+	if d != 0 {
+		v.between(name, d, time.Second, time.Minute)
 	}
 }
 

@@ -72,6 +72,9 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 			if reason = errLost; r.Context().Err() != nil || !s.repeatable(r) {
 				return nil, fmt.Errorf("%w: %w", errLost, err)
 			}
+			if r.URL.Query().Has(paramSeen) { // it has waited long enough, and its time to find a leader begins now
+				r, arrived = withoutWaiting(r), time.Now()
+			}
 		}
 		if !whole {
 			return nil, reason
@@ -197,12 +200,12 @@ func isStream(resp *http.Response) bool {
 	return strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream")
 }
 
-// paramWait is how long a read waits for a change.
-const paramWait = "wait"
+// paramWait is how long a read waits for a change. A heartbeat with paramSeen waits until its answer differs.
+const paramWait, paramSeen = "wait", "seen"
 
 // isLongLived: the answer may take as long as the caller wants.
 func isLongLived(r *http.Request) bool {
-	return wantsStream(r) || r.URL.RawQuery != "" && r.URL.Query().Has(paramWait)
+	return wantsStream(r) || r.URL.RawQuery != "" && (r.URL.Query().Has(paramWait) || r.URL.Query().Has(paramSeen))
 }
 
 func wantsStream(r *http.Request) bool {
@@ -213,6 +216,7 @@ func wantsStream(r *http.Request) bool {
 func withoutWaiting(r *http.Request) *http.Request {
 	query := r.URL.Query()
 	query.Del(paramWait)
+	query.Del(paramSeen)
 	at := *r.URL
 	at.RawQuery = query.Encode()
 	out := r.WithContext(r.Context())

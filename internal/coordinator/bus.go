@@ -10,7 +10,11 @@ import (
 
 // ReceiveHeartbeat takes in one that a worker published.
 func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error {
+	hb.Group = groupOf(&hb)
 	_, err := c.receive(ctx, hb, model.EntranceBus)
+	if err == nil && hb.CanServe != nil {
+		c.answerOnBus(&hb)
+	}
 	return err
 }
 

@@ -21,6 +21,10 @@ func (c *Coordinator) track(name string, p *state.Peer) {
 func (c *Coordinator) onStored(d *state.Draft) {
 	for _, name := range d.Moved() {
 		p := d.Peers.Get(name)
+		if p == nil || p.Gone() && !p.Leaving() {
+			key := state.Parts(name)
+			c.timeStalls(d.Now, model.PeerKey{Group: key[0], InstanceID: key[1]}, nil)
+		}
 		switch {
 		case p == nil:
 			c.term.peers.update(func(all map[string]*state.Peer) { delete(all, name) })
@@ -34,6 +38,10 @@ func (c *Coordinator) onStored(d *state.Draft) {
 	}
 	for _, e := range d.Emitted() {
 		c.log(&e)
+	}
+	for _, x := range d.Granted() {
+		c.opts.Logger.Info("subscription placed", "group", x.Group, "subscription", x.Subscription,
+			"instance_id", x.Owner.ID, "fencing_token", x.Token)
 	}
 	for _, s := range d.ExpiredSilences {
 		c.opts.Logger.Info("silence ended", "silence_id", s.ID, "silenced_deliveries", s.Silenced)
@@ -54,6 +62,7 @@ func (c *Coordinator) onStored(d *state.Draft) {
 		}
 	}
 	c.wake(d)
+	c.notifyOnBus(d)
 }
 
 // conclude is what time, silence and the commands before led to.
@@ -64,12 +73,15 @@ func (c *Coordinator) conclude(d *state.Draft) {
 		})
 		c.term.announced = d.Epoch
 	}
+	d.QuietUntil = c.graceUntil(d.Now)
 	c.delivered.add(c.rules.Deliver(d, c.delivered.take())...)
 	c.rules.Conclude(d)
 	if d.Full() {
 		return
 	}
+	c.expireDisconnected(d)
 	c.expirePeers(d)
+	c.concludeStalls(d)
 	for name := range c.progress.PopExpired() {
 		beat := c.presence.Newest(name)
 		if c.rules.MarkStuck(d, name, beat.Progress, beat.InFlightCount, beat.ProgressAt); d.Full() {

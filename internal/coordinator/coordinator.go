@@ -39,6 +39,20 @@ type Coordinator struct {
 	delivered ids
 	// assigned are those that the bus is to tell of.
 	assigned chan *state.Assignment
+	placing
+}
+
+// placing is what the leader keeps in memory for held heartbeats, work and placement.
+type placing struct {
+	holds  holds
+	breaks breaks
+	lags   *presence.Lags
+	// disconnects times the peers whose held heartbeats broke, stalls the positions that do not move.
+	disconnects, stalls *presence.Presence
+	// moving are stalls that have ended, until that is recorded. owed are the addressees of lists on the bus.
+	moving, owed ids
+	listsOwed    Broadcast
+	copying      sync.Mutex
 }
 
 // term is the newest one of this replica.
@@ -118,6 +132,7 @@ func New(o Options) *Coordinator {
 		opts: o, presence: presence.New(o.Now), leases: presence.New(o.Now), progress: presence.New(o.Now),
 		rules: o.Rules, broken: make(chan error, 1), assigned: make(chan *state.Assignment, 1000),
 	}
+	c.lags, c.disconnects, c.stalls = presence.NewLags(), presence.New(o.Now), presence.New(o.Now)
 	c.around.since, c.term.peers.byName = o.Now(), map[string]*state.Peer{}
 	c.ledger = ledger.New(ledger.Options{
 		Store: o.Store, Conclude: c.conclude, Recipients: c.rules.Recipients, Stored: c.onStored,
@@ -136,6 +151,9 @@ func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, 
 	c.presence.Forget()
 	c.leases.Forget()
 	c.progress.Forget()
+	c.disconnects.Forget()
+	c.stalls.Forget()
+	c.lags.Forget()
 	c.term.silent = nil
 	c.term.peers.update(func(all map[string]*state.Peer) { clear(all) })
 	if epoch, err = c.ledger.Begin(ctx, session); err != nil {
@@ -152,7 +170,7 @@ func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, 
 	for name, p := range c.ledger.View().Peers.All() {
 		c.track(name, p)
 	}
-	if c.ledger.View().Peers.Len() > 0 {
+	if c.ledger.View().Groups().Len > 0 {
 		c.grantGrace()
 	}
 	for name, e := range c.ledger.View().Elections.All() {
@@ -226,6 +244,7 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 	beside.Go(func() { c.runClock(ctx) })
 	beside.Go(func() { c.stepDownOnFailingWrites(ctx); cancel() })
 	beside.Go(func() { c.publish(ctx) })
+	beside.Go(func() { c.publishLists(ctx) })
 	beside.Go(func() { c.autoAssign(ctx) })
 	defer func() { cancel(); beside.Wait() }()
 	c.term.writing.Lock()
@@ -285,11 +304,14 @@ func (c *Coordinator) Tick() {
 		if c.presence.Excuse(missed) {
 			c.grantGrace()
 		}
+		c.disconnects.Forget() // workers gave up on this process, and their connections broke for that
 		c.opts.Metrics.Paused()
 		c.opts.Logger.Warn("process was paused", "gap_seconds", missed.Seconds())
 	}
 	c.leases.Tick(now)
 	c.progress.Tick(now)
+	c.disconnects.Tick(now)
+	c.stalls.Tick(now)
 }
 
 // Turn makes one entry of what waits and what is due; Lead does nothing else.

@@ -163,6 +163,7 @@ func changed(v *state.State, known, now *news) (scopes []string) {
 		moved bool
 	}{
 		{"peers", now.beats != known.beats || v.Peers.Changed() > known.entry},
+		{"workloads", max(v.Placements.Changed(), v.Stalls.Changed()) > known.entry},
 		{"orphans", v.Peers.Changed() > known.entry || v.Past.Changed() > known.entry},
 		{"claims", v.Claims.Changed() > known.entry},
 		{"assignments", v.Assignments.Changed() > known.entry || v.Plans.Changed() > known.entry},

@@ -20,9 +20,7 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (Heartb
 	if err != nil {
 		return reply, err
 	}
-	group := cmp.Or(hb.Group, model.DefaultGroup)
-	reply.Claims, reply.Assignments = c.activeClaimsOf(group, hb.InstanceID), c.handOut(group, hb.InstanceID)
-	reply.Directives = c.directives(c.View(), group, hb.InstanceID)
+	c.addOrders(&reply, &hb)
 	if c.opts.PublishHeartbeats {
 		if hb.Timestamp.IsZero() {
 			hb.Timestamp = reply.ReceivedAt
@@ -32,6 +30,19 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (Heartb
 	return reply, nil
 }
 
+func groupOf(hb *model.Heartbeat) string { return cmp.Or(hb.Group, model.DefaultGroup) }
+
+// addOrders adds what the sender of a heartbeat is to do.
+func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
+	group := groupOf(hb)
+	reply.Claims, reply.Assignments = c.activeClaimsOf(group, hb.InstanceID), c.handOut(group, hb.InstanceID)
+	reply.Directives = c.directives(c.View(), group, hb.InstanceID)
+	if hb.CanServe != nil {
+		who := model.PeerKey{Group: group, InstanceID: hb.InstanceID}
+		reply.List = c.rules.Serve(c.View(), c.opts.Now(), who, hb.Incarnation)
+	}
+}
+
 // HeartbeatBatch takes in many; each stands for itself.
 func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat) []BatchItem {
 	items := make([]BatchItem, len(hbs))
@@ -39,7 +50,7 @@ func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat)
 	together.SetLimit(batchCommands)
 	under := map[string]bool{}
 	for i := range hbs {
-		name := state.Name(cmp.Or(hbs[i].Group, model.DefaultGroup), hbs[i].InstanceID)
+		name := state.Name(groupOf(&hbs[i]), hbs[i].InstanceID)
 		if under[name] { // what one peer says stays in its order
 			_ = together.Wait()
 			clear(under)
@@ -62,11 +73,17 @@ const batchCommands = 50
 func (c *Coordinator) receive(
 	ctx context.Context, hb model.Heartbeat, from model.Entrance,
 ) (reply HeartbeatReply, err error) {
-	hb.Group = cmp.Or(hb.Group, model.DefaultGroup)
+	hb.Group = groupOf(&hb)
 	hb.Subscriptions = model.FoldDuplicates(hb.Subscriptions)
 	if err := c.opts.Limits.CheckHeartbeat(&hb); err != nil {
 		c.opts.Metrics.Heartbeat(model.OutcomeRejected, from)
 		return reply, err
+	}
+	if hb.CanServe != nil {
+		hb.HasSubscriptions, hb.HasPending = true, true // such a worker lists all that it runs
+		if uint64(hb.Follows) > c.View().Number {       // a list of another cluster confirms nothing
+			hb.Follows = 0
+		}
 	}
 	now, timeout := c.opts.Now(), c.rules.Timeout(hb.Group)
 	reply = HeartbeatReply{
@@ -106,6 +123,7 @@ func (c *Coordinator) record(
 	seen, expected, waited = c.presence.Record(now, name, hb, timeout, from == model.EntranceBus)
 	if !waited && seen.Newest {
 		c.watchProgress(name, hb, seen.Progressed)
+		c.recordWork(now, hb)
 	}
 	return seen, expected, waited
 }
@@ -120,7 +138,8 @@ func (c *Coordinator) answerKnown(
 	switch {
 	case waited:
 		reply.Outcome = model.OutcomeIgnoredStale
-	case !rules.Known(p, hb) || !expected && p.Status != model.StatusDraining || !c.opts.Elector.IsLeader():
+	case !rules.Known(p, hb) || !c.rules.OfferKnown(c.View(), p, hb) ||
+		!expected && p.Status != model.StatusDraining || !c.opts.Elector.IsLeader():
 		return seen, false
 	case !seen.Newest:
 		reply.Outcome = model.OutcomeIgnoredOlder

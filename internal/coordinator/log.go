@@ -35,6 +35,9 @@ func (c *Coordinator) log(stored *state.Event) {
 			attrs = append(attrs, a.name, a.value)
 		}
 	}
+	if strings.HasPrefix(string(e.Type), "subscription.") && len(d.Subscriptions) > 0 {
+		attrs = append(attrs, "subscriptions", d.Subscriptions)
+	}
 	if len(d.Uncovered) > 0 {
 		attrs = append(attrs, "uncovered", d.Uncovered)
 	}

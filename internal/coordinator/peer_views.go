@@ -23,6 +23,10 @@ type HeartbeatReply struct {
 	Directives  []state.Directive
 	// Lost is what the heartbeat reported although another process has taken it over.
 	Lost []model.Loss
+	// List is what the sender of can_serve is to serve; nil means that it goes on as it is.
+	List *model.ServeList
+	// ETag is set for a held heartbeat.
+	ETag string
 }
 
 // BatchItem is the fate of one heartbeat of a batch: Err nil means accepted.
@@ -166,6 +170,8 @@ type Subscription struct {
 	// Claim is the active claim, Orphan the newest unresolved orphan.
 	Claim  *Claim
 	Orphan *Orphan
+	// Placement is nil unless it is declared or offered.
+	Placement *state.Placement
 }
 
 // SubscriptionQuery filters and pages subscriptions that any peer lists. Order is by group, then name.

@@ -129,9 +129,13 @@ func exactPeers(v *state.State, q *PeerQuery) map[string]*state.Peer {
 // groupsOf yields one group, or all for "".
 func groupsOf(v *state.State, group string) iter.Seq[string] {
 	if group == "" {
-		return v.Peers.Groups()
+		return groupNames(v)
 	}
 	return slices.Values([]string{group})
+}
+
+func groupNames(v *state.State) iter.Seq[string] {
+	return func(yield func(string) bool) { v.Groups().From("")(func(name, _ string) bool { return yield(name) }) }
 }
 
 func matchesPeerClass(q *PeerQuery, r *state.Peer) bool {

@@ -114,6 +114,11 @@ func (c *Coordinator) wake(d *state.Draft) {
 	s := &c.signals
 	s.handovers.fire(d.Handovers()...)
 	s.elections.fire(d.Elected()...)
+	c.holds.wake(d.Moved()...)
+	c.holds.wake(d.Addressed()...)
+	for _, group := range d.Redeclared() {
+		c.holds.wake(c.holds.in(group)...)
+	}
 	for _, e := range d.Emitted() {
 		s.events.fire(e.Group)
 		if e.Type == model.EventAssignmentExpired {

@@ -21,6 +21,7 @@ func (c *Coordinator) subscription(v *state.State, k model.SubscriptionKey) Subs
 	sub, name := Subscription{Group: k.Group, Name: k.Subscription}, state.Name(k.Group, k.Subscription)
 	sub.ServedBy, sub.Serving = named(v.Peers.Serving(k.Group, k.Subscription))
 	sub.OtherBy, sub.Other = named(v.Peers.FormerlyServing(k.Group, k.Subscription))
+	sub.Placement = v.Placements.Get(name)
 	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated),
 		v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining)); p != nil {
 		sub.Leaving = new(c.peer(v, p))

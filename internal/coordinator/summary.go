@@ -41,6 +41,8 @@ type GroupSummary struct {
 	// MassStaleUntil is the end of the hold, zero when the group is not in mass staleness.
 	MassStaleUntil time.Time
 	Shared         bool
+	Subscriptions  Counts
+	Stalled        int
 }
 
 // Summary is the state of the whole at a glance; reading it costs nothing per peer.
@@ -104,14 +106,14 @@ func (c *Coordinator) ElectionCounts() map[model.ElectionState]int {
 // Summary is the whole at a glance, from counts that are kept.
 func (c *Coordinator) Summary() Summary {
 	v := c.View()
-	return c.summary(v, slices.Collect(v.Peers.Groups()))
+	return c.summary(v, slices.Collect(groupNames(v)))
 }
 
 // Groups pages the groups of Summary.
 func (c *Coordinator) Groups(p model.Page) (model.List[GroupSummary], error) {
 	v := c.View()
 	list := listing[string, GroupSummary]{
-		kind: "g", of: v.Peers.GroupList(),
+		kind: "g", of: v.Groups(),
 		show: func(group string) GroupSummary { return c.groupSummary(v, group) },
 	}
 	return list.page(p)
@@ -123,9 +125,9 @@ const troubledGroups = 20
 // Glance is Summary with a bounded number of groups.
 func (c *Coordinator) Glance(group string) Summary {
 	v := c.View()
-	groups := slices.Concat(take(v.Peers.Groups(), MaxGroups+1), []string{group},
+	groups := slices.Concat(take(groupNames(v), MaxGroups+1), []string{group},
 		take(v.Conflicts.Groups(), troubledGroups), take(v.StaleGroups.Held(), troubledGroups))
-	groups = slices.DeleteFunc(groups, func(g string) bool { return g == "" || v.Peers.In(g) == 0 })
+	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
 	slices.Sort(groups)
 	return c.summary(v, slices.Compact(groups))
 }
@@ -158,6 +160,7 @@ func (c *Coordinator) groupSummary(v *state.State, group string) GroupSummary {
 		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
 		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group), Due: v.Peers.Due(group),
 		HeartbeatTimeout: c.rules.Timeout(group), Shared: c.rules.Shared(group),
+		Subscriptions: countsOf(v, group), Stalled: v.Stalls.In(group),
 	}
 	if w := v.StaleGroups.Get(group); w != nil {
 		g.MassStaleUntil = w.HeldUntil

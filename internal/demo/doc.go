@@ -6,6 +6,9 @@
 // over what others left: a survivor claims an orphan, waits until its claim reads ready, and then reports the
 // subscription. An operator's webhook receiver verifies every signature and tells what it was told.
 //
+// Four more workers use the Go client, and take their subscriptions from the service. They are rolled out again and
+// again, and each rollout prints its moves and its longest gap.
+//
 // What happens when is a script, and what is left to chance comes from the seed: two runs do the same things in the
 // same order, but for the time that requests take.
 //

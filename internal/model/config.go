@@ -11,6 +11,8 @@ type GroupSettings struct {
 	// StuckAfter is how long work may be in flight without progress, by the peer's own count; 0: nobody
 	// is called stuck.
 	StuckAfter time.Duration
+	// DisconnectTimeout is how long a peer has to come back after its held heartbeat broke; 0 turns that off.
+	DisconnectTimeout time.Duration
 }
 
 // Config is how peers are judged. All durations are > 0.
@@ -30,7 +32,9 @@ type Config struct {
 // DefaultConfig is the configuration of a service without settings.
 func DefaultConfig() Config {
 	return Config{
-		Default:          GroupSettings{HeartbeatTimeout: 15 * time.Second, StuckAfter: 5 * time.Minute},
+		Default: GroupSettings{
+			HeartbeatTimeout: 15 * time.Second, StuckAfter: 5 * time.Minute, DisconnectTimeout: 3 * time.Second,
+		},
 		PeerRetention:    time.Hour,
 		MaxPeers:         1_000_000,
 		MaxPeersPerGroup: 1_000_000,

@@ -20,12 +20,14 @@ var (
 	ErrNotDraining = errors.New("peer is not draining")
 	// ErrLeaving: the peer announced its shutdown already; there is nothing to ask of it.
 	ErrLeaving = errors.New("peer is leaving already")
+	// ErrNotStopping: only a subscription that its owner was told to stop can be handed over by force.
+	ErrNotStopping = errors.New("subscription is not stopping")
 	// ErrClaimHeld: another peer holds the claim; see ClaimRefusedError.
 	ErrClaimHeld = errors.New("claim is held")
 	// ErrServed: a healthy peer serves the subscription; see ClaimRefusedError.
 	ErrServed = errors.New("subscription is served")
 	// ErrHeld: the orphan is held (mass staleness, or a flapping peer); claims must wait; see ClaimRefusedError.
-	ErrHeld = errors.New("the former owner flaps, or its group is in mass staleness")
+	ErrHeld = errors.New("it is paused or resting, its former owner flaps, or its group is in mass staleness")
 	// ErrEnded: the claim, orphan or assignment has ended already.
 	ErrEnded = errors.New("has ended")
 	// ErrClaimantUnfit: a claimant must be able to serve; a draining, terminated or stale one cannot claim.

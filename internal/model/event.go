@@ -41,6 +41,12 @@ const (
 
 	EventSubscriptionConflict         EventType = "subscription.conflict"
 	EventSubscriptionConflictResolved EventType = "subscription.conflict_resolved"
+	EventSubscriptionUnserved         EventType = "subscription.unserved"
+	EventSubscriptionServed           EventType = "subscription.served"
+	EventSubscriptionStalled          EventType = "subscription.stalled"
+	EventSubscriptionStallEnded       EventType = "subscription.stall_ended"
+	EventSubscriptionPaused           EventType = "subscription.paused"
+	EventSubscriptionResumed          EventType = "subscription.resumed"
 
 	EventAssignmentCreated      EventType = "assignment.created"
 	EventAssignmentDelivered    EventType = "assignment.delivered"
@@ -65,7 +71,9 @@ func EventTypes() []EventType {
 		EventPeerRejoined, EventPeerRemoved, EventPeerIDConflict, EventPeerStuck, EventPeerStuckEnded,
 		EventPeerFlapping, EventPeerFlappingEnded, EventPeerDrainRequested, EventPeerDrainRequestEnded,
 		EventOrphanDetected, EventOrphanEscalated, EventOrphanClaimed, EventOrphanResolved,
-		EventSubscriptionConflict, EventSubscriptionConflictResolved,
+		EventSubscriptionConflict, EventSubscriptionConflictResolved, EventSubscriptionUnserved,
+		EventSubscriptionServed, EventSubscriptionStalled, EventSubscriptionStallEnded, EventSubscriptionPaused,
+		EventSubscriptionResumed,
 		EventAssignmentCreated, EventAssignmentDelivered, EventAssignmentAcknowledged, EventAssignmentExpired,
 		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventWebhookDisabled,
 	}
@@ -137,6 +145,9 @@ type EventData struct {
 	ProgressAt *time.Time `json:"progress_at,omitempty"`
 	// Swings stands in peer.flapping: the returns from staleness that led to it.
 	Swings int `json:"swings,omitempty"`
+	// Position and BehindSeconds stand in subscription.stalled, with ProgressAt.
+	Position      *int64  `json:"position,omitempty"`
+	BehindSeconds float64 `json:"behind_seconds,omitempty"`
 
 	// Identity and PreviousIdentity stand in leader.changed.
 	Identity         string `json:"identity,omitempty"`
@@ -219,6 +230,9 @@ const (
 	ResolvedTakenOver Resolution = "taken_over"
 	ResolvedDismissed Resolution = "dismissed"
 	ResolvedRemoved   Resolution = "removed"
+	// ResolvedRetired: the subscription is neither declared nor offered any more.
+	ResolvedRetired Resolution = "retired"
+	ResolvedPaused  Resolution = "paused"
 )
 
 // MatchEventType matches one pattern: "*", an exact type, or a family like "orphan.*".

@@ -76,6 +76,14 @@ type Heartbeat struct {
 	// Incarnation is new for every process start; "" when the worker sends none.
 	Incarnation string
 	Labels      map[string]string
+	// CanServe asks the service for work: names and ranges. It is nil for a worker that chooses its own.
+	CanServe []string
+	// Capacity is the most subscriptions that it takes; 0 is no limit. Cannot has the reasons for those that it refuses.
+	Capacity int64
+	Cannot   map[string]string
+	// Follows is the revision of the newest list that it has applied.
+	Follows int64
+	Work    map[string]Work
 }
 
 // Key is the peer the heartbeat belongs to.
@@ -121,6 +129,9 @@ type Assignment struct {
 	SourceInstanceID string
 	AssignedAt       time.Time
 	Priority         int64
+	// List is set for a worker that sends can_serve on the bus. It is meant for the process TargetIncarnation.
+	List              *ServeList
+	TargetIncarnation string
 }
 
 // Entrance says which door a message came through.

@@ -70,6 +70,10 @@ func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 	}
 	l.incarnation(&wrong, h.Incarnation)
 	l.labels(&wrong, h.Labels)
+	if h.CanServe != nil {
+		l.offer(&wrong, h)
+	}
+	checkWork(&wrong, h.Work)
 	return wrong.Err()
 }
 

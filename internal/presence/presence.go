@@ -288,6 +288,16 @@ func (p *Presence) Renew(name string) bool {
 	return true
 }
 
+// Expire ends a running timer now, unless a heartbeat arrived after an instant.
+func (p *Presence) Expire(name string, silentSince time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s := p.peers[name]; s != nil && s.expected != nil && !s.lastSeen.After(silentSince) {
+		s.at = p.awakeNow() - s.timeout - ownPause - 1 // the awake clock steps back by less than a pause
+		p.waiting(s.timeout).MoveToFront(s.expected)
+	}
+}
+
 // Restart forgets what belongs to an earlier process of a peer, or to its life before it left.
 func (p *Presence) Restart(name string) {
 	p.mu.Lock()

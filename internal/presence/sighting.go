@@ -17,6 +17,14 @@ func (p *Presence) LastSeen(name string) time.Time {
 	return time.Time{}
 }
 
+// OverBus reports whether a peer's newest heartbeat came over the bus.
+func (p *Presence) OverBus(name string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.peers[name]
+	return s != nil && s.overBus
+}
+
 // Sighting is all that the heartbeats of a peer say in this term.
 type Sighting struct {
 	Beat

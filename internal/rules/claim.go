@@ -31,6 +31,9 @@ func (r *Rules) Claim(
 	if by := servers(d, k.Group, k.Subscription, ""); len(by) > 0 {
 		return nil, false, &model.ClaimRefusedError{Reason: model.ErrServed, Holder: by[0]}
 	}
+	if err := claimObstacle(&d.State, k); err != nil {
+		return nil, false, err
+	}
 	orphan := unresolved(d, k)
 	if orphan != nil && orphan.Episode.Find(k.Subscription).State == model.OrphanHeld {
 		return nil, false, &model.ClaimRefusedError{
@@ -47,6 +50,9 @@ func (r *Rules) Claim(
 	}
 	if old != nil {
 		c.Token = max(c.Token, old.Token+1) // one entry may see several claims on a subscription
+	}
+	if x := d.Placements.Get(on); x != nil {
+		c.Token = max(c.Token, x.Token+1)
 	}
 	c.ID = d.ID("clm")
 	if claimant == nil {
@@ -78,7 +84,8 @@ func later(a, b time.Time) time.Time {
 
 // ready reports whether every former owner of the subscription has stopped.
 func ready(d *state.Draft, k model.SubscriptionKey) bool {
-	return d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining) == nil &&
+	return !d.Placements.Get(state.Name(k.Group, k.Subscription)).Owned() &&
+		d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining) == nil &&
 		d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated) == nil
 }
 

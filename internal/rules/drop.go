@@ -98,7 +98,7 @@ func (*Rules) openDrops(d *state.Draft) {
 		p := *old
 		subs := forgetDrops(&p, func(drop state.Drop) bool { return !drop.Due.IsZero() && !d.Now.Before(drop.Due) })
 		subs = slices.DeleteFunc(subs, func(sub string) bool {
-			return d.Peers.Served(p.Group, sub, "") ||
+			return d.Peers.Served(p.Group, sub, "") || withdrawal(d, p.Group, sub) != "" ||
 				unresolved(d, model.SubscriptionKey{Group: p.Group, Subscription: sub}) != nil
 		})
 		if len(subs) > 0 {

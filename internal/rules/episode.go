@@ -242,9 +242,10 @@ func (r *Rules) reconcileOrphans(d *state.Draft) {
 		if old := d.Peers.Get(name); old != nil {
 			p := *old
 			served := forgetDrops(&p, func(drop state.Drop) bool {
-				return d.Peers.Served(p.Group, drop.Subscription, "")
+				return d.Peers.Served(p.Group, drop.Subscription, "") || withdrawal(d, p.Group, drop.Subscription) != ""
 			})
 			taken := r.takeOver(d, &p, dirty)
+			taken = withdraw(d, &p, dirty) || taken
 			if reduced := !p.Gone() && keepDropped(d, &p); reduced || taken || len(served) > 0 {
 				d.PutPeer(&p)
 			}

@@ -38,6 +38,19 @@ func serving(p *state.Peer) []string {
 func (r *Rules) Heartbeat(
 	d *state.Draft, hb *model.Heartbeat, lives bool, seen model.Seen,
 ) (model.Outcome, error) {
+	offer, err := newOffer(d, hb)
+	if err != nil {
+		return "", err
+	}
+	outcome, err := r.heartbeat(d, hb, lives, seen)
+	if p := d.Peers.Get(state.Name(hb.Group, hb.InstanceID)); offer != nil && p.Placed() && !p.Gone() &&
+		p.Worker.Offer == offer.ID {
+		d.PutOffer(offer)
+	}
+	return outcome, err
+}
+
+func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, lives bool, seen model.Seen) (model.Outcome, error) {
 	old := r.peer(d, state.Name(hb.Group, hb.InstanceID))
 	if old == nil {
 		if err := r.admit(d, hb.Group); err != nil {
@@ -60,6 +73,8 @@ func (r *Rules) Heartbeat(
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
 		p.StartedAt, seen = d.Now.UTC(), model.Seen{Newest: true}
+	} else if hb.CanServe != nil && p.Worker != nil && uint64(hb.Follows) < p.Worker.Follows {
+		seen.Newest = false // it was overtaken, whatever the clocks say
 	}
 	r.report(d, &p, hb, seen.Newest)
 	if seen.Newest {
@@ -88,13 +103,13 @@ func (r *Rules) Heartbeat(
 }
 
 // report takes what a heartbeat says of its sender.
-func (*Rules) report(d *state.Draft, p *state.Peer, hb *model.Heartbeat, newest bool) {
+func (r *Rules) report(d *state.Draft, p *state.Peer, hb *model.Heartbeat, newest bool) {
 	p.LastSeen = d.Now.UTC()
 	if p.Incarnation == "" && hb.Incarnation != "" {
 		p.Incarnation, p.StartedAt = hb.Incarnation, p.LastSeen
 	}
 	if newest {
-		p.Reported, p.Labels = hb.Subscriptions, hb.Labels
+		p.Reported, p.Labels, p.Worker = hb.Subscriptions, hb.Labels, r.workerOf(hb)
 		p.Pending, p.HandsOver = hb.Pending, handsOver(p, hb)
 	}
 }

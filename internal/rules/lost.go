@@ -21,6 +21,8 @@ func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 		} else if o := p.Episode.Find(sub); o != nil && o.Resolution == model.ResolvedTakenOver &&
 			stillDraining(&d.State, p, sub) != "" {
 			rank = 1
+		} else if o != nil && placedElsewhere(&d.State, p, sub) != nil {
+			rank = 1
 		}
 		if rank > 0 {
 			ranks[sub] = rank
@@ -58,6 +60,15 @@ func stillDraining(s *state.State, p *state.Peer, sub string) string {
 	return ""
 }
 
+// placedElsewhere is the record of a subscription that the service gave to another worker; nil for none.
+func placedElsewhere(s *state.State, p *state.Peer, sub string) *state.Placement {
+	x := s.Placements.Get(state.Name(p.Group, sub))
+	if !x.Owned() || x.Phase == model.PhaseStopping || x.Owner.ID == p.ID {
+		return nil
+	}
+	return x
+}
+
 // tokenOf is the fencing token that a peer may work with by a claim; 0 for none.
 func tokenOf(c *state.Claim, id string) uint64 {
 	if c == nil || c.Holder != id || !c.Ready && c.State != model.ClaimDone {
@@ -84,6 +95,9 @@ func (r *Rules) Lost(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost [
 			holder = stillDraining(s, p, sub)
 		}
 		token := tokenOf(c, holder)
+		if x := placedElsewhere(s, p, sub); x != nil {
+			holder, token = x.Owner.ID, x.Token
+		}
 		switch {
 		case holder == "":
 		case earlier, p.Yields[sub] > 0, p.Status == model.StatusTerminated, p.Gone() && token > 0:

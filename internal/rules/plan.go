@@ -37,6 +37,7 @@ func (r *Rules) Awaited(s *state.State, now time.Time, group, subscription strin
 // or was assigned it.
 func (r *Rules) vacant(s *state.State, now time.Time, group string, v *model.Vacancy) bool {
 	return s.Peers.OpenOrphan(group, v.Subscription, v.OrphanID) &&
+		claimObstacle(s, model.SubscriptionKey{Group: group, Subscription: v.Subscription}) == nil &&
 		!s.Claims.Get(state.Name(group, v.Subscription)).Active() && r.Awaited(s, now, group, v.Subscription) == nil
 }
 
@@ -76,7 +77,7 @@ func (r *Rules) vacancies(
 }
 
 func canTakeOver(s *state.State, p *state.Peer) bool {
-	return p != nil && p.Status == model.StatusHealthy && p.Stuck == nil &&
+	return p != nil && p.Status == model.StatusHealthy && p.Stuck == nil && p.Worker == nil &&
 		s.Directives.Get(state.Name(p.Group, p.ID, string(model.DirectiveDrain))) == nil
 }
 

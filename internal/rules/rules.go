@@ -34,12 +34,17 @@ func (r *Rules) Shared(group string) bool { return r.settings(group).Shared }
 // StuckAfter is the time without progress after which a peer of the group is stuck; 0: nobody is called that.
 func (r *Rules) StuckAfter(group string) time.Duration { return r.settings(group).StuckAfter }
 
+// DisconnectTimeout is how long a peer of the group has to come back after its held heartbeat broke; 0 for off.
+func (r *Rules) DisconnectTimeout(group string) time.Duration {
+	return r.settings(group).DisconnectTimeout
+}
+
 // Conclude draws the conclusions that are due, until the entry is full.
 func (r *Rules) Conclude(d *state.Draft) {
 	r.expireDrains(d)
 	for _, step := range []func(*state.Draft){
-		r.reconcilePeers, r.reconcileOrphans, r.reconcileClaims, r.expireClaims, r.openDrops, r.expireAssignments,
-		r.expireDirectives,
+		r.reconcilePeers, r.reconcileOrphans, r.reconcileClaims, r.expireClaims, r.Place, r.openDrops,
+		r.expireAssignments, r.expireDirectives,
 		r.announceConflicts, r.endMassStaleness, r.openHeld, r.endFlapping, r.assignPlanned,
 		r.forget, r.forgetPlans, r.endSilences, r.forgetWebhooks,
 	} {
@@ -59,6 +64,7 @@ func (r *Rules) reconcilePeers(d *state.Draft) {
 		r.expirePlanned(d, m.Name, p)
 		forgetWithheld(d, m.Name)
 		r.answer(d, m.Name, p)
+		r.endLeftStalls(d, m.Name, p)
 		r.updateConflicts(d, state.Parts(m.Name)[0], m.Served)
 		if d.Full() {
 			return

@@ -131,6 +131,7 @@ func (t *Assignments) Expired(now time.Time) *Assignment {
 // PutAssignment writes an assignment's record.
 func (d *Draft) PutAssignment(a *Assignment) {
 	put(d, &d.Assignments.Table, a.ID, a)
+	d.addressed = append(d.addressed, Name(a.Group, a.Target))
 	if a.State == model.AssignmentPending {
 		d.assigned = append(d.assigned, a)
 	}

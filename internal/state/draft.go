@@ -24,8 +24,11 @@ type Draft struct {
 	State
 	pending
 	touched
+	placing
 
 	Now time.Time
+	// QuietUntil is the end of the grace after an interruption. No subscription.unserved is emitted before.
+	QuietUntil time.Time
 	// Epoch is that of the term that writes.
 	Epoch uint64
 	// Small makes entries a quarter as full, for a store with lower limits, such as Consul before 1.14.
@@ -56,6 +59,9 @@ type results struct {
 	assigned       []*Assignment
 	// handovers are the groups whose orphans or claims it changed.
 	handovers []string
+	// addressed are the peers whose heartbeat answers it changed, redeclared the groups whose workloads it changed.
+	addressed, redeclared []string
+	granted               []*Placement
 	// reduced are the Due records that Close must encode.
 	reduced []string
 	// Silenced counts deliveries that a silence kept from being made, Refused those for which an endpoint's
@@ -128,6 +134,15 @@ func (d *Draft) Elected() []string { return d.elected }
 // Handovers are the groups whose orphans or claims the entry changed, some repeatedly.
 func (d *Draft) Handovers() []string { return d.handovers }
 
+// Addressed are the peers whose claims, assignments, directives or placements the entry changed, some repeatedly.
+func (d *Draft) Addressed() []string { return d.addressed }
+
+// Redeclared are the groups whose workloads it changed.
+func (d *Draft) Redeclared() []string { return d.redeclared }
+
+// Granted are the placements that it gave to a worker.
+func (d *Draft) Granted() []*Placement { return d.granted }
+
 // Assigned are the assignments that the entry made.
 func (d *Draft) Assigned() []*Assignment { return d.assigned }
 
@@ -151,6 +166,7 @@ func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool]
 
 // MarkAllDirty queues every record that a change can affect. A new leader does not know what was pending.
 func (d *Draft) MarkAllDirty() {
+	d.markAllPlacements()
 	for _, a := range d.Assignments.All() {
 		if a.Open() {
 			d.Move(Name(a.Group, a.Target), nil)

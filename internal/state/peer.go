@@ -44,6 +44,8 @@ type Peer struct {
 	// Yields ranks the peer on subscriptions that it reports although another peer took them over. Of the peers that
 	// serve one, the lowest rank owns it. Absent means 0.
 	Yields map[string]int `json:"yields,omitempty"`
+	// Worker is nil unless the peer sends can_serve.
+	Worker *Worker `json:"worker,omitempty"`
 
 	// Drains counts the notifications. Drain is the one that the peer leaves by, Undone the newest that it
 	// came back from.
@@ -235,6 +237,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	d.touch(name, old, p)
 	changed := difference(old.served(), p.served())
 	d.Move(name, changed)
+	d.markPlacements(name, old, p, changed)
 	group := cmp.Or(p, old).Group
 	if old.origin().Episode != nil || p.origin().Episode != nil {
 		d.handovers = append(d.handovers, group)
@@ -255,8 +258,8 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 }
 
 // Set returns the names of some lists as a set.
-func Set(lists ...[]string) map[string]bool {
-	set := map[string]bool{}
+func Set[S ~string](lists ...[]S) map[S]bool {
+	set := map[S]bool{}
 	for _, list := range lists {
 		for _, name := range list {
 			set[name] = true

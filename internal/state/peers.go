@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"reflect"
@@ -26,11 +27,12 @@ const (
 	byEpisode
 	byDrop
 	byDropDue
+	byRun
 
 	countStatuses      = 0
 	countStanding      = 1
 	countSubscriptions = 2
-	countGroups        = 3
+	countWorkers       = 3
 )
 
 // What byServed has of peers: those that serve a subscription, and those that did.
@@ -103,6 +105,7 @@ func newPeers() Peers {
 			list(dueKey(at))
 		}
 	})
+	t.by((*Peer).runKeys)                                       // byRun
 	t.counting(func(p *Peer, count func(n int, of ...string)) { // countStatuses
 		count(1, p.Group, string(p.Status))
 		count(1, "", string(p.Status))
@@ -113,13 +116,17 @@ func newPeers() Peers {
 	t.counting(func(p *Peer, count func(n int, of ...string)) { // countSubscriptions
 		p.servedKeys(func(key ...string) { count(1, p.Group, key[0]) })
 	})
-	t.counting(func(p *Peer, count func(n int, of ...string)) { count(1, p.Group) }) // countGroups
+	t.counting((*Peer).countWorkers)
 	t.joined = func(s *State, name string, old, p *Peer) {
 		s.indexEpisode(name, old.origin(), p.origin())
 		s.indexUnserved(old, p)
+		s.indexSeat(name, old, p)
+		if old == nil || p == nil {
+			s.indexGroup(cmp.Or(p, old).Group)
+		}
 	}
 	t.narrow, t.tallies[countSubscriptions].wide = narrowToResolved, true
-	for _, ix := range []int{byServed, byLeft, byLeaving} {
+	for _, ix := range []int{byServed, byLeft, byLeaving, byRun} {
 		t.indexes[ix].wide = true
 	}
 	return Peers{t}
@@ -212,14 +219,6 @@ func (t *Peers) Stuck(group string) int { return t.counted(countStanding, group,
 
 // Orphaned counts the orphans that are not resolved.
 func (t *Peers) Orphaned(group string) int { return t.counted(countStanding, group, orphaned) }
-
-// Groups are the names of those that have peers.
-func (t *Peers) Groups() iter.Seq[string] { return t.countedKeys(countGroups).from("") }
-
-// GroupList is Groups as a list.
-func (t *Peers) GroupList() List[string] {
-	return listOf(t.countedKeys(countGroups), func(group string) (string, string) { return group, group })
-}
 
 // ServedBy are the names of the healthy peers that serve a subscription.
 func (t *Peers) ServedBy(group, subscription string) iter.Seq[string] {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/tidwall/btree"
 )
@@ -20,12 +21,24 @@ type State struct {
 	Events Events
 	Notifications
 	Secrets Secrets
+	Placing
 
 	// orphans indexes those of Peers and Past, by whether Claims has an active claim on them. See orphanClass.
 	orphans *btree.Set[string]
 	// unserved has the names of the subscriptions that UnservedOrphans lists.
 	unserved *btree.Set[string]
-	codec    *codec
+	// seats has the eligible workers by load; see seatKeys. groups is what Groups lists.
+	seats, groups *btree.Set[string]
+	codec         *codec
+}
+
+// Placing is what should run, and who runs it.
+type Placing struct {
+	Workloads  Workloads
+	Offers     Offers
+	Placements Placements
+	Fleets     Fleets
+	Stalls     Stalls
 }
 
 // Handover is who is to serve or lead what, and who is asked to leave.
@@ -53,7 +66,11 @@ func New() State {
 	return State{
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
-		unserved: new(btree.Set[string]),
+		unserved: new(btree.Set[string]), seats: new(btree.Set[string]), groups: new(btree.Set[string]),
+		Placing: Placing{
+			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
+			Stalls: newStalls(),
+		},
 		Handover: Handover{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
 			Elections: newElections(), Directives: newDirectives(),
@@ -77,6 +94,7 @@ func (s *State) tables() []table {
 	return []table{
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Dues, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
+		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls,
 	}
 }
 
@@ -107,6 +125,9 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 			return err
 		}
 		t := byFamily[family]
+		if below, rest, is := strings.Cut(name, sep); is && byFamily[family+"/"+below] != nil { // see extension
+			t, name = byFamily[family+"/"+below], rest
+		}
 		if t == nil {
 			return fmt.Errorf("there is no table for the record %q: the program that wrote it is newer than this one",
 				stored)
@@ -126,7 +147,7 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 // View is the state as readers may keep it.
 func (s *State) View() *State {
 	v := *s
-	v.orphans, v.unserved = s.orphans.Copy(), s.unserved.Copy()
+	v.orphans, v.unserved, v.seats, v.groups = s.orphans.Copy(), s.unserved.Copy(), s.seats.Copy(), s.groups.Copy()
 	for _, t := range v.tables() {
 		t.fork()
 	}

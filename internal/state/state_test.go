@@ -230,5 +230,5 @@ func TestDirtyOrphans_APeerIsLookedAtOnceHoweverMuchItLeft(t *testing.T) {
 		p.Episode.Orphans = append(p.Episode.Orphans, Orphan{ID: "orp_1_" + on, Subscription: on})
 	}
 	d.PutPeer(&p)
-	assert.Equal(t, []string{p.Name()}, slices.Collect(d.DirtyOrphans()))
+	assert.Equal(t, []string{p.Name()}, slices.Sorted(maps.Keys(maps.Collect(d.DirtyOrphans()))))
 }

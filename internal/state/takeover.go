@@ -143,6 +143,10 @@ func (d *Draft) PutClaim(c *Claim) {
 	put(d, &d.Claims.Table, c.Name(), c)
 	d.dirtyClaims.Insert(c.Name())
 	d.handovers = append(d.handovers, c.Group)
+	d.addressed = append(d.addressed, Name(c.Group, c.Holder))
+	if d.Placements.Get(c.Name()) != nil {
+		d.dirtyPlacements.Insert(c.Name())
+	}
 }
 
 // Directive is what an operator asks of a peer.
@@ -173,10 +177,16 @@ func newDirectives() Directives {
 func (t *Directives) Expired(now time.Time) *Directive { return due(&t.Table, 0, now) }
 
 // PutDirective writes a directive's record.
-func (d *Draft) PutDirective(r *Directive) { put(d, &d.Directives.Table, r.Name(), r) }
+func (d *Draft) PutDirective(r *Directive) {
+	put(d, &d.Directives.Table, r.Name(), r)
+	d.addressed = append(d.addressed, Name(r.Group, r.ID))
+}
 
 // EndDirective removes the record of a directive that is over.
-func (d *Draft) EndDirective(name string) { put(d, &d.Directives.Table, name, nil) }
+func (d *Draft) EndDirective(name string) {
+	put(d, &d.Directives.Table, name, nil)
+	d.addressed = append(d.addressed, Name(Parts(name)[:2]...))
+}
 
 // Conflict is a subscription that more than one healthy peer serves.
 type Conflict struct {

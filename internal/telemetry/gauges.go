@@ -31,10 +31,17 @@ type State struct {
 	LongPolls int
 	// Streams counts clients that hold an event stream open.
 	Streams int
+	// HeldHeartbeats counts those that wait for news.
+	HeldHeartbeats int
+	// Lags are those of up to MaxLags declared subscriptions.
+	Lags []coordinator.Lag
 }
 
 // MaxGroups is how many values the label group takes before further groups are summed as otherGroups.
 const MaxGroups = 100
+
+// MaxLags is how many subscriptions have a series of their own.
+const MaxLags = 1000
 
 const otherGroups = "other"
 
@@ -62,6 +69,10 @@ func (f *groupFolder) fold(groups []coordinator.GroupSummary) []coordinator.Grou
 		rest.Stuck += g.Stuck
 		rest.Flapping += g.Flapping
 		rest.Overdue += g.Overdue
+		rest.Stalled += g.Stalled
+		rest.Subscriptions.Declared += g.Subscriptions.Declared
+		rest.Subscriptions.Unserved += g.Subscriptions.Unserved
+		rest.Subscriptions.Paused += g.Subscriptions.Paused
 		for status, n := range g.Peers {
 			rest.Peers[status] += n
 		}
@@ -138,6 +149,26 @@ func readings() []reading {
 			"coordsvc_orphans_open", "Subscriptions that nobody serves any more, by group.",
 			byGroup(func(g *coordinator.GroupSummary) int { return g.OpenOrphans }),
 		},
+		{
+			"coordsvc_subscriptions_declared", "Subscriptions that a workload declares or a worker offers, by group.",
+			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Declared }),
+		},
+		{
+			"coordsvc_subscriptions_unserved", "Those of them that no worker has served for too long, by group.",
+			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Unserved }),
+		},
+		{
+			"coordsvc_subscriptions_paused", "Those of them that an operator has paused, by group.",
+			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Paused }),
+		},
+		{
+			"coordsvc_subscriptions_stalled", "Subscriptions that are behind and do not move, by group.",
+			byGroup(func(g *coordinator.GroupSummary) int { return g.Stalled }),
+		},
+		{
+			"coordsvc_held_heartbeats", "Heartbeats that wait for news.",
+			one(func(s *State) int { return s.HeldHeartbeats }),
+		},
 		{"coordsvc_elections", "Elections of workers, by state.", func(s *State, show series) {
 			for state, n := range s.Elections {
 				show(int64(n), attribute.String("state", string(state)))
@@ -198,7 +229,9 @@ func (g *gauges) instrument(meter metric.Meter) error {
 	// What became of messages is counted by the bus.
 	messages, err := meter.Int64ObservableCounter("coordsvc_bus_messages_total",
 		metric.WithDescription("Messages on RabbitMQ, by what became of them."))
-	faults, all := []error{err}, []metric.Observable{messages}
+	behind, also := meter.Float64ObservableGauge("coordsvc_subscription_behind_seconds",
+		metric.WithDescription("How far a declared subscription is behind, for the 1,000 that are furthest."))
+	faults, all := []error{err, also}, []metric.Observable{messages, behind}
 	rows := readings()
 	instruments := make([]metric.Int64Observable, len(rows))
 	for i, r := range rows {
@@ -216,6 +249,11 @@ func (g *gauges) instrument(meter metric.Meter) error {
 			r.read(&s, func(n int64, labels ...attribute.KeyValue) {
 				o.ObserveInt64(instruments[i], n, metric.WithAttributes(labels...))
 			})
+		}
+		for i := range s.Lags {
+			lag := &s.Lags[i]
+			o.ObserveFloat64(behind, lag.BehindSeconds, metric.WithAttributes(
+				attribute.String("group", lag.Group), attribute.String("subscription", lag.Subscription)))
 		}
 		for result, n := range s.BusMessages {
 			o.ObserveInt64(messages, int64(min(n, math.MaxInt64)),

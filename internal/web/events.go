@@ -77,16 +77,18 @@ func (s *site) stillLeaving(e *model.Event) bool {
 func tone(t model.EventType) string {
 	switch t {
 	case model.EventPeerJoined, model.EventPeerRecovered, model.EventPeerRejoined,
-		model.EventOrphanResolved, model.EventPeerStuckEnded, model.EventPeerFlappingEnded:
+		model.EventOrphanResolved, model.EventPeerStuckEnded, model.EventPeerFlappingEnded,
+		model.EventSubscriptionServed, model.EventSubscriptionStallEnded:
 		return "healthy"
 	case model.EventPeerDraining, model.EventPeerDrainRequested:
 		return "draining"
 	case model.EventPeerStale, model.EventGroupMassStaleness, model.EventPeerIDConflict,
-		model.EventSubscriptionConflict, model.EventPeerStuck, model.EventPeerFlapping:
+		model.EventSubscriptionConflict, model.EventPeerStuck, model.EventPeerFlapping, model.EventSubscriptionStalled:
 		return "stale"
 	case model.EventPeerTerminated, model.EventPeerRemoved:
 		return "terminated"
-	case model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled:
+	case model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled,
+		model.EventSubscriptionUnserved:
 		return "orphan"
 	default:
 		return ""
@@ -111,6 +113,14 @@ func eventText(e *model.Event) string {
 		return joined(some(d.Subscriptions, namesInEvent), spaced(d.Resolution)+prefixed(" by ", d.Claimant))
 	case model.EventSubscriptionConflict, model.EventSubscriptionConflictResolved:
 		return joined(d.Subscription, prefixed("by ", some(d.Peers, namesInEvent)))
+	case model.EventSubscriptionUnserved, model.EventSubscriptionServed, model.EventSubscriptionResumed:
+		return joined(some(d.Subscriptions, namesInEvent), spaced(d.Reason))
+	case model.EventSubscriptionPaused:
+		return joined(some(d.Subscriptions, namesInEvent), d.Reason)
+	case model.EventSubscriptionStalled:
+		return joined(d.Subscription, behindText(d.BehindSeconds)+" behind")
+	case model.EventSubscriptionStallEnded:
+		return d.Subscription
 	case model.EventGroupMassStaleness, model.EventGroupMassStalenessEnded:
 		return strconv.Itoa(d.StaleCount) + " of " + strconv.Itoa(d.PeerCount) + " peers"
 	case model.EventLeaderChanged:

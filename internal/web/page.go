@@ -144,7 +144,7 @@ func consequence(part string) string {
 }
 
 func (s *site) groupBanners(now time.Time, g coordinator.GroupSummary) []views.Banner {
-	var list []views.Banner
+	list := s.workloadBanners(&g)
 	if !g.MassStaleUntil.IsZero() {
 		list = append(list, views.Banner{
 			ID: elementID("b", "mass", g.Group), Tone: views.ToneWarn, Title: "Mass staleness in " + g.Group,

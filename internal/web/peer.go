@@ -37,7 +37,7 @@ func (s *site) peerDetail(v view, sum coordinator.Summary, p *coordinator.Peer) 
 	if d.Spark != nil {
 		d.Intervals = d.Spark.Label + ", timeout " + length(p.HeartbeatTimeout) + "; newest at the right."
 	}
-	d.Labels, d.Actions = sortedFacts(p.Labels), s.peerActions(v, p)
+	d.Labels, d.Actions, d.Successors = sortedFacts(p.Labels), s.peerActions(v, p), s.successors(v, p)
 	if p.Shutdown != nil {
 		d.Metadata = indented(p.Shutdown.Metadata)
 	}

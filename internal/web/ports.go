@@ -23,6 +23,9 @@ type Coordinator interface {
 	Subscription(key model.SubscriptionKey) (coordinator.Subscription, error)
 	Subscriptions(q coordinator.SubscriptionQuery) (model.List[coordinator.Subscription], error)
 	Orphan(id string) (coordinator.Orphan, error)
+	Placements(group string, p model.Page, in ...state.Condition) (model.List[coordinator.Placement], error)
+	Lags(group string, most int) []coordinator.Lag
+	Successors(key model.PeerKey) []coordinator.Move
 	Orphans(q coordinator.OrphanQuery) (model.List[coordinator.Orphan], error)
 	PeerOrphans(key model.PeerKey, limit int) model.List[coordinator.Orphan]
 	DismissOrphan(ctx context.Context, id, reason string) (coordinator.Orphan, error)

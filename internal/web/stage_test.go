@@ -27,6 +27,9 @@ type stage struct {
 	claimed []coordinator.Claim
 	terms   []coordinator.Election
 	plans   []state.Plan
+	placed  []coordinator.Placement
+	lags    []coordinator.Lag
+	moves   []coordinator.Move
 	// pageSize cuts pages short, so that paging shows with few peers.
 	pageSize int
 	notices  chan coordinator.Invalidation

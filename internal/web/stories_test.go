@@ -77,6 +77,8 @@ var stories = []story{
 		"subscriptions-none", "/subscriptions", func() *stage { return newStage().settle() },
 		"No peer reports a subscription.",
 	},
+	{"subscriptions-declared", "/subscriptions", declaring, "<b>table</b> is locked"},
+	{"peer-successors", "/peers/orders-worker-85c6d-4mmzz?group=orders", declaring, "No worker has room for"},
 	{"subscriptions-search", "/subscriptions?q=orders", troubled, "!shipping."},
 	{"subscriptions-group", "/subscriptions?group=shipping", rollout, "!orders.invoices"},
 	{"subscriptions-unmatched", "/subscriptions?q=nothing", rollout, "No subscription matches."},

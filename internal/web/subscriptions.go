@@ -21,7 +21,11 @@ const (
 
 // subscriptions is the page at /subscriptions: who runs what.
 func (s *site) subscriptions(p *screen) (templ.Component, error) {
-	return templ.Join(s.filter(p.v, "Search subscriptions"), p.part("subscriptions", s.subscriptionTable)), nil
+	workloads := p.part("workloads", s.workloads)
+	if p.v.q != "" || p.v.cursor != "" {
+		workloads = templ.NopComponent
+	}
+	return templ.Join(s.filter(p.v, "Search subscriptions"), workloads, p.part("subscriptions", s.subscriptionTable)), nil
 }
 
 // subscriptionTable is one page by name; what is orphaned or served twice stands above the first, whatever its name.
@@ -115,6 +119,9 @@ func (s *site) subscriptionRow(v view, now time.Time, sub *coordinator.Subscript
 	if p := sub.Leaving; p != nil && sub.Serving == 0 {
 		row.Status, row.Until = peerStatus(p), drain(now, p)
 		row.ServedBy = s.owners(v, sub.Group, []string{p.InstanceID}, 1)
+	}
+	if x := sub.Placement; x != nil && x.Pause != nil && sub.Serving == 0 {
+		row.Status = pausedStatus()
 	}
 	if sub.Orphan != nil {
 		o := s.orphanRow(v, now, sub.Orphan)

@@ -69,6 +69,9 @@ func exampleEvents() []model.Event {
 			d.Status, d.PreviousStatus, d.LastSeen = now, before, pointer(at)
 		})
 	}
+	about := func(reason string) model.EventData {
+		return model.EventData{Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Reason: reason}
+	}
 	data := map[model.EventType]model.EventData{
 		model.EventPeerJoined:     status(model.StatusHealthy, ""),
 		model.EventPeerDraining:   leaving,
@@ -118,6 +121,16 @@ func exampleEvents() []model.Event {
 		model.EventSubscriptionConflictResolved: {
 			Group: "orders", Epoch: 3, Subscription: "orders.eu", Peers: []string{"worker-2"},
 		},
+
+		model.EventSubscriptionUnserved: about("no_worker"),
+		model.EventSubscriptionServed:   about("served"),
+		model.EventSubscriptionPaused:   about("the table is being migrated"),
+		model.EventSubscriptionResumed:  about("operator"),
+		model.EventSubscriptionStalled: {
+			Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu", BehindSeconds: 312.5,
+			Position: pointer(int64(1042)), ProgressAt: pointer(at.Add(-5 * time.Minute)),
+		},
+		model.EventSubscriptionStallEnded: {Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu"},
 
 		model.EventAssignmentCreated:      assigned,
 		model.EventAssignmentDelivered:    assigned,

@@ -15,11 +15,34 @@ type Heartbeat struct {
 	Labels        map[string]string `json:"labels,omitempty"`
 	Pending       []string          `json:"pending,omitzero"`
 	Progress      *int64            `json:"progress,omitzero"`
+	CanServe      []string          `json:"can_serve,omitzero"`
+	Capacity      int64             `json:"capacity,omitzero"`
+	Cannot        map[string]string `json:"cannot,omitempty"`
+	Follows       int64             `json:"follows,omitzero"`
+	Work          map[string]Work   `json:"work,omitempty"`
+}
+
+// Work is how far a worker is with one subscription.
+type Work struct {
+	Position      *int64  `json:"position,omitzero"`
+	BehindSeconds float64 `json:"behind_seconds,omitzero"`
+	InFlight      int64   `json:"in_flight,omitzero"`
 }
 
 // Message converts it.
 func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
+	var work map[string]model.Work
+	for name, w := range h.Work {
+		if work == nil {
+			work = make(map[string]model.Work, len(h.Work))
+		}
+		work[name] = model.Work{
+			Position: Value(w.Position), HasPosition: w.Position != nil, BehindSeconds: w.BehindSeconds,
+			InFlight: w.InFlight,
+		}
+	}
 	return model.Heartbeat{
+		CanServe: h.CanServe, Capacity: h.Capacity, Cannot: h.Cannot, Follows: h.Follows, Work: work,
 		Group: f.Group(h.Group), InstanceID: Value(h.InstanceID), Timestamp: f.Time("/timestamp", h.Timestamp),
 		Incarnation: h.Incarnation, Labels: h.Labels, IsLeader: h.IsLeader, LoadFactor: h.LoadFactor,
 		Subscriptions: h.Subscriptions, HasSubscriptions: h.Subscriptions != nil,

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -36,6 +37,12 @@ func TestTheDemonstrationShowsEverything(t *testing.T) {
 	} {
 		assert.Contains(t, out.String(), want)
 	}
+	rollout := regexp.MustCompile(`as v2: 12 moves for 12 subscriptions, the longest stood still for (\S+)`).
+		FindStringSubmatch(out.String())
+	require.NotNil(t, rollout, out.String())
+	gap, err := time.ParseDuration(rollout[1])
+	require.NoError(t, err)
+	promptly(t, "the longest gap of a rollout", gap, time.Second)
 	assert.NotContains(t, out.String(), "signature is wrong")
 	assert.NotContains(t, out.String(), "does not answer")
 	assert.NotContains(t, errOut.String(), "level=ERROR")

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -15,7 +16,8 @@ import (
 
 func TestMistakesAreCaught(t *testing.T) {
 	caught := 0
-	for _, m := range mistakes {
+	all := slices.Concat(mistakes, placementMistakes)
+	for i, m := range all {
 		t.Run(m.name, func(t *testing.T) {
 			path, planted := m.plant(t)
 			dir := t.TempDir()
@@ -26,14 +28,29 @@ func TestMistakesAreCaught(t *testing.T) {
 			require.NoError(t, os.WriteFile(overlay, text, 0o600))
 			// Most fall within the first few seeds. All of them take half a minute: who needs three times as long runs
 			// in circles, and is caught, too.
-			cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-run", "Whatever", "-timeout",
-				"90s", ".")
-			cmd.Env = append(os.Environ(), "SIM_SEEDS="+cmp.Or(os.Getenv("SIM_SEEDS"), "1000"))
-			out, err := cmd.CombinedOutput()
-			require.NotContains(t, string(out), "build failed", "%s", out)
-			require.Error(t, err, "not caught")
-			caught++
+			suites := [][2]string{{".", "NothingIsLost"}}
+			if i >= len(mistakes) {
+				suites = [][2]string{
+					{".", "Scenario"},
+					{".", "OneOwner"},
+					{"../../internal/rules", "Place"},
+					{"../../internal/coordinator", "HeldHeartbeat"},
+				}
+			}
+			for _, suite := range suites {
+				cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-failfast",
+					"-run", suite[1], "-timeout", "90s", suite[0])
+				cmd.Env = append(os.Environ(), "SIM_SEEDS="+cmp.Or(os.Getenv("SIM_SEEDS"), "1000"))
+				out, err := cmd.CombinedOutput()
+				require.NotContains(t, string(out), "build failed", "%s", out)
+				if err != nil {
+					t.Log("caught by", suite[1])
+					caught++
+					return
+				}
+			}
+			t.Error("not caught")
 		})
 	}
-	t.Logf("%d of %d caught", caught, len(mistakes))
+	t.Logf("%d of %d caught", caught, len(all))
 }

@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -130,7 +131,7 @@ func (m mistake) plant(t *testing.T) (path, text string) {
 
 func TestMistakesCanBePlanted(t *testing.T) {
 	t.Parallel()
-	for _, m := range mistakes {
+	for _, m := range slices.Concat(mistakes, placementMistakes) {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			path, text := m.plant(t)

@@ -38,8 +38,12 @@ func fromEnv(name string, otherwise uint64) uint64 {
 	return otherwise
 }
 
-func TestWhateverHappensNothingIsLostOrToldTwice(t *testing.T) {
-	first, seeds := fromEnv("SIM_START", 1), fromEnv("SIM_SEEDS", usualSeeds)
+func TestWhateverHappensNothingIsLostOrToldTwice(t *testing.T) { eachSeed(t, 1, run) }
+
+// eachSeed runs one in so many of the seeds that are asked for, twice each.
+func eachSeed(t *testing.T, oneIn uint64, run func(*testing.T, uint64) uint64) {
+	t.Helper()
+	first, seeds := fromEnv("SIM_START", 1), max(1, fromEnv("SIM_SEEDS", usualSeeds)/oneIn)
 	collect := debug.SetGCPercent(400)
 	t.Cleanup(func() { debug.SetGCPercent(collect) }) // a third of the time was its own
 	cores := uint64(runtime.GOMAXPROCS(0))
@@ -87,9 +91,11 @@ type world struct {
 	given    map[string]string
 	log      bytes.Buffer
 	receiver receiver
+	// fleet replaces the workers in the simulation of placement.
+	fleet *fleet
 }
 
-func run(t *testing.T, seed uint64) uint64 {
+func newWorld(t *testing.T, seed uint64) *world {
 	t.Helper()
 	w := &world{
 		t: t, seed: seed, rnd: rand.New(rand.NewPCG(seed, 0)), trace: fnv.New64a(), given: map[string]string{},
@@ -100,6 +106,12 @@ func run(t *testing.T, seed uint64) uint64 {
 	for i := range w.replicas {
 		w.replicas[i] = w.start()
 	}
+	return w
+}
+
+func run(t *testing.T, seed uint64) uint64 {
+	t.Helper()
+	w := newWorld(t, seed)
 	if seed%4 == 0 { // they take as long as all the rest
 		w.subscribe()
 	}
@@ -115,6 +127,11 @@ func run(t *testing.T, seed uint64) uint64 {
 	}
 	w.settle()
 	w.check()
+	return w.end()
+}
+
+// end returns the hash of all entries.
+func (w *world) end() uint64 {
 	for _, r := range w.replicas {
 		w.crash(r)
 	}
@@ -185,8 +202,10 @@ func (w *world) chance(percent int) bool { return w.rnd.IntN(100) < percent }
 
 // step lets one thing happen.
 func (w *world) step() {
-	i := w.rnd.IntN(len(w.workers))
+	i := w.rnd.IntN(6)
 	switch n := w.rnd.IntN(100); {
+	case n < 87 && w.fleet != nil:
+		w.fleet.step()
 	case n < 39:
 		w.beat(i)
 	case n < 42:
@@ -275,9 +294,8 @@ func (w *world) turn() {
 	}
 }
 
-// settle ends the faults, and gives everybody time: until the silent ones are stale, and then until the last
-// changes have settled.
-func (w *world) settle() {
+// heal ends the faults of replicas and store.
+func (w *world) heal() {
 	w.faults.Store(false)
 	led := false
 	for _, r := range w.replicas {
@@ -288,6 +306,11 @@ func (w *world) settle() {
 		w.elect()
 		led = slices.ContainsFunc(w.replicas[:], func(r *replica) bool { return r.term.get() == w.store.leader.get() })
 	}
+}
+
+// settle gives everybody time: until the silent ones are stale, and then until the last changes have settled.
+func (w *world) settle() {
+	w.heal()
 	for round := range 40 {
 		w.sleep(timeout / 12)
 		w.turn()

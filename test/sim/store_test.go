@@ -81,6 +81,10 @@ func (s *engine) remember(e ledger.Entry) {
 				old.State)
 		}
 	}
+	if s.w.fleet != nil {
+		s.w.fleet.checkEntry(before, &s.ever)
+		return
+	}
 	s.w.checkEntry(before, &s.ever)
 	for name, c := range s.ever.Elections.All() {
 		if old := before.Elections.Get(name); c.Active() && old != nil && c.Identity != old.Identity &&

@@ -176,6 +176,23 @@ groups:
           description: At least half of a group's four or more healthy peers turned stale within one heartbeat timeout at {{ $labels.job }}. What they leave behind is held for one timeout.
           runbook_url: docs/runbooks.md#coordsvcmassstaleness
 
+      # No `for`: the service has waited for the workload's alert_after already.
+      - alert: CoordsvcSubscriptionsUnserved
+        expr: max by (job, namespace, group) (coordsvc_subscriptions_unserved) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} subscriptions of {{ $labels.group }} are not served."
+          description: "No worker serves {{ $value }} declared subscriptions of the group {{ $labels.group }}. `coordsvc workload show` says why."
+          runbook_url: docs/runbooks.md#coordsvcsubscriptionsunserved
+
+      - alert: CoordsvcSubscriptionsStalled
+        expr: max by (job, namespace, group) (coordsvc_subscriptions_stalled) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} subscriptions of {{ $labels.group }} are stalled."
+          description: "{{ $value }} subscriptions of the group {{ $labels.group }} are behind, and their positions do not move."
+          runbook_url: docs/runbooks.md#coordsvcsubscriptionsstalled
+
       - alert: CoordsvcPeersStuck
         expr: max by (job, namespace, group) (coordsvc_peers_stuck) > 0
         for: 1m

@@ -112,9 +112,10 @@ type PeerDetail struct {
 	Subs  []string
 	Spark *Spark
 	// Intervals describes the drawing in words.
-	Intervals string
-	Labels    []Fact
-	Metadata  string
+	Intervals  string
+	Labels     []Fact
+	Metadata   string
+	Successors []Successor
 	// Actions are what can be done to it.
 	Actions []ActionLink
 }

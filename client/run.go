@@ -1,0 +1,72 @@
+package client
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+)
+
+// Handler serves one subscription until its context ends, and returns when it has stopped: the next owner waits for
+// that. If it returns earlier or panics, the service gives the subscription to another worker after a growing wait.
+type Handler func(ctx context.Context, share *Share) error
+
+// Share is one subscription that this worker owns.
+type Share struct {
+	Subscription string
+	// Index is its number in a range, such as "3" for invoices-3 of invoices-{0..15}; "" for a plain name.
+	Index string
+	// Token is the fencing token. Store it before you read the subscription's position, and send it with each write.
+	Token int64
+
+	w    *Worker
+	work *rest.Work
+}
+
+// Report says how far the subscription is. behind is the age of the oldest message that is not handled; 0 for none.
+// The next heartbeat carries it, so it may be called for every message.
+func (s *Share) Report(position int64, behind time.Duration) {
+	if s.w != nil { // a handler's own tests make shares without a worker
+		s.w.edit(func(*state) { s.work = &rest.Work{Position: &position, BehindSeconds: new(behind.Seconds())} })
+	}
+}
+
+// Run serves the subscriptions that the service gives to this process, until ctx ends and they are handed over.
+// The keys of handlers are names, or ranges such as "invoices-{0..15}". Start the program as often as you like: each
+// name has one owner at a time.
+//
+// InstanceID defaults to the host's name and the process id, Logger to slog's default. Run returns an error only for
+// wrong options, and if the service refuses the first heartbeat.
+func Run(ctx context.Context, o Options, handlers map[string]Handler) error {
+	o.Handlers, o.InstanceID = handlers, orElse(o.InstanceID, DefaultInstanceID())
+	if o.Handlers == nil {
+		o.Handlers = map[string]Handler{} // Start names the mistake
+	}
+	if o.Logger == nil {
+		o.Logger = slog.Default() //nolint:forbidigo // a worker that gets no work must say why
+	}
+	w, err := Start(ctx, o)
+	if err != nil {
+		return err
+	}
+	select {
+	case err = <-w.Refused():
+		w.Abandon()
+	case <-w.Done():
+	}
+	<-w.Done()
+	return err
+}
+
+// Refused delivers the error if the service refuses the first heartbeat of a worker with Handlers, such as for a wrong
+// token. The worker keeps trying all the same.
+func (w *Worker) Refused() <-chan error { return w.refused }
+
+// DefaultInstanceID is the host's name with the process id.
+func DefaultInstanceID() string {
+	host, _ := os.Hostname()
+	return orElse(host, "worker") + "-" + strconv.Itoa(os.Getpid())
+}

@@ -1,0 +1,210 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/ranges"
+)
+
+// The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered.
+const maxReason, maxRefusals = 200, 16 << 10
+
+// shares makes the running handlers follow the service's list. The worker's lock guards it.
+type shares struct {
+	canServe []string
+	offered  map[string]offered
+	// listed has the tokens of the list that has the revision follows.
+	listed  map[string]int64
+	follows int64
+	running map[string]*running
+	// failed stays until the service takes the subscription off the list.
+	failed map[string]failure
+	// stopWhenCutOff: at cutOff, everything stops.
+	stopWhenCutOff bool
+	cutOff         *time.Timer
+	// closed: the worker is leaving, and follows no list any more.
+	closed bool
+	// changed wakes the drain.
+	changed chan struct{}
+}
+
+type offered struct {
+	handler Handler
+	index   string
+}
+
+type running struct {
+	*Share
+	stop     context.CancelFunc
+	stopping bool
+}
+
+type failure struct {
+	token  int64
+	reason string
+}
+
+func newShares(handlers map[string]Handler) (*shares, error) {
+	if len(handlers) == 0 {
+		return nil, errors.New("client: there is no handler; give one for each name or range")
+	}
+	s := &shares{
+		canServe: slices.Sorted(maps.Keys(handlers)), offered: map[string]offered{}, running: map[string]*running{},
+		failed: map[string]failure{}, changed: make(chan struct{}, 1),
+	}
+	for _, pattern := range s.canServe {
+		r, err := ranges.Parse(pattern)
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("client: the subscription %q %w", pattern, err)
+		case pattern == "" || handlers[pattern] == nil:
+			return nil, fmt.Errorf("client: the subscription %q needs a name and a handler", pattern)
+		case len(s.offered)+r.Len() > ranges.MaxNames:
+			return nil, fmt.Errorf("client: the handlers have more than %d subscriptions", ranges.MaxNames)
+		}
+		for i := range r.Len() {
+			name, index := r.Member(i)
+			if _, twice := s.offered[name]; twice {
+				return nil, fmt.Errorf("client: the subscription %q has two handlers", name)
+			}
+			s.offered[name] = offered{handlers[pattern], index}
+		}
+	}
+	return s, nil
+}
+
+// describe fills in the keys of placement.
+func (s *shares) describe(m *rest.HeartbeatRequest, capacity int) {
+	pending, work, cannot, room := []string{}, map[string]rest.Work{}, map[string]string{}, maxRefusals
+	for _, name := range slices.Sorted(maps.Keys(s.running)) {
+		if r := s.running[name]; r.stopping {
+			pending = append(pending, name)
+		} else if r.work != nil {
+			work[name] = *r.work
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.failed)) {
+		if room -= len(name) + len(s.failed[name].reason); room >= 0 {
+			cannot[name] = s.failed[name].reason
+		}
+	}
+	m.CanServe, m.Capacity, m.Follows = &s.canServe, new(int64(capacity)), new(s.follows)
+	m.Pending, m.Work, m.Cannot = &pending, &work, &cannot
+}
+
+// applyList takes the list of an answer. The lock is held, and the answer is noted.
+func (w *Worker) applyList(reply *answer) {
+	s := w.shares
+	if reply.Serve != nil && reply.Revision != nil && *reply.Revision >= s.follows { // answers may overtake
+		s.follows, s.listed = *reply.Revision, map[string]int64{}
+		s.stopWhenCutOff = reply.WhenCutOff != nil && *reply.WhenCutOff == rest.CutOffStop
+		for _, g := range *reply.Serve {
+			s.listed[g.Subscription] = g.FencingToken
+		}
+		maps.DeleteFunc(s.failed, func(name string, f failure) bool { return s.listed[name] != f.token })
+	}
+	w.checkCutOff()
+}
+
+// checkCutOff drops the list if the worker must stop by itself, and then follows the list. The lock is held.
+func (w *Worker) checkCutOff() {
+	s, left := w.shares, time.Until(w.state.seen.AnsweredAt.Add(w.state.timeout))
+	if s.cutOff != nil {
+		s.cutOff.Stop()
+	}
+	switch {
+	case !s.stopWhenCutOff:
+	case left > 0:
+		s.cutOff = time.AfterFunc(left, func() { w.edit(func(*state) { w.checkCutOff() }) })
+	case len(s.listed) > 0:
+		w.opts.Logger.Warn("no heartbeat was answered for a timeout; stopping all subscriptions")
+		s.listed = nil
+	}
+	w.followList()
+}
+
+// followList stops and starts handlers. The lock is held.
+func (w *Worker) followList() {
+	s, serves := w.shares, []string{}
+	for name, r := range s.running {
+		if !r.stopping && (s.closed || s.listed[name] != r.Token) {
+			r.stopping = true
+			r.stop()
+		}
+	}
+	for name, token := range s.listed {
+		if _, failed := s.failed[name]; s.running[name] == nil && !failed && w.staying.Err() == nil {
+			w.startHandler(name, token)
+		}
+		if r := s.running[name]; r != nil && !r.stopping {
+			serves = append(serves, name)
+		}
+	}
+	if slices.Sort(serves); !slices.Equal(serves, w.state.subscriptions) {
+		w.state.subscriptions = serves
+		w.hurry()
+	}
+	poke(s.changed)
+}
+
+func (w *Worker) startHandler(name string, token int64) {
+	s := w.shares
+	of, known := s.offered[name]
+	if !known {
+		s.failed[name] = failure{token, "the worker has no handler for it"}
+		return
+	}
+	ctx, stop := context.WithCancel(w.beating)
+	r := &running{Share: &Share{Subscription: name, Index: of.index, Token: token, w: w}, stop: stop}
+	s.running[name] = r
+	w.running.Go(func() {
+		defer stop()
+		err := w.contained(name, func() error { return of.handler(ctx, r.Share) })
+		w.edit(func(*state) {
+			if delete(s.running, name); ctx.Err() == nil {
+				reason := cmp.Or(err, errReturned).Error()
+				w.opts.Logger.Warn("handler failed", "subscription", name, "error", reason)
+				s.failed[name] = failure{token, strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")}
+			} else if err != nil && !errors.Is(err, context.Canceled) {
+				w.opts.Logger.Warn("handler stopped with an error", "subscription", name, "error", err)
+			}
+			w.followList()
+		})
+		w.hurry()
+	})
+}
+
+var errReturned = errors.New("the handler returned before its context ended")
+
+// drainShares waits until all handlers have stopped. The service takes each off the list when another worker has room.
+// If it does not answer, or half of the window is over, the worker stops the rest by itself.
+func (w *Worker) drainShares(within time.Duration) {
+	s := w.shares
+	half := time.NewTimer(within / 2)
+	defer half.Stop()
+	for overdue := false; ; {
+		w.mu.Lock()
+		if !s.closed && (overdue || w.state.seen.Err != nil) {
+			s.closed = true
+			w.followList()
+		}
+		done := len(s.running) == 0
+		w.mu.Unlock()
+		if done {
+			return
+		}
+		select {
+		case <-s.changed:
+		case <-half.C:
+			overdue = true
+		}
+	}
+}

@@ -1,0 +1,215 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+)
+
+func workloadPath(group string) string { return "/v1/workloads/" + url.PathEscape(group) }
+
+func workloadCommand(s *streams) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "workload", Short: "Declare what should run in a group, and see who runs it",
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(workloadApplyCommand(s), workloadShowCommand(s), workloadDeleteCommand(s), workloadPauseCommand(s),
+		subscriptionCommand(s, "resume", "End the pause or the rest of a subscription", nil),
+		subscriptionCommand(s, "force-handover", "Stop waiting for an owner that does not stop a subscription", nil))
+	return cmd
+}
+
+// callFor is call with a decoded answer.
+func callFor[T any](ctx context.Context, client *clientFlags, method, path string, body any) (answer T, err error) {
+	text, err := client.call(ctx, method, path, body)
+	if err == nil {
+		if err = json.Unmarshal(text, &answer); err != nil {
+			err = fmt.Errorf("read the answer: %w", err)
+		}
+	}
+	return answer, err
+}
+
+// printf prints unless --quiet is set.
+func (f *clientFlags) printf(format string, args ...any) {
+	if !f.quiet {
+		f.streams.printf(format, args...)
+	}
+}
+
+func workloadApplyCommand(s *streams) *cobra.Command {
+	client, file, dryRun := &clientFlags{streams: s}, "", false
+	cmd := &cobra.Command{
+		Use: "apply -f FILE", Short: "Declare the workloads of a YAML or JSON file",
+		Long: `Declare the workloads of a YAML or JSON file. Separate several with a line ---.
+
+  group: orders
+  subscriptions: ["invoices-{0..15}", stock]
+  alert_after: 30s         # how long one may be unserved before subscription.unserved
+  start_within: 5m         # how long a start may take
+  return_within: 0s        # how long work waits for the same instance id to come back
+  place: true              # false: only watch
+  when_cut_off: continue   # or stop
+
+Only group and subscriptions are required.`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			declared, err := readWorkloads(file, cmd.InOrStdin())
+			if err != nil {
+				return err
+			}
+			query, verb := "", "declared"
+			if dryRun {
+				query, verb = "?dry_run=true", "would be declared"
+			}
+			for _, w := range declared {
+				got, err := callFor[rest.Workload](cmd.Context(), client, http.MethodPut, workloadPath(w.group)+query,
+					w.request)
+				if err != nil {
+					return fmt.Errorf("%s: %w", w.group, err)
+				}
+				client.printf("%s %s\n", w.group, verb)
+				printChanges(client, cmp.Or(got.Changes, &rest.WorkloadChanges{}))
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVarP(&file, "file", "f", "", "the file, or - for standard input (required)")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and list the subscriptions that would move")
+	client.register(cmd)
+	return cmd
+}
+
+func printChanges(client *clientFlags, changes *rest.WorkloadChanges) {
+	for _, name := range changes.Added {
+		client.printf("  + %s\n", name)
+	}
+	for _, name := range changes.Removed {
+		client.printf("  - %s\n", name)
+	}
+	for _, m := range changes.Moves {
+		client.printf("  %s moves from %s to %s\n", m.Subscription, textOr(m.From, "no worker"), textOr(m.To, "no worker"))
+	}
+}
+
+func textOr(text *string, otherwise string) string { return *cmp.Or(text, &otherwise) }
+
+func workloadShowCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	cmd := &cobra.Command{
+		Use: "show GROUP", Short: "List what should run in a group, and who runs it", Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, path := cmd.Context(), workloadPath(args[0])
+			w, err := callFor[rest.Workload](ctx, client, http.MethodGet, path, nil)
+			if err != nil {
+				return err
+			}
+			var all []rest.Placement
+			for cursor := new(""); cursor != nil; {
+				page, err := callFor[rest.PlacementList](ctx, client, http.MethodGet,
+					path+"/subscriptions?limit=1000&cursor="+url.QueryEscape(*cursor), nil)
+				if err != nil {
+					return err
+				}
+				all, cursor = append(all, page.Items...), page.NextCursor
+			}
+			client.printf("%s: %d declared, %d served, %d missing, %d paused\n\n%s", w.Group, w.Counts.Declared,
+				w.Counts.Served, w.Counts.Missing, w.Counts.Paused, placementTable(all...))
+			return nil
+		},
+	}
+	client.register(cmd)
+	return cmd
+}
+
+func placementTable(all ...rest.Placement) string {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "SUBSCRIPTION\tCONDITION\tWORKER\tBEHIND\tNOTE") // a builder takes everything
+	for i := range all {
+		p, behind := &all[i], "-"
+		if p.Work != nil && p.Work.BehindSeconds != nil {
+			behind = fmt.Sprintf("%.1fs", *p.Work.BehindSeconds)
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", p.Subscription, p.Condition,
+			textOr(p.Owner, cmp.Or(strings.Join(p.ServedBy, ","), "-")), behind, placementNote(p))
+	}
+	_ = table.Flush()
+	return text.String()
+}
+
+func placementNote(p *rest.Placement) string {
+	note, until := textOr(p.Reason, "-"), p.RetryAt
+	switch {
+	case p.Pause != nil:
+		if note, until = fmt.Sprintf("%q", p.Pause.Reason), p.Pause.Until; p.Owner != nil {
+			note += ", still stopping"
+		}
+	case p.Failure != nil:
+		note += fmt.Sprintf(" after %q", *p.Failure)
+	case p.Stalled:
+		note = "stalled"
+	}
+	if until != nil {
+		note += " until " + until.Format(time.RFC3339)
+	}
+	return note
+}
+
+func workloadDeleteCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	cmd := &cobra.Command{
+		Use: "delete GROUP", Short: "Delete a group's workload; what its workers offer goes on", Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			_, err := client.call(cmd.Context(), http.MethodDelete, workloadPath(args[0]), nil)
+			return err
+		},
+	}
+	client.register(cmd)
+	return cmd
+}
+
+// subscriptionCommand posts to the path of a subscription that has the command's name. body may be nil.
+func subscriptionCommand(s *streams, name, short string, body func() any) *cobra.Command {
+	client := &clientFlags{streams: s}
+	cmd := &cobra.Command{
+		Use: name + " GROUP SUBSCRIPTION", Short: short, Args: cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var request any
+			if body != nil {
+				request = body()
+			}
+			p, err := callFor[rest.Placement](cmd.Context(), client, http.MethodPost,
+				workloadPath(args[0])+"/subscriptions/"+url.PathEscape(args[1])+"/"+name, request)
+			if err == nil {
+				client.printf("%s", placementTable(p))
+			}
+			return err
+		},
+	}
+	client.register(cmd)
+	return cmd
+}
+
+func workloadPauseCommand(s *streams) *cobra.Command {
+	var request rest.PauseRequest
+	var length time.Duration
+	cmd := subscriptionCommand(s, "pause", "Stop a subscription and its alarm", func() any {
+		if length != 0 {
+			request.DurationSeconds = new(length.Seconds())
+		}
+		return request
+	})
+	cmd.Flags().StringVar(&request.Reason, "reason", "", "why, for the dashboard and the event (required)")
+	cmd.Flags().DurationVar(&length, "for", 0, "resume by itself after this time; 0: never")
+	return cmd
+}

@@ -1,0 +1,211 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/internal/agent/preemption"
+)
+
+// ErrUnanswered says that no server answered the one attempt of Options.Once.
+var ErrUnanswered = errors.New("no server answered")
+
+// managed is a run in which the service decides when the command runs: see Options.Each and Options.Elect.
+type managed struct {
+	opts   Options
+	worker *client.Worker
+
+	mu       sync.Mutex
+	children map[*child]bool
+}
+
+func runManaged(ctx context.Context, o Options) (int, error) {
+	if _, err := exec.LookPath(o.Command[0]); err != nil && !strings.Contains(o.Command[0], "{") {
+		return 0, fmt.Errorf("%w: %w", ErrNotStarted, err)
+	}
+	m := &managed{opts: o, children: map[*child]bool{}}
+	if len(o.Each) > 0 {
+		m.opts.Stdin, o.Worker.Handlers = nil, map[string]client.Handler{} // several children cannot share a terminal
+		for _, pattern := range o.Each {
+			o.Worker.Handlers[pattern] = m.serve
+		}
+	}
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	life, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
+	var err error
+	if m.worker, err = client.Start(life, o.Worker); err != nil {
+		return 0, err
+	}
+	ctx, leave := context.WithCancel(ctx)
+	defer leave()
+	beside.Go(func() { m.forwardSignals(life, leave) })
+	beside.Go(func() { m.watchPreemption(life) })
+	code := 0
+	if o.Elect != "" {
+		code, err = m.campaign(ctx)
+	} else {
+		select {
+		case <-ctx.Done():
+		case <-m.worker.Draining():
+		case err = <-m.worker.Refused():
+			m.worker.Abandon()
+		}
+	}
+	m.worker.Drain(client.Departure{Within: o.Worker.DrainTimeout})
+	<-m.worker.Done()
+	return code, err
+}
+
+// forwardSignals hands signals to all children. SIGTERM and SIGINT make the agent leave instead.
+func (m *managed) forwardSignals(ctx context.Context, leave func()) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case s := <-m.opts.Signals:
+			if s == syscall.SIGTERM || s == syscall.SIGINT {
+				leave()
+			} else {
+				m.signalAll(s)
+			}
+		}
+	}
+}
+
+func (m *managed) signalAll(s os.Signal) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for c := range m.children {
+		c.signal(s)
+	}
+}
+
+func (m *managed) watchPreemption(ctx context.Context) {
+	o := m.opts.Preemption
+	o.Logger = m.opts.Logger
+	preemption.Watch(ctx, o, func(n preemption.Notice) { m.worker.Drain(preempted(&m.opts, n)) })
+}
+
+// start runs the command with placeholders replaced. Each is in the environment too, as COORDSVC_ and its name.
+func (m *managed) start(values map[string]string) (*child, error) {
+	o, environ := m.opts, slices.Clone(m.opts.Environ)
+	var pairs []string
+	for name, value := range values {
+		pairs = append(pairs, "{"+name+"}", value)
+		environ = append(environ, "COORDSVC_"+strings.ToUpper(name)+"="+value)
+	}
+	o.Command = slices.Clone(o.Command)
+	for i, argument := range o.Command {
+		o.Command[i] = strings.NewReplacer(pairs...).Replace(argument)
+	}
+	c, err := startChild(&o, environ)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNotStarted, err)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.children[c] = true
+	return c, nil
+}
+
+// await waits for a child. When ctx ends it sends SIGTERM, and SIGKILL after the drain timeout, or once mayRun is
+// false. It asks that at an interval.
+func (m *managed) await(ctx context.Context, c *child, mayRun func() bool, every time.Duration) exit {
+	defer func() {
+		c.signal(syscall.SIGKILL) // what it started must not run beside the next owner
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		delete(m.children, c)
+	}()
+	select {
+	case end := <-c.exited:
+		return end
+	case <-ctx.Done():
+		c.signal(syscall.SIGTERM)
+	}
+	deadline := time.Now().Add(m.opts.Worker.DrainTimeout)
+	for ticks := time.Tick(every); ; {
+		select {
+		case end := <-c.exited:
+			return end
+		case now := <-ticks:
+			if !mayRun() || !m.opts.Overstay && now.After(deadline) {
+				m.opts.Logger.Warn("the child did not stop in time, and is killed", "pid", c.cmd.Process.Pid)
+				c.signal(syscall.SIGKILL)
+				return <-c.exited
+			}
+		}
+	}
+}
+
+// serve is the handler of every subscription.
+func (m *managed) serve(ctx context.Context, share *client.Share) error {
+	c, err := m.start(map[string]string{
+		"subscription": share.Subscription, "index": share.Index, "fencing_token": strconv.FormatInt(share.Token, 10),
+	})
+	if err != nil {
+		return err
+	}
+	m.opts.Logger.Info("child started", "subscription", share.Subscription, "pid", c.cmd.Process.Pid)
+	if end := m.await(ctx, c, func() bool { return true }, 100*time.Millisecond); ctx.Err() == nil {
+		return failedError{end}
+	}
+	return nil
+}
+
+// campaign runs the command in each term, until it ends by itself or ctx does. The lease is renewed while the child
+// stops after a signal, so it has the whole drain timeout.
+func (m *managed) campaign(ctx context.Context) (code int, err error) {
+	var e *client.Election
+	ready, term := make(chan struct{}), make(chan struct{}, 1)
+	lead := func(leading context.Context, epoch int64) {
+		<-ready
+		select {
+		case term <- struct{}{}:
+			defer func() { <-term }()
+		default: // the agent is leaving
+			return
+		}
+		running, stop := context.WithCancel(leading)
+		defer stop()
+		defer context.AfterFunc(ctx, stop)()
+		c, failed := m.start(map[string]string{"fencing_token": strconv.FormatInt(epoch, 10)})
+		if err = failed; err == nil {
+			// The client gives a twentieth of the lease back, and the child is killed within half of that.
+			code = m.await(running, c, e.Leads, m.opts.Lease/40).passed()
+		}
+		if leading.Err() == nil {
+			e.Resign()
+		} else if !m.opts.Once {
+			code = 0 // it lost the lease, and stands again
+		}
+	}
+	candidacy := client.Candidacy{Name: m.opts.Elect, TTL: m.opts.Lease, Once: m.opts.Once, Lead: lead}
+	e, refused := m.worker.Campaign(candidacy)
+	if close(ready); refused != nil {
+		return 0, refused
+	}
+	select {
+	case <-e.Done():
+	case <-ctx.Done():
+		term <- struct{}{}
+		e.Resign()
+		<-e.Done()
+	}
+	if m.opts.Once && e.Epoch() == 0 && e.Err() != nil {
+		return 0, fmt.Errorf("%w: %w", ErrUnanswered, e.Err())
+	}
+	return code, err
+}

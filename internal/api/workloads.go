@@ -1,0 +1,130 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/wire"
+)
+
+func (h *handlers) PutWorkload(
+	ctx context.Context, r apigen.PutWorkloadRequestObject,
+) (apigen.PutWorkloadResponseObject, error) {
+	b, w := r.Body, model.DefaultWorkload(r.Group)
+	var wrong wire.Fields
+	wrong.Require("/subscriptions", b.Subscriptions != nil)
+	if b.WhenCutOff != nil && !b.WhenCutOff.Valid() {
+		wrong.Add("/when_cut_off", "must be continue or stop")
+	}
+	if err := wrong.Err(); err != nil {
+		return nil, err
+	}
+	given := func(seconds *float64, otherwise time.Duration) time.Duration {
+		return *cmp.Or(optional(seconds, duration), &otherwise)
+	}
+	w.Subscriptions, w.WatchOnly = b.Subscriptions, b.Place != nil && !*b.Place
+	w.AlertAfter, w.StartWithin = given(b.AlertAfterSeconds, w.AlertAfter), given(b.StartWithinSeconds, w.StartWithin)
+	w.ReturnWithin, w.StopWhenCutOff = given(b.ReturnWithinSeconds, 0), wire.Value(b.WhenCutOff) == apigen.CutOffStop
+	change, err := h.service.Declare(ctx, w, wire.Value(r.Params.DryRun))
+	out := workload(&change.Workload)
+	out.Changes = &apigen.WorkloadChanges{
+		Added: orEmpty(change.Added), Removed: orEmpty(change.Removed),
+		Moves: each(change.Moves, func(m coordinator.Move) apigen.Move {
+			return apigen.Move{Subscription: m.Subscription, From: orNull(m.From), To: orNull(m.To)}
+		}),
+	}
+	return apigen.PutWorkload200JSONResponse(out), err
+}
+
+func (h *handlers) GetWorkload(
+	_ context.Context, r apigen.GetWorkloadRequestObject,
+) (apigen.GetWorkloadResponseObject, error) {
+	w, err := h.service.Workload(r.Group)
+	return apigen.GetWorkload200JSONResponse(workload(&w)), err
+}
+
+func (h *handlers) DeleteWorkload(
+	ctx context.Context, r apigen.DeleteWorkloadRequestObject,
+) (apigen.DeleteWorkloadResponseObject, error) {
+	return apigen.DeleteWorkload204Response{}, h.service.Undeclare(ctx, r.Group)
+}
+
+func (h *handlers) ListPlacements(
+	_ context.Context, r apigen.ListPlacementsRequestObject,
+) (apigen.ListPlacementsResponseObject, error) {
+	if r.Group == "" { // it would list all groups
+		return nil, model.Invalid("/group", "is empty")
+	}
+	list, err := h.service.Placements(r.Group, page(r.Params.Limit, r.Params.Cursor),
+		enums[state.Condition](r.Params.Condition)...)
+	return apigen.ListPlacements200JSONResponse{
+		Items: each(list.Items, placement), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
+}
+
+func (h *handlers) PauseSubscription(
+	ctx context.Context, r apigen.PauseSubscriptionRequestObject,
+) (apigen.PauseSubscriptionResponseObject, error) {
+	if s := r.Body.DurationSeconds; s != nil && *s < 1 {
+		return nil, model.Invalid("/duration_seconds", "must be at least 1; leave it out for a pause without an end")
+	}
+	p, err := h.service.Pause(ctx, model.SubscriptionKey{Group: r.Group, Subscription: r.Name}, r.Body.Reason,
+		duration(wire.Value(r.Body.DurationSeconds)))
+	return apigen.PauseSubscription200JSONResponse(placement(p)), err
+}
+
+func (h *handlers) ResumeSubscription(
+	ctx context.Context, r apigen.ResumeSubscriptionRequestObject,
+) (apigen.ResumeSubscriptionResponseObject, error) {
+	p, err := h.service.Resume(ctx, model.SubscriptionKey{Group: r.Group, Subscription: r.Name})
+	return apigen.ResumeSubscription200JSONResponse(placement(p)), err
+}
+
+func (h *handlers) ForceHandover(
+	ctx context.Context, r apigen.ForceHandoverRequestObject,
+) (apigen.ForceHandoverResponseObject, error) {
+	p, err := h.service.ForceHandover(ctx, model.SubscriptionKey{Group: r.Group, Subscription: r.Name})
+	return apigen.ForceHandover200JSONResponse(placement(p)), err
+}
+
+func workload(w *coordinator.Workload) apigen.Workload {
+	return apigen.Workload{
+		Group: w.Group, Subscriptions: orEmpty(w.Subscriptions), Place: !w.WatchOnly,
+		AlertAfterSeconds: w.AlertAfter.Seconds(), StartWithinSeconds: w.StartWithin.Seconds(),
+		ReturnWithinSeconds: w.ReturnWithin.Seconds(), WhenCutOff: apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
+		UpdatedAt: timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
+	}
+}
+
+func workloadCounts(c coordinator.Counts) apigen.WorkloadCounts {
+	return apigen.WorkloadCounts{
+		Declared: c.Declared, Served: c.Served, Missing: c.Missing, Unserved: c.Unserved, Paused: c.Paused,
+	}
+}
+
+func placement(p coordinator.Placement) apigen.Placement {
+	out := apigen.Placement{
+		Group: p.Group, Subscription: p.Subscription, Condition: apigen.PlacementCondition(p.Condition()),
+		Phase: string(p.Phase), Since: shown(p.Since), Owner: orNull(p.Owner.ID), FencingToken: signed(p.Token),
+		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
+		Reason: orNull(p.Obstacle), RetryAt: timeOrNull(p.NotBefore),
+	}
+	if p.Obstacle != "" && p.Failures > 0 {
+		out.Failure = &p.Failure
+	}
+	if p.Pause != nil {
+		out.Pause = &apigen.Pause{Reason: p.Pause.Reason, Since: shown(p.Pause.Since), Until: timeOrNull(p.Pause.Until)}
+	}
+	if lag := p.Lag; lag != nil {
+		out.Work, out.Stalled = &apigen.Work{BehindSeconds: &lag.BehindSeconds, InFlight: &lag.InFlight}, lag.Stalled
+		if lag.HasPosition {
+			out.Work.Position = &lag.Position
+		}
+	}
+	return out
+}

@@ -1,0 +1,86 @@
+package api
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+)
+
+func tourWorkloads(h *harness) {
+	const path = "/v1/workloads/eu%2Forders"
+	t := h.t
+	var w apigen.Workload
+	h.want(404, "GET", path, nil)
+	h.want(200, "PUT", path, `{"subscriptions":["p-{0..1}","a/b"],"alert_after_seconds":60}`).decode(t, &w)
+	assert.Equal(t, []string{"p-0", "p-1", "a/b"}, w.Changes.Added)
+	assert.Equal(t, apigen.WorkloadCounts{Declared: 3, Missing: 3}, w.Counts)
+
+	var reply apigen.HeartbeatReply
+	beat := fields{
+		"group": "eu/orders", "instance_id": "w", "incarnation": "1", "can_serve": []string{"a/b"},
+		"subscriptions": []string{"a/b"}, "work": fields{"a/b": fields{"position": 7, "behind_seconds": 1.5}},
+	}
+	h.want(200, "POST", "/v1/heartbeats/held", beat).decode(t, &reply)
+	require.Len(t, *reply.Serve, 1)
+	assert.NotEmpty(t, *reply.Etag)
+	beat["follows"] = *reply.Revision
+	h.want(200, "POST", "/v1/heartbeats", beat).decode(t, &reply)
+	assert.Equal(t, apigen.CutOffContinue, *reply.WhenCutOff)
+
+	var list apigen.PlacementList
+	h.want(200, "GET", path+"/subscriptions?condition=served", nil).decode(t, &list)
+	require.Len(t, list.Items, 1)
+	assert.Equal(t, (*reply.Serve)[0].FencingToken, list.Items[0].FencingToken)
+	assert.Equal(t, int64(7), *list.Items[0].Work.Position)
+
+	var p apigen.Placement
+	assert.Equal(t, "not-stopping", slug(h.want(409, "POST", path+"/subscriptions/a%2Fb/force-handover", nil).problem(t)))
+	h.want(200, "POST", path+"/subscriptions/a%2Fb/pause", `{"reason":"migration","duration_seconds":60}`).decode(t, &p)
+	assert.Equal(t, "stopping", p.Phase)
+	assert.Equal(t, time.Minute, p.Pause.Until.Sub(p.Pause.Since))
+	h.want(200, "POST", path+"/subscriptions/a%2Fb/force-handover", nil).decode(t, &p)
+	assert.Nil(t, p.Owner)
+	h.want(200, "POST", path+"/subscriptions/a%2Fb/resume", nil)
+	h.want(404, "POST", path+"/subscriptions/typo/resume", nil)
+	h.want(204, "DELETE", path, nil)
+	h.want(200, "GET", path, nil).decode(t, &w)
+	assert.Nil(t, w.UpdatedAt, "the worker still offers a/b")
+	h.want(404, "DELETE", path, nil)
+}
+
+func TestPutWorkload_ADryRunListsTheMovesAndStoresNothing(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	h.want(200, "PUT", "/v1/workloads/g", `{"subscriptions":["old"],"place":false}`)
+	h.want(200, "POST", "/v1/heartbeats",
+		`{"group":"g","instance_id":"w","incarnation":"1","can_serve":["s"],"subscriptions":["s"]}`)
+	var w apigen.Workload
+	h.want(200, "PUT", "/v1/workloads/g?dry_run=true", `{"subscriptions":["new"]}`).decode(t, &w)
+	assert.Equal(t, &apigen.WorkloadChanges{
+		Added: []string{"new"}, Removed: []string{"old"}, Moves: []apigen.Move{{Subscription: "s", To: new("w")}},
+	}, w.Changes)
+	h.want(200, "GET", "/v1/workloads/g", nil).decode(t, &w)
+	assert.Equal(t, []string{"old"}, w.Subscriptions)
+	assert.False(t, w.Place)
+}
+
+func TestPutWorkload_AndHeartbeatsNameWhatIsWrong(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	for _, c := range []struct{ method, path, body, detail string }{
+		{"PUT", "/v1/workloads/g", `{}`, "/subscriptions is required"},
+		{"PUT", "/v1/workloads/g", `{"subscriptions":["a{0-3}"]}`, "/subscriptions/0 has the range {0-3}; write it like"},
+		{"PUT", "/v1/workloads/g", `{"subscriptions":["a{0..999999999}"]}`, "the limit is 10000"},
+		{"PUT", "/v1/workloads/g", `{"subscriptions":[],"alert_after_seconds":0}`, "/alert_after_seconds must be"},
+		{"PUT", "/v1/workloads/g", `{"subscriptions":[],"when_cut_off":"halt"}`, "must be continue or stop"},
+		{"POST", "/v1/workloads/g/subscriptions/s/pause", `{}`, "/reason"},
+		{"POST", "/v1/heartbeats", `{"instance_id":"w","can_serve":["s"]}`, "/incarnation is required with can_serve"},
+		{"POST", "/v1/heartbeats", `{"instance_id":"w","work":{"s":{"in_flight":-1}}}`, "/work/s/in_flight"},
+	} {
+		assert.Contains(t, h.want(422, c.method, c.path, c.body).problem(t).Detail, c.detail)
+	}
+}

@@ -1,0 +1,223 @@
+package coordinator
+
+import (
+	"context"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// holder is a process that sends one held heartbeat after the other, and runs what it is told to.
+type holder struct {
+	c  *Coordinator
+	id string
+
+	mu      sync.Mutex
+	cut     context.CancelFunc
+	away    time.Duration
+	answers []HeartbeatReply
+}
+
+func holders(t *testing.T, c *Coordinator, n int, canServe ...string) (all []*holder) {
+	t.Helper()
+	for i := range n {
+		h := &holder{c: c, id: strconv.Itoa(i)}
+		all = append(all, h)
+		go h.run(t.Context(), model.Heartbeat{InstanceID: h.id, Incarnation: h.id, CanServe: canServe})
+	}
+	<-time.After(4 * time.Second)
+	return all
+}
+
+func (h *holder) run(life context.Context, hb model.Heartbeat) {
+	for seen := ""; life.Err() == nil; {
+		ctx, cut := context.WithCancel(life)
+		h.mu.Lock()
+		h.cut = cut
+		h.mu.Unlock()
+		reply, err := h.c.HeldHeartbeat(ctx, nil, hb, seen)
+		cut()
+		h.mu.Lock()
+		away := h.away
+		h.answers = append(h.answers, reply)
+		h.mu.Unlock()
+		if seen = reply.ETag; err != nil {
+			seen = ""
+			select {
+			case <-time.After(away):
+			case <-life.Done():
+			}
+		} else if reply.List != nil {
+			hb.Subscriptions, hb.Follows = nil, int64(reply.List.Revision)
+			for _, g := range reply.List.Grants {
+				hb.Subscriptions = append(hb.Subscriptions, g.Subscription)
+			}
+		}
+	}
+}
+
+func (h *holder) disconnect(away time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.away = away
+	h.cut()
+}
+
+func (h *holder) take() []HeartbeatReply {
+	synctest.Wait()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	answers := h.answers
+	h.answers = nil
+	return answers
+}
+
+func (h *holder) stale() bool {
+	p, _ := h.c.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: h.id})
+	return p.Status == model.StatusStale
+}
+
+func TestHeldHeartbeat_AnswersNewsAtOnceAndOtherwiseWhenTheNextIsDue(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{Jitter: func() float64 { return 0 }})
+		all := holders(t, c, 2, "s")
+		time.Sleep(30 * time.Second) // until the fleet is settled
+		all[0].take()
+		all[1].take()
+		written := c.View().Number
+		time.Sleep(time.Minute)
+		assert.Len(t, all[0].take(), 12)
+		assert.Len(t, all[1].take(), 12)
+		assert.Equal(t, written, c.View().Number, "a heartbeat that changes nothing writes nothing")
+
+		_, _, err := c.RequestDrain(t.Context(), model.PeerKey{Group: model.DefaultGroup, InstanceID: "1"}, "")
+		require.NoError(t, err)
+		assert.Len(t, all[1].take()[0].Directives, 1)
+		assert.Empty(t, all[0].take(), "it does not concern the other")
+		assert.Equal(t, 2, c.HeldHeartbeats())
+	})
+}
+
+func TestHeldHeartbeat_ANewerOneEndsTheWaitAndIsNoBreak(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, hb := inMemory(t, Options{}), model.Heartbeat{InstanceID: "a", Incarnation: "1"}
+		first, err := c.HeldHeartbeat(t.Context(), nil, hb, "")
+		require.NoError(t, err)
+		time.AfterFunc(time.Second, func() { _, _ = c.HeldHeartbeat(t.Context(), nil, hb, "") })
+		began := time.Now()
+		_, err = c.HeldHeartbeat(t.Context(), nil, hb, first.ETag)
+		require.NoError(t, err)
+		assert.Equal(t, time.Second, time.Since(began))
+		time.Sleep(10 * time.Second)
+		assert.False(t, (&holder{c: c, id: "a"}).stale())
+	})
+}
+
+func TestHeldHeartbeat_ABreakIsJudgedByTheOthers(t *testing.T) {
+	t.Parallel()
+	const never = time.Hour
+	for name, c := range map[string]struct {
+		// others are how long the other broken connections stay away. The first worker never comes back.
+		others []time.Duration
+		stop   bool
+		// staleAfter is from the break; 11 s is the usual timeout.
+		staleAfter time.Duration
+	}{
+		"alone":                        {nil, false, 3 * time.Second},
+		"another is back at once":      {[]time.Duration{0}, false, 3 * time.Second},
+		"another comes back late":      {[]time.Duration{3900 * time.Millisecond}, false, 6 * time.Second},
+		"two die together":             {[]time.Duration{never}, false, 11 * time.Second},
+		"more than a tenth":            {[]time.Duration{0, 0, 0, 0, 0}, false, 11 * time.Second},
+		"work that must not run twice": {nil, true, 11 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				service, w := inMemory(t, Options{}), model.DefaultWorkload(model.DefaultGroup)
+				w.StopWhenCutOff = c.stop
+				_, err := service.Declare(t.Context(), w, false)
+				require.NoError(t, err)
+				all := holders(t, service, 40)
+				for i, away := range append([]time.Duration{never}, c.others...) {
+					all[i].disconnect(away)
+				}
+				time.Sleep(c.staleAfter - 10*time.Millisecond)
+				assert.False(t, all[0].stale())
+				time.Sleep(400 * time.Millisecond)
+				assert.True(t, all[0].stale())
+				for i, away := range c.others {
+					assert.Equal(t, away == never, all[i+1].stale())
+				}
+			})
+		})
+	}
+}
+
+func TestRecordWork_BehindAndMovingIsHealthyAndStandingStillIsNot(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		report := func(moving, standing int64) {
+			_, err := c.Heartbeat(t.Context(), model.Heartbeat{
+				InstanceID: "a", Subscriptions: []string{"moving", "standing", "idle"},
+				Work: map[string]model.Work{
+					"moving":   {Position: moving, HasPosition: true, BehindSeconds: 900},
+					"standing": {Position: standing, HasPosition: true, BehindSeconds: float64(moving + 1)},
+					"idle":     {Position: 7, HasPosition: true, BehindSeconds: -1}, "not served": {BehindSeconds: 1e6},
+				},
+			})
+			require.NoError(t, err)
+			time.Sleep(5 * time.Second)
+		}
+		for i := range int64(59) {
+			report(i, 42)
+		}
+		assert.Zero(t, c.Summary().Stalled)
+		report(59, 42)
+		report(60, 42)
+		var order []string
+		for _, lag := range c.Lags(model.DefaultGroup, 10) {
+			order = append(order, lag.Subscription+" "+strconv.FormatBool(lag.Stalled))
+			assert.Len(t, lag.Curve, 32)
+		}
+		assert.Equal(t, []string{"moving false", "standing true", "idle false"}, order)
+		report(61, 43)
+		events, err := c.Events(EventQuery{Types: []string{"subscription.*"}})
+		require.NoError(t, err)
+		require.Len(t, events.Items, 2)
+		assert.Equal(t, model.EventSubscriptionStallEnded, events.Items[0].Event.Type)
+		assert.Equal(t, int64(42), *events.Items[1].Event.Data.Position)
+		time.Sleep(time.Minute)
+		assert.Empty(t, c.Lags("", 10), "the peer is stale")
+	})
+}
+
+func TestHeartbeat_ItsCostDoesNotGrowWithWorkersOrSubscriptions(t *testing.T) {
+	cost := func(workers int) (allocations float64) {
+		synctest.Test(t, func(t *testing.T) {
+			c, offer := inMemory(t, Options{}), []string{"s{1.." + strconv.Itoa(10*workers) + "}"}
+			all := holders(t, c, workers, offer...)
+			time.Sleep(2 * time.Second)
+			answers := all[0].take()
+			hb := model.Heartbeat{InstanceID: "0", Incarnation: "0", CanServe: offer, Follows: int64(c.View().Number)}
+			for _, g := range answers[len(answers)-1].List.Grants {
+				hb.Subscriptions = append(hb.Subscriptions, g.Subscription)
+			}
+			require.Len(t, hb.Subscriptions, 10)
+			written := c.View().Number
+			allocations = testing.AllocsPerRun(20, func() { _, _ = c.Heartbeat(t.Context(), hb) })
+			assert.Equal(t, written, c.View().Number)
+		})
+		return allocations
+	}
+	assert.InDelta(t, cost(10), cost(300), 10)
+}

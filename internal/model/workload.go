@@ -1,0 +1,157 @@
+package model
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/ranges"
+)
+
+// Workload declares what should run in a group.
+type Workload struct {
+	Group string `json:"group"`
+	// Subscriptions are names and ranges, as they were given.
+	Subscriptions []string `json:"subscriptions"`
+	// AlertAfter is how long a subscription may be free or stopping, StartWithin how long it may be starting.
+	AlertAfter  time.Duration `json:"alert_after_ns"`
+	StartWithin time.Duration `json:"start_within_ns"`
+	// ReturnWithin is how long work waits for the same instance id to come back.
+	ReturnWithin time.Duration `json:"return_within_ns,omitempty"`
+	// WatchOnly turns placement off.
+	WatchOnly bool `json:"watch_only,omitempty"`
+	// StopWhenCutOff: a worker stops by itself when its heartbeats get no answer, and its successor waits for that.
+	StopWhenCutOff bool `json:"stop_when_cut_off,omitempty"`
+}
+
+// DefaultWorkload applies to a group that declares none.
+func DefaultWorkload(group string) Workload {
+	return Workload{Group: group, AlertAfter: 30 * time.Second, StartWithin: 5 * time.Minute}
+}
+
+// Phase is how far the ownership of a subscription is.
+type Phase string
+
+// The phases, in their order.
+const (
+	PhaseFree     Phase = "free"
+	PhaseStarting Phase = "starting"
+	PhaseServing  Phase = "serving"
+	PhaseStopping Phase = "stopping"
+)
+
+// Grant is one subscription that a worker is to serve.
+type Grant struct {
+	Subscription string
+	Token        uint64
+}
+
+// ServeList is all that one worker is to serve.
+type ServeList struct {
+	Grants []Grant
+	// Revision is the entry that the list was read from.
+	Revision uint64
+	// Changed is the newest entry that granted or revoked something of what the worker has or must stop. A grant that
+	// was revoked unseen leaves Grants as they were, and still needs the worker to follow this revision.
+	Changed        uint64
+	StopWhenCutOff bool
+}
+
+// WhenCutOff is the public word for StopWhenCutOff.
+func WhenCutOff(stop bool) string {
+	if stop {
+		return "stop"
+	}
+	return "continue"
+}
+
+// Work is how far a worker is with one subscription.
+type Work struct {
+	Position      int64
+	HasPosition   bool
+	BehindSeconds float64
+	InFlight      int64
+}
+
+// VersionLabel is the label by which placement recognises a rollout.
+const VersionLabel = "version"
+
+// The bounds of a list of names and ranges, and of a heartbeat's refusals. A record with them must fit into an entry.
+const (
+	maxPatterns, maxPatternBytes = 1000, 32 << 10
+	maxRefusalBytes              = 16 << 10
+	maxWorkloadTime              = 24 * time.Hour
+	maxBehindSeconds             = 1e10
+)
+
+// CheckWorkload reports all fields that are out of range in one *InvalidError.
+func (l Limits) CheckWorkload(w *Workload) error {
+	var wrong FieldErrors
+	l.id(&wrong, "/group", w.Group)
+	l.patterns(&wrong, "/subscriptions", w.Subscriptions)
+	between := func(pointer string, d, least time.Duration) {
+		if d < least || d > maxWorkloadTime {
+			wrong.Add(pointer, fmt.Sprintf("must be from %v to %v seconds", least.Seconds(), maxWorkloadTime.Seconds()))
+		}
+	}
+	between("/alert_after_seconds", w.AlertAfter, time.Second)
+	between("/start_within_seconds", w.StartWithin, time.Second)
+	between("/return_within_seconds", w.ReturnWithin, 0)
+	return wrong.Err()
+}
+
+// patterns expands nothing, because every heartbeat repeats its list.
+func (l Limits) patterns(wrong *FieldErrors, pointer string, patterns []string) {
+	names, size := 0, 0
+	for i, pattern := range patterns {
+		r, err := ranges.Parse(pattern)
+		if fault := l.idFault(pattern, l.IDBytes); fault != "" {
+			wrong.Add(pointer+"/"+strconv.Itoa(i), fault)
+		} else if err != nil {
+			wrong.Add(pointer+"/"+strconv.Itoa(i), err.Error())
+		}
+		names, size = names+r.Len(), size+len(pattern)
+	}
+	switch {
+	case len(patterns) > maxPatterns || size > maxPatternBytes:
+		wrong.Add(pointer, fmt.Sprintf("has %d entries and %d bytes; it may have %d and %d. Use ranges such as a-{0..99}",
+			len(patterns), size, maxPatterns, maxPatternBytes))
+	case names > ranges.MaxNames:
+		wrong.Add(pointer, fmt.Sprintf("stands for %d names; the limit is %d", names, ranges.MaxNames))
+	}
+}
+
+func (l Limits) offer(wrong *FieldErrors, h *Heartbeat) {
+	l.patterns(wrong, "/can_serve", h.CanServe)
+	if h.Incarnation == "" {
+		wrong.Add("/incarnation", "is required with can_serve; send a value that is new for every start of the process")
+	}
+	if h.Capacity < 0 {
+		wrong.Add("/capacity", "is negative; 0 means no limit")
+	}
+	if h.Follows < 0 {
+		wrong.Add("/follows", "is negative; send the revision of the newest list that was applied, or 0")
+	}
+	size := 0
+	for name, reason := range h.Cannot {
+		if fault := l.idFault(name, l.IDBytes); fault != "" {
+			wrong.Add("/cannot"+pointer(name), "has a key that "+fault)
+		}
+		size += len(name) + len(reason)
+	}
+	if size > maxRefusalBytes {
+		wrong.Add("/cannot", fmt.Sprintf("has %d bytes; it may have %d", size, maxRefusalBytes))
+	}
+}
+
+func checkWork(wrong *FieldErrors, work map[string]Work) {
+	for name, w := range work {
+		if math.IsNaN(w.BehindSeconds) || math.Abs(w.BehindSeconds) > maxBehindSeconds {
+			wrong.Add("/work"+pointer(name)+"/behind_seconds", "must be at most 10,000,000,000")
+		}
+		if w.InFlight < 0 {
+			wrong.Add("/work"+pointer(name)+"/in_flight", "is negative")
+		}
+	}
+}

@@ -1,0 +1,374 @@
+package rules
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// crew is a world with workers that send can_serve. They stay alive by their newest heartbeats.
+type crew struct {
+	*world
+	beating map[string]*model.Heartbeat
+}
+
+func newCrew(t testing.TB) *crew {
+	t.Helper()
+	return &crew{newWorld(t, start, timeout), map[string]*model.Heartbeat{}}
+}
+
+func (c *crew) declare(change func(*model.Workload), subs ...string) {
+	c.t.Helper()
+	w := model.DefaultWorkload(model.DefaultGroup)
+	if w.Subscriptions = subs; change != nil {
+		change(&w)
+	}
+	require.NoError(c.t, c.entry(func(d *state.Draft) error { return c.rules.Declare(d, &w) }))
+}
+
+// join begins a new process under an id.
+func (c *crew) join(id string, canServe ...string) *model.Heartbeat {
+	c.beating[id] = &model.Heartbeat{
+		Group: model.DefaultGroup, InstanceID: id, Incarnation: fmt.Sprint(c.draft.Number), CanServe: canServe,
+		HasPending: true, HasSubscriptions: true,
+	}
+	c.send(id, func(*model.Heartbeat) {})
+	return c.beating[id]
+}
+
+func (c *crew) send(id string, change func(*model.Heartbeat)) {
+	hb := *c.beating[id]
+	change(&hb)
+	c.beating[id] = &hb
+	c.beat(&hb)
+}
+
+func (c *crew) list(id string) (subs []string) {
+	for _, g := range c.rules.Serve(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation).Grants {
+		subs = append(subs, g.Subscription)
+	}
+	return subs
+}
+
+// obey has workers run just what their lists say.
+func (c *crew) obey(ids ...string) {
+	for _, id := range ids {
+		c.send(id, func(hb *model.Heartbeat) { hb.Subscriptions, hb.Follows = c.list(id), int64(c.draft.Number) })
+	}
+}
+
+func (c *crew) wait(d time.Duration) {
+	for end := c.now.Add(d); c.now.Before(end); {
+		c.at(c.now.Add(min(end.Sub(c.now), timeout/3)))
+		for _, id := range slices.Sorted(maps.Keys(c.beating)) {
+			c.presence.Renew(state.Name(model.DefaultGroup, id))
+		}
+		c.tick()
+	}
+}
+
+func (c *crew) record(sub string) *state.Placement {
+	return c.draft.Placements.Get(state.Name(model.DefaultGroup, sub))
+}
+
+func (c *crew) edit(rule func(*state.Draft, model.SubscriptionKey) error, sub string) error {
+	return c.entry(func(d *state.Draft) error {
+		return rule(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub})
+	})
+}
+
+// events are those of the newest entry about subscriptions.
+func (c *crew) events() (lines []string) {
+	for _, e := range c.emitted {
+		if model.MatchEventType("subscription.*", e.Type) {
+			lines = append(lines, fmt.Sprint(e.Type, " ", e.Data.Subscriptions, " ", e.Data.Reason))
+		}
+	}
+	return lines
+}
+
+// serving has a serve s, and b stand by.
+func serving2(t testing.TB, change func(*model.Workload)) *crew {
+	t.Helper()
+	c := newCrew(t)
+	c.declare(change, "s")
+	c.join("a", "s")
+	c.join("b", "s")
+	c.wait(gatherFor)
+	c.obey("a", "b")
+	require.Equal(t, model.PhaseServing, c.record("s").Phase)
+	return c
+}
+
+func TestPlace_Deadlines(t *testing.T) {
+	t.Parallel()
+	unserved := func(c *crew) bool { return c.record("s").Unserved }
+	owner := func(id string) func(*crew) bool { return func(c *crew) bool { return c.record("s").Owner.ID == id } }
+	for name, c := range map[string]struct {
+		begin func(testing.TB) *crew
+		after time.Duration
+		holds func(*crew) bool
+	}{
+		"alert_after, never served": {func(t testing.TB) *crew {
+			c := newCrew(t)
+			c.declare(nil, "s")
+			return c
+		}, 30 * time.Second, unserved},
+		"alert_after, in the grace": {func(t testing.TB) *crew {
+			c := newCrew(t)
+			c.draft.QuietUntil = start.Add(time.Minute)
+			c.declare(nil, "s")
+			return c
+		}, time.Minute, unserved},
+		"start_within": {func(t testing.TB) *crew {
+			c := serving2(t, nil)
+			c.send("a", func(hb *model.Heartbeat) { hb.Subscriptions, hb.Pending = nil, []string{"s"} })
+			return c
+		}, 5 * time.Minute, func(c *crew) bool { return unserved(c) && c.record("s").Phase == model.PhaseStopping }},
+		"gathering": {func(t testing.TB) *crew {
+			c := newCrew(t)
+			c.join("a", "s")
+			return c
+		}, 3 * time.Second, owner("a")},
+		"gathering at most": {func(t testing.TB) *crew {
+			c := newCrew(t)
+			for _, id := range []string{"a", "b", "c", "d"} {
+				c.join(id, "s")
+				c.wait(2400 * time.Millisecond)
+			}
+			c.join("e", "s")
+			return c
+		}, 400 * time.Millisecond, owner("a")},
+		"a refusal": {func(t testing.TB) *crew {
+			c := serving2(t, nil)
+			c.send("a", func(hb *model.Heartbeat) { hb.Cannot, hb.Subscriptions = map[string]string{"s": "no"}, nil })
+			c.send("a", func(hb *model.Heartbeat) { hb.Cannot, hb.Follows = nil, int64(c.draft.Number) })
+			return c
+		}, time.Second, owner("b")},
+		"return_within": {func(t testing.TB) *crew {
+			c := serving2(t, func(w *model.Workload) { w.ReturnWithin = time.Minute })
+			c.finish("a")
+			return c
+		}, time.Minute, owner("b")},
+		"stop when cut off, replaced under its id": {func(t testing.TB) *crew {
+			c := serving2(t, func(w *model.Workload) { w.StopWhenCutOff = true })
+			c.join("a", "u")
+			return c
+		}, timeout + 2*time.Second, owner("b")},
+		"a pause": {func(t testing.TB) *crew {
+			c := serving2(t, nil)
+			c.pause("s", c.now.Add(time.Hour))
+			c.obey("a")
+			return c
+		}, time.Hour, owner("a")},
+	} {
+		for _, off := range []time.Duration{-1, 0, 1} {
+			w := c.begin(t)
+			w.wait(c.after + off)
+			assert.Equal(t, off >= 0, c.holds(w), "%s, %d ns", name, off)
+		}
+	}
+}
+
+func (c *crew) finish(id string) {
+	c.announce(&model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: id, Incarnation: c.beating[id].Incarnation,
+		Intent: model.IntentGraceful, Finished: true, HasDrainTimeout: true,
+	})
+	delete(c.beating, id)
+	c.tick()
+}
+
+func (c *crew) pause(sub string, until time.Time) {
+	require.NoError(c.t, c.edit(func(d *state.Draft, k model.SubscriptionKey) error {
+		return c.rules.Pause(d, k, "migration", until)
+	}, sub))
+}
+
+func TestPlace_TheAlarmWorksBesideAnyOtherDistribution(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.declare(nil, "p{1..3}", "u")
+	c.wait(30 * time.Second)
+	assert.Equal(t, []string{"subscription.unserved [p1 p2 p3 u] no_worker"}, c.events())
+	c.beats(30*time.Second, "kafka", 0, "p1", "p2")
+	assert.Equal(t, []string{"subscription.served [p1 p2] served"}, c.events())
+	c.pause("p3", time.Time{})
+	assert.Equal(t, []string{"subscription.paused [p3] migration", "subscription.served [p3] paused"}, c.events())
+	c.declare(nil, "p{1..3}")
+	assert.Equal(t, []string{"subscription.served [u] retired"}, c.events())
+	assert.Nil(t, c.record("u"))
+}
+
+func TestPlace_AStopNeedsTheRevisionAndBothLists(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	first := c.record("s").Token
+	c.leaves(c.now.Sub(start), "a", time.Minute)
+	assert.Empty(t, c.list("a"))
+	c.send("a", func(hb *model.Heartbeat) { hb.Subscriptions = nil })
+	assert.Empty(t, c.list("b"), "a follows an older list")
+	c.send("a", func(hb *model.Heartbeat) { hb.Pending, hb.Follows = []string{"s"}, int64(c.draft.Number) })
+	assert.Empty(t, c.list("b"), "a is still stopping")
+	c.send("a", func(hb *model.Heartbeat) { hb.Pending = nil })
+	assert.Equal(t, []string{"s"}, c.list("b"))
+	assert.Greater(t, c.record("s").Token, first)
+}
+
+func TestPlace_WhatRunsAlreadyIsAdoptedInTheFirstList(t *testing.T) {
+	t.Parallel()
+	c, subs := newCrew(t), ranges.Expand([]string{"s{100..399}"})
+	hb := &model.Heartbeat{
+		Group: model.DefaultGroup, InstanceID: "a", Incarnation: "1", CanServe: []string{"s{100..399}"},
+		Subscriptions: subs,
+	}
+	c.beating["a"] = hb
+	c.beat(hb)
+	assert.Nil(t, c.rules.Serve(&c.draft.State, c.now, hb.Key(), "1"), "one entry does not hold them all")
+	for range 3 {
+		c.tick()
+	}
+	assert.Equal(t, subs, c.list("a"))
+	assert.Empty(t, c.rules.Serve(&c.draft.State, c.now, hb.Key(), "0").Grants, "another process under the id")
+}
+
+func TestPlace_WhatDoesNotFitStaysUnserved(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s{1..3}")
+	c.send("a", func(hb *model.Heartbeat) { hb.Capacity = 2 })
+	c.wait(gatherFor)
+	c.obey("a")
+	c.wait(27 * time.Second)
+	assert.Equal(t, []string{"subscription.unserved [s3] no_room"}, c.events())
+	c.send("a", func(hb *model.Heartbeat) { hb.Capacity = 1 })
+	assert.Len(t, c.list("a"), 1)
+	c.obey("a")
+	c.join("b", "s{1..3}")
+	assert.Len(t, c.list("b"), 2)
+}
+
+func TestPlace_ANameThatNoOneWantsIsRetiredAfterADrainAndAnOrphanAfterACrash(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "old")
+	c.join("b", "lost")
+	c.wait(gatherFor)
+	c.obey("a", "b")
+	c.leaves(c.now.Sub(start), "a", time.Minute)
+	assert.Empty(t, c.list("a"), "only a leaving worker offers it")
+	c.obey("a")
+	c.finish("a")
+	delete(c.beating, "b")
+	c.wait(time.Minute)
+	assert.Equal(t, model.ResolvedRetired, c.peer("a").Episode.Find("old").Resolution)
+	assert.Nil(t, c.record("old"))
+	assert.Equal(t, model.OrphanOpen, c.peer("b").Episode.Find("lost").State)
+	assert.True(t, c.record("lost").Unserved)
+}
+
+func TestPause_LeavesNoOrphanAndRefusesClaims(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.pause("s", time.Time{})
+	c.obey("a")
+	c.wait(time.Minute)
+	assert.Zero(t, c.draft.Peers.Orphaned(""))
+	assert.Equal(t, state.Paused, c.record("s").Condition())
+	_, err := c.claims("x", "s")
+	require.ErrorIs(t, err, model.ErrHeld)
+	require.ErrorIs(t, c.edit(c.rules.Resume, "typo"), model.ErrNotFound)
+	require.NoError(t, c.edit(c.rules.Resume, "s"))
+	assert.Equal(t, []string{"s"}, c.list("a"))
+}
+
+func TestForceHandover_OnlyAnOperatorEndsTheWaitForAHandler(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	require.ErrorIs(t, c.edit(c.rules.ForceHandover, "s"), model.ErrNotStopping)
+	c.send("a", func(hb *model.Heartbeat) { hb.CanServe = []string{"u"} })
+	c.send("a", func(hb *model.Heartbeat) {
+		hb.Subscriptions, hb.Pending, hb.Follows = nil, []string{"s"}, int64(c.draft.Number)
+	})
+	c.wait(30 * time.Second)
+	assert.Contains(t, c.events(), "subscription.unserved [s] stopping")
+	c.wait(time.Hour)
+	assert.Empty(t, c.list("b"))
+	require.NoError(t, c.edit(c.rules.ForceHandover, "s"))
+	assert.Equal(t, []string{"s"}, c.list("b"))
+}
+
+func TestPlace_RestsDoubleAndThenWaitForAnOperator(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s")
+	c.wait(gatherFor)
+	crash := func() { c.obey("a"); c.join("a", "s") }
+	crash()
+	crash()
+	for minutes := 1; minutes <= 16; minutes *= 2 {
+		require.Equal(t, []string{"s"}, c.list("a"))
+		crash()
+		c.wait(time.Duration(minutes)*time.Minute - 1)
+		require.Empty(t, c.list("a"), minutes)
+		c.wait(1)
+	}
+	crash()
+	c.wait(time.Hour)
+	require.Empty(t, c.list("a"))
+	require.NoError(t, c.edit(c.rules.Resume, "s"))
+	assert.Equal(t, []string{"s"}, c.list("a"))
+}
+
+func TestPlace_ARestlessFleetIsBalancedAfterTenMinutes(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s{1..2}")
+	c.wait(gatherFor)
+	c.obey("a")
+	for c.now.Sub(start) < restlessFor {
+		require.Len(t, c.list("a"), 2)
+		c.join("b", "s{1..2}")
+		c.wait(20 * time.Second)
+	}
+	assert.Len(t, c.list("a"), 1)
+}
+
+// Whatever the workers offer and take: all that fits is placed, and no move to a worker with two fewer is left.
+func TestPlace_ASettledFleetIsAsEvenAsItsOffersAllow(t *testing.T) {
+	t.Parallel()
+	subs := ranges.Expand([]string{"s{1..9}"})
+	rapid.Check(t, func(r *rapid.T) {
+		c, ids := newCrew(t), []string{"a", "b", "c", "d"}[:rapid.IntRange(1, 4).Draw(r, "workers")]
+		for _, id := range ids {
+			c.join(id, rapid.SliceOfNDistinct(rapid.SampledFrom(subs), 1, 9, rapid.ID).Draw(r, "offer")...)
+			c.send(id, func(hb *model.Heartbeat) { hb.Capacity = rapid.Int64Range(0, 5).Draw(r, "capacity") })
+			c.wait(gatherFor)
+			c.obey(id)
+		}
+		c.wait(settleAfter)
+		for range 20 {
+			c.obey(ids...)
+		}
+		for _, x := range c.draft.Placements.All() {
+			for _, id := range ids {
+				hb, load := c.beating[id], len(c.list(id))
+				if slices.Contains(hb.CanServe, x.Subscription) && (hb.Capacity == 0 || load < int(hb.Capacity)) {
+					require.Equal(r, model.PhaseServing, x.Phase, "%s has room for %s", id, x.Subscription)
+					require.Less(r, len(c.list(x.Owner.ID))-load, 2, "%s could go to %s", x.Subscription, id)
+				}
+				require.True(r, hb.Capacity == 0 || load <= int(hb.Capacity))
+			}
+		}
+	})
+}

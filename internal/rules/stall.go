@@ -1,0 +1,58 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Stalls reports whether work is behind at a given position.
+func Stalls(w model.Work, position int64) bool {
+	return w.HasPosition && w.Position == position && w.BehindSeconds > 0
+}
+
+func mayStall(p *state.Peer, sub string) bool {
+	return p != nil && (!p.Gone() || p.Leaving()) && slices.Contains(p.Reported, sub)
+}
+
+// MarkStalled concludes that a subscription has been behind at one position for the group's StuckAfter.
+func (*Rules) MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
+	if d.Stalls.Get(s.Name()) != nil || !mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
+		return
+	}
+	d.PutStall(s.Name(), s)
+	d.Emit(model.EventSubscriptionStalled, model.EventData{
+		Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription, Position: &s.Position,
+		ProgressAt: optional(s.Since), BehindSeconds: behindSeconds,
+	})
+}
+
+// EndStalls ends stalls by name, and returns those for which the entry has no room.
+func (*Rules) EndStalls(d *state.Draft, names []string) (rest []string) {
+	for i, name := range names {
+		if d.Full() {
+			return names[i:]
+		}
+		if s := d.Stalls.Get(name); s != nil {
+			d.PutStall(name, nil)
+			d.Emit(model.EventSubscriptionStallEnded, model.EventData{
+				Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription,
+			})
+		}
+	}
+	return nil
+}
+
+// endLeftStalls ends the stalls of what a peer no longer runs. p is nil for a removed peer.
+func (r *Rules) endLeftStalls(d *state.Draft, name string, p *state.Peer) {
+	var over []string
+	for key, s := range d.Stalls.All(name) {
+		if !mayStall(p, s.Subscription) {
+			over = append(over, key)
+		}
+	}
+	if len(r.EndStalls(d, over)) > 0 {
+		d.Move(name, nil) // the rest is for the next entry
+	}
+}

@@ -1,0 +1,89 @@
+package web
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/presence"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func (s *stage) Placements(
+	group string, _ model.Page, in ...state.Condition,
+) (l model.List[coordinator.Placement], _ error) {
+	for _, x := range s.placed {
+		if (group == "" || group == x.Group) && slices.Contains(in, x.Condition()) {
+			l.Items, l.Total = append(l.Items, x), l.Total+1
+		}
+	}
+	return l, nil
+}
+
+func (s *stage) Lags(string, int) []coordinator.Lag          { return s.lags }
+func (s *stage) Successors(model.PeerKey) []coordinator.Move { return s.moves }
+
+// declaring is a rollout in which declared work is missing for every reason, and some is behind.
+func declaring() *stage {
+	s, worker := rollout(), "orders-worker-85c6d-4mmzz"
+	add := func(name, obstacle string, x state.Placement) {
+		x.Group, x.Subscription, x.Phase = "orders", name, pick(x.Phase == "", model.PhaseFree, x.Phase)
+		x.DownSince = ago(pick(x.Unserved, 4*time.Minute, 2*time.Second))
+		s.placed = append(s.placed, coordinator.Placement{Placement: x, Obstacle: obstacle})
+	}
+	add("orders.returns", "no_worker", state.Placement{Unserved: true})
+	add("orders.poison", "resting", state.Placement{Unserved: true, NotBefore: now.Add(time.Minute)})
+	add("orders.export", "failed", state.Placement{FailedOn: worker, Failure: "<b>table</b> is locked"})
+	add("orders.stock", "starting", state.Placement{Phase: model.PhaseStarting, Owner: state.Process{ID: worker}})
+	add("orders.tax", "", state.Placement{Pause: &state.Pause{Reason: "new tax table", Since: ago(time.Hour)}})
+	g := &s.summary.Groups[1]
+	g.Subscriptions, g.Stalled = coordinator.Counts{Declared: 9, Served: 4, Missing: 4, Unserved: 2, Paused: 1}, 1
+	for i, curve := range [][]float32{{280, 290, 300, 310, 320, 330, 340}, {90, 80, 60, 45, 30, 20, 12.5}} {
+		s.lags = append(s.lags, coordinator.Lag{Stalled: i == 0, Lag: presence.Lag{
+			PeerKey: model.PeerKey{Group: "orders", InstanceID: worker}, MovedAt: ago(6 * time.Minute), Curve: curve,
+			Subscription: []string{"orders.search", "orders.mail"}[i],
+			Work:         model.Work{Position: 1042, HasPosition: true, BehindSeconds: float64(curve[6])},
+		}})
+	}
+	s.moves = []coordinator.Move{
+		{Subscription: "orders.audit", To: "orders-worker-85c6d-kf8ww"},
+		{Subscription: "orders.mail", To: "orders-worker-85c6d-kf8ww"},
+		{Subscription: "orders.search"},
+	}
+	return s
+}
+
+func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		w := model.DefaultWorkload(model.DefaultGroup)
+		w.Subscriptions = []string{"p{0..2}"}
+		f.must(f.Declare(t.Context(), w, false))
+		for range 8 {
+			f.must(f.Heartbeat(t.Context(), model.Heartbeat{
+				InstanceID: "a", Subscriptions: []string{"p0", "p1"},
+				Work: map[string]model.Work{"p0": {BehindSeconds: 3}, "p1": {BehindSeconds: 90}},
+			}))
+			<-time.After(4 * time.Second)
+		}
+		f.shows("/", "1 subscription is not served in default p2")
+		f.shows("/subscriptions", "default 3 2 1", "p2 Unserved under a minute No healthy worker")
+		assert.Regexp(t, "Furthest behind .* p1 1 min 30 s a p0 3", f.reads("/subscriptions"))
+	})
+}
+
+func TestSuccessors_ThePageOfAWorkerSaysWhoWouldTakeOver(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		for id, offer := range map[string][]string{"a": {"s", "u"}, "b": {"s"}} {
+			runs := pick(id == "a", offer, nil)
+			f.must(f.Heartbeat(t.Context(), model.Heartbeat{
+				InstanceID: id, Incarnation: "1", CanServe: offer, Subscriptions: runs,
+			}))
+		}
+		<-time.After(4 * time.Second)
+		f.shows("/peers/a", "If it leaves b takes s No worker has room for u")
+	})
+}

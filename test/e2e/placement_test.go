@@ -1,0 +1,343 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/test/engine"
+)
+
+// shard prints its subscription, and runs until it is stopped.
+const shard = `echo "{subscription} {index} $COORDSVC_SUBSCRIPTION"; exec sleep 600`
+
+// behindHAProxy runs the shipped configuration with one replica as its backend.
+func behindHAProxy(t *testing.T, s *service) (url string) {
+	t.Helper()
+	shipped, err := os.ReadFile("../../deploy/haproxy.cfg")
+	require.NoError(t, err)
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	socket, err := listener.(*net.TCPListener).File()
+	require.NoError(t, err)
+	config := regexp.MustCompile(`(?s)\tdefault-server .*`).ReplaceAllString(
+		strings.Replace(string(shipped), "bind :8080", "bind fd@3", 1),
+		"\tserver one "+strings.TrimPrefix(s.url, "http://")+"\n")
+	file := filepath.Join(t.TempDir(), "haproxy.cfg")
+	require.NoError(t, os.WriteFile(file, []byte(config), 0o600))
+	program, err := exec.LookPath("haproxy")
+	if err != nil {
+		program = "/usr/sbin/haproxy"
+	}
+	cmd := exec.CommandContext(t.Context(), program, "-n", "100", "-db", "-f", file)
+	cmd.ExtraFiles = []*os.File{socket}
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() { _, _, _ = cmd.Wait(), socket.Close(), listener.Close() })
+	return "http://" + listener.Addr().String()
+}
+
+// The heartbeat timeout is longer than the test waits, so only the broken connection can show the crash.
+func TestWorkMovesAfterKillAndAfterSIGTERMThroughHAProxyAndAStandby(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, consulOf(t).Addr(1), 2, "--heartbeat-timeout", "10m")
+	standby := c.replicas[1-c.leader()]
+	url, began := behindHAProxy(t, standby), time.Time{}
+	join := func(id string) *wrapped {
+		w := wrap(t, url, id, shard, "--each", "bot-{7..7}")
+		awaitJoin(standby, id)
+		return w
+	}
+	first := join("a")
+	first.awaitLine("bot-7 7 bot-7")
+	second := join("b")
+	eventually(t, "both wait for news", func() bool {
+		return standby.get("/v1/workloads/default")["counts"].(object)["served"] == 1.0 &&
+			held(c.replicas[c.leader()]) == "2"
+	})
+	began = time.Now()
+	first.signal(syscall.SIGKILL)
+	second.awaitLine("bot-7 7 bot-7")
+	promptly(t, "from kill -9 to the next handler", time.Since(began), 4*time.Second)
+
+	third := join("c")
+	began = time.Now()
+	second.signal(syscall.SIGTERM)
+	third.awaitLine("bot-7 7 bot-7")
+	promptly(t, "from SIGTERM to the next handler", time.Since(began), time.Second)
+	code, _ := second.awaitExit()
+	assert.Zero(t, code)
+}
+
+func awaitJoin(s *service, id string) {
+	s.t.Helper()
+	eventually(s.t, id+" has joined", func() bool { return len(about(s.events("peer.joined"), id)) > 0 })
+}
+
+func held(s *service) string {
+	resp, err := http.Get(s.url + "/metrics") //nolint:noctx // the test's own service
+	if err != nil {
+		return ""
+	}
+	defer resp.Body.Close()
+	text, _ := io.ReadAll(resp.Body)
+	_, rest, _ := strings.Cut(string(text), "\ncoordsvc_held_heartbeats ")
+	value, _, _ := strings.Cut(rest, "\n")
+	return value
+}
+
+// owners notes who runs what, and fails the test if two do.
+type owners struct {
+	t      *testing.T
+	mu     sync.Mutex
+	of     map[string]string
+	tokens map[string]int64
+}
+
+func newOwners(t *testing.T) *owners {
+	t.Helper()
+	return &owners{t: t, of: map[string]string{}, tokens: map[string]int64{}}
+}
+
+func (o *owners) begin(id, sub string, token int64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	assert.Empty(o.t, o.of[sub], "%s begins %s", id, sub)
+	assert.Greater(o.t, token, o.tokens[sub])
+	o.of[sub], o.tokens[sub] = id, token
+}
+
+func (o *owners) end(which func(sub, id string) bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	maps.DeleteFunc(o.of, which)
+}
+
+func (o *owners) await(n int, prefix string) {
+	o.t.Helper()
+	eventually(o.t, fmt.Sprintf("workers %s* run %d", prefix, n), func() bool {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		return len(o.of) == n && !slices.ContainsFunc(slices.Collect(maps.Values(o.of)),
+			func(id string) bool { return !strings.HasPrefix(id, prefix) })
+	})
+}
+
+func (o *owners) placed(id, names string) client.Options {
+	return client.Options{DrainTimeout: 4 * time.Second, Handlers: map[string]client.Handler{
+		names: func(ctx context.Context, s *client.Share) error {
+			o.begin(id, s.Subscription, s.Token)
+			<-ctx.Done()
+			o.end(func(sub, _ string) bool { return sub == s.Subscription })
+			return nil
+		},
+	}}
+}
+
+func (o *owners) claiming(id string) client.Options {
+	return client.Options{
+		TakeOver: func(string) bool { return true },
+		OnClaim: func(_ context.Context, c client.Claim) error {
+			o.begin(id, c.Subscription, c.FencingToken)
+			return nil
+		},
+		OnDrain: func(context.Context, client.Departure) error {
+			o.end(func(_, by string) bool { return by == id })
+			return nil
+		},
+	}
+}
+
+func TestAGroupMovesFromClaimsToCanServeAndBack(t *testing.T) {
+	t.Parallel()
+	s, o := serve(t, t.TempDir(), "--heartbeat-timeout", "15s"), newOwners(t)
+	var leaving []context.CancelFunc
+	start := func(id string, options client.Options) *client.Worker {
+		w, leave := goWorker(t, id, options, s)
+		leaving = append(leaving, leave)
+		awaitJoin(s, id)
+		return w
+	}
+	for i, subs := range [][]string{{"p0", "p1"}, {"p2", "p3"}} {
+		id := fmt.Sprint("old-", i)
+		w := start(id, o.claiming(id))
+		for _, sub := range subs {
+			_, err := w.Claim(t.Context(), sub)
+			require.NoError(t, err)
+		}
+	}
+	o.await(4, "old")
+	for _, generation := range []string{"new", "back"} {
+		for i := range 2 {
+			id := fmt.Sprint(generation, "-", i)
+			if options := o.placed(id, "p{0..3}"); generation == "new" {
+				start(id, options)
+			} else {
+				start(id, o.claiming(id))
+			}
+			replaced := s.get("/v1/peers?status=terminated")["total"].(float64)
+			leaving[0]()
+			leaving = leaving[1:]
+			eventually(t, "one more has left", func() bool {
+				return s.get("/v1/peers?status=terminated")["total"] == replaced+1
+			})
+			o.await(4, "")
+		}
+		o.await(4, generation)
+	}
+}
+
+func TestNoLiveWorkerTurnsStaleBehindProxiesThatDropConnections(t *testing.T) {
+	t.Parallel()
+	s, o := serve(t, t.TempDir(), "--heartbeat-timeout", "15s"), newOwners(t)
+	var proxies []*engine.Proxy
+	var workers []*client.Worker
+	for i := range 30 {
+		proxy, id := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://")), fmt.Sprint("w", i)
+		w, _ := goWorker(t, id, o.placed(id, "p{1..30}"), &service{url: "http://" + proxy.Addr()})
+		proxies, workers = append(proxies, proxy), append(workers, w)
+	}
+	o.await(30, "w")
+	pace := time.Tick(100 * time.Millisecond)
+	for range times(40, 1000) {
+		proxies[rand.IntN(len(proxies))].Reset()
+		<-pace
+	}
+	for _, proxy := range proxies { // as if they were one that restarts, while some workers stop
+		proxy.Refuse()
+	}
+	for _, w := range workers[:3] {
+		w.Drain(client.Departure{Within: 4 * time.Second})
+	}
+	for range 10 {
+		<-pace
+	}
+	for _, proxy := range proxies {
+		proxy.Restore()
+	}
+	judged := time.Now().Add(4 * time.Second)
+	eventually(t, "all were answered after the disconnect timeout", func() bool {
+		return !slices.ContainsFunc(workers[3:], func(w *client.Worker) bool { return w.Snapshot().AnsweredAt.Before(judged) })
+	})
+	assert.Empty(t, s.events("peer.stale"))
+	o.await(30, "w")
+}
+
+func TestAWorkerOnRabbitMQGetsItsListAsAWorkAssignment(t *testing.T) {
+	t.Parallel()
+	rabbit := rabbitMQOf(t)
+	c := onBoth(t, rabbit, 1, "--heartbeat-timeout", "10m")
+	w := newWorker(t, rabbit, c.name)
+	lists := w.listen("__eventsource_coordination.work_assignment")
+	next := func(want ...any) (list object) {
+		for list == nil || !slices.Equal(list["subscriptions"].([]any), want) {
+			list = heard(t, lists)
+		}
+		return list
+	}
+	w.publish(topicHeartbeat, with(beatOf("w", time.Now()), object{
+		"incarnation": "1", "can_serve": []string{"p{0..1}"}, "subscriptions": []string{},
+	}))
+	list := next("p0", "p1")
+	assert.Equal(t, []string{
+		"assigned_at", "priority", "revision", "serve", "source_instance_id", "subscriptions", "target_incarnation",
+		"target_instance_id", "when_cut_off",
+	}, keys(list))
+	assert.Equal(t, object{"subscription": "p0", "fencing_token": list["revision"]}, list["serve"].([]any)[0])
+	c.replicas[0].call(200, http.MethodPost, "/v1/workloads/default/subscriptions/p0/pause", object{"reason": "a test"})
+	assert.Greater(t, next("p1")["revision"], list["revision"])
+}
+
+func TestWorkloadCommandsDeclareShowAndPauseAndAWebhookHearsOfWhatIsUnserved(t *testing.T) {
+	t.Parallel()
+	s, r := serve(t, t.TempDir()), newReceiver(t)
+	r.register(s, "subscription.*")
+	run := func(args ...string) string {
+		cmd := command(t.Context(), slices.Concat([]string{"workload"}, args, []string{"--server", s.url})...)
+		cmd.Stdin = strings.NewReader("group: orders\nsubscriptions: ['p{0..1}']\nalert_after: 1s\n")
+		out, err := cmd.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		return strings.Join(strings.Fields(string(out)), " ")
+	}
+	assert.Equal(t, "orders would be declared + p0 + p1", run("apply", "-f", "-", "--dry-run"))
+	s.call(http.StatusNotFound, http.MethodGet, "/v1/workloads/orders", nil)
+	began := time.Now()
+	assert.Equal(t, "orders declared + p0 + p1", run("apply", "-f", "-"))
+	eventually(t, "the webhook is called", func() bool { return len(r.deliveries("subscription.unserved")) > 0 })
+	promptly(t, "from the declaration to the webhook", time.Since(began), 2*time.Second)
+	run("pause", "orders", "p1", "--reason", "migration")
+	assert.Equal(t, "orders: 2 declared, 0 served, 1 missing, 1 paused SUBSCRIPTION CONDITION WORKER BEHIND NOTE "+
+		`p0 unserved - - no_worker p1 paused - - "migration"`, run("show", "orders"))
+	assert.Contains(t, run("resume", "orders", "p1"), "p1 missing")
+	run("delete", "orders")
+	s.call(http.StatusNotFound, http.MethodGet, "/v1/workloads/orders", nil)
+}
+
+func TestAnAgentRunsItsProgramOnlyWhileItIsElected(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+	// The lock shows two at once. The first program ignores SIGTERM, so only SIGKILL ends it in time.
+	job := `exec 9>` + t.TempDir() + `/lock; flock -n 9 || exit 9; echo leads; exec sleep 600`
+	first := wrap(t, "http://"+proxy.Addr(), "a", `trap "" TERM; `+job, "--elect", "nightly", "--lease", "6s")
+	first.awaitLine("leads")
+	code, _ := wrap(t, s.url, "cron", "exit 5", "--elect", "nightly", "--once").awaitExit()
+	assert.Zero(t, code, "another leads, so it runs nothing")
+	second := wrap(t, s.url, "b", job, "--elect", "nightly", "--lease", "6s")
+	proxy.Cut()
+	second.awaitLine("leads")
+	proxy.Restore()
+	second.signal(syscall.SIGTERM)
+	code, _ = second.awaitExit()
+	assert.Equal(t, 128+int(syscall.SIGTERM), code)
+	first.awaitLine("leads")
+
+	for _, want := range []int{5, 0} { // the lease of the first run outlasts it
+		code, _ = wrap(t, s.url, "cron", "exit 5", "--elect", "hourly", "--once", "--lease", "1h").awaitExit()
+		assert.Equal(t, want, code)
+	}
+	first.signal(syscall.SIGHUP)
+	code, _ = first.awaitExit()
+	assert.Equal(t, 128+int(syscall.SIGHUP), code, "the agent ends with its program")
+}
+
+func TestCompatTheReleaseLeadsOnAStoreWithPlacementsAndKeepsThem(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	beat := func(s *service) object {
+		return s.beat("w", object{"incarnation": "1", "can_serve": []string{"s"}, "subscriptions": []string{"s"}})
+	}
+	s := serve(t, dir, timeless...)
+	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default", object{"subscriptions": []string{"s", "u"}})
+	list := beat(s)["serve"]
+	require.Len(t, list, 1)
+	s.terminate()
+
+	s, err := tryServeWith(t, releasedProgram, nil, dir, timeless...)
+	require.NoError(t, err)
+	assert.Equal(t, "healthy", beat(s)["status"])
+	s.terminate()
+
+	s = serve(t, dir, timeless...)
+	assert.Equal(t, list, beat(s)["serve"])
+	assert.Equal(t, []any{"s", "u"}, s.get("/v1/workloads/default")["subscriptions"])
+}

@@ -1,0 +1,258 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// process is a worker that follows the service's lists.
+type process struct {
+	state.Process
+
+	route    worker
+	version  string
+	canServe []string
+	follows  uint64
+	listed   map[string]uint64
+	running  map[string]*handler
+	cannot   map[string]uint64
+	// answered is when the newest heartbeat was sent that got an answer.
+	answered time.Time
+	// goneAt is the newest entry in which the service gave up on it.
+	goneAt                                uint64
+	dead, frozen, cut, leaving, everFroze bool
+}
+
+type handler struct {
+	token             uint64
+	started, stopping bool
+}
+
+// letter is a request or an answer on its way.
+type letter struct {
+	number int
+	of     *process
+	sent   time.Time
+	hb     *model.Heartbeat
+	list   *model.ServeList
+}
+
+// fleet is a group whose work the service places, and the network between them.
+type fleet struct {
+	*world
+
+	workload  model.Workload
+	processes []*process
+	letters   []letter
+	posted    int
+	inbox     struct {
+		sync.Mutex
+		answers []letter
+	}
+	// fence is the largest token that the workers' database has seen of each subscription. grants counts the owners.
+	fence  map[string]uint64
+	grants map[string]int
+	// poison kills the process that starts it, if fatal says so.
+	poison string
+	fatal  func(*process) bool
+}
+
+func (f *fleet) spawn(id, version string) *process {
+	p := &process{
+		Process: state.Process{ID: id, Incarnation: fmt.Sprint(len(f.processes))}, version: version,
+		canServe: f.workload.Subscriptions, running: map[string]*handler{}, cannot: map[string]uint64{},
+	}
+	f.processes = append(f.processes, p)
+	f.logf("%v of version %s starts", p.Process, version)
+	return p
+}
+
+func (f *fleet) living() []*process {
+	return slices.DeleteFunc(slices.Clone(f.processes), func(p *process) bool { return p.dead })
+}
+
+func (f *fleet) kill(p *process) {
+	f.logf("%v dies", p.Process)
+	p.dead = true
+	clear(p.running)
+}
+
+// send puts a heartbeat on its way.
+func (f *fleet) send(p *process) {
+	f.posted++
+	hb := &model.Heartbeat{
+		Group: "g", InstanceID: p.ID, Incarnation: p.Incarnation, CanServe: p.canServe, Follows: int64(p.follows),
+		Timestamp: time.Now().Add(time.Duration(f.posted)), Labels: map[string]string{model.VersionLabel: p.version},
+	}
+	for _, sub := range slices.Sorted(maps.Keys(p.running)) {
+		if h := p.running[sub]; h.started && !h.stopping {
+			hb.Subscriptions = append(hb.Subscriptions, sub)
+		} else {
+			hb.Pending = append(hb.Pending, sub)
+		}
+	}
+	for sub := range p.cannot {
+		if hb.Cannot == nil {
+			hb.Cannot = map[string]string{}
+		}
+		hb.Cannot[sub] = "it failed"
+	}
+	f.letters = append(f.letters, letter{number: f.posted, of: p, sent: time.Now(), hb: hb})
+}
+
+// deliver hands over the letter at a place, unless the network loses it.
+func (f *fleet) deliver(at int) {
+	l := f.letters[at]
+	if l.hb == nil && l.of.frozen {
+		return
+	}
+	f.letters = slices.Delete(f.letters, at, at+1)
+	switch {
+	case l.of.cut, f.faults.Load() && f.chance(3):
+	case l.hb != nil:
+		f.ask(&l.of.route, func(ctx context.Context, r *replica) error {
+			reply, err := r.Heartbeat(ctx, *l.hb)
+			if err == nil {
+				f.inbox.Lock()
+				defer f.inbox.Unlock()
+				f.inbox.answers = append(f.inbox.answers, letter{l.number, l.of, l.sent, nil, reply.List})
+			}
+			return err
+		})
+	case !l.of.dead:
+		f.receive(l)
+	}
+}
+
+// collect puts the answers on their way, in an order that does not depend on the scheduler.
+func (f *fleet) collect() {
+	f.inbox.Lock()
+	defer f.inbox.Unlock()
+	slices.SortFunc(f.inbox.answers, func(a, b letter) int { return a.number - b.number })
+	f.letters, f.inbox.answers = append(f.letters, f.inbox.answers...), nil
+}
+
+func (f *fleet) receive(l letter) {
+	p := l.of
+	if l.sent.After(p.answered) {
+		p.answered = l.sent
+	}
+	if l.list == nil || l.list.Revision < p.follows {
+		return
+	}
+	p.follows, p.listed = l.list.Revision, map[string]uint64{}
+	for _, g := range l.list.Grants {
+		p.listed[g.Subscription] = g.Token
+	}
+	maps.DeleteFunc(p.cannot, func(sub string, token uint64) bool { return p.listed[sub] != token })
+	f.follow(p)
+}
+
+// follow tells handlers to stop, and begins those that the list has.
+func (f *fleet) follow(p *process) {
+	f.stopIfCutOff(p)
+	for sub, h := range p.running {
+		h.stopping = h.stopping || p.listed[sub] != h.token
+	}
+	for _, sub := range slices.Sorted(maps.Keys(p.listed)) {
+		if p.running[sub] == nil && p.cannot[sub] == 0 && !p.leaving && !p.dead {
+			f.begin(p, sub)
+		}
+	}
+}
+
+func (f *fleet) stopIfCutOff(p *process) {
+	if f.workload.StopWhenCutOff && !p.frozen && time.Since(p.answered) >= timeout {
+		p.listed = nil
+		clear(p.running)
+	}
+}
+
+// begin is where two owners would show.
+func (f *fleet) begin(p *process, sub string) {
+	token := p.listed[sub]
+	f.once("the token of "+sub, token, fmt.Sprint(p.Process))
+	f.logf("%v begins %s with %d", p.Process, sub, token)
+	for _, other := range f.processes {
+		f.stopIfCutOff(other)
+		h := other.running[sub]
+		if h == nil {
+			continue
+		}
+		older, olderToken := other, h.token
+		if token < h.token {
+			older, olderToken = p, token
+		}
+		if older.goneAt <= olderToken || f.workload.StopWhenCutOff && !older.everFroze {
+			f.failf("%v and %v both run %s, with the tokens %d and %d", p.Process, other.Process, sub, token, h.token)
+		}
+	}
+	p.running[sub], f.fence[sub] = &handler{token: token}, max(f.fence[sub], token)
+	if sub == f.poison && f.fatal(p) {
+		f.kill(p)
+	}
+}
+
+// work lets handlers finish starting or stopping, each with a chance in percent. A drained process says so, and ends.
+func (f *fleet) work(p *process, chance int) {
+	for _, sub := range slices.Sorted(maps.Keys(p.running)) {
+		if h := p.running[sub]; !f.chance(chance) {
+			continue
+		} else if h.started = true; h.stopping {
+			delete(p.running, sub)
+		}
+	}
+	if f.follow(p); p.leaving && len(p.running) == 0 && !p.dead {
+		f.announce(p, true)
+		f.kill(p)
+	}
+}
+
+func (f *fleet) announce(p *process, finished bool) {
+	if p.leaving = true; p.cut {
+		return
+	}
+	f.ask(&p.route, func(ctx context.Context, r *replica) error {
+		_, err := r.Shutdown(ctx, model.Shutdown{
+			Group: "g", InstanceID: p.ID, Incarnation: p.Incarnation, Intent: model.IntentGraceful, Finished: finished,
+			HasDrainTimeout: true, DrainTimeout: 10 * time.Second,
+		})
+		return err
+	})
+}
+
+// checkEntry: tokens only grow. It notes whom the service has given up on.
+func (f *fleet) checkEntry(before, after *state.State) {
+	for _, p := range f.processes {
+		is := func(s *state.State) bool {
+			peer := s.Peers.Get(state.Name("g", p.ID))
+			return peer.Placed() && peer.Process() == p.Process
+		}
+		if is(before) && !is(after) {
+			p.goneAt = f.store.newest
+		}
+	}
+	for name, x := range after.Placements.All() {
+		old := before.Placements.Get(name)
+		if !x.Owned() || old != nil && old.Owner == x.Owner && old.Token == x.Token {
+			continue
+		}
+		if f.grants[x.Subscription]++; old != nil && x.Token <= old.Token {
+			f.failf("%v got %s with the token %d, after %d", x.Owner, x.Subscription, x.Token, old.Token)
+		}
+		if old.Owned() { // it left and came back within the entry, or its successor is in place already
+			for _, p := range f.processes {
+				if p.Process == old.Owner && p.Process == x.Owner {
+					p.goneAt = max(p.goneAt, old.Token+1)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,351 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// newFleet declares so many subscriptions, on replicas without faults.
+func newFleet(t *testing.T, seed uint64, subscriptions int, adjust func(*model.Workload)) *fleet {
+	t.Helper()
+	f := &fleet{
+		world: newWorld(t, seed), workload: model.DefaultWorkload("g"), fence: map[string]uint64{},
+		grants: map[string]int{},
+	}
+	f.fleet, f.workload.Subscriptions = f, []string{fmt.Sprintf("s{1..%d}", subscriptions)}
+	adjust(&f.workload)
+	f.heal()
+	f.operate(func(ctx context.Context, r *replica) error { _, err := r.Declare(ctx, f.workload, false); return err })
+	return f
+}
+
+func (f *fleet) operate(request func(context.Context, *replica) error) {
+	f.ask(&worker{}, request)
+	f.turn()
+}
+
+// pass lets time go by without faults: every process sends a heartbeat, gets its answer, and acts on it.
+func (f *fleet) pass(d time.Duration) {
+	for end := time.Now().Add(d); time.Now().Before(end); {
+		f.sleep(400 * time.Millisecond)
+		for _, p := range f.living() {
+			f.send(p)
+		}
+		for range 2 {
+			for len(f.letters) > 0 {
+				f.deliver(0)
+			}
+			f.turn()
+			f.turn()
+			f.collect()
+		}
+		for _, p := range f.living() {
+			f.work(p, 100)
+		}
+	}
+}
+
+// step is one thing that happens to a process or on the network.
+func (f *fleet) step() {
+	f.collect()
+	living := f.living()
+	if len(living) < 3 {
+		f.spawn(fmt.Sprint("w", len(f.processes)), fmt.Sprint(f.rnd.IntN(2)))
+		return
+	}
+	p := living[f.rnd.IntN(len(living))]
+	switch n := f.rnd.IntN(1000); {
+	case n < 560 && len(f.letters) > 0:
+		f.deliver(f.rnd.IntN(min(len(f.letters), 4)))
+	case n >= 985:
+		p.frozen, p.everFroze = !p.frozen && f.chance(30), p.everFroze || !p.frozen
+	case p.frozen:
+	case n < 800:
+		f.send(p)
+	case n < 930:
+		f.work(p, 60)
+	case n < 945:
+		p.cut = !p.cut && f.chance(40)
+	case n < 951:
+		f.kill(p)
+	case n < 959:
+		f.announce(p, false)
+	case n < 965 && len(living) < 6:
+		f.spawn(fmt.Sprint("w", len(f.processes)), fmt.Sprint(f.rnd.IntN(2)))
+	case n < 969: // a second process under the same id
+		f.spawn(p.ID, p.version)
+	case n < 977 && len(p.running) > 0:
+		sub := slices.Sorted(maps.Keys(p.running))[0]
+		if h := p.running[sub]; !h.stopping {
+			p.cannot[sub] = h.token
+		}
+		delete(p.running, sub)
+	default:
+		k, pause := model.SubscriptionKey{Group: "g", Subscription: fmt.Sprint("s", 1+f.rnd.IntN(3))}, f.chance(50)
+		f.ask(&worker{}, func(ctx context.Context, r *replica) (err error) {
+			if pause {
+				_, err = r.Pause(ctx, k, "a test", 0)
+			} else {
+				_, err = r.Resume(ctx, k)
+			}
+			return err
+		})
+	}
+}
+
+// loads counts what each living process runs, in ascending order.
+func (f *fleet) loads() (loads []int) {
+	for _, p := range f.living() {
+		loads = append(loads, len(p.running))
+	}
+	slices.Sort(loads)
+	return loads
+}
+
+// checkServed: each subscription runs once, as it is recorded, and the database accepts that owner.
+func (f *fleet) checkServed() {
+	s := f.stored()
+	for _, sub := range ranges.Expand(f.workload.Subscriptions) {
+		x := s.Placements.Get(state.Name("g", sub))
+		by := slices.DeleteFunc(f.living(), func(p *process) bool { return p.running[sub] == nil })
+		if x == nil || len(by) != 1 || x.Phase != model.PhaseServing || x.Owner != by[0].Process ||
+			x.Token != by[0].running[sub].token || x.Token != f.fence[sub] || x.Condition() != state.Served {
+			f.failf("%d processes run %s, whose record is %+v", len(by), sub, x)
+		}
+	}
+	if n := s.Peers.Orphaned("g"); n > 0 {
+		f.failf("%d orphans are left", n)
+	}
+}
+
+func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
+	eachSeed(t, 8, func(t *testing.T, seed uint64) uint64 {
+		t.Helper()
+		subscriptions := 12
+		if seed%16 == 0 { // more than one entry holds
+			subscriptions = 130
+		}
+		f := newFleet(t, seed, subscriptions, func(w *model.Workload) {
+			w.StopWhenCutOff, w.ReturnWithin = seed%3 == 0, time.Duration(seed%5/4)*timeout
+		})
+		f.faults.Store(true)
+		for range 3000 {
+			f.world.step()
+		}
+		f.heal()
+		ids := map[string]bool{}
+		for _, p := range slices.Backward(f.living()) {
+			if p.frozen, p.cut, p.version = false, false, "last"; ids[p.ID] || p.leaving {
+				f.kill(p)
+			}
+			ids[p.ID] = true
+		}
+		f.spawn("spare", "last")
+		f.pass(25 * time.Second)
+		for _, x := range f.stored().Placements.All() {
+			f.operate(func(ctx context.Context, r *replica) error {
+				_, err := r.Resume(ctx, model.SubscriptionKey{Group: "g", Subscription: x.Subscription})
+				return err
+			})
+		}
+		f.pass(45 * time.Second)
+		f.checkServed()
+		if loads := f.loads(); loads[len(loads)-1]-loads[0] > 1 {
+			f.failf("the loads are %v", loads)
+		}
+		newest := f.store.newest
+		if f.pass(2 * time.Second); f.store.newest != newest {
+			f.failf("a fleet at rest wrote %v", slices.Sorted(maps.Keys(f.store.last.Writes)))
+		}
+		return f.end()
+	})
+}
+
+// scenario starts a fleet and lets it settle. Grants are counted from there.
+func scenario(t *testing.T, workers, subscriptions int, adjust func(*model.Workload), play func(*testing.T, *fleet)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, 1, subscriptions, adjust)
+		for i := range workers {
+			f.spawn(fmt.Sprint("w", i), "old")
+			f.pass(time.Millisecond)
+		}
+		f.pass(6 * time.Second)
+		f.checkServed()
+		assert.Equal(t, subscriptions, f.moves(), "a cold start places each once")
+		assert.Equal(t, subscriptions/workers, f.loads()[0])
+		play(t, f)
+		f.end()
+	})
+}
+
+func (f *fleet) moves() (n int) {
+	for _, grants := range f.grants {
+		n += grants
+	}
+	clear(f.grants)
+	return n
+}
+
+func defaults(*model.Workload) {}
+
+func TestScenarioARolloutTakesTheLeastPossibleMoves(t *testing.T) {
+	for name, c := range map[string]struct {
+		surge, sameID bool
+		moves         int
+	}{
+		"new worker first":  {surge: true, moves: 100},
+		"old worker first":  {moves: 120},
+		"under the same id": {sameID: true, moves: 100}, // each gets its own work back, with a new token
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			adjust := func(w *model.Workload) {
+				if c.sameID {
+					w.ReturnWithin = time.Minute
+				}
+			}
+			scenario(t, 10, 100, adjust, func(t *testing.T, f *fleet) {
+				for i, old := range f.living() {
+					id, had := fmt.Sprint("n", i), slices.Sorted(maps.Keys(old.running))
+					if c.surge {
+						f.spawn(id, "new")
+						f.pass(time.Second)
+					}
+					f.announce(old, false)
+					f.pass(3 * time.Second)
+					assert.True(t, old.dead, "it has handed everything over")
+					if c.sameID {
+						next := f.spawn(old.ID, "new")
+						f.pass(2 * time.Second)
+						assert.Equal(t, had, slices.Sorted(maps.Keys(next.running)))
+					} else if !c.surge {
+						f.spawn(id, "new")
+						f.pass(time.Second)
+					}
+				}
+				f.pass(40 * time.Second)
+				f.checkServed()
+				assert.Equal(t, c.moves, f.moves())
+				assert.Equal(t, slices.Repeat([]int{10}, 10), f.loads())
+			})
+		})
+	}
+}
+
+func TestScenarioTheFirstOfANewVersionGetsAtMostTwiceItsShare(t *testing.T) {
+	scenario(t, 12, 60, defaults, func(t *testing.T, f *fleet) {
+		old, first := f.living(), f.spawn("n", "new")
+		f.pass(time.Second)
+		for _, p := range old[:4] {
+			f.announce(p, false)
+		}
+		f.pass(3 * time.Second)
+		assert.Len(t, first.running, 10)
+	})
+}
+
+func TestScenarioBalanceWaitsAndMovesATenthAtATime(t *testing.T) {
+	scenario(t, 2, 40, defaults, func(t *testing.T, f *fleet) {
+		f.spawn("a", "old")
+		f.spawn("b", "old")
+		f.pass(29 * time.Second)
+		assert.Zero(t, f.moves())
+		for range 40 {
+			f.pass(time.Millisecond)
+			assert.LessOrEqual(t, f.stored().Placements.Moving("g"), 4)
+		}
+		assert.Equal(t, 20, f.moves())
+		assert.Equal(t, []int{10, 10, 10, 10}, f.loads())
+	})
+}
+
+func TestScenarioTwoVersionsThatStayComeToRest(t *testing.T) {
+	scenario(t, 2, 12, defaults, func(t *testing.T, f *fleet) {
+		f.spawn("canary", "new")
+		f.pass(9 * time.Minute)
+		assert.Zero(t, f.moves())
+		f.pass(2 * time.Minute)
+		assert.Equal(t, 4, f.moves())
+		assert.Equal(t, []int{4, 4, 4}, f.loads())
+	})
+}
+
+// restart begins each process anew that has died, as a supervisor does.
+func (f *fleet) restart(d time.Duration) {
+	for end := time.Now().Add(d); time.Now().Before(end); {
+		before := f.living()
+		f.pass(time.Millisecond)
+		for _, p := range before {
+			if p.dead {
+				f.spawn(p.ID, p.version)
+			}
+		}
+	}
+}
+
+func (f *fleet) resting() (subs []string) {
+	for _, x := range f.stored().Placements.All() {
+		if x.Resting {
+			subs = append(subs, x.Subscription)
+		}
+	}
+	return subs
+}
+
+func TestScenarioASubscriptionThatKillsItsOwnersRestsAlone(t *testing.T) {
+	scenario(t, 8, 32, defaults, func(t *testing.T, f *fleet) {
+		f.poison, f.fatal = "s1", func(*process) bool { return true }
+		for _, p := range f.living() {
+			if p.running["s1"] != nil {
+				f.kill(p)
+				f.spawn(p.ID, p.version)
+			}
+		}
+		f.restart(20 * time.Second)
+		assert.Equal(t, []string{"s1"}, f.resting())
+		assert.Len(t, f.processes, 8+3)
+	})
+}
+
+func TestScenarioABadVersionPutsNoWorkToRest(t *testing.T) {
+	scenario(t, 3, 3, defaults, func(t *testing.T, f *fleet) {
+		f.poison, f.fatal = "s1", func(p *process) bool { return p.version == "bad" }
+		f.spawn("n", "bad")
+		f.pass(time.Second)
+		f.announce(f.processes[0], false)
+		f.restart(10 * time.Second)
+		assert.Len(t, f.processes, 6, "one restart after the drain, and one after a crash")
+		f.checkServed()
+	})
+}
+
+func TestScenarioAFleetThatWasCutOffKeepsItsWork(t *testing.T) {
+	scenario(t, 6, 18, defaults, func(t *testing.T, f *fleet) {
+		had := map[*process][]string{}
+		for _, p := range f.living() {
+			p.cut, had[p] = true, slices.Sorted(maps.Keys(p.running))
+			f.pass(time.Millisecond) // they time out one after the other
+		}
+		f.pass(2 * timeout)
+		for _, p := range f.living() {
+			p.cut = false
+		}
+		f.pass(5 * time.Second)
+		f.checkServed()
+		for p, subs := range had {
+			assert.Equal(t, subs, slices.Sorted(maps.Keys(p.running)))
+		}
+	})
+}
