@@ -80,3 +80,19 @@ func ExampleStart() {
 	fmt.Println("has left")
 	// Output: has left
 }
+
+func ExampleRun() {
+	ctx, stop := client.UntilSignal(context.Background())
+	defer stop()
+	options := client.Options{Servers: []string{"http://127.0.0.1:8080"}, Group: "orders"}
+	err := client.Run(ctx, options, map[string]client.Handler{
+		"invoices-{0..15}": func(ctx context.Context, share *client.Share) error {
+			fmt.Println("serving", share.Subscription, "with the fencing token", share.Token)
+			<-ctx.Done() // consume until the subscription moves
+			return nil
+		},
+	})
+	if err != nil {
+		panic(err)
+	}
+}

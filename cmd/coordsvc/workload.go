@@ -97,7 +97,8 @@ func printChanges(client *clientFlags, changes *rest.WorkloadChanges) {
 		client.printf("  - %s\n", name)
 	}
 	for _, m := range changes.Moves {
-		client.printf("  %s moves from %s to %s\n", m.Subscription, textOr(m.From, "no worker"), textOr(m.To, "no worker"))
+		client.printf("  %s moves from %s to %s\n", m.Subscription,
+			textOr(m.From, "no worker"), textOr(m.To, "no worker"))
 	}
 }
 
@@ -168,7 +169,8 @@ func placementNote(p *rest.Placement) string {
 func workloadDeleteCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
-		Use: "delete GROUP", Short: "Delete a group's workload; what its workers offer goes on", Args: cobra.ExactArgs(1),
+		Use: "delete GROUP", Short: "Delete a group's workload; what its workers offer goes on",
+		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			_, err := client.call(cmd.Context(), http.MethodDelete, workloadPath(args[0]), nil)
 			return err

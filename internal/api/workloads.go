@@ -96,8 +96,9 @@ func workload(w *coordinator.Workload) apigen.Workload {
 	return apigen.Workload{
 		Group: w.Group, Subscriptions: orEmpty(w.Subscriptions), Place: !w.WatchOnly,
 		AlertAfterSeconds: w.AlertAfter.Seconds(), StartWithinSeconds: w.StartWithin.Seconds(),
-		ReturnWithinSeconds: w.ReturnWithin.Seconds(), WhenCutOff: apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
-		UpdatedAt: timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
+		ReturnWithinSeconds: w.ReturnWithin.Seconds(),
+		WhenCutOff:          apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
+		UpdatedAt:           timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
 	}
 }
 

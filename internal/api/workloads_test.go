@@ -38,7 +38,8 @@ func tourWorkloads(h *harness) {
 	assert.Equal(t, int64(7), *list.Items[0].Work.Position)
 
 	var p apigen.Placement
-	assert.Equal(t, "not-stopping", slug(h.want(409, "POST", path+"/subscriptions/a%2Fb/force-handover", nil).problem(t)))
+	assert.Equal(t, "not-stopping",
+		slug(h.want(409, "POST", path+"/subscriptions/a%2Fb/force-handover", nil).problem(t)))
 	h.want(200, "POST", path+"/subscriptions/a%2Fb/pause", `{"reason":"migration","duration_seconds":60}`).decode(t, &p)
 	assert.Equal(t, "stopping", p.Phase)
 	assert.Equal(t, time.Minute, p.Pause.Until.Sub(p.Pause.Since))

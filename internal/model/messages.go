@@ -78,7 +78,7 @@ type Heartbeat struct {
 	Labels      map[string]string
 	// CanServe asks the service for work: names and ranges. It is nil for a worker that chooses its own.
 	CanServe []string
-	// Capacity is the most subscriptions that it takes; 0 is no limit. Cannot has the reasons for those that it refuses.
+	// Capacity is the most subscriptions that it takes; 0 is no limit. Cannot has its refusals, with reasons.
 	Capacity int64
 	Cannot   map[string]string
 	// Follows is the revision of the newest list that it has applied.

@@ -39,7 +39,7 @@ func (c *crew) declare(change func(*model.Workload), subs ...string) {
 // join begins a new process under an id.
 func (c *crew) join(id string, canServe ...string) *model.Heartbeat {
 	c.beating[id] = &model.Heartbeat{
-		Group: model.DefaultGroup, InstanceID: id, Incarnation: fmt.Sprint(c.draft.Number), CanServe: canServe,
+		Group: model.DefaultGroup, InstanceID: id, Incarnation: fmt.Sprint("i", c.draft.Number), CanServe: canServe,
 		HasPending: true, HasSubscriptions: true,
 	}
 	c.send(id, func(*model.Heartbeat) {})

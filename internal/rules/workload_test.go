@@ -86,7 +86,8 @@ func TestRoomForNames_OneGroupCannotFillTheStore(t *testing.T) {
 	d.Open(start)
 	offer := func(group string, n int) error {
 		_, err := newCrew(t).rules.Heartbeat(d, &model.Heartbeat{
-			Group: group, InstanceID: fmt.Sprint(n), Incarnation: "1", CanServe: []string{fmt.Sprint(n, "-{1..10000}")},
+			Group: group, InstanceID: fmt.Sprint("w", n), Incarnation: "1",
+			CanServe: []string{fmt.Sprint(n, "-{1..10000}")},
 		}, false, model.Seen{Newest: true})
 		return err
 	}

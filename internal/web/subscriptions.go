@@ -25,7 +25,8 @@ func (s *site) subscriptions(p *screen) (templ.Component, error) {
 	if p.v.q != "" || p.v.cursor != "" {
 		workloads = templ.NopComponent
 	}
-	return templ.Join(s.filter(p.v, "Search subscriptions"), workloads, p.part("subscriptions", s.subscriptionTable)), nil
+	filter := s.filter(p.v, "Search subscriptions")
+	return templ.Join(filter, workloads, p.part("subscriptions", s.subscriptionTable)), nil
 }
 
 // subscriptionTable is one page by name; what is orphaned or served twice stands above the first, whatever its name.

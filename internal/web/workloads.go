@@ -134,7 +134,7 @@ func curve(values []float32) *views.Spark {
 // workloadBanners say on every page that declared work stands still.
 func (s *site) workloadBanners(g *coordinator.GroupSummary) (list []views.Banner) {
 	if n := g.Subscriptions.Unserved; n > 0 {
-		first, _ := s.Service.Placements(g.Group, model.Page{Limit: conflictsNamed}, state.Unserved) // the page is valid
+		first, _ := s.Service.Placements(g.Group, model.Page{Limit: conflictsNamed}, state.Unserved) // it cannot fail
 		var names []string
 		for i := range first.Items {
 			names = append(names, first.Items[i].Subscription)

@@ -61,7 +61,7 @@ func TestWorkMovesAfterKillAndAfterSIGTERMThroughHAProxyAndAStandby(t *testing.T
 	t.Parallel()
 	c := startCluster(t, consulOf(t).Addr(1), 2, "--heartbeat-timeout", "10m")
 	standby := c.replicas[1-c.leader()]
-	url, began := behindHAProxy(t, standby), time.Time{}
+	url := behindHAProxy(t, standby)
 	join := func(id string) *wrapped {
 		w := wrap(t, url, id, shard, "--each", "bot-{7..7}")
 		awaitJoin(standby, id)
@@ -74,7 +74,7 @@ func TestWorkMovesAfterKillAndAfterSIGTERMThroughHAProxyAndAStandby(t *testing.T
 		return standby.get("/v1/workloads/default")["counts"].(object)["served"] == 1.0 &&
 			held(c.replicas[c.leader()]) == "2"
 	})
-	began = time.Now()
+	began := time.Now()
 	first.signal(syscall.SIGKILL)
 	second.awaitLine("bot-7 7 bot-7")
 	promptly(t, "from kill -9 to the next handler", time.Since(began), 4*time.Second)
@@ -236,7 +236,8 @@ func TestNoLiveWorkerTurnsStaleBehindProxiesThatDropConnections(t *testing.T) {
 	}
 	judged := time.Now().Add(4 * time.Second)
 	eventually(t, "all were answered after the disconnect timeout", func() bool {
-		return !slices.ContainsFunc(workers[3:], func(w *client.Worker) bool { return w.Snapshot().AnsweredAt.Before(judged) })
+		return !slices.ContainsFunc(workers[3:],
+			func(w *client.Worker) bool { return w.Snapshot().AnsweredAt.Before(judged) })
 	})
 	assert.Empty(t, s.events("peer.stale"))
 	o.await(30, "w")

@@ -66,7 +66,7 @@ type fleet struct {
 
 func (f *fleet) spawn(id, version string) *process {
 	p := &process{
-		Process: state.Process{ID: id, Incarnation: fmt.Sprint(len(f.processes))}, version: version,
+		Process: state.Process{ID: id, Incarnation: fmt.Sprint("i", len(f.processes))}, version: version,
 		canServe: f.workload.Subscriptions, running: map[string]*handler{}, cannot: map[string]uint64{},
 	}
 	f.processes = append(f.processes, p)
@@ -246,13 +246,6 @@ func (f *fleet) checkEntry(before, after *state.State) {
 		}
 		if f.grants[x.Subscription]++; old != nil && x.Token <= old.Token {
 			f.failf("%v got %s with the token %d, after %d", x.Owner, x.Subscription, x.Token, old.Token)
-		}
-		if old.Owned() { // it left and came back within the entry, or its successor is in place already
-			for _, p := range f.processes {
-				if p.Process == old.Owner && p.Process == x.Owner {
-					p.goneAt = max(p.goneAt, old.Token+1)
-				}
-			}
 		}
 	}
 }

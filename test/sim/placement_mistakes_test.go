@@ -25,7 +25,7 @@ var placementMistakes = []mistake{
 	},
 	{"no one waits for a worker that is cut off", ownership, "o.workload.StopWhenCutOff &&", "false &&"},
 	{"what runs without an owner is placed", ownership, "case len(runners) > 0:", "case false:"},
-	{"balance and preference undo one another", ownership, "case o.r.fits(s, o.peer(next), o.Placement):", `case next == "?":`},
+	{"balance and preference undo one another", ownership, "o.r.fits(s, o.peer(next), o.Placement):", `next == "?":`},
 	{"balance while versions are mixed", placement, "if !f.MixedSince.IsZero() {\n		return", "if false {\n		return"},
 	{"the new version is not preferred", placement, "p.Version() != f.Newest || ", ""},
 	{"the first of a new version gets the share of many", placement, "load >= 2*fair", "fair < 0"},

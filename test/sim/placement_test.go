@@ -61,7 +61,7 @@ func (f *fleet) step() {
 	f.collect()
 	living := f.living()
 	if len(living) < 3 {
-		f.spawn(fmt.Sprint("w", len(f.processes)), fmt.Sprint(f.rnd.IntN(2)))
+		f.spawn(fmt.Sprint("w", len(f.processes)), fmt.Sprint("v", f.rnd.IntN(2)))
 		return
 	}
 	p := living[f.rnd.IntN(len(living))]
@@ -82,7 +82,7 @@ func (f *fleet) step() {
 	case n < 959:
 		f.announce(p, false)
 	case n < 965 && len(living) < 6:
-		f.spawn(fmt.Sprint("w", len(f.processes)), fmt.Sprint(f.rnd.IntN(2)))
+		f.spawn(fmt.Sprint("w", len(f.processes)), fmt.Sprint("v", f.rnd.IntN(2)))
 	case n < 969: // a second process under the same id
 		f.spawn(p.ID, p.version)
 	case n < 977 && len(p.running) > 0:
