@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -123,6 +124,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 				}
 				all, cursor = append(all, page.Items...), page.NextCursor
 			}
+			slices.SortFunc(all, func(a, b rest.Placement) int { return byNumber(a.Subscription, b.Subscription) })
 			client.printf("%s: %d declared, %d served, %d missing, %d paused\n\n%s", w.Group, w.Counts.Declared,
 				w.Counts.Served, w.Counts.Missing, w.Counts.Paused, placementTable(all...))
 			return nil
@@ -130,6 +132,12 @@ func workloadShowCommand(s *streams) *cobra.Command {
 	}
 	client.register(cmd)
 	return cmd
+}
+
+// byNumber orders names as a range does: partition-2 comes before partition-10.
+func byNumber(a, b string) int {
+	stem := func(name string) string { return strings.TrimRight(name, "0123456789") }
+	return cmp.Or(cmp.Compare(stem(a), stem(b)), cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 }
 
 func placementTable(all ...rest.Placement) string {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -44,4 +45,11 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		_, err := readWorkloads("-", strings.NewReader(text))
 		assert.ErrorContains(t, err, want)
 	}
+}
+
+func TestByNumber_OrdersNamesAsARangeDoes(t *testing.T) {
+	t.Parallel()
+	names := []string{"p-10", "mail", "p-2", "p-", "billing", "p-1"}
+	slices.SortFunc(names, byNumber)
+	assert.Equal(t, []string{"billing", "mail", "p-", "p-1", "p-2", "p-10"}, names)
 }

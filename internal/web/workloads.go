@@ -122,7 +122,7 @@ func curve(values []float32) *views.Spark {
 	}
 	top, path := max(slices.Max(values), 0.001), make([]string, len(values))
 	for i, value := range values {
-		x, y := sparkWidth-sparkStep*(len(values)-1-i), sparkHeight-1-int(value/top*(sparkHeight-2))
+		x, y := sparkWidth*i/(len(values)-1), sparkHeight-1-int(value/top*(sparkHeight-2))
 		path[i] = strconv.Itoa(x) + " " + strconv.Itoa(y)
 	}
 	return &views.Spark{
