@@ -3068,8 +3068,8 @@ components:
       type: string
       description: |
         `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-        `terminated` is past its drain deadline or finished early. Over a restart of
-        the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+        `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
+        restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
         shutdown notification from the past, about a peer that is not held.
       enum: [healthy, stale, draining, terminated, unknown]
     Intent:
@@ -3382,7 +3382,7 @@ components:
           description: |
             Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `resting`,
             `awaiting_return` or `claimed`. More may be added.
-        failure: {type: string, nullable: true, description: 'While it is missing, the reason of its newest refusal or failed start.'}
+        failure: {type: string, nullable: true, description: 'The reason of its newest refusal or failed start. Null again after it was served for ten minutes.'}
         retry_at: {type: string, format: date-time, nullable: true, description: 'When a rest or a wait ends.'}
         pause:
           type: object

@@ -22,8 +22,19 @@ type Share struct {
 	// Token is the fencing token. Store it before you read the subscription's position, and send it with each write.
 	Token int64
 
-	w    *Worker
-	work *rest.Work
+	w        *Worker
+	work     *rest.Work
+	deadline time.Time
+}
+
+// Deadline is when the next owner may start although the handler has not returned. There is one only after the worker
+// was cut off from the service, in a workload with when_cut_off: stop.
+func (s *Share) Deadline() (deadline time.Time, ok bool) {
+	if s.w != nil {
+		s.w.mu.Lock()
+		defer s.w.mu.Unlock()
+	}
+	return s.deadline, !s.deadline.IsZero()
 }
 
 // Report says how far the subscription is. behind is the age of the oldest message that is not handled; 0 for none.

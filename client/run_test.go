@@ -153,6 +153,28 @@ func TestRun_StopsByItsOwnClockOnlyIfTheWorkloadSaysSo(t *testing.T) {
 	}
 }
 
+func TestShare_HasADeadlineOnceItsWorkerIsCutOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, shares := newPlacer(), make(chan *client.Share, 1)
+		defer p.run(t, map[string]client.Handler{"s": func(ctx context.Context, s *client.Share) error {
+			shares <- s
+			return p.handler(time.Minute)(ctx, s)
+		}})()
+		p.give(2, "stop", tokens{"s": 2})
+		p.give(3, "stop", nil)
+		share := <-shares
+		_, cutOff := share.Deadline()
+		assert.False(t, cutOff, "the next owner waits for an ordinary stop")
+		began := time.Now()
+		p.hang("a", true)
+		p.after(16 * time.Second)
+		deadline, _ := share.Deadline()
+		assert.WithinRange(t, deadline, began.Add(15*time.Second), began.Add(17*time.Second))
+		p.hang("a", false)
+		p.after(time.Minute)
+	})
+}
+
 func TestRun_KeepsItsWorkInADrainUntilThereIsASuccessorOrHalfTheWindowIsOver(t *testing.T) {
 	for name, c := range map[string]struct {
 		meanwhile func(*placer)

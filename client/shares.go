@@ -17,6 +17,9 @@ import (
 // The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered.
 const maxReason, maxRefusals = 200, 16 << 10
 
+// cutOffMargin is how long the service waits for a worker that stops by itself.
+const cutOffMargin = 2 * time.Second
+
 // shares makes the running handlers follow the service's list. The worker's lock guards it.
 type shares struct {
 	canServe []string
@@ -124,9 +127,12 @@ func (w *Worker) checkCutOff() {
 	case !s.stopWhenCutOff:
 	case left > 0:
 		s.cutOff = time.AfterFunc(left, func() { w.edit(func(*state) { w.checkCutOff() }) })
-	case len(s.listed) > 0:
+	case len(s.listed)+len(s.running) > 0:
 		w.opts.Logger.Warn("no heartbeat was answered for a timeout; stopping all subscriptions")
 		s.listed = nil
+		for _, r := range s.running {
+			r.deadline = cmp.Or(r.deadline, time.Now().Add(left+cutOffMargin))
+		}
 	}
 	w.followList()
 }
@@ -169,7 +175,7 @@ func (w *Worker) startHandler(name string, token int64) {
 		defer stop()
 		err := w.contained(name, func() error { return of.handler(ctx, r.Share) })
 		w.edit(func(*state) {
-			if delete(s.running, name); ctx.Err() == nil {
+			if delete(s.running, name); ctx.Err() == nil && w.staying.Err() == nil {
 				reason := cmp.Or(err, errReturned).Error()
 				w.opts.Logger.Warn("handler failed", "subscription", name, "error", reason)
 				s.failed[name] = failure{token, strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")}
@@ -188,21 +194,27 @@ var errReturned = errors.New("the handler returned before its context ended")
 // If it does not answer, or half of the window is over, the worker stops the rest by itself.
 func (w *Worker) drainShares(within time.Duration) {
 	s := w.shares
-	half := time.NewTimer(within / 2)
+	half, slow := time.NewTimer(within/2), time.NewTimer(time.Second)
 	defer half.Stop()
+	defer slow.Stop()
 	for overdue := false; ; {
 		w.mu.Lock()
 		if !s.closed && (overdue || w.state.seen.Err != nil) {
 			s.closed = true
 			w.followList()
 		}
-		done := len(s.running) == 0
+		done, kept := len(s.running) == 0, len(w.state.subscriptions)
 		w.mu.Unlock()
 		if done {
 			return
 		}
 		select {
 		case <-s.changed:
+		case <-slow.C:
+			if kept > 0 {
+				w.opts.Logger.Warn("no other worker has room, so this one goes on serving for a while",
+					"subscriptions", kept, "at_most", within/2)
+			}
 		case <-half.C:
 			overdue = true
 		}

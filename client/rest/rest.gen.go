@@ -825,8 +825,8 @@ type EventData struct {
 	PreviousIdentity *string `json:"previous_identity,omitempty"`
 
 	// PreviousStatus `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline or finished early. Over a restart of
-	// the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
+	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	PreviousStatus *PeerStatus `json:"previous_status,omitempty"`
 	Priority       *int64      `json:"priority,omitempty"`
@@ -847,8 +847,8 @@ type EventData struct {
 	StaleCount *int `json:"stale_count,omitempty"`
 
 	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline or finished early. Over a restart of
-	// the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
+	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status *PeerStatus `json:"status,omitempty"`
 
@@ -1027,8 +1027,8 @@ type HeartbeatReply struct {
 	Serve *[]Grant `json:"serve,omitempty"`
 
 	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline or finished early. Over a restart of
-	// the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
+	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
 
@@ -1322,8 +1322,8 @@ type Peer struct {
 	Shutdown   *ShutdownNotification `json:"shutdown"`
 
 	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline or finished early. Over a restart of
-	// the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
+	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
 
@@ -1380,8 +1380,8 @@ type PeerList struct {
 }
 
 // PeerStatus `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-// `terminated` is past its drain deadline or finished early. Over a restart of
-// the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
+// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
 // shutdown notification from the past, about a peer that is not held.
 type PeerStatus string
 
@@ -1390,7 +1390,7 @@ type Placement struct {
 	// Condition `unserved` is `missing` after `subscription.unserved` was emitted.
 	Condition PlacementCondition `json:"condition"`
 
-	// Failure While it is missing, the reason of its newest refusal or failed start.
+	// Failure The reason of its newest refusal or failed start. Null again after it was served for ten minutes.
 	Failure *string `json:"failure"`
 
 	// FencingToken That of the newest owner; 0 before the first.
@@ -1628,8 +1628,8 @@ type ShutdownReply struct {
 	Outcome ShutdownReplyOutcome `json:"outcome"`
 
 	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline or finished early. Over a restart of
-	// the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
+	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
 

@@ -66,9 +66,9 @@ it is, the program is stopped as by a SIGTERM, with the intent preemption, and h
 whichever is shorter.
 
 With --each, the service spreads subscriptions over all agents, and each agent runs the program once for each that it
-gets. With --elect, the program runs only while this agent leads an election. {subscription}, {index} and
-{fencing_token} in its arguments are replaced, and are in COORDSVC_SUBSCRIPTION, COORDSVC_INDEX and
-COORDSVC_FENCING_TOKEN. These two modes have no endpoint.
+gets. With --elect, the program runs only while this agent leads an election. {fencing_token} in its arguments is
+replaced, and with --each also {subscription} and {index}. They are in COORDSVC_FENCING_TOKEN, COORDSVC_SUBSCRIPTION
+and COORDSVC_INDEX too. These two modes have no endpoint.
 
 Otherwise, a service that is away or slow never delays the program.
 Exit code: the program's own, or 128 and the number of the
@@ -161,7 +161,7 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	for i, name := range o.Each {
 		o.Each[i] = strings.TrimSpace(name)
 	}
-	if o.Managed() {
+	if o.Managed() || o.Once || o.Worker.Capacity != 0 { // the missing mode is named later
 		o.Worker.InstanceID = orDefault(o.Worker.InstanceID, client.DefaultInstanceID())
 	}
 	if o.Worker.InstanceID == "" {

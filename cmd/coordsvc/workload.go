@@ -157,21 +157,22 @@ func placementTable(all ...rest.Placement) string {
 }
 
 func placementNote(p *rest.Placement) string {
-	note, until := textOr(p.Reason, "-"), p.RetryAt
-	switch {
-	case p.Pause != nil:
-		if note, until = fmt.Sprintf("%q", p.Pause.Reason), p.Pause.Until; p.Owner != nil {
-			note += ", still stopping"
-		}
-	case p.Failure != nil:
-		note += fmt.Sprintf(" after %q", *p.Failure)
-	case p.Stalled:
+	note, until := textOr(p.Reason, ""), p.RetryAt
+	if p.Pause != nil {
+		note, until = fmt.Sprintf("%q", p.Pause.Reason), p.Pause.Until
+	} else if p.Stalled {
 		note = "stalled"
 	}
 	if until != nil {
 		note += " until " + until.Format(time.RFC3339)
 	}
-	return note
+	if p.Pause != nil && p.Owner != nil {
+		note += "; still stopping"
+	}
+	if p.Failure != nil {
+		note += fmt.Sprintf("; last failure: %q", *p.Failure)
+	}
+	return cmp.Or(strings.TrimPrefix(note, "; "), "-")
 }
 
 func workloadDeleteCommand(s *streams) *cobra.Command {

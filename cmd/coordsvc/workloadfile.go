@@ -73,7 +73,8 @@ func readWorkloads(file string, stdin io.Reader) (all []declaration, err error) 
 			return nil, usageError(`%s: %w. Inside [ ], put a range in quotes: ["a-{0..3}"]`, file, err)
 		case err != nil:
 			return nil, usageError("%s: %s; see `coordsvc workload apply --help`", file,
-				strings.ReplaceAll(err.Error(), " in type main.workloadDocument", ""))
+				strings.NewReplacer(" in type main.workloadDocument", "", "into []string", "into a list: [a, b]").
+					Replace(err.Error()))
 		case doc == nil: // an empty document
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"strconv"
 	"syscall"
 )
 
@@ -91,4 +92,19 @@ func (c *child) signal(s os.Signal) {
 	if number, ok := s.(syscall.Signal); ok {
 		_ = syscall.Kill(-c.cmd.Process.Pid, number)
 	}
+}
+
+// guard starts a shell that kills the child's group a second after the agent has died, which it learns from the end of
+// a pipe. The kernel's own signal reaches only the child, and can be ignored.
+func (c *child) guard() (dismiss func(), err error) {
+	const script = `read -r line; sleep 1; kill -s KILL -- "-$1"`
+	shell := exec.Command("/bin/sh", "-c", script, "coordsvc-guard", strconv.Itoa(c.cmd.Process.Pid)) //nolint:gosec,noctx // it must outlive the agent
+	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if _, err = shell.StdinPipe(); err == nil {
+		err = shell.Start()
+	}
+	if err != nil {
+		return func() {}, fmt.Errorf("start a guard: %w", err)
+	}
+	return func() { _, _ = shell.Process.Kill(), shell.Wait() }, nil
 }

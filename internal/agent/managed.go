@@ -68,14 +68,15 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	return code, err
 }
 
-// forwardSignals hands signals to all children. SIGTERM and SIGINT make the agent leave instead.
+// forwardSignals hands signals to all children. The first SIGTERM or SIGINT makes the agent leave instead.
 func (m *managed) forwardSignals(ctx context.Context, leave func()) {
-	for {
+	for leaving := false; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case s := <-m.opts.Signals:
-			if s == syscall.SIGTERM || s == syscall.SIGINT {
+			if !leaving && (s == syscall.SIGTERM || s == syscall.SIGINT) {
+				leaving = true
 				leave()
 			} else {
 				m.signalAll(s)
@@ -123,8 +124,13 @@ func (m *managed) start(values map[string]string) (*child, error) {
 // await waits for a child. When ctx ends it sends SIGTERM, and SIGKILL after the drain timeout, or once mayRun is
 // false. It asks that at an interval.
 func (m *managed) await(ctx context.Context, c *child, mayRun func() bool, every time.Duration) exit {
+	dismiss, err := c.guard()
+	if err != nil {
+		m.opts.Logger.Info("if this agent is killed, what its child started will run on", "error", err)
+	}
 	defer func() {
 		c.signal(syscall.SIGKILL) // what it started must not run beside the next owner
+		dismiss()
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		delete(m.children, c)
@@ -159,7 +165,12 @@ func (m *managed) serve(ctx context.Context, share *client.Share) error {
 		return err
 	}
 	m.opts.Logger.Info("child started", "subscription", share.Subscription, "pid", c.cmd.Process.Pid)
-	if end := m.await(ctx, c, func() bool { return true }, 100*time.Millisecond); ctx.Err() == nil {
+	const every = 100 * time.Millisecond
+	mayRun := func() bool {
+		deadline, cutOff := share.Deadline()
+		return !cutOff || time.Until(deadline) > 5*every
+	}
+	if end := m.await(ctx, c, mayRun, every); ctx.Err() == nil {
 		return failedError{end}
 	}
 	return nil
@@ -204,8 +215,11 @@ func (m *managed) campaign(ctx context.Context) (code int, err error) {
 		e.Resign()
 		<-e.Done()
 	}
-	if m.opts.Once && e.Epoch() == 0 && e.Err() != nil {
-		return 0, fmt.Errorf("%w: %w", ErrUnanswered, e.Err())
+	if m.opts.Once && e.Epoch() == 0 {
+		if e.Err() != nil {
+			return 0, fmt.Errorf("%w: %w", ErrUnanswered, e.Err())
+		}
+		m.opts.Logger.Info("another agent was elected, so the program was not run", "election", m.opts.Elect)
 	}
 	return code, err
 }

@@ -113,9 +113,9 @@ func placement(p coordinator.Placement) apigen.Placement {
 		Group: p.Group, Subscription: p.Subscription, Condition: apigen.PlacementCondition(p.Condition()),
 		Phase: string(p.Phase), Since: shown(p.Since), Owner: orNull(p.Owner.ID), FencingToken: signed(p.Token),
 		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
-		Reason: orNull(p.Obstacle), RetryAt: timeOrNull(p.NotBefore),
+		Reason: orNull(p.Obstacle), RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)),
 	}
-	if p.Obstacle != "" && p.Failures > 0 {
+	if p.Failures > 0 {
 		out.Failure = &p.Failure
 	}
 	if p.Pause != nil {

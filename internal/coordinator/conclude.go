@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// track caches a peer's record, and starts its timer if it is healthy or may still work.
+// track caches a peer's record, and starts its timer.
 func (c *Coordinator) track(name string, p *state.Peer) {
 	c.term.peers.update(func(all map[string]*state.Peer) { all[name] = p })
-	if p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished {
+	if p.Timed() {
 		c.presence.Expect(name, c.rules.Timeout(p.Group))
 	}
 }
@@ -75,6 +75,10 @@ func (c *Coordinator) conclude(d *state.Draft) {
 	}
 	d.QuietUntil = c.graceUntil(d.Now)
 	c.delivered.add(c.rules.Deliver(d, c.delivered.take())...)
+	if d.PlacementsPending() { // they may fill many entries, and crashes must not wait for that
+		c.expireDisconnected(d)
+		c.expirePeers(d)
+	}
 	c.rules.Conclude(d)
 	if d.Full() {
 		return

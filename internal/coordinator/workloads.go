@@ -197,7 +197,7 @@ func (c *Coordinator) ForceHandover(ctx context.Context, k model.SubscriptionKey
 	p, err := c.editPlacement(ctx, k, c.rules.ForceHandover)
 	if err == nil {
 		c.opts.Logger.Warn("handover forced", "group", k.Group, "subscription", k.Subscription,
-			"instance_id", p.Abandoned.ID)
+			"abandoned", p.Abandoned)
 	}
 	return p, err
 }

@@ -175,6 +175,10 @@ func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 		p := *old
 		p.LastSeen = later(p.LastSeen, since.UTC())
 		r.leave(d, &p, model.StatusStale, model.EventPeerStale)
+	case old.Status == model.StatusDraining && old.Placed():
+		p := *old
+		p.LastSeen, p.WorkFinished = later(p.LastSeen, since.UTC()), true
+		r.leave(d, &p, model.StatusTerminated, model.EventPeerTerminated)
 	case old.Status == model.StatusTerminated && !old.WorkFinished:
 		p := *old
 		p.WorkFinished, p.Overdue = true, false

@@ -127,6 +127,8 @@ func (o *ownership) checkOwner() {
 		o.fail("the start took longer than start_within")
 	case o.Phase == model.PhaseServing && !reported:
 		o.enter(model.PhaseStarting)
+	case o.Phase == model.PhaseServing && (o.Rests > 0 || o.FailedOn != "") && !o.before(o.Since.Add(restWindow)):
+		o.Rests, o.Failures, o.FailedOn, o.Failure = 0, 0, "", ""
 	}
 }
 
@@ -189,11 +191,9 @@ func (o *ownership) countLoss(p *state.Peer) {
 	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
 		return
 	}
-	again := o.Rests > 0 && o.d.Now.Sub(o.Since) <= restWindow
 	o.Losses = append(o.recentLosses(), state.OwnerLoss{Process: o.Owner, At: o.d.Now.UTC(), Version: p.Version()})
 	o.Losses = o.Losses[max(0, len(o.Losses)-restAfter):]
-	if !again && len(o.Losses) < restAfter {
-		o.Rests = 0
+	if o.Rests == 0 && len(o.Losses) < restAfter {
 		return
 	}
 	o.Resting, o.NotBefore = true, time.Time{}
@@ -248,16 +248,14 @@ func (o *ownership) grant(to *state.Peer) {
 	if c := o.d.Claims.Get(o.Name()); c != nil {
 		o.Token = max(o.Token, c.Token+1)
 	}
-	if o.Abandoned == o.Owner {
-		o.Abandoned = state.Process{}
-	}
+	o.Abandoned = slices.DeleteFunc(slices.Clone(o.Abandoned), func(a state.Process) bool { return a == o.Owner })
 	o.NotBefore, o.Returns, o.Next, o.Crashed, o.Losses = time.Time{}, false, "", false, o.recentLosses()
 }
 
 // runnersOf lists enough of the peers that run a subscription to tell none, one and several apart.
 func runnersOf(s *state.State, x *state.Placement) []*state.Peer {
-	return slices.DeleteFunc(s.Peers.Runners(x.Group, x.Subscription, 4),
-		func(p *state.Peer) bool { return p.Process() == x.Abandoned })
+	return slices.DeleteFunc(s.Peers.Runners(x.Group, x.Subscription, 3+len(x.Abandoned)),
+		func(p *state.Peer) bool { return slices.Contains(x.Abandoned, p.Process()) })
 }
 
 // adopter is the worker that runs a free subscription already and may keep it; nil for none.
@@ -289,97 +287,10 @@ func (o *ownership) place() {
 	case o.r.fits(s, o.peer(next), o.Placement):
 		to = o.peer(next) // choosing again would let balance and the preferred version undo one another
 	default:
-		to, o.Waiting = o.r.pick(o.d, o.Placement), true
+		to, o.Waiting = o.r.pick(o.d, o.Placement), o.d.Offers.Any(o.Group, o.Subscription)
 	}
 	if o.Next = ""; to != nil {
 		o.grant(to)
 		o.Waiting = false
-	}
-}
-
-// watch notes whether the subscription is served, and raises or ends its alarm.
-func (o *ownership) watch(events *batch) {
-	served, starting := o.Phase == model.PhaseServing, o.Phase == model.PhaseStarting
-	if !o.Owned() {
-		for _, p := range runnersOf(&o.d.State, o.Placement) {
-			served = served || p.Gone() || slices.Contains(p.Serves, o.Subscription)
-			starting = true
-		}
-	}
-	switch {
-	case o.Pause != nil:
-		o.endAlarm(events, "paused")
-	case served || o.Retired:
-		o.endAlarm(events, "served")
-	case !o.Unserved:
-		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
-		patience := o.workload.AlertAfter
-		if starting { // counted from the last time that it was served, or repeated starts would hide an outage
-			patience = max(patience, o.workload.StartWithin)
-		}
-		if !o.before(later(o.DownSince.Add(patience), o.d.QuietUntil)) {
-			o.Unserved = true
-			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
-		}
-	}
-}
-
-func (o *ownership) endAlarm(events *batch, reason string) {
-	if o.Unserved {
-		events.add(o.Placement, model.EventSubscriptionServed, reason)
-	}
-	o.DownSince, o.Unserved = time.Time{}, false
-}
-
-// Obstacle says why a subscription is not served; "" if it is, or is paused.
-func Obstacle(s *state.State, x *state.Placement) string {
-	switch {
-	case x.DownSince.IsZero():
-		return ""
-	case x.Owned():
-		return string(x.Phase)
-	case x.Resting:
-		return "resting"
-	case x.Returns:
-		return "awaiting_return"
-	case !x.NotBefore.IsZero():
-		return "failed"
-	case s.Claims.Get(x.Name()).Active():
-		return "claimed"
-	case gathering(s, x.Group):
-		return "gathering"
-	}
-	for range s.Offers.With(x.Group, x.Subscription) {
-		if !s.Workloads.Of(x.Group).WatchOnly {
-			return "no_room"
-		}
-	}
-	return "no_worker"
-}
-
-// batch gathers the events of one entry, so that a thousand subscriptions do not make a thousand webhook calls.
-type batch []batched
-
-type batched struct {
-	kind model.EventType
-	data model.EventData
-}
-
-func (b *batch) add(x *state.Placement, kind model.EventType, reason string) {
-	if n := len(*b); n > 0 {
-		if last := &(*b)[n-1]; last.kind == kind && last.data.Group == x.Group && last.data.Reason == reason {
-			last.data.Subscriptions = append(last.data.Subscriptions, x.Subscription)
-			return
-		}
-	}
-	*b = append(*b, batched{kind, model.EventData{
-		Group: x.Group, Subscriptions: []string{x.Subscription}, Reason: reason,
-	}})
-}
-
-// emit writes all but the newest keep, which may still grow.
-func (b *batch) emit(d *state.Draft, keep int) {
-	for ; len(*b) > keep; *b = (*b)[1:] {
-		d.Emit((*b)[0].kind, (*b)[0].data)
 	}
 }

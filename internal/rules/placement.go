@@ -40,14 +40,16 @@ func (r *Rules) Place(d *state.Draft) {
 	if !reconcileFleets(d) || !reconcile() {
 		return
 	}
+	// These remember offers for which nothing waits, and workers with nothing to give away.
+	unneeded, immovable := map[string]bool{}, map[string]bool{}
 	for name := range d.DirtySeats() {
-		if !r.fill(d, d.Peers.Get(name), reconcile) {
+		if !r.fill(d, d.Peers.Get(name), unneeded, reconcile) {
 			d.MarkSeat(name)
 			return
 		}
 	}
 	for group := range d.DirtyBalance() {
-		if r.balance(d, group); d.Full() || !reconcile() {
+		if r.balance(d, group, immovable); d.Full() || !reconcile() {
 			return
 		}
 	}
@@ -133,14 +135,19 @@ func gathering(s *state.State, group string) bool {
 }
 
 // fill looks at the waiting subscriptions that a worker could take, until it is full.
-func (r *Rules) fill(d *state.Draft, p *state.Peer, reconcile func() bool) (done bool) {
-	if !p.Eligible() || gathering(&d.State, p.Group) {
+func (r *Rules) fill(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconcile func() bool) (done bool) {
+	if !p.Eligible() || gathering(&d.State, p.Group) || unneeded[state.Name(p.Group, p.Worker.Offer)] {
 		return true
 	}
+	needed := false
 	for x := d.Placements.NextWaiting(p.Group, ""); x != nil; x = d.Placements.NextWaiting(p.Group, x.Name()) {
 		if d.Placements.Load(p.Group, p.ID) >= p.Worker.Capacity {
-			break
+			return true
 		}
+		if !d.Offers.Has(p.Group, p.Worker.Offer, x.Subscription) {
+			continue
+		}
+		needed = true
 		// Leaving out what the worker cannot get keeps a long list from using up the looks again and again.
 		if !r.fits(&d.State, p, x) || x.Returns && x.Last != p.ID ||
 			!x.Owned() && slices.ContainsFunc(runnersOf(&d.State, x), func(by *state.Peer) bool { return by != p }) {
@@ -150,6 +157,7 @@ func (r *Rules) fill(d *state.Draft, p *state.Peer, reconcile func() bool) (done
 			return false
 		}
 	}
+	unneeded[state.Name(p.Group, p.Worker.Offer)] = !needed
 	return true
 }
 
@@ -179,14 +187,14 @@ func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
 	if suspect {
 		compared = suspectCandidates
 	}
-	return r.best(&d.State, x, compared, func(p *state.Peer) []int {
+	return r.best(&d.State, x, compared+len(x.Abandoned), func(p *state.Peer) []int {
 		load, mixed := d.Placements.Load(p.Group, p.ID), !f.MixedSince.IsZero()
 		lostOnVersion := mixed && slices.ContainsFunc(x.Losses, func(l state.OwnerLoss) bool {
 			return l.Version == p.Version() && d.Now.Sub(l.At) <= restWindow
 		})
 		outdated := mixed && (p.Version() != f.Newest || load >= 2*fair)
 		return []int{
-			oneIf(x.FailedOn == p.ID), oneIf(lostOnVersion), oneIf(outdated),
+			oneIf(x.Avoids(p)), oneIf(lostOnVersion), oneIf(outdated),
 			oneIf(suspect) * d.Placements.Suspects(p.Group, p.ID), load,
 		}
 	})
@@ -222,12 +230,19 @@ func oneIf(is bool) int {
 
 // balance makes one move in a settled fleet, from the fullest worker to one with at least two fewer. The move marks
 // the group dirty for the next. At most a tenth of the subscriptions is moving at a time.
-func (r *Rules) balance(d *state.Draft, group string) {
+func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool) {
 	f := d.Fleets.Get(group)
 	if f == nil || d.Now.Before(settledAt(f)) || d.Placements.Moving(group) >= max(1, d.Placements.In(group, "")/10) {
 		return
 	}
-	if x, to := r.surplus(&d.State, group); x != nil {
+	skips := len(immovable) > 0
+	x, to := r.surplus(&d.State, group, immovable)
+	if x == nil {
+		if clear(immovable); skips { // the moves meanwhile may have made room for what they have
+			x, to = r.surplus(&d.State, group, immovable)
+		}
+	}
+	if x != nil {
 		o := ownership{Placement: new(*x), d: d}
 		o.revoke(to.ID)
 		d.PutPlacement(o.Name(), o.Placement)
@@ -235,22 +250,26 @@ func (r *Rules) balance(d *state.Draft, group string) {
 }
 
 // surplus finds the move. A worker gives up what it has had for longest.
-func (r *Rules) surplus(s *state.State, group string) (*state.Placement, *state.Peer) {
+func (r *Rules) surplus(s *state.State, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
 	for from := range s.Overloaded(group) {
+		if immovable[from.Name()] {
+			continue
+		}
 		owned := s.Placements.OwnedBy(group, from.ID)
 		slices.SortStableFunc(owned, func(a, b *state.Placement) int { return cmp.Compare(a.Token, b.Token) })
 		for _, x := range owned {
 			if x.Phase != model.PhaseServing {
 				continue
 			}
-			to := r.best(s, x, 2, func(p *state.Peer) []int {
-				return []int{oneIf(x.FailedOn == p.ID), s.Placements.Load(group, p.ID)}
+			to := r.best(s, x, 2+len(x.Abandoned), func(p *state.Peer) []int {
+				return []int{oneIf(x.Avoids(p)), s.Placements.Load(group, p.ID)}
 			})
-			if to != nil && x.FailedOn != to.ID &&
+			if to != nil && !x.Avoids(to) &&
 				s.Placements.Load(group, to.ID) <= s.Placements.Load(group, from.ID)-2 {
 				return x, to
 			}
 		}
+		immovable[from.Name()] = true
 	}
 	return nil, nil
 }

@@ -77,7 +77,7 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 		}
 	}
 	for name, p := range w.draft.Peers.All() {
-		if p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished {
+		if p.Timed() {
 			w.presence.Expect(name, w.rules.Timeout(p.Group))
 		}
 	}

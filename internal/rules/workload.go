@@ -85,19 +85,24 @@ func (*Rules) Resume(d *state.Draft, k model.SubscriptionKey) error {
 				Group: k.Group, Subscriptions: []string{k.Subscription}, Reason: "operator",
 			})
 		}
-		x.Pause, x.Resting, x.Rests, x.Losses, x.Failures = nil, false, 0, nil, 0
+		x.Pause, x.Resting, x.Rests, x.Losses = nil, false, 0, nil
+		x.Failures, x.FailedOn, x.Failure = 0, "", ""
 		x.NotBefore, x.Returns = time.Time{}, false
 		return nil
 	})
 }
 
+// maxAbandoned bounds the record. An older process that still hangs then counts as running the subscription again.
+const maxAbandoned = 10
+
 // ForceHandover frees a subscription whose owner does not stop. The fencing token then has to protect the data.
 func (*Rules) ForceHandover(d *state.Draft, k model.SubscriptionKey) error {
 	return editPlacement(d, k, func(x *state.Placement) error {
 		if x.Phase != model.PhaseStopping {
-			return fmt.Errorf("%w: it is %s. Pause it, or drain its owner", model.ErrNotStopping, x.Phase)
+			return fmt.Errorf("%w, but %s. Pause it, or drain its owner", model.ErrNotStopping, x.Phase)
 		}
-		x.Abandoned, x.FailedOn, x.StoppedBy = x.Owner, x.Owner.ID, time.Time{}
+		earlier := x.Abandoned[max(0, len(x.Abandoned)-maxAbandoned+1):]
+		x.Abandoned, x.StoppedBy = append(slices.Clone(earlier), x.Owner), time.Time{}
 		x.Phase, x.Since, x.Owner = model.PhaseFree, d.Now.UTC(), state.Process{}
 		return nil
 	})

@@ -240,6 +240,9 @@ type placing struct {
 	// dirtySeats are workers that may have got room.
 	dirtySeats   btree.Set[string]
 	fleetChanges []FleetChange
+	// turnOf is the group whose dirty placements are being popped, and turnLeft how many more.
+	turnOf   string
+	turnLeft int
 }
 
 // FleetChange is a worker that joined, left or began to drain. Joined is nil unless it joined.

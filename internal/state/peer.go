@@ -166,6 +166,12 @@ func (p *Peer) Leaving() bool {
 	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated && !p.WorkFinished
 }
 
+// Timed reports whether its silence means something. A drain has its deadline instead, unless the peer is Placed: such
+// a worker beats until it has finished.
+func (p *Peer) Timed() bool {
+	return p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished || p.Placed()
+}
+
 // Due reports whether the peer's deadline has passed, and it is not known yet whether it still works.
 func (p *Peer) Due() bool { return p.Status == model.StatusTerminated && !p.WorkFinished && !p.Overdue }
 

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -30,8 +31,8 @@ type Placement struct {
 	Next string `json:"next,omitempty"`
 	// StoppedBy is when an owner that was cut off has surely stopped by itself.
 	StoppedBy time.Time `json:"stopped_by,omitzero"`
-	// Abandoned is a process that did not stop, and that an operator no longer waits for.
-	Abandoned Process `json:"abandoned,omitzero"`
+	// Abandoned are processes that did not stop, and that an operator no longer waits for. The newest is last.
+	Abandoned []Process `json:"abandoned,omitempty"`
 
 	// NotBefore is when a free one may be placed. With Returns, Last may have it earlier.
 	NotBefore time.Time `json:"not_before,omitzero"`
@@ -80,6 +81,11 @@ func (x *Placement) Name() string { return Name(x.Group, x.Subscription) }
 
 // Owned reports whether a worker has it, or has yet to stop it.
 func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree }
+
+// Avoids reports whether it failed on a worker lately, or still hangs there.
+func (x *Placement) Avoids(p *Peer) bool {
+	return x.FailedOn == p.ID || slices.Contains(x.Abandoned, p.Process()) && p.Runs(x.Subscription)
+}
 
 // Condition says whether a subscription runs.
 type Condition string
@@ -264,7 +270,7 @@ func (d *Draft) MarkPlacement(name string) { d.dirtyPlacements.Insert(name) }
 func (d *Draft) DirtyPlacements() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for {
-			name, some := d.dirtyPlacements.PopMin()
+			name, some := d.popPlacement()
 			if !some {
 				x := due(&d.Placements.Table, placementsByDue, d.Now)
 				if x == nil {
@@ -277,6 +283,21 @@ func (d *Draft) DirtyPlacements() iter.Seq[string] {
 			}
 		}
 	}
+}
+
+// popPlacement lets the groups take turns, so that ten thousand new names in one do not hold up a takeover in another.
+func (d *Draft) popPlacement() (name string, found bool) {
+	const turn = 50
+	all := span{keys: &d.dirtyPlacements}
+	if name, found = all.inGroup(d.turnOf).first(""); !found || d.turnLeft == 0 {
+		if name, found = all.first(d.turnOf + "\x01"); !found {
+			name, found = all.first("")
+		}
+		d.turnOf, d.turnLeft = Parts(name)[0], turn
+	}
+	d.turnLeft--
+	d.dirtyPlacements.Delete(name)
+	return name, found
 }
 
 // MarkOrphans has the rules look at the drops and the unresolved orphan of a subscription. It reports whether there

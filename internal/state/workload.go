@@ -104,6 +104,12 @@ func (t *Offers) Has(group, id, sub string) bool {
 // With yields the ids of the offers that name a subscription.
 func (t *Offers) With(group, sub string) iter.Seq[string] { return t.listed(0, group, sub, group) }
 
+// Any reports whether an offer names a subscription.
+func (t *Offers) Any(group, sub string) bool {
+	_, offered := t.span(0, group, sub).first("")
+	return offered
+}
+
 // PutOffer writes an offer's record.
 func (d *Draft) PutOffer(o *Offer) {
 	put(d, &d.Offers.Table, Name(o.Group, o.ID), o)
@@ -118,8 +124,7 @@ func (d *Draft) ForgetOffer(o *Offer) {
 
 // Wanted reports whether a subscription is declared, or offered by a healthy worker.
 func (s *State) Wanted(group, sub string) bool {
-	_, offered := s.Offers.span(0, group, sub).first("")
-	return offered || s.Workloads.Declares(group, sub)
+	return s.Offers.Any(group, sub) || s.Workloads.Declares(group, sub)
 }
 
 // ListedNames counts the names in the workload and the offers of a group; "" is all groups.

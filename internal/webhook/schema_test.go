@@ -130,7 +130,9 @@ func exampleEvents() []model.Event {
 			Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu", BehindSeconds: 312.5,
 			Position: pointer(int64(1042)), ProgressAt: pointer(at.Add(-5 * time.Minute)),
 		},
-		model.EventSubscriptionStallEnded: {Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu"},
+		model.EventSubscriptionStallEnded: {
+			Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu",
+		},
 
 		model.EventAssignmentCreated:      assigned,
 		model.EventAssignmentDelivered:    assigned,

@@ -26,13 +26,16 @@ var placementMistakes = []mistake{
 	{"no one waits for a worker that is cut off", ownership, "o.workload.StopWhenCutOff &&", "false &&"},
 	{"what runs without an owner is placed", ownership, "case len(runners) > 0:", "case false:"},
 	{"balance and preference undo one another", ownership, "o.r.fits(s, o.peer(next), o.Placement):", `next == "?":`},
-	{"balance while versions are mixed", placement, "if !f.MixedSince.IsZero() {\n		return", "if false {\n		return"},
+	{
+		"balance while versions are mixed", placement,
+		"if !f.MixedSince.IsZero() {\n\t\treturn", "if false {\n\t\treturn",
+	},
 	{"the new version is not preferred", placement, "p.Version() != f.Newest || ", ""},
 	{"the first of a new version gets the share of many", placement, "load >= 2*fair", "fair < 0"},
 	{"the first worker gets everything", placement, "= 3 * time.Second, 10", "= 0 * time.Second, 10"},
 	{"a version that fails gets it again", placement, "lostOnVersion := mixed &&", "lostOnVersion := false &&"},
 	{"suspects stay together", placement, "oneIf(suspect) *", "0 *"},
-	{"a restless fleet is never balanced", placement, "f.RestlessSince.Add(restlessFor)", "f.ChangedAt.Add(restlessFor)"},
+	{"a restless fleet is never balanced", placement, "f.RestlessSince.Add(", "f.ChangedAt.Add("},
 	{"all moves at once", placement, `d.Placements.In(group, "")/10)`, `d.Placements.In(group, ""))`},
 	{
 		"a break counts where work must not run twice", "coordinator/breaks.go",

@@ -1,0 +1,151 @@
+package rules
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func TestPlace_AFailureIsForgottenAfterTenMinutesOfService(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s{1..2}")
+	c.join("b", "s{1..2}")
+	c.wait(gatherFor)
+	for range 2 { // the second time, b gets the other one
+		require.Len(t, c.list("b"), 1)
+		refused := map[string]string{c.list("b")[0]: "no database"}
+		c.send("b", func(hb *model.Heartbeat) { hb.Cannot, hb.Follows = refused, int64(c.draft.Number) })
+		c.send("b", func(hb *model.Heartbeat) { hb.Cannot, hb.Follows = nil, int64(c.draft.Number) })
+		c.wait(settleAfter)
+		c.obey("a", "a")
+	}
+	c.wait(restWindow - settleAfter - 1)
+	c.obey("a")
+	require.Empty(t, c.list("b"))
+	c.wait(settleAfter + 1)
+	c.obey("a")
+	assert.Len(t, c.list("b"), 1)
+}
+
+func TestPlace_AfterTenMinutesOfServiceOneCrashCausesNoRest(t *testing.T) {
+	t.Parallel()
+	for served, rests := range map[time.Duration]bool{restWindow - 1: true, restWindow: false} {
+		c := newCrew(t)
+		c.declare(nil, "s")
+		c.join("a", "s")
+		c.wait(gatherFor)
+		for range restAfter {
+			c.obey("a")
+			c.join("a", "s")
+		}
+		c.wait(time.Minute)
+		c.obey("a")
+		c.wait(served)
+		c.join("b", "s")
+		c.finish("a")
+		c.obey("b")
+		c.join("b", "s")
+		assert.Equal(t, rests, c.record("s").Resting, served)
+	}
+}
+
+func TestPlace_AWorkerThatDiesInItsDrainIsNotAwaitedUntilTheDeadline(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.leaves(c.now.Sub(start), "a", time.Hour)
+	c.wait(time.Minute)
+	c.send("a", func(*model.Heartbeat) {})
+	delete(c.beating, "a")
+	c.wait(timeout - time.Second)
+	require.Empty(t, c.list("b"))
+	c.wait(2 * time.Second)
+	assert.Equal(t, []string{"s"}, c.list("b"))
+}
+
+func TestForceHandover_PassesOverEveryProcessThatStillHangs(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.join("c", "s")
+	for _, id := range []string{"a", "b"} {
+		c.obey(id)
+		c.pause("s", time.Time{})
+		c.send(id, func(hb *model.Heartbeat) {
+			hb.Subscriptions, hb.Pending, hb.Follows = nil, []string{"s"}, int64(c.draft.Number)
+		})
+		require.NoError(t, c.edit(c.rules.Resume, "s"))
+		require.NoError(t, c.edit(c.rules.ForceHandover, "s"))
+	}
+	assert.Equal(t, []string{"s"}, c.list("c"))
+}
+
+func TestPlace_ManyNewNamesInOneGroupDoNotHoldUpAnother(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	join := func(group, incarnation, names string) {
+		c.beat(&model.Heartbeat{Group: group, InstanceID: "w", Incarnation: incarnation, CanServe: []string{names}})
+	}
+	join("z", "1", "s")
+	c.wait(gatherFor)
+	join("a", "1", "p{1..10000}")
+	join("z", "2", "s")
+	assert.True(t, c.draft.PlacementsPending())
+	assert.Equal(t, "2", c.draft.Placements.Get(state.Name("z", "s")).Owner.Incarnation)
+}
+
+// It counts allocations, so it does not run beside other tests.
+func TestPlace_WhatCannotMoveIsNotSearchedAgainForEachMoveOrWorker(t *testing.T) {
+	c := newCrew(t)
+	settle := func() {
+		for c.tick(); c.size > 0; {
+			c.tick()
+		}
+	}
+	cost := func(step func()) float64 {
+		warm := false
+		return testing.AllocsPerRun(1, func() {
+			if warm {
+				step()
+			}
+			warm = true
+		})
+	}
+	c.declare(func(w *model.Workload) { w.AlertAfter = time.Hour }, "unoffered{1..1000}")
+	for _, id := range []string{"a1", "a2", "b1"} {
+		c.join(id, id[:1]+"{1..500}")
+	}
+	c.join("big", "c{1..1000}")
+	c.join("full", "d{1..1000}")
+	c.send("full", func(hb *model.Heartbeat) { hb.Capacity = 1 })
+	settle()
+	c.wait(gatherFor)
+	settle()
+	c.obey("a1", "a2", "b1", "big", "full")
+	settle()
+	joining := cost(func() {
+		require.NoError(t, c.entry(func(d *state.Draft) (err error) {
+			for i := 0; i < 20 && err == nil; i++ {
+				_, err = c.rules.Heartbeat(d, &model.Heartbeat{
+					Group: model.DefaultGroup, InstanceID: fmt.Sprint("w", i), Incarnation: "1",
+					CanServe: []string{"b{1..500}"},
+				}, false, model.Seen{Newest: true})
+			}
+			return err
+		}))
+	})
+	for i := range 20 {
+		c.beating[fmt.Sprint("w", i)] = nil
+	}
+	settle()
+	c.wait(settleAfter - 1)
+	balancing := cost(func() { c.wait(1) })
+	require.Greater(t, c.draft.Placements.Moving(model.DefaultGroup), 50)
+	assert.Less(t, joining, 80_000.0, "a search for each worker needs 225,000")
+	assert.Less(t, balancing, 400_000.0, "a search for each move needs 2,100,000")
+}

@@ -1,0 +1,94 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// watch notes whether the subscription is served, and raises or ends its alarm.
+func (o *ownership) watch(events *batch) {
+	served, starting := o.Phase == model.PhaseServing, o.Phase == model.PhaseStarting
+	if !o.Owned() {
+		for _, p := range runnersOf(&o.d.State, o.Placement) {
+			served = served || p.Gone() || slices.Contains(p.Serves, o.Subscription)
+			starting = true
+		}
+	}
+	switch {
+	case o.Pause != nil:
+		o.endAlarm(events, "paused")
+	case served || o.Retired:
+		o.endAlarm(events, "served")
+	case !o.Unserved:
+		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
+		patience := o.workload.AlertAfter
+		if starting { // counted from the last time that it was served, or repeated starts would hide an outage
+			patience = max(patience, o.workload.StartWithin)
+		}
+		if !o.before(later(o.DownSince.Add(patience), o.d.QuietUntil)) {
+			o.Unserved = true
+			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
+		}
+	}
+}
+
+func (o *ownership) endAlarm(events *batch, reason string) {
+	if o.Unserved {
+		events.add(o.Placement, model.EventSubscriptionServed, reason)
+	}
+	o.DownSince, o.Unserved = time.Time{}, false
+}
+
+// Obstacle says why a subscription is not served; "" if it is, or is paused.
+func Obstacle(s *state.State, x *state.Placement) string {
+	switch {
+	case x.DownSince.IsZero():
+		return ""
+	case x.Owned():
+		return string(x.Phase)
+	case x.Resting:
+		return "resting"
+	case x.Returns:
+		return "awaiting_return"
+	case !x.NotBefore.IsZero():
+		return "failed"
+	case s.Claims.Get(x.Name()).Active():
+		return "claimed"
+	case gathering(s, x.Group):
+		return "gathering"
+	case s.Offers.Any(x.Group, x.Subscription) && !s.Workloads.Of(x.Group).WatchOnly:
+		return "no_room"
+	}
+	return "no_worker"
+}
+
+// batch gathers the events of one entry, so that a thousand subscriptions do not make a thousand webhook calls.
+type batch []batched
+
+type batched struct {
+	kind model.EventType
+	data model.EventData
+}
+
+func (b *batch) add(x *state.Placement, kind model.EventType, reason string) {
+	if n := len(*b); n > 0 {
+		if last := &(*b)[n-1]; last.kind == kind && last.data.Group == x.Group && last.data.Reason == reason {
+			last.data.Subscriptions = append(last.data.Subscriptions, x.Subscription)
+			return
+		}
+	}
+	*b = append(*b, batched{kind, model.EventData{
+		Group: x.Group, Subscriptions: []string{x.Subscription}, Reason: reason,
+	}})
+}
+
+// emit writes all but the newest keep, which may still grow.
+func (b *batch) emit(d *state.Draft, keep int) {
+	for ; len(*b) > keep; *b = (*b)[1:] {
+		d.Emit((*b)[0].kind, (*b)[0].data)
+	}
+}

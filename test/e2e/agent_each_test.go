@@ -1,0 +1,59 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"net/http"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/test/engine"
+)
+
+// stubborn is a script that ignores SIGTERM and does not exec its work. It says so if another still holds the lock.
+func stubborn(t *testing.T) string {
+	t.Helper()
+	return `trap "" TERM; exec 9>` + t.TempDir() + `/lock; if flock -n 9; then echo runs alone; else echo runs twice; fi; ` +
+		`sleep 120; true`
+}
+
+func TestAProgramEndsBeforeTheNextOwnerStarts(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		whenCutOff string
+		fault      func(*wrapped, *engine.Proxy)
+	}{
+		"its agent is killed":  {"continue", func(w *wrapped, _ *engine.Proxy) { w.signal(syscall.SIGKILL) }},
+		"its agent is cut off": {"stop", func(_ *wrapped, p *engine.Proxy) { p.Cut() }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, job := serve(t, t.TempDir(), "--heartbeat-timeout", "6s"), stubborn(t)
+			s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default",
+				object{"subscriptions": []string{"s"}, "when_cut_off": c.whenCutOff})
+			proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+			first := wrap(t, "http://"+proxy.Addr(), "a", job, "--each", "s")
+			first.awaitLine("runs alone")
+			second := wrap(t, s.url, "b", job, "--each", "s")
+			awaitJoin(s, "b")
+			c.fault(first, proxy)
+			second.awaitLine("runs alone")
+		})
+	}
+}
+
+func TestASecondSignalEndsTheWaitForASuccessor(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default", object{"subscriptions": []string{"s"}})
+	last := wrap(t, s.url, "a", shard, "--each", "s", "--drain-timeout", "1h")
+	last.awaitLine("s  s")
+	last.signal(syscall.SIGTERM)
+	eventually(t, "it drains", func() bool { return len(about(s.events("peer.draining"), "a")) > 0 })
+	last.signal(syscall.SIGTERM)
+	code, _ := last.awaitExit()
+	assert.Zero(t, code)
+}
