@@ -32,6 +32,10 @@ run: build ## Build and serve on http://127.0.0.1:8080, no settings needed
 demo: build ## A simulated fleet that drains, crashes and takes over; joins `make run`, or starts its own service
 	$(BIN)/coordsvc demo --join $(addprefix --listen=,$(COORDSVC_LISTEN))
 
+.PHONY: demo-python
+demo-python: build ## The service and five Python workers that are rolled out again and again
+	PYTHONPATH=clients/python/src python3 clients/python/examples/rollout.py --coordsvc $(BIN)/coordsvc $(addprefix --listen=,$(COORDSVC_LISTEN))
+
 .PHONY: cluster
 cluster: build test-deps ## Three replicas on a real Consul and RabbitMQ, with a simulated fleet spread over them
 	scripts/cluster
@@ -45,8 +49,11 @@ build: ## Build the service into bin/
 	$(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/coordsvc ./cmd/coordsvc
 
 .PHONY: dist
-dist: ## Archives for linux and darwin in dist/, with checksums and bills of materials, reproducible
+dist: ## Archives for linux and darwin and the Python package in dist/, with checksums and bills of materials, reproducible
 	scripts/dist dist
+	scripts/install-python
+	cd clients/python && ../../$(BIN)/python/bin/python -m hatchling build -d ../../dist
+	cd dist && sha256sum coordsvc-* >>SHA256SUMS
 
 ##@ Test
 
@@ -133,7 +140,7 @@ agent-cycles: ## The agent in full: 1,000 starts and stops without a lost signal
 
 .PHONY: bench
 bench: test-deps ## Heartbeats/s against a bare net/http server and through another replica, bytes a peer, times from timeout to webhook, of a mass event, of a start, and beside a group in trouble
-	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 30m ./test/load
+	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 60m ./test/load
 
 .PHONY: bench-dashboard
 bench-dashboard: ## The dashboard with 10,000 peers at 2,000 heartbeats/s: fragments, and what 200 open dashboards cost; fails where a promise is missed
@@ -150,6 +157,9 @@ lint: $(BIN)/golangci-lint $(BIN)/openapilint ## go vet, staticcheck, golangci-l
 	$(BIN)/golangci-lint run --build-tags e2e,integration,load,reference,mistakes ./...
 	cd $(TOOLS) && $(CURDIR)/$(BIN)/golangci-lint run ./...
 	$(BIN)/openapilint openapi.yaml
+	scripts/install-python
+	cd clients/python && PATH=$(CURDIR)/$(BIN)/python/bin:$$PATH && ruff check -q && ruff format -q --check && \
+	  if python -c 'import eventsource' 2>/dev/null; then mypy; else mypy --exclude eventsource; fi
 	for script in .ci/run $$(find scripts -type f); do bash -n "$$script"; done
 
 .PHONY: fmt

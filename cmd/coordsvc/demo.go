@@ -94,15 +94,22 @@ func isService(ctx context.Context, s *streams, server string) bool {
 	return err == nil && json.Unmarshal(answer, &probe) == nil && probe.Reasons != nil
 }
 
-// serveAndDrive runs the service and the fleet; when one of them ends, so does the other, the fleet first.
 func (f *demoFlags) serveAndDrive(ctx context.Context, s *streams) error {
 	options := app.Defaults()
 	options.Listen, options.HeartbeatTimeout, options.LogLevel = f.listen, f.timeout, slog.LevelWarn
 	options.StuckAfter = 2 * f.timeout // soon enough to be seen
 	options.PeerRetention = 10 * time.Minute
-	options.Build, options.LogOutput = buildInfo(), s.err
 	options.DataDir = f.dataDir
-	if f.dataDir == "" {
+	return withService(ctx, s, options, func(ctx context.Context, url string) error { return f.drive(ctx, s, url) })
+}
+
+// withService runs a service and its workers; when one of them ends, so does the other, the workers first. Without a
+// data directory the store is temporary.
+func withService(
+	ctx context.Context, s *streams, options app.Options, workers func(ctx context.Context, url string) error,
+) error {
+	options.Build, options.LogOutput = buildInfo(), s.err
+	if options.DataDir == "" {
 		dir, err := os.MkdirTemp("", "coordsvc-demo-")
 		if err != nil {
 			return fmt.Errorf("make a data directory: %w", err)
@@ -126,7 +133,7 @@ func (f *demoFlags) serveAndDrive(ctx context.Context, s *streams) error {
 		defer stopService()
 		select {
 		case address := <-listening:
-			return f.drive(fleetCtx, s, "http://"+address.String())
+			return workers(fleetCtx, "http://"+address.String())
 		case <-fleetCtx.Done():
 			return nil
 		}

@@ -157,10 +157,11 @@ func (c *Coordinator) storeHeartbeat(
 		status  model.Status
 		outcome model.Outcome
 	}
-	name := state.Name(hb.Group, hb.InstanceID)
+	// The closure must not capture reply: that would put it on the heap for every heartbeat.
+	name, timeout := state.Name(hb.Group, hb.InstanceID), reply.HeartbeatTimeout
 	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
 		// Only now: a term that just begins expects everybody by the time that its writer works.
-		lives, _ := c.presence.Clock(name, reply.HeartbeatTimeout)
+		lives, _ := c.presence.Clock(name, timeout)
 		outcome, refused := c.rules.Heartbeat(d, &hb, lives, seen)
 		if refused != nil {
 			return result{}, refused

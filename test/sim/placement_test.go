@@ -271,6 +271,22 @@ func TestScenarioBalanceWaitsAndMovesATenthAtATime(t *testing.T) {
 	})
 }
 
+func TestScenarioAnAnswerThatWasOvertakenStartsNothing(t *testing.T) {
+	scenario(t, 1, 2, defaults, func(t *testing.T, f *fleet) {
+		f.send(f.processes[0])
+		f.deliver(0)
+		f.turn()
+		f.collect()
+		late := f.letters[0]
+		f.letters = nil
+		assert.Len(t, late.list.Grants, 2)
+		f.spawn("n", "old")
+		f.pass(35 * time.Second)
+		f.receive(late)
+		assert.Equal(t, []int{1, 1}, f.loads())
+	})
+}
+
 func TestScenarioTwoVersionsThatStayComeToRest(t *testing.T) {
 	scenario(t, 2, 12, defaults, func(t *testing.T, f *fleet) {
 		f.spawn("canary", "new")

@@ -58,7 +58,7 @@ func stages() []stage {
 		// These measure how long a handover takes, so nothing else may compete for the processor.
 		{
 			name: "clients", dir: ".", timeout: 10 * time.Minute, repeat: true,
-			args: []string{"-tags", "e2e", "./test/e2e/clients"},
+			args: []string{"-tags", "e2e", "-parallel", "12", "./test/e2e/clients"},
 		},
 	}
 }

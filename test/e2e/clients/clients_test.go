@@ -100,7 +100,7 @@ func TestAGeneratedTypeScriptClientLivesAWholeLife(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.ts"), blocks(t, "typescript.md", "ts")[0], 0o600))
 	in(t, dir, "npx", "tsc")
 	require.Contains(t, in(t, dir, "node", "built/life.js", serve(t)), "a whole life")
-	checkHandover(t, plain("node", filepath.Join(dir, "built", "handover.js")))
+	checkWorker(t, plain("node", filepath.Join(dir, "built", "handover.js")))
 }
 
 func TestAGeneratedPythonClientLivesAWholeLife(t *testing.T) {
@@ -109,22 +109,21 @@ func TestAGeneratedPythonClientLivesAWholeLife(t *testing.T) {
 	in(t, dir, "/usr/bin/python3", "-m", "pip", "install", "--target", ".", "-r", "requirements.txt")
 	in(t, dir, "java", "-jar", "openapi_generator_cli/openapi-generator.jar", "generate", "-g", "python",
 		"--package-name", "coordsvc_client", "-i", contract(t), "-o", ".")
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.py"), blocks(t, "python.md", "python")[0], 0o600))
 	require.Contains(t, in(t, dir, "/usr/bin/python3", "life.py", serve(t)), "a whole life")
-	checkHandover(t, plain("/usr/bin/python3", filepath.Join(dir, "handover.py")))
+	checkWorker(t, plain("/usr/bin/python3", filepath.Join(dir, "handover.py")))
 }
 
 func TestHandoverWithTheGoClient(t *testing.T) {
 	worker := filepath.Join(t.TempDir(), "worker")
 	in(t, ".", "go", "build", "-buildvcs=false", "-o", worker, "./testdata/goworker")
-	t.Run("idle", func(t *testing.T) { checkHandover(t, plain(worker)) })
 	t.Run("busy", func(t *testing.T) { checkHandover(t, plain("env", "FINISHING=200ms", worker)) })
+	checkWorker(t, plain(worker))
 }
 
 func TestHandoverWithTheAgent(t *testing.T) {
 	coordsvc, err := program.Coordsvc()
 	require.NoError(t, err)
-	checkHandover(t, func(server, id string) []string {
+	checkWorker(t, func(server, id string) []string {
 		return []string{
 			coordsvc, "agent", "--server", server, "--instance-id", id, "--stop-on-lost", "--",
 			"/usr/bin/python3", "testdata/agent_child.py", server, id,
@@ -141,5 +140,5 @@ func TestHandoverWithTheJavaGuide(t *testing.T) {
 	const jackson = ":/usr/share/java/jackson-" // where scripts/install-test-deps puts it
 	path := dir + jackson + "core.jar" + jackson + "databind.jar" + jackson + "annotations.jar"
 	in(t, dir, "javac", "-cp", path, "Handover.java")
-	checkHandover(t, plain("java", "-XX:TieredStopAtLevel=1", "-cp", path, "Handover"))
+	checkWorker(t, plain("java", "-XX:TieredStopAtLevel=1", "-cp", path, "Handover"))
 }

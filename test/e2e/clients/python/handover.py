@@ -1,4 +1,4 @@
-"""The guide's worker as a process that prints what it begins and stops. Arguments: server, id, subscriptions."""
+"""The worker on the generated client as a process that prints what it begins and stops. Arguments: server, id, subscriptions."""
 
 import signal
 import sys

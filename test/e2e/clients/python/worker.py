@@ -1,20 +1,5 @@
-# A worker in Python
+"""A worker on the generated client: it drains, takes work over by claims, and stops what it lost."""
 
-Types and calls come from the contract. Where the service runs, `/openapi.yaml` is the contract:
-
-```sh
-npx @openapitools/openapi-generator-cli generate -g python --package-name coordsvc_client \
-  -i http://127.0.0.1:8080/openapi.yaml -o coordsvc-client
-pip install ./coordsvc-client
-```
-
-The worker below is tested with OpenAPI Generator 7.26. Without any generator, the
-[guide to elections](elections.md#the-holders-rule) shows what the standard library needs.
-
-This is a worker. It beats on a thread of its own, asks the next replica when one is away, drains, takes work over,
-and stops what it lost. Save it as `worker.py`:
-
-```python
 import datetime
 import os
 import random
@@ -177,33 +162,3 @@ class Worker:
                 self.known.add(assignment.id)
         if self.leave and any(d.type == "drain" for d in reply.directives):
             self.leave()
-```
-
-```python
-worker = Worker(["http://127.0.0.1:8080"], "orders", "worker-1", ["invoices"])
-worker.start()
-told = threading.Event()
-signal.signal(signal.SIGTERM, lambda *_: told.set())
-told.wait()
-worker.drain(30, lambda: None)  # finish what is in flight
-```
-
-Python's threads share one lock: work in C that keeps it for longer than the heartbeat timeout keeps the beat from being
-sent, and the worker is taken for dead. Do such work in another process, or run the program under [the agent](agent.md).
-
-## On a crash
-
-Nothing is said any more. After the heartbeat timeout (15 s) the worker is `stale` and its subscriptions are orphans,
-for others to claim.
-
-## A restart under the same id
-
-Each start has a new `incarnation`, which ends the drain of the previous process. See
-[when a worker comes back](../handover.md#when-a-worker-comes-back) for its orphans and the claims on them.
-
-## When the service is away
-
-The worker goes on, and asks every replica of the list with waits that grow, with jitter. After a restart of the service
-everybody has one full timeout to be heard. What was claimed is begun only once an answer says so. Whoever may have been
-taken for dead meanwhile is told from its successor by the fencing token: see [taking work
-over](takeover.md#the-token-where-it-is-written-to).

@@ -1,0 +1,183 @@
+"""One process as the service sees it: heartbeats, the announcement of its drain, and its last notification."""
+
+import concurrent.futures
+import datetime
+import logging
+import math
+import queue
+import random
+import uuid
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+from urllib.parse import quote
+
+from ._errors import Refused
+from ._service import Json, Service, default_instance_id
+from ._threads import clock, in_thread
+
+log = logging.getLogger("coordsvc")
+
+# The least between two heartbeats. It gathers the changes of handlers that end together.
+SPACING = 0.02
+# How long the last notification is tried.
+FAREWELL = 1.0
+
+Answer = concurrent.futures.Future[Json]
+
+
+class Member(ABC):
+    """One thread owns all state. Other threads and signal handlers only `post`, which takes no lock."""
+
+    def __init__(self, service: Service, group: str, instance_id: str | None, labels: Json, drain: float) -> None:
+        if not 0 <= drain < math.inf:
+            raise ValueError(f"drain is {drain}; give the seconds that the work needs to stop")
+        self.service, self.drain_seconds, self._labels = service, drain, labels
+        self.who = {"group": group, "instance_id": instance_id or default_instance_id()}
+        self.who["incarnation"] = uuid.uuid4().hex
+        self.first_answer: concurrent.futures.Future[None] = concurrent.futures.Future()
+        self.timeout, self.answered_at, self.failures = 15.0, -math.inf, 0
+        self.leaving_since: float | None = None
+        self.intent = "graceful"
+        self._inbox: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
+        self._seen, self._sent, self._beat_due, self._holds = "", -math.inf, 0.0, True
+        self._left_with: list[str] = []
+        self._notify_due, self._notifying, self._give_up = math.inf, False, math.inf
+        self._ended = self._duplicate = False
+        self._refusal: Refused | None = None
+
+    @abstractmethod
+    def describe(self) -> Json:
+        """The keys of a heartbeat that say what runs."""
+
+    @abstractmethod
+    def apply(self, reply: Json) -> None:
+        """Follow the answer to a heartbeat."""
+
+    @abstractmethod
+    def idle(self) -> bool:
+        """Whether all work has stopped."""
+
+    def advance(self, now: float) -> float:
+        """Do what is due, and return the next deadline."""
+        return math.inf
+
+    def start(self) -> concurrent.futures.Future[None]:
+        """The future is done when the worker has left. It fails if the service refuses the first heartbeat."""
+        return in_thread("worker", self._loop)
+
+    def post(self, action: Callable[[], object]) -> None:
+        self._inbox.put(action)
+
+    def hurry(self) -> None:
+        if self.failures == 0:
+            self._beat_due = min(self._beat_due, self._sent + SPACING)
+
+    def leave(self, intent: str = "graceful") -> None:
+        if self.leaving_since is None:
+            self.leaving_since, self.intent, self._notify_due = clock(), intent, 0.0
+            self._left_with = self.describe()["subscriptions"]
+            log.info("%s is leaving (%s)", self.who["instance_id"], intent)
+
+    def _loop(self) -> None:
+        while not self._ended:
+            now = clock()
+            deadline = min(self.advance(now), self._depart(now), self._beat(now), now + 1)
+            try:
+                action = self._inbox.get(timeout=max(0.0, deadline - clock()))
+            except queue.Empty:
+                continue
+            action()
+        self.service.close()
+        if self._refusal:
+            raise self._refusal
+
+    def _send(self, call: Callable[[], Json], then: Callable[[Answer], None]) -> None:
+        try:
+            answer = in_thread("call", call)
+        except RuntimeError:  # an interpreter that is exiting starts no threads
+            answer = Answer()
+            try:
+                answer.set_result(call())
+            except Exception as error:
+                answer.set_exception(error)
+        answer.add_done_callback(lambda _: self.post(lambda: then(answer)))
+
+    def _beat(self, now: float) -> float:
+        if self._give_up < math.inf:  # a heartbeat after "finished" would make the next owner wait
+            return math.inf
+        if now >= self._beat_due:
+            stamp = datetime.datetime.now(datetime.UTC).isoformat()
+            body = {**self.who, "timestamp": stamp, "labels": self._labels, **self.describe()}
+            path = "/v1/heartbeats/held" if self._holds else "/v1/heartbeats"
+            hold, held = (self.timeout / 3, f"?seen={quote(self._seen)}") if self._seen else (0.0, "")
+            # An open heartbeat is never cancelled: a broken connection suggests a crash. The service answers the older
+            # one when the next arrives.
+            self._send(lambda: self.service.call(path, body, hold=hold, held=held), lambda a: self._answered(now, a))
+            self._seen, self._sent, self._beat_due = "", now, now + self.timeout * 0.4
+        return self._beat_due
+
+    def _answered(self, sent: float, answer: Answer) -> None:
+        if sent < self.answered_at:
+            return
+        if error := answer.exception():
+            self._unanswered(error, newest=sent == self._sent)
+            return
+        reply = answer.result()
+        if self.failures > 1:
+            log.warning("coordsvc answers again")
+        self.timeout, self.answered_at, self.failures = reply.get("heartbeat_timeout_seconds", self.timeout), sent, 0
+        if sent == self._sent:
+            self._seen = reply.get("etag", "")
+            self._beat_due = min(self._beat_due, sent + (SPACING if self._seen else self.timeout / 3))
+        duplicate = reply.get("outcome") == "ignored_stale"
+        if duplicate and not self._duplicate and sent == self._sent:
+            log.warning("another process sends heartbeats as %s; give each its own id", self.who["instance_id"])
+            self._duplicate = True
+        self.apply(reply)
+        if any(directive["type"] == "drain" for directive in reply.get("directives", [])):
+            self.leave("maintenance")
+        if not self.first_answer.done():
+            self.first_answer.set_result(None)
+
+    def _unanswered(self, error: BaseException, newest: bool) -> None:
+        if isinstance(error, Refused) and error.status == 404 and self._holds:  # an older service
+            self._holds, self._beat_due = False, 0.0
+            return
+        if isinstance(error, Refused) and self.answered_at == -math.inf:
+            self._refusal, self._ended = error, True
+            return
+        self.failures += 1
+        if self.failures == 2:
+            log.warning("coordsvc does not take heartbeats; retrying: %s", error)
+            if not self.first_answer.done():
+                self.first_answer.set_result(None)
+        if newest:
+            wait = min(self.timeout / 3, 0.05 * 2 ** min(self.failures, 10)) * random.uniform(0.5, 1)
+            self._beat_due = clock() + (wait if self.failures > 1 else SPACING)
+
+    def _depart(self, now: float) -> float:
+        if self.leaving_since is None:
+            return math.inf
+        finished = self.idle()
+        if finished and self._give_up == math.inf:
+            self._give_up, self._notify_due = now + FAREWELL, 0.0
+        if now >= self._give_up:
+            log.warning("coordsvc did not take the last notification; it will wait for the heartbeat timeout")
+            self._ended = True
+            return now
+        if self._notifying:
+            return self._give_up
+        if now >= self._notify_due:
+            left = 0.0 if finished else max(0.0, self.leaving_since + self.drain_seconds - now)
+            body = {**self.who, "intent": self.intent, "drain_timeout_seconds": left, "finished": finished}
+            body["subscriptions"] = self._left_with
+            self._notifying, self._notify_due = True, math.inf
+            self._send(lambda: self.service.call("/v1/shutdowns", body), lambda a: self._notified(finished, a))
+        return min(self._notify_due, self._give_up)
+
+    def _notified(self, finished: bool, answer: Answer) -> None:
+        self._notifying = False
+        if answer.exception():
+            self._notify_due = min(self._notify_due, clock() + random.uniform(0.2, 0.5))
+        else:
+            self._ended = finished

@@ -1,0 +1,158 @@
+"""Handlers that follow the service's list."""
+
+import asyncio
+import math
+import re
+from collections.abc import Sequence
+
+from ._errors import Lost
+from ._member import Member, log
+from ._service import Json, Service
+from ._share import Handler, Share, call_handler
+from ._threads import call_soon, clock
+
+# The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered.
+MAX_REASON, MAX_REFUSALS = 200, 16 << 10
+
+_RANGE = re.compile(r"(.*)\{(\d+)\.\.(\d+)\}(.*)")
+
+
+class _Running:
+    """One call of the handler. The task belongs to the event loop, `stopping` to the worker's thread."""
+
+    def __init__(self, share: Share) -> None:
+        self.share, self.stopping = share, False
+        self.task: asyncio.Task[None] | None = None
+
+
+class Placed(Member):
+    def __init__(
+        self,
+        handler: Handler,
+        names: Sequence[str],
+        capacity: int | None,
+        service: Service,
+        group: str,
+        instance_id: str | None,
+        labels: Json,
+        drain: float,
+    ) -> None:
+        super().__init__(service, group, instance_id, labels, drain)
+        self._handler, self._names, self._capacity = handler, names, capacity
+        self._ranges = [found.groups() for name in names if (found := _RANGE.fullmatch(name))]
+        self._event_loop = asyncio.get_running_loop()
+        self._listed: dict[str, int] = {}
+        self._running: dict[str, _Running] = {}
+        self._failed: dict[str, tuple[int, str]] = {}  # until the service takes the name off the list
+        self._follows = 0
+        self._stop_when_cut_off = self._closed = self._warned = False
+
+    def describe(self) -> Json:
+        serving = {name: run.share for name, run in self._running.items() if not run.stopping}
+        cannot, room = {}, MAX_REFUSALS
+        for name, (_, reason) in self._failed.items():
+            if (room := room - len(name.encode()) - len(reason.encode())) >= 0:
+                cannot[name] = reason
+        return {
+            "can_serve": self._names,
+            "capacity": self._capacity,
+            "follows": self._follows,
+            "subscriptions": sorted(serving),
+            "pending": sorted(self._running.keys() - serving.keys()),
+            "cannot": cannot,
+            "work": {
+                name: {"position": share._position, "behind_seconds": share._behind}
+                for name, share in serving.items()
+                if share._position or share._behind is not None
+            },
+        }
+
+    def apply(self, reply: Json) -> None:
+        if "etag" not in reply and not self._warned:
+            log.warning("this version of coordsvc places no work; upgrade the service")
+            self._warned = True
+        if reply.get("serve") is None or reply["revision"] < self._follows:  # answers may overtake one another
+            return
+        self._follows, self._stop_when_cut_off = reply["revision"], reply.get("when_cut_off") == "stop"
+        self._listed = {grant["subscription"]: grant["fencing_token"] for grant in reply["serve"]}
+        self._failed = {name: why for name, why in self._failed.items() if self._listed.get(name) == why[0]}
+
+    def idle(self) -> bool:
+        return not self._running
+
+    def stop_all(self) -> None:
+        self.leave()
+        self._closed = True
+
+    def advance(self, now: float) -> float:
+        deadlines = [math.inf]
+        if self._stop_when_cut_off and self._listed:
+            if self._connected():
+                deadlines.append(self.answered_at + self.timeout)
+            else:
+                log.warning("no heartbeat was answered for %g s; stopping all subscriptions", self.timeout)
+                self._listed = {}
+        if self.leaving_since is not None and not self._closed:
+            # The service takes each name off the list when another worker has room.
+            half = self.leaving_since + self.drain_seconds / 2
+            self._closed = now >= half or self.failures > 1
+            deadlines.append(half)
+            if now >= self.leaving_since + 1 and self._listed and not self._warned:
+                log.warning("no other worker has room; serving for %.0f s more, or until a second signal", half - now)
+                self._warned = True
+        self._follow()
+        return min(deadlines)
+
+    def _connected(self) -> bool:
+        return clock() < self.answered_at + self.timeout
+
+    def _follow(self) -> None:
+        for name, run in self._running.items():
+            if not run.stopping and (self._closed or self._listed.get(name) != run.share.token):
+                self._stop(run)
+        if self.leaving_since is None:
+            for name in sorted(self._listed.keys() - self._running.keys() - self._failed.keys()):
+                self._start(Share(name, self._listed[name], self._index(name)))
+
+    def _index(self, name: str) -> int | None:
+        for prefix, first, last, suffix in self._ranges:
+            found = re.fullmatch(f"{re.escape(prefix)}([0-9]+){re.escape(suffix)}", name)
+            if found and int(first) <= int(found[1]) <= int(last):
+                return int(found[1])
+        return None
+
+    def _start(self, share: Share) -> None:
+        log.info("starting %s with token %d", share.subscription, share.token)
+        run = self._running[share.subscription] = _Running(share)
+        share._valid = lambda: not self._stop_when_cut_off or self._connected()
+
+        def begin() -> None:
+            run.task = asyncio.create_task(call_handler(self._handler, share), name=f"coordsvc-{share.subscription}")
+            run.task.add_done_callback(ended)
+
+        def ended(task: asyncio.Task[None]) -> None:
+            error = asyncio.CancelledError() if task.cancelled() else task.exception()
+            self.post(lambda: self._returned(run, error))
+
+        call_soon(self._event_loop, begin)
+        self.hurry()
+
+    def _stop(self, run: _Running) -> None:
+        run.stopping = True
+        run.share.lost.set()
+        call_soon(self._event_loop, lambda: run.task and run.task.cancel())
+        self.hurry()
+
+    def _returned(self, run: _Running, error: BaseException | None) -> None:
+        name, expected = run.share.subscription, isinstance(error, asyncio.CancelledError | Lost | None)
+        del self._running[name]
+        run.share.lost.set()
+        if not run.stopping and self.leaving_since is None:
+            reason = repr(error) if error else "the handler returned before it was stopped"
+            log.error("the handler of %s failed: %s", name, reason, exc_info=None if expected else error)
+            self._failed[name] = run.share.token, reason.encode(errors="replace")[:MAX_REASON].decode(errors="ignore")
+        elif expected:
+            log.info("stopped %s", name)
+        else:
+            log.warning("the handler of %s stopped with an error", name, exc_info=error)
+        self.hurry()

@@ -1,0 +1,131 @@
+import asyncio
+import contextlib
+import os
+import signal
+import threading
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from signal import SIGINT, SIGTERM
+from types import FrameType
+
+from ._placed import Placed
+from ._service import Service
+from ._share import Handler
+from ._threads import outlast_cancellation
+
+
+def run(
+    work: Handler,
+    names: Iterable[str],
+    *,
+    group: str = "default",
+    url: str | Sequence[str] | None = None,
+    instance_id: str | None = None,
+    labels: Mapping[str, str] | None = None,
+    capacity: int | None = None,
+    drain: float = 30.0,
+    token: str | None = None,
+    ca_file: str | None = None,
+    signals: Sequence[signal.Signals] = (SIGTERM, SIGINT),
+) -> None:
+    """Call `work(share)` for each subscription that the service gives to this process, until SIGTERM or SIGINT.
+
+    Start the program as often as you like: each name has one owner at a time. A coroutine function is cancelled when
+    it must stop. A plain function gets its own thread, and must return when `share.lost` is set. The next owner waits
+    until it has ended. If it returns or raises earlier, the service tries again after a growing wait.
+
+    names: what this process can serve: names, or ranges such as "invoices-{0..15}".
+    group: the processes that share the work.
+    url: one or several replicas. Default: COORDSVC_SERVER, else http://127.0.0.1:8080.
+    instance_id: unique in the group. Default: the host's name and the process id.
+    labels: shown on the dashboard. Set "version" to something that changes with each rollout.
+    capacity: the most subscriptions that this process takes.
+    drain: seconds from the signal until the work should have stopped. If no other process has room, the work goes on
+        for half of them, or until a second signal.
+    token: the bearer token. Default: COORDSVC_TOKEN.
+    ca_file: PEM certificates for https. Default: COORDSVC_TLS_CA_FILE, else the system's.
+    signals: those that begin the drain. Pass () outside the main thread.
+
+    Raises Refused if the service refuses the first heartbeat. While the service is away, it waits and retries.
+    """
+    with contextlib.suppress(RuntimeError):
+        asyncio.get_running_loop()
+        raise TypeError("an event loop is running; use `await coordsvc.serve(...)`")
+    asyncio.run(
+        serve(
+            work,
+            names,
+            group=group,
+            url=url,
+            instance_id=instance_id,
+            labels=labels,
+            capacity=capacity,
+            drain=drain,
+            token=token,
+            ca_file=ca_file,
+            signals=signals,
+        )
+    )
+
+
+async def serve(
+    work: Handler,
+    names: Iterable[str],
+    *,
+    group: str = "default",
+    url: str | Sequence[str] | None = None,
+    instance_id: str | None = None,
+    labels: Mapping[str, str] | None = None,
+    capacity: int | None = None,
+    drain: float = 30.0,
+    token: str | None = None,
+    ca_file: str | None = None,
+    signals: Sequence[signal.Signals] = (),
+) -> None:
+    """`run` inside a running event loop. It leaves signals alone by default.
+
+    Cancel it to drain: the cancellation is raised when the work is handed over. It returns after a drain that an
+    operator or one of `signals` began.
+    """
+    if not callable(work):
+        raise TypeError(f"work is {work!r}; give the function itself, without calling it")
+    if not (offered := list_of(names)):
+        raise ValueError("names is empty; give the subscriptions that this process can serve")
+    service = Service(url, token, ca_file)
+    worker = Placed(work, offered, capacity, service, group, instance_id, dict(labels or {}), drain)
+
+    def leave() -> None:
+        worker.post(lambda: worker.leave() if worker.leaving_since is None else worker.stop_all())
+
+    with _handling(signals, worker, leave):
+        left = asyncio.wrap_future(worker.start())
+        await outlast_cancellation(left, leave)
+        left.result()
+
+
+def list_of(names: Iterable[str]) -> list[str]:
+    """A lone string is one name, not its letters."""
+    return sorted({name.strip() for name in ([names] if isinstance(names, str) else names)} - {""})
+
+
+@contextlib.contextmanager
+def _handling(signals: Sequence[signal.Signals], worker: Placed, leave: Callable[[], None]) -> Iterator[None]:
+    """The first signal drains, the second stops the handlers at once, and the third ends the process."""
+    if signals and threading.current_thread() is not threading.main_thread():
+        raise ValueError("only the main thread can handle signals; pass signals=()")
+    received = 0
+
+    def handle(number: int, _: FrameType | None) -> None:
+        nonlocal received
+        received += 1
+        if worker.service.forked or received > 2:
+            signal.signal(number, signal.SIG_DFL)
+            os.kill(os.getpid(), number)
+        else:
+            leave()
+
+    before = {number: signal.signal(number, handle) for number in signals}
+    try:
+        yield
+    finally:
+        for number, handler in before.items():
+            signal.signal(number, signal.SIG_DFL if handler is None else handler)

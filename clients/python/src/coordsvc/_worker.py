@@ -1,0 +1,122 @@
+import atexit
+import concurrent.futures
+import sys
+import threading
+from collections.abc import Iterable, Mapping, Sequence
+from types import TracebackType
+from typing import Self
+
+from ._member import Member, log
+from ._run import list_of
+from ._service import Json, Service
+
+
+class _Reporting(Member):
+    def __init__(self, service: Service, group: str, instance_id: str | None, labels: Json, drain: float) -> None:
+        super().__init__(service, group, instance_id, labels, drain)
+        self.serves: list[str] = []
+        self.lost: frozenset[str] = frozenset()
+        self.draining = threading.Event()
+        self._finished = False
+
+    def describe(self) -> Json:
+        return {"subscriptions": self.serves, "pending": self.serves if self.draining.is_set() else []}
+
+    def apply(self, reply: Json) -> None:
+        lost = {loss["subscription"]: loss["holder"] for loss in reply.get("lost") or []}
+        for name in lost.keys() - self.lost:
+            log.warning("%s has taken %s over; stop serving it", lost[name], name)
+        self.lost = frozenset(lost)
+
+    def idle(self) -> bool:
+        return self._finished
+
+    def leave(self, intent: str = "graceful") -> None:
+        super().leave(intent)
+        self.draining.set()
+
+    def finish(self, failed: bool) -> None:
+        self.leave()
+        self._finished = True
+        if failed:
+            self.intent = "health_failure"
+
+
+class Worker:
+    """Reports a program that chooses its work itself, such as from its configuration.
+
+        with coordsvc.Worker(group="orders", serves=["invoices"]):
+            main()
+
+    A thread sends the heartbeats. The end of the block tells the service that the work has stopped, and an exception
+    reports a failure. It handles no signals: let your SIGTERM handler call `drain`. See `run` for the options.
+    """
+
+    def __init__(
+        self,
+        *,
+        serves: Iterable[str] = (),
+        group: str = "default",
+        url: str | Sequence[str] | None = None,
+        instance_id: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        drain: float = 30.0,
+        token: str | None = None,
+        ca_file: str | None = None,
+    ) -> None:
+        self._member = _Reporting(Service(url, token, ca_file), group, instance_id, dict(labels or {}), drain)
+        self._member.serves = list_of(serves)
+        self._left: concurrent.futures.Future[None] | None = None
+
+    @property
+    def serves(self) -> tuple[str, ...]:
+        """What the program serves. Assign to it, and the service is told at once."""
+        return tuple(self._member.serves)
+
+    @serves.setter
+    def serves(self, names: Iterable[str]) -> None:
+        self._member.serves = list_of(names)
+        self._member.post(self._member.hurry)
+
+    @property
+    def lost(self) -> frozenset[str]:
+        """Those of `serves` that another process has taken over. Stop them, and remove them from `serves`."""
+        return self._member.lost
+
+    @property
+    def draining(self) -> threading.Event:
+        """Set after `drain`, or when an operator asks for one. Finish the work and leave the block then."""
+        return self._member.draining
+
+    def start(self) -> Self:
+        """Begin the heartbeats, and wait for the first. Raises Refused, but goes on if the service is away."""
+        if self._left or self._member.service.forked:
+            raise RuntimeError("this Worker was started before, or created in another process; create a new one")
+        self._left = self._member.start()
+        concurrent.futures.wait([self._left, self._member.first_answer], return_when="FIRST_COMPLETED")
+        if self._left.done():
+            self._left.result()
+        atexit.register(self._at_exit)
+        return self
+
+    def drain(self) -> None:
+        """Announce that the program is leaving. It returns at once, and is safe in a signal handler."""
+        self._member.post(self._member.leave)
+
+    def close(self, *, failed: bool = False) -> None:
+        """Report that the work has stopped. It waits for a second at most. The interpreter's exit calls it too."""
+        if self._left and not self._member.service.forked:
+            atexit.unregister(self._at_exit)
+            self._member.post(lambda: self._member.finish(failed))
+            concurrent.futures.wait([self._left])
+
+    def _at_exit(self) -> None:
+        self.close(failed=isinstance(getattr(sys, "last_value", None), Exception))
+
+    def __enter__(self) -> Self:
+        return self.start()
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
+    ) -> None:
+        self.close(failed=isinstance(error, Exception) or (isinstance(error, SystemExit) and bool(error.code)))

@@ -1,0 +1,188 @@
+"""Run each projection of eventsource-py in exactly one of your processes. It needs `coordsvc[eventsource]`."""
+
+import asyncio
+import contextlib
+import contextvars
+import datetime
+from collections.abc import AsyncIterator, Callable, Mapping
+from signal import SIGINT, SIGTERM
+from typing import Any
+from uuid import UUID
+
+from eventsource.adapters.sql.checkpoints import SQLCheckpointRepository
+from eventsource.application.subscriptions import SubscriptionConfig, SubscriptionManager
+from eventsource.domain.event import DomainEvent
+from eventsource.ports.envelopes import EventEnvelope, FeedReadOptions
+from eventsource.ports.positions import Position
+from eventsource.ports.store import GlobalEventFeed
+from sqlalchemy import text
+from sqlalchemy.exc import DBAPIError
+from sqlalchemy.ext.asyncio import AsyncConnection, AsyncEngine
+
+from ._errors import Lost
+from ._run import serve
+from ._share import Share
+from ._threads import outlast_cancellation
+
+__all__ = ["run_projections", "transaction"]
+
+# The library keys checkpoints by name alone, so the fences do too.
+_TABLE = "CREATE TABLE IF NOT EXISTS coordsvc_fences (subscription TEXT PRIMARY KEY, token BIGINT NOT NULL)"
+_FENCE = text("""
+    INSERT INTO coordsvc_fences (subscription, token) VALUES (:subscription, :token)
+    ON CONFLICT (subscription) DO UPDATE SET token = excluded.token WHERE coordsvc_fences.token <= excluded.token
+""")
+
+_current: contextvars.ContextVar["_Projection"] = contextvars.ContextVar("coordsvc_projection")
+
+
+async def run_projections(
+    projections: Mapping[str, Callable[[Share], Any]],
+    *,
+    store: GlobalEventFeed,
+    checkpoints: AsyncEngine,
+    config: SubscriptionConfig | None = None,
+    poll: float = 0.1,
+    **options: Any,
+) -> None:
+    """Run the projections that the service gives to this process, until SIGTERM or SIGINT.
+
+    projections: for each name, a class or function that creates the subscriber from its Share.
+    store: the event store. Give it a `store_id` if processes address it by different paths.
+    checkpoints: the engine of the SQLite or PostgreSQL database with the library's table projection_checkpoints.
+        The table coordsvc_fences is created there, and refuses the checkpoints of an owner that was replaced.
+    poll: seconds between two looks for new events. It needs no event bus.
+    options: those of `coordsvc.run`.
+
+    An event is handled at least once. Write through `transaction` to apply it exactly once.
+    """
+    if ranges := [name for name in projections if "{" in name or name != name.strip()]:
+        raise ValueError(f"{ranges[0]!r} is not a plain name; list each projection by itself")
+    await store.current_position()  # the SQLite store creates its tables at the first use
+    await _create_table(checkpoints)
+
+    async def project(share: Share) -> None:
+        projection = _Projection(share, store, checkpoints)
+        _current.set(projection)
+        # A cancellation would cut a transaction. The projection stops by running out of events instead.
+        running = asyncio.create_task(projection.run(projections[share.subscription], config, poll))
+        await outlast_cancellation(running, projection.stop)
+        running.result()
+
+    await serve(project, projections, **{"signals": (SIGTERM, SIGINT), **options})
+
+
+@contextlib.asynccontextmanager
+async def transaction(event: DomainEvent) -> AsyncIterator[AsyncConnection]:
+    """Commit a subscriber's writes together with the event's checkpoint, in the database of the checkpoints.
+
+        async def handle(self, event):
+            async with transaction(event) as connection:
+                await connection.execute(...)
+
+    In `handle_batch`, pass the last event. Raises Lost if another process has taken the projection over.
+    """
+    projection = _current.get(None)
+    if projection is None or event.event_id not in projection.positions:
+        raise RuntimeError("transaction() takes the event that a subscriber of run_projections is handling")
+    async with projection.checkpoint(projection.positions[event.event_id], event.event_id, event.event_type) as writes:
+        yield writes
+
+
+async def _create_table(engine: AsyncEngine) -> None:
+    try:
+        async with engine.begin() as connection:
+            await connection.execute(text(_TABLE))
+    except DBAPIError:  # another process was faster, or an administrator had to create it
+        async with engine.connect() as connection:
+            await connection.execute(text("SELECT 1 FROM coordsvc_fences WHERE 1 = 0"))
+
+
+class _Projection:
+    """The feed, the bus and the checkpoints of one SubscriptionManager, which lives as long as one Share.
+
+    A manager cannot start twice, its stop() does not wait for the handler, it goes on after a refused checkpoint, and
+    it reads the feed for each wake-up without a lock. So this wakes it one at a time, and stops it by an empty feed.
+    """
+
+    def __init__(self, share: Share, store: GlobalEventFeed, engine: AsyncEngine) -> None:
+        self._share, self._store, self._engine = share, store, engine
+        self._stopped = asyncio.Event()
+        self._wake: list[Any] = []
+        self._saved: Position | None = None
+        self.positions: dict[UUID, Position] = {}  # of the page that is being handled
+
+    def stop(self) -> None:
+        self._stopped.set()
+
+    async def run(self, create: Callable[[Share], Any], config: SubscriptionConfig | None, poll: float) -> None:
+        async with self._fenced():  # before the position is read, or the old owner's last write could follow it
+            pass
+        manager = SubscriptionManager(self, self, self, enable_tracing=False)
+        await manager.subscribe(create(self._share), config=config, name=self._share.subscription)
+        try:
+            for error in (await manager.start()).values():  # returns when it has caught up
+                if error:
+                    self._share.check()
+                    raise error
+            seen = None
+            while not self._stopped.is_set():
+                if (newest := await self._store.current_position()) != seen and self._wake:
+                    await self._wake[0].handle(None)  # any handler reads the whole feed
+                    seen = newest
+                self._share.progress(0, behind=0)
+                with contextlib.suppress(TimeoutError):
+                    await asyncio.wait_for(self._stopped.wait(), poll)
+            self._share.check()
+        finally:
+            await manager.stop()
+
+    @contextlib.asynccontextmanager
+    async def _fenced(self) -> AsyncIterator[AsyncConnection]:
+        share = self._share
+        async with self._engine.begin() as connection:
+            if (await connection.execute(_FENCE, {"subscription": share.subscription, "token": share.token})).rowcount:
+                yield connection
+                return
+        share.lost.set()
+        self.stop()
+        raise Lost(f"coordsvc_fences has a larger token than {share.token} for {share.subscription}")
+
+    @contextlib.asynccontextmanager
+    async def checkpoint(self, position: Position, event_id: UUID, event_type: str) -> AsyncIterator[AsyncConnection]:
+        async with self._fenced() as connection:
+            yield connection
+            repository = SQLCheckpointRepository(connection, enable_tracing=False)
+            await repository.save_position(self._share.subscription, position, event_id, event_type)
+        self._saved = position
+
+    async def get_position(self, subscription_id: str) -> Position | None:
+        return await SQLCheckpointRepository(self._engine, enable_tracing=False).get_position(subscription_id)
+
+    async def save_position(self, subscription_id: str, position: Position, event_id: UUID, event_type: str) -> None:
+        if position != self._saved:
+            async with self.checkpoint(position, event_id, event_type):
+                pass
+
+    async def current_position(self) -> Position | None:
+        return await self._store.current_position()
+
+    async def read_all(
+        self, from_position: Position | None = None, options: FeedReadOptions | None = None
+    ) -> AsyncIterator[EventEnvelope]:
+        page = [envelope async for envelope in self._store.read_all(from_position, options)]
+        self.positions = {envelope.event.event_id: envelope.position for envelope in page if envelope.position}
+        for envelope in page:
+            if self._stopped.is_set() or self._share.lost.is_set():
+                return
+            stored_at = envelope.stored_at.replace(tzinfo=envelope.stored_at.tzinfo or datetime.UTC)
+            self._share.progress(behind=(datetime.datetime.now(datetime.UTC) - stored_at).total_seconds())
+            yield envelope
+
+    def subscribe(self, event_type: type[DomainEvent], handler: Any) -> None:
+        self._wake.append(handler)
+
+    def unsubscribe(self, event_type: type[DomainEvent], handler: Any) -> bool:
+        if known := handler in self._wake:
+            self._wake.remove(handler)
+        return known

@@ -1,0 +1,46 @@
+"""A process with six projections. Each writes one row for each event, and does not look for duplicates."""
+
+import asyncio
+import sys
+import time
+
+from eventsource import DomainEvent, register_event
+from eventsource.adapters.sqlite import SQLiteEventStore
+from sqlalchemy import text
+from sqlalchemy.ext.asyncio import create_async_engine
+
+from coordsvc.eventsource import run_projections, transaction
+
+NAMES = [f"p{number}" for number in range(6)]
+
+
+@register_event
+class Counted(DomainEvent):
+    aggregate_type: str = "Counter"
+    n: int
+
+
+class Rows:
+    def __init__(self, share):
+        self.share = share
+
+    def subscribed_to(self):
+        return [Counted]
+
+    async def handle(self, event):
+        row = {"name": self.share.subscription, "n": event.n, "by": sys.argv[2], "at": time.time()}
+        async with transaction(event) as connection:
+            await connection.execute(text("INSERT INTO rows VALUES (:name, :n, :by, :at)"), row)
+
+
+async def main(database, instance_id):
+    store, engine = SQLiteEventStore(database), create_async_engine(f"sqlite+aiosqlite:///{database}")
+    try:
+        await run_projections(dict.fromkeys(NAMES, Rows), store=store, checkpoints=engine, instance_id=instance_id)
+    finally:
+        await store.close()
+        await engine.dispose()
+
+
+if __name__ == "__main__":
+    asyncio.run(main(*sys.argv[1:]))

@@ -1,0 +1,97 @@
+import asyncio
+import time
+
+import pytest
+from conftest import eventually, soon, timeout_of
+
+import coordsvc
+
+
+@timeout_of("3s")
+async def test_elector_keeps_its_term_while_the_loop_is_blocked(service):
+    elector = coordsvc.Elector("a/b ü?", group="g&h", url=service.url, ttl=2)
+    assert await elector.try_acquire()
+    service.call("/v1/heartbeats", {"instance_id": "silent"})
+    eventually(lambda: service.peer("silent")["status"] == "stale")  # longer than the lease
+    assert elector.is_leader
+    assert not await coordsvc.Elector("a/b ü?", group="g&h", url=service.url).try_acquire()
+    await elector.release()
+
+
+async def test_is_leader_turns_false_by_the_own_clock_before_a_rival_leads(service, network):
+    elector, seen = coordsvc.Elector("e", url=network.url, ttl=2), []
+
+    async def record(leads):
+        seen.append(leads)
+
+    elector.on_leader_change(record)
+    assert await elector.try_acquire()
+    network.requests = False
+    rival = {"identity": "rival", "ttl_seconds": 60}
+    eventually(lambda: service.call("/v1/elections/e/acquire", rival)["is_leader"])  # with the loop blocked
+    assert not elector.is_leader
+    await soon(lambda: seen == [True, False])
+    assert not await elector.renew()
+
+
+async def test_release_ends_a_term_whose_answer_was_lost(service, network):
+    elector, network.answers = coordsvc.Elector("e", url=network.url, ttl=3600), False
+    with pytest.raises(ConnectionError):
+        await elector.try_acquire()
+    assert service.call("/v1/elections/e")["current_leader"] == elector.identity
+    network.answers = True
+    await elector.release()
+    assert service.call("/v1/elections/e")["state"] == "released"
+
+
+async def test_run_cancels_the_leader_before_the_next_and_stands_again(service, network):
+    leading, terms = set(), []
+
+    def candidate(name, url):
+        async def lead(term):
+            leading.add(name)
+            terms.append((name, len(leading), term.token))
+            try:
+                await asyncio.Event().wait()
+            finally:
+                leading.remove(name)
+
+        return asyncio.create_task(coordsvc.Elector("e", url=url, ttl=3).run(lead))
+
+    first = candidate("a", network.url)
+    await soon(lambda: leading == {"a"})
+    second = candidate("b", service.url)
+    network.requests = False
+    await soon(lambda: leading == {"b"})
+    network.requests = True
+    second.cancel()
+    await soon(lambda: leading == {"a"})
+    first.cancel()
+    await asyncio.wait([first, second])
+    assert [first.cancelled(), second.cancelled()] == [True, True]
+    assert [term[:2] for term in terms] == [("a", 1), ("b", 1), ("a", 1)]
+    assert terms[0][2] < terms[1][2] < terms[2][2]
+    assert service.call("/v1/elections/e")["state"] == "released"
+
+
+async def test_run_ends_with_its_function_and_the_next_leads_at_once(service):
+    def fail(term):
+        term.check()
+        raise KeyError(term.subscription)
+
+    async def job(_):
+        ran.append(True)
+
+    ran, began = [], time.monotonic()
+    results = await asyncio.gather(
+        *(coordsvc.Elector("e", url=service.url, ttl=600).run(lead) for lead in (fail, job, job)),
+        return_exceptions=True,
+    )
+    assert ([repr(result) for result in results], ran) == (["KeyError('e')", "None", "None"], [True, True])
+    assert time.monotonic() - began < 10
+
+
+@pytest.mark.parametrize("ttl", [0.5, 3601, float("nan")])
+def test_elector_refuses_a_lease_that_the_service_would(ttl):
+    with pytest.raises(ValueError, match="give 1 to 3600"):
+        coordsvc.Elector("e", ttl=ttl)

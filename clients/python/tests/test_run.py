@@ -1,0 +1,213 @@
+import asyncio
+import contextlib
+import signal
+import threading
+import time
+
+import pytest
+from conftest import eventually, soon, timeout_of
+
+import coordsvc
+
+WORKER = """
+import asyncio, sys, coordsvc
+
+async def coroutine(share):
+    print("start", share.subscription, share.index, share.token)
+    try:
+        await asyncio.Event().wait()
+    finally:
+        print("stop", share.subscription)
+
+def thread(share):
+    print("start", share.subscription, share.index, share.token)
+    share.lost.wait()
+    print("stop", share.subscription)
+    share.check()
+
+coordsvc.run(globals()[sys.argv[2]], ["p-{7..7}"], instance_id=sys.argv[1])
+"""
+
+
+class Fleet:
+    """Workers in this process, and what their handlers run."""
+
+    def __init__(self, service):
+        self.service, self.tasks, self.running, self.starts = service, [], {}, []
+
+    async def start(self, instance_id, work=None, names="s", **options):
+        async def recorded(share):
+            self.running[instance_id, share.subscription] = share
+            self.starts.append((instance_id, len(self.running)))
+            try:
+                await (work or (lambda _: asyncio.Event().wait()))(share)
+            finally:
+                del self.running[instance_id, share.subscription]
+
+        options = {"url": self.service.url, "drain": 0.2, "instance_id": instance_id, **options}
+        self.tasks.append(asyncio.create_task(coordsvc.serve(recorded, names, **options)))
+        await soon(lambda: self.service.peer(instance_id))
+        return self.tasks[-1]
+
+    async def runs(self, instance_id):
+        return await soon(lambda: self.running.get((instance_id, "s")))
+
+
+@pytest.fixture
+async def fleet(service):
+    fleet = Fleet(service)
+    yield fleet
+    for task in fleet.tasks:
+        task.cancel()
+        with contextlib.suppress(asyncio.CancelledError):
+            await task
+
+
+@pytest.mark.parametrize("kind", ["coroutine", "thread"])
+def test_run_takes_over_after_kill_and_after_sigterm(service, python, kind):
+    owner = python(WORKER, "a", kind)
+    token = int(owner.expect(r"start p-7 7 (\d+)")[1])
+    for instance_id, number, limit in ("b", signal.SIGKILL, 4), ("c", signal.SIGTERM, 1):
+        successor = python(WORKER, instance_id, kind)
+        eventually(lambda: service.peer(instance_id))  # noqa: B023
+        began = time.monotonic()
+        owner.signal(number)
+        newer = int(successor.expect(r"start p-7 7 (\d+)")[1])
+        assert time.monotonic() - began < limit
+        assert newer > token
+        previous, owner, token = owner, successor, newer
+    assert previous.wait() == 0
+    assert previous.lines[1:] == ["stop p-7"]
+    assert service.peer("b")["status"] == "terminated"
+
+
+def test_run_stops_at_a_second_signal_when_there_is_no_successor(service, python):
+    service.call("/v1/workloads/default", {"subscriptions": ["p-7"]}, "PUT")
+    worker = python(WORKER, "a", "coroutine")
+    worker.expect("start")
+    worker.signal(signal.SIGINT)
+    worker.expect("no other worker has room")
+    began = time.monotonic()
+    worker.signal(signal.SIGINT)
+    assert worker.wait() == 0
+    assert time.monotonic() - began < 10
+
+
+def test_run_a_forked_child_hides_no_crash_and_obeys_sigterm(service, python):
+    parent = python("""
+        import os, signal, time, warnings, coordsvc
+        warnings.filterwarnings("ignore", ".*fork")
+
+        async def work(share):
+            children = []
+            for _ in range(2):
+                ready, say = os.pipe()
+                if not (pid := os.fork()):
+                    os.write(say, b"x")
+                    while True:
+                        time.sleep(0.1)
+                os.read(ready, 1)
+                children.append(pid)
+            os.kill(children[0], signal.SIGTERM)
+            print("child ended", os.waitstatus_to_exitcode(os.waitpid(children[0], 0)[1]))
+            time.sleep(600)
+
+        coordsvc.run(work, "s", instance_id="a")
+    """)
+    parent.expect("child ended -15")
+    eventually(lambda: service.placement("s")["phase"] == "serving")
+    assert service.peer("a")["status"] == "healthy"
+    began = time.monotonic()
+    parent.signal(signal.SIGKILL)
+    eventually(lambda: service.peer("a")["status"] == "stale")
+    assert time.monotonic() - began < 8
+
+
+async def test_serve_lets_the_next_owner_wait_for_a_slow_stop(service, fleet):
+    may_end = asyncio.Event()
+
+    async def slow(_):
+        try:
+            await asyncio.Event().wait()
+        finally:
+            await may_end.wait()
+
+    leaving = await fleet.start("a", slow)
+    share = await fleet.runs("a")
+    await fleet.start("b")
+    leaving.cancel()
+    await soon(lambda: service.peer("a")["status"] == "terminated")  # past its deadline
+    assert share.lost.is_set()
+    assert (leaving.done(), service.placement("s")["phase"]) == (False, "stopping")
+    may_end.set()
+    await fleet.runs("b")
+    assert fleet.starts == [("a", 1), ("b", 1)]
+    with pytest.raises(asyncio.CancelledError):
+        await leaving
+
+
+async def test_serve_gives_a_failed_subscription_to_another_worker(service, fleet, caplog):
+    async def fail(_):
+        raise OSError("no table " + "é" * 500)
+
+    await fleet.start("a", fail)
+    await fleet.start("b")
+    await fleet.runs("b")
+    assert service.placement("s")["failure"].startswith("OSError('no table éé")
+    assert [record.exc_info[0] for record in caplog.records] == [OSError]
+
+
+async def test_serve_reports_progress_and_returns_when_an_operator_asks(service, fleet):
+    async def work(share):
+        share.progress(3, behind=1.5)
+        await asyncio.Event().wait()
+
+    task = await fleet.start("a", work, labels={"version": "7"})
+    reported = await soon(lambda: service.placement("s").get("work"))
+    assert (reported["position"], reported["behind_seconds"]) == (3, 1.5)
+    assert service.peer("a")["labels"] == {"version": "7"}
+    service.call("/v1/peers/a/directives", {"type": "drain", "reason": "a test"})
+    assert await task is None
+    assert (fleet.running, service.peer("a")["status"]) == ({}, "terminated")
+
+
+@timeout_of("3s")
+@pytest.mark.parametrize(("when_cut_off", "at_once"), [("stop", 1), ("continue", 2)])
+async def test_serve_when_cut_off(service, network, fleet, caplog, when_cut_off, at_once):
+    service.call("/v1/workloads/default", {"subscriptions": ["s"], "when_cut_off": when_cut_off}, "PUT")
+    await fleet.start("a", url=network.url)
+    await fleet.runs("a")
+    await fleet.start("b")
+    network.requests = network.answers = False
+    await fleet.runs("b")
+    assert fleet.starts == [("a", 1), ("b", at_once)]
+    await soon(lambda: "does not take heartbeats" in caplog.text)
+    network.requests = network.answers = True
+    await soon(lambda: list(fleet.running) == [("b", "s")] and "answers again" in caplog.text)
+    assert caplog.text.count("does not take heartbeats") == 1
+
+
+@timeout_of("3s")
+async def test_serve_survives_a_blocked_loop_a_full_executor_and_dropped_connections(service, network, fleet):
+    await fleet.start("a", url=network.url)
+    await fleet.runs("a")
+    release, loop = threading.Event(), asyncio.get_running_loop()
+    jobs = [loop.run_in_executor(None, release.wait) for _ in range(40)]
+    service.call("/v1/heartbeats", {"instance_id": "silent"})
+    network.drop_connections()
+    eventually(lambda: service.peer("silent")["status"] == "stale")  # it blocks the loop for a whole timeout
+    release.set()
+    await asyncio.gather(*jobs)
+    assert (service.peer("a")["status"], fleet.starts) == ("healthy", [("a", 1)])
+
+
+async def test_serve_raises_what_can_only_be_a_mistake(service):
+    with pytest.raises(coordsvc.Refused, match=r"422 invalid: .*can_serve") as refused:
+        await coordsvc.serve(print, ["p-{9..1}"], url=service.url)
+    assert (refused.value.status, refused.value.type) == (422, "invalid")
+    with pytest.raises(ValueError, match="names is empty"):
+        await coordsvc.serve(print, [" "])
+    with pytest.raises(ValueError, match="not a URL"):
+        await coordsvc.serve(print, "s", url="localhost:8080")
+    with pytest.raises(TypeError, match=r"await coordsvc\.serve"):
+        coordsvc.run(print, "s")

@@ -1,0 +1,113 @@
+import contextlib
+import os
+import subprocess
+import threading
+import time
+
+import pytest
+from conftest import BINARY, PACKAGE, Network, Service, eventually, timeout_of
+
+import coordsvc
+
+
+def test_worker_reports_its_whole_life(service):
+    with coordsvc.Worker(url=service.url, instance_id="a", serves="invoices") as worker:
+        assert service.peer("a")["subscriptions"] == ["invoices"]
+        worker.serves = [*worker.serves, "stock"]
+        eventually(lambda: service.peer("a")["subscriptions"] == ["invoices", "stock"])
+        service.call("/v1/peers/a/directives", {"type": "drain", "reason": "a test"})
+        assert worker.draining.wait(30)
+        eventually(lambda: service.peer("a")["status"] == "draining")
+        service.call("/v1/heartbeats", {"instance_id": "b"})
+        claim = service.call("/v1/claims", {"instance_id": "b", "subscription": "stock"})
+        assert not claim["ready"]
+    assert service.call(f"/v1/claims/{claim['id']}")["ready"]
+    eventually(lambda: not any(thread.name.startswith("coordsvc") for thread in threading.enumerate()))
+
+
+@pytest.mark.parametrize(
+    ("ending", "intent"),
+    [
+        ("worker.start()", "graceful"),
+        ("worker.start(); 1 / 0", "health_failure"),
+        ("with worker: 1 / 0", "health_failure"),
+        ("with worker: raise SystemExit(0)", "graceful"),
+    ],
+)
+def test_worker_reports_the_end_of_the_interpreter(service, python, ending, intent):
+    program = python(f"import coordsvc\nworker = coordsvc.Worker(instance_id='a', serves='s')\n{ending}")
+    program.wait()
+    assert service.peer("a")["status"] == "terminated"
+    assert service.call("/v1/orphans")["items"][0]["intent"] == intent
+    assert intent != "graceful" or program.lines == []
+
+
+def test_worker_a_forked_child_says_nothing_in_its_parents_name(service, python):
+    python("""
+        import os, time, warnings, coordsvc
+        warnings.filterwarnings("ignore", ".*fork")
+        with coordsvc.Worker(instance_id="a"):
+            if child := os.fork():
+                print("child ended", os.waitpid(child, 0)[1])
+                time.sleep(600)
+    """).expect("child ended 0")
+    assert service.peer("a")["status"] == "healthy"
+
+
+@timeout_of("3s")
+def test_worker_learns_what_it_lost(service, network):
+    with coordsvc.Worker(url=network.url, instance_id="a", serves="s") as worker:
+        network.requests = False
+        eventually(lambda: service.peer("a")["status"] == "stale")
+        with coordsvc.Worker(url=service.url, instance_id="b") as successor:
+            service.call("/v1/claims", {"instance_id": "b", "subscription": "s"})
+            successor.serves = "s"
+            network.requests = True
+            eventually(lambda: worker.lost == {"s"})
+            assert not successor.lost
+
+
+def test_worker_passes_replicas_that_are_down_or_hang(service, network, closing, caplog):
+    network.answers = network.requests = False
+    with contextlib.closing(Network(service.port)) as down:
+        pass
+    second = closing(Network(service.port))
+    with coordsvc.Worker(url=f"{down.url}/, {network.url} ,{second.url},{service.url}", instance_id="a") as worker:
+        second.close()
+        worker.serves = "s"
+        eventually(lambda: service.peer("a")["subscriptions"] == ["s"])
+    assert (service.peer("a")["status"], caplog.text) == ("terminated", "")
+
+
+def test_worker_ends_within_a_second_when_the_service_hangs(network):
+    with coordsvc.Worker(url=network.url):
+        network.answers = False
+        began = time.monotonic()
+    assert time.monotonic() - began < 1.9
+
+
+def test_worker_runs_on_the_released_service(closing, tmp_path):
+    released = closing(Service(tmp_path, binary=str(PACKAGE / "../../bin/released/coordsvc")))
+    with coordsvc.Worker(url=released.url, instance_id="a", serves="s"):
+        assert released.peer("a")["status"] == "healthy"
+    assert released.peer("a")["status"] == "terminated"
+
+
+def test_worker_uses_tls_and_a_token_from_the_environment(closing, tmp_path, monkeypatch, caplog):
+    def output(*args):
+        return subprocess.run(args, check=True, capture_output=True, text=True).stdout
+
+    certificate, key, tokens = (os.fspath(tmp_path / name) for name in ("tls.crt", "tls.key", "tokens.yaml"))
+    subject = ["-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1"]
+    output("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate, *subject)
+    token = output(BINARY, "token", "new", "--auth-file", tokens, "--name", "w", "--scope", "worker").split()[-1]
+    flags = ["--tls-cert-file", certificate, "--tls-key-file", key, "--auth-file", tokens]
+    url = closing(Service(tmp_path / "data", *flags)).url.replace("http:", "https:")
+    with pytest.raises(coordsvc.Refused, match="401 unauthenticated"):
+        coordsvc.Worker(url=url, ca_file=certificate).start()
+    monkeypatch.setenv("COORDSVC_TOKEN", token + "\r\n")
+    with coordsvc.Worker(url=url, ca_file=certificate):
+        pass
+    assert caplog.text == ""
+    with coordsvc.Worker(url=url):
+        assert "CERTIFICATE_VERIFY_FAILED" in caplog.text

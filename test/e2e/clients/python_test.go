@@ -1,0 +1,56 @@
+//go:build e2e
+
+package clients_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+const pythonPackage = root + "/clients/python"
+
+// toolsPython is the one that scripts/install-python makes.
+func toolsPython(t *testing.T) string {
+	t.Helper()
+	path, err := filepath.Abs(root + "/bin/python/bin/python")
+	require.NoError(t, err)
+	return path
+}
+
+func TestThePythonPackagePassesItsOwnTests(t *testing.T) {
+	coordsvc, err := program.Coordsvc()
+	require.NoError(t, err)
+	t.Log(in(t, pythonPackage, "env", "COORDSVC_BINARY="+coordsvc, toolsPython(t), "-m", "pytest", "-q", "-n", "5",
+		"--dist", "worksteal", "-p", "no:cacheprovider"))
+}
+
+func TestThePythonPackageBuildsAndInstallsFromGitOnTheSystemsPython(t *testing.T) {
+	t.Parallel()
+	repository, site := t.TempDir(), t.TempDir()
+	copied := filepath.Join(repository, "clients", "python")
+	require.NoError(t, os.CopyFS(copied, os.DirFS(pythonPackage)))
+	in(t, repository, "sh", "-c",
+		"git init -q && git add . && git -c user.name=test -c user.email=test@example.com commit -q --no-verify -m test")
+	in(t, site, "/usr/bin/python3", "-m", "pip", "install", "--target", ".",
+		"git+file://"+repository+"#subdirectory=clients/python")
+	assert.FileExists(t, filepath.Join(site, "coordsvc", "py.typed"))
+	built := in(t, copied, toolsPython(t), "-m", "hatchling", "build")
+	assert.Contains(t, built, "-py3-none-any.whl")
+	assert.Contains(t, built, ".tar.gz")
+
+	readme, err := os.ReadFile(pythonPackage + "/README.md")
+	require.NoError(t, err)
+	for _, block := range strings.Split(string(readme), "```python\n")[1:4] { // coroutines, threads, a Worker
+		example, _, _ := strings.Cut(block, "```")
+		t.Run("", func(t *testing.T) {
+			passesWorkerCheck(t, "env", "PYTHONPATH="+site, "/usr/bin/python3", "-W", "error", "-c", example)
+		})
+	}
+}

@@ -1,0 +1,42 @@
+"""A worker that makes the mistakes which its arguments name."""
+
+import json
+import os
+import signal
+import sys
+import time
+import urllib.request
+import uuid
+
+wrong = set(sys.argv[1:])
+me = {"instance_id": "" if "refused" in wrong else "careless"}
+if "no-incarnation" not in wrong:
+    me["incarnation"] = "1" if "same-incarnation" in wrong else uuid.uuid4().hex
+state = {"subscriptions": [], "can_serve": ["s"], "follows": 0} if "placed" in wrong else {"subscriptions": ["s"]}
+
+
+def post(path, body):
+    headers = {"Content-Type": "application/json"}
+    request = urllib.request.Request(os.environ["COORDSVC_SERVER"] + path, json.dumps(me | body).encode(), headers)
+    with urllib.request.urlopen(request, timeout=None if "no-timeout" in wrong else 2) as answer:
+        return json.load(answer)
+
+
+def leave(*_):
+    post("/v1/shutdowns", {"intent": "graceful", "finished": "no-finished" not in wrong})
+    sys.exit(0)
+
+
+if "no-signal" not in wrong:
+    signal.signal(signal.SIGTERM, leave)
+while True:
+    try:
+        reply = post("/v1/heartbeats", state)
+    except OSError:
+        time.sleep(0.005 if "no-backoff" in wrong else 0.5)
+        continue
+    if reply.get("lost") and "no-lost" not in wrong:
+        state["subscriptions"] = []
+    if "serve" in reply and (reply["revision"] >= state["follows"] or "old-list" in wrong):
+        state |= {"subscriptions": [grant["subscription"] for grant in reply["serve"]], "follows": reply["revision"]}
+    time.sleep(0.3)
