@@ -64,6 +64,9 @@ func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.W
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	known := l.byPeer[peer]
+	if known == nil && len(work) == 0 { // the usual heartbeat
+		return nil
+	}
 	for sub, lag := range known {
 		if _, still := work[sub]; !still {
 			l.unlist(lag)

@@ -102,7 +102,7 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "no replica is available", http.StatusServiceUnavailable)
 	case repeatAnswer:
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(repeated)
+		_, _ = w.Write(repeated) //nolint:gosec // the service's own JSON, for the program
 	case noFault, loseAnswer:
 		forward := httputil.ReverseProxy{
 			Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(p.service) },

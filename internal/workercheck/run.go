@@ -65,7 +65,7 @@ func Run(ctx context.Context, o Options) error {
 	c := &check{Options: o, proxy: &proxy{service: service}, url: "http://" + listener.Addr().String()}
 	server := &http.Server{Handler: c.proxy, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }()
-	defer server.Close()
+	defer func() { _ = server.Close() }()
 	defer c.kill()
 	var result error
 	for _, step := range c.steps() {
@@ -187,8 +187,8 @@ func (c *check) call(ctx context.Context, method, path string, body map[string]a
 
 // reply has what the steps read of any answer.
 type reply struct {
-	Ready  bool `json:"ready"`
-	Items  []struct {
+	Ready bool `json:"ready"`
+	Items []struct {
 		Subscription string `json:"subscription"`
 		Phase        string `json:"phase"`
 	} `json:"items"`

@@ -151,7 +151,8 @@ func (c *check) loss(ctx context.Context) error {
 	if c.first.CanServe != nil {
 		return c.revocation(ctx)
 	}
-	m, err := c.awaitMessage(ctx, c.first.at.Add(-1), Timeout, func(m *message) bool { return len(m.Subscriptions) > 0 })
+	serves := func(m *message) bool { return len(m.Subscriptions) > 0 }
+	m, err := c.awaitMessage(ctx, c.first.at.Add(-1), Timeout, serves)
 	if err != nil {
 		return skipError("it reports no subscription")
 	}
