@@ -95,3 +95,23 @@ async def test_run_ends_with_its_function_and_the_next_leads_at_once(service):
 def test_elector_refuses_a_lease_that_the_service_would(ttl):
     with pytest.raises(ValueError, match="give 1 to 3600"):
         coordsvc.Elector("e", ttl=ttl)
+
+
+async def test_run_cancels_a_leader_that_is_handling_its_own_timeout(service):
+    cleaning_up, elector = asyncio.Event(), coordsvc.Elector("e", url=service.url)
+
+    async def lead(_):
+        async with asyncio.timeout(0):
+            try:
+                await asyncio.Event().wait()
+            finally:
+                cleaning_up.set()
+                await asyncio.Event().wait()
+
+    running = asyncio.create_task(elector.run(lead))
+    await cleaning_up.wait()
+    with pytest.raises(RuntimeError, match="cancel it"):
+        await elector.release()
+    running.cancel()
+    await asyncio.wait([running], timeout=30)
+    assert running.cancelled()

@@ -196,3 +196,19 @@ async def test_transaction_refuses_an_owner_that_was_replaced(projection, databa
     await soon(lambda: "Lost" in (projection.service.placement("p")["failure"] or ""))
     assert (projection.seen, projection.refused) == ([0, 1], [1])
     assert database.query("SELECT n FROM rows") == [(0,)]
+
+
+async def test_run_projections_retries_a_failed_event_and_rolls_a_second_commit_back(projection, database):
+    async def unsteady(event):
+        if projection.seen == [0, 1]:
+            raise OSError("the database is locked")
+        await projection.fenced(event)
+        await projection.fenced(event)
+
+    await database.append(2)
+    projection.write = unsteady
+    projection.gate.set()
+    projection.start()
+    await soon(lambda: 2 in projection.seen)
+    await database.check_each_event_once(["p"])
+    assert projection.seen == [0, 1, 1, 2]

@@ -153,7 +153,7 @@ async def test_serve_gives_a_failed_subscription_to_another_worker(service, flee
     await fleet.start("a", fail)
     await fleet.start("b")
     await fleet.runs("b")
-    assert service.placement("s")["failure"].startswith("OSError('no table éé")
+    assert service.placement("s")["failure"].startswith("OSError: no table éé")
     assert [record.exc_info[0] for record in caplog.records] == [OSError]
 
 
@@ -211,3 +211,39 @@ async def test_serve_raises_what_can_only_be_a_mistake(service):
         await coordsvc.serve(print, "s", url="localhost:8080")
     with pytest.raises(TypeError, match=r"await coordsvc\.serve"):
         coordsvc.run(print, "s")
+    with pytest.raises(TypeError, match="version is 7"):
+        await coordsvc.serve(print, "s", labels={"version": 7})
+
+
+async def test_serve_stops_its_handlers_if_its_own_thread_fails(fleet, monkeypatch):
+    task = await fleet.start("a")
+    share = await fleet.runs("a")
+    fleet.tasks.clear()
+    monkeypatch.setattr("coordsvc._placed.Placed.advance", lambda *_: 1 / 0)
+    with pytest.raises(ZeroDivisionError):
+        await task
+    assert (fleet.running, share.lost.is_set()) == ({}, True)
+
+
+def test_serve_cancels_a_handler_only_once_when_the_program_ends(service, python):
+    program = python("""
+        import asyncio, coordsvc
+
+        async def work(share):
+            started.set()
+            try:
+                await asyncio.Event().wait()
+            finally:
+                while not share.lost.is_set():
+                    await asyncio.sleep(0.01)
+                await asyncio.sleep(0.01)
+                print("cleaned up")
+
+        async def main():
+            task = asyncio.create_task(coordsvc.serve(work, "s", instance_id="a", drain=0))
+            await started.wait()
+
+        started = asyncio.Event()
+        asyncio.run(main())
+    """)
+    assert (program.wait(), program.lines, service.peer("a")["status"]) == (0, ["cleaned up"], "terminated")

@@ -10,7 +10,7 @@ from urllib.parse import quote
 from ._errors import Error, Lost, Refused, Unreachable
 from ._member import log
 from ._service import TIMEOUT, Json, Service, default_instance_id
-from ._share import Handler, Share, call_handler
+from ._share import Handler, Share, start_handler
 from ._threads import call_soon, clock, in_thread, outlast_cancellation
 
 Callback = Callable[[bool], Awaitable[None]]
@@ -59,7 +59,7 @@ class Elector:
         self._identity = f"{instance_id or default_instance_id()}/{secrets.token_hex(8)}"
         self._term = _Term(0, 0.0)
         self._other: str | None = None
-        self._version = ""
+        self._version, self._running = "", False
         self._unanswered: concurrent.futures.Future[Json] | None = None  # an acquire that may have won
         self._asking = asyncio.Lock()
         self._callbacks: list[Callback] = []
@@ -120,6 +120,8 @@ class Elector:
 
     async def release(self) -> None:
         """Give the leadership up, after the callbacks have returned. Raises Unreachable; the lease then runs out."""
+        if self._running:
+            raise RuntimeError("run() is active; cancel it, so that the leader stops before the release")
         if self._service.forked:
             return
         async with self._asking:
@@ -137,12 +139,16 @@ class Elector:
         `term` is a Share whose token is the epoch. A coroutine is cancelled before another candidate can lead, and a
         plain function must return when `term.lost` is set. After a lost term, the candidate stands again.
         """
+        if self._running:
+            raise RuntimeError("run() is active; create another Elector")
+        self._running = True
         try:
             while True:
                 await self._win()
                 if await self._lead(lead, self._term):
                     return
         finally:
+            self._running = False
             with contextlib.suppress(Unreachable):
                 await self.release()
 
@@ -167,17 +173,19 @@ class Elector:
         """Return whether `lead` ended by itself."""
         loop, share = asyncio.get_running_loop(), Share(self._name, term.epoch)
         share._valid = lambda: term.left() > 0
-        task = asyncio.create_task(call_handler(lead, share))
+        task, cancel = start_handler(lead, share)
 
         def stop() -> None:
             share.lost.set()
-            call_soon(loop, lambda: task.cancelling() or task.cancel())
+            call_soon(loop, cancel)
 
         term.on_end = stop
-        with contextlib.suppress(Lost):
+        if not term.left():
+            stop()
+        try:
             await outlast_cancellation(task, stop)
-        if asyncio.current_task().cancelling():  # type: ignore[union-attr]
-            raise asyncio.CancelledError
+        except Lost:  # raised only after a cancellation
+            raise asyncio.CancelledError from None
         if share.lost.is_set() and (task.cancelled() or isinstance(task.exception(), Lost | None)):
             return False
         task.result()

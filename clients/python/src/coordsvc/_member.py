@@ -31,6 +31,9 @@ class Member(ABC):
     def __init__(self, service: Service, group: str, instance_id: str | None, labels: Json, drain: float) -> None:
         if not 0 <= drain < math.inf:
             raise ValueError(f"drain is {drain}; give the seconds that the work needs to stop")
+        for name, value in [*labels.items(), ("group", group), ("instance_id", instance_id or "")]:
+            if not (isinstance(name, str) and isinstance(value, str)):
+                raise TypeError(f"{name} is {value!r}; give a string")
         self.service, self.drain_seconds, self._labels = service, drain, labels
         self.who = {"group": group, "instance_id": instance_id or default_instance_id()}
         self.who["incarnation"] = uuid.uuid4().hex

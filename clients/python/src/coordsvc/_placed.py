@@ -3,13 +3,14 @@
 import asyncio
 import math
 import re
-from collections.abc import Sequence
+import traceback
+from collections.abc import Callable, Sequence
 
 from ._errors import Lost
 from ._member import Member, log
 from ._service import Json, Service
-from ._share import Handler, Share, call_handler
-from ._threads import call_soon, clock
+from ._share import Handler, Share, start_handler
+from ._threads import call_soon, clock, outlast_cancellation
 
 # The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered.
 MAX_REASON, MAX_REFUSALS = 200, 16 << 10
@@ -23,6 +24,7 @@ class _Running:
     def __init__(self, share: Share) -> None:
         self.share, self.stopping = share, False
         self.task: asyncio.Task[None] | None = None
+        self.cancel: Callable[[], None] = lambda: None
 
 
 class Placed(Member):
@@ -38,6 +40,8 @@ class Placed(Member):
         drain: float,
     ) -> None:
         super().__init__(service, group, instance_id, labels, drain)
+        if capacity is not None and not (isinstance(capacity, int) and capacity >= 0):
+            raise ValueError(f"capacity is {capacity!r}; give a whole number")
         self._handler, self._names, self._capacity = handler, names, capacity
         self._ranges = [found.groups() for name in names if (found := _RANGE.fullmatch(name))]
         self._event_loop = asyncio.get_running_loop()
@@ -84,6 +88,13 @@ class Placed(Member):
         self.leave()
         self._closed = True
 
+    async def abandon(self) -> None:
+        """Stop the handlers that are left after the worker's thread has failed."""
+        for run in self._running.values():
+            self._stop(run)
+        if tasks := [run.task for run in self._running.values() if run.task]:
+            await outlast_cancellation(asyncio.create_task(asyncio.wait(tasks)), lambda: None)
+
     def advance(self, now: float) -> float:
         deadlines = [math.inf]
         if self._stop_when_cut_off and self._listed:
@@ -127,7 +138,7 @@ class Placed(Member):
         share._valid = lambda: not self._stop_when_cut_off or self._connected()
 
         def begin() -> None:
-            run.task = asyncio.create_task(call_handler(self._handler, share), name=f"coordsvc-{share.subscription}")
+            run.task, run.cancel = start_handler(self._handler, share)
             run.task.add_done_callback(ended)
 
         def ended(task: asyncio.Task[None]) -> None:
@@ -140,7 +151,7 @@ class Placed(Member):
     def _stop(self, run: _Running) -> None:
         run.stopping = True
         run.share.lost.set()
-        call_soon(self._event_loop, lambda: run.task and run.task.cancel())
+        call_soon(self._event_loop, lambda: run.cancel())
         self.hurry()
 
     def _returned(self, run: _Running, error: BaseException | None) -> None:
@@ -148,7 +159,9 @@ class Placed(Member):
         del self._running[name]
         run.share.lost.set()
         if not run.stopping and self.leaving_since is None:
-            reason = repr(error) if error else "the handler returned before it was stopped"
+            reason = "the handler returned before it was stopped"
+            if error is not None:
+                reason = "".join(traceback.format_exception_only(error)).strip()
             log.error("the handler of %s failed: %s", name, reason, exc_info=None if expected else error)
             self._failed[name] = run.share.token, reason.encode(errors="replace")[:MAX_REASON].decode(errors="ignore")
         elif expected:

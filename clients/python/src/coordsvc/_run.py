@@ -98,7 +98,10 @@ async def serve(
 
     with _handling(signals, worker, leave):
         left = asyncio.wrap_future(worker.start())
-        await outlast_cancellation(left, leave)
+        try:
+            await outlast_cancellation(left, leave)
+        finally:
+            await worker.abandon()
         left.result()
 
 

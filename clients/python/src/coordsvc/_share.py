@@ -50,7 +50,22 @@ class Share:
 Handler = Callable[[Share], Awaitable[object] | None]
 
 
-async def call_handler(handler: Handler, share: Share) -> None:
+def start_handler(handler: Handler, share: Share) -> tuple[asyncio.Task[None], Callable[[], None]]:
+    """Return the handler's task, and a function that cancels it once: a second time would cut its cleanup."""
+    task = asyncio.create_task(_call(handler, share), name=f"coordsvc-{share.subscription}")
+    # The end of asyncio.run cancels every task, and this one shows it. The handler's own count includes its timeouts.
+    witness = asyncio.create_task(asyncio.Event().wait())
+    task.add_done_callback(lambda _: witness.cancel())
+
+    def cancel() -> None:
+        if not witness.cancelling():
+            witness.cancel()
+            task.cancel()
+
+    return task, cancel
+
+
+async def _call(handler: Handler, share: Share) -> None:
     """Run a coroutine here, or a plain function on its own thread. It has ended when this returns or raises."""
     share.check()
     result: Awaitable[object] | None

@@ -20,6 +20,7 @@ from sqlalchemy.exc import DBAPIError
 from sqlalchemy.ext.asyncio import AsyncConnection, AsyncEngine
 
 from ._errors import Lost
+from ._member import log
 from ._run import serve
 from ._share import Share
 from ._threads import outlast_cancellation
@@ -51,6 +52,8 @@ async def run_projections(
     store: the event store. Give it a `store_id` if processes address it by different paths.
     checkpoints: the engine of the SQLite or PostgreSQL database with the library's table projection_checkpoints.
         The table coordsvc_fences is created there, and refuses the checkpoints of an owner that was replaced.
+    config: by default a projection stops at an event that fails, and the service retries it. Set
+        continue_on_error=False in your own config too, or even a database's brief failure skips an event.
     poll: seconds between two looks for new events. It needs no event bus.
     options: those of `coordsvc.run`.
 
@@ -58,7 +61,11 @@ async def run_projections(
     """
     if ranges := [name for name in projections if "{" in name or name != name.strip()]:
         raise ValueError(f"{ranges[0]!r} is not a plain name; list each projection by itself")
+    config = config or SubscriptionConfig(continue_on_error=False)
+    if config.start_from != "checkpoint":
+        raise ValueError("config.start_from would apply at each handover; leave it at 'checkpoint'")
     await store.current_position()  # the SQLite store creates its tables at the first use
+    await SQLCheckpointRepository(checkpoints, enable_tracing=False).get_position("")  # fails without the table
     await _create_table(checkpoints)
 
     async def project(share: Share) -> None:
@@ -80,7 +87,8 @@ async def transaction(event: DomainEvent) -> AsyncIterator[AsyncConnection]:
             async with transaction(event) as connection:
                 await connection.execute(...)
 
-    In `handle_batch`, pass the last event. Raises Lost if another process has taken the projection over.
+    Use it once for each event; in `handle_batch`, once with the last event. If the event was committed before, the
+    writes are rolled back. Raises Lost if another process has taken the projection over.
     """
     projection = _current.get(None)
     if projection is None or event.event_id not in projection.positions:
@@ -115,7 +123,7 @@ class _Projection:
     def stop(self) -> None:
         self._stopped.set()
 
-    async def run(self, create: Callable[[Share], Any], config: SubscriptionConfig | None, poll: float) -> None:
+    async def run(self, create: Callable[[Share], Any], config: SubscriptionConfig, poll: float) -> None:
         async with self._fenced():  # before the position is read, or the old owner's last write could follow it
             pass
         manager = SubscriptionManager(self, self, self, enable_tracing=False)
@@ -152,15 +160,23 @@ class _Projection:
     async def checkpoint(self, position: Position, event_id: UUID, event_type: str) -> AsyncIterator[AsyncConnection]:
         async with self._fenced() as connection:
             yield connection
+            if not self._is_new(position):  # the library redelivers a batch whose handler failed after its commit
+                log.warning("%s has committed event %s before; rolling back", self._share.subscription, event_id)
+                await connection.rollback()
+                return
             repository = SQLCheckpointRepository(connection, enable_tracing=False)
             await repository.save_position(self._share.subscription, position, event_id, event_type)
         self._saved = position
 
     async def get_position(self, subscription_id: str) -> Position | None:
-        return await SQLCheckpointRepository(self._engine, enable_tracing=False).get_position(subscription_id)
+        self._saved = await SQLCheckpointRepository(self._engine, enable_tracing=False).get_position(subscription_id)
+        return self._saved
+
+    def _is_new(self, position: Position) -> bool:
+        return self._saved is None or position > self._saved
 
     async def save_position(self, subscription_id: str, position: Position, event_id: UUID, event_type: str) -> None:
-        if position != self._saved:
+        if self._is_new(position):
             async with self.checkpoint(position, event_id, event_type):
                 pass
 
