@@ -5,7 +5,6 @@ package clients_test
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -45,10 +44,7 @@ func TestThePythonPackageBuildsAndInstallsFromGitOnTheSystemsPython(t *testing.T
 	assert.Contains(t, built, "-py3-none-any.whl")
 	assert.Contains(t, built, ".tar.gz")
 
-	readme, err := os.ReadFile(pythonPackage + "/README.md")
-	require.NoError(t, err)
-	for _, block := range strings.Split(string(readme), "```python\n")[1:4] { // coroutines, threads, a Worker
-		example, _, _ := strings.Cut(block, "```")
+	for _, example := range examples(t, pythonPackage, "python")[:3] { // coroutines, threads, a Worker
 		t.Run("", func(t *testing.T) {
 			passesWorkerCheck(t, "env", "PYTHONPATH="+site, "/usr/bin/python3", "-W", "error", "-c", example)
 		})

@@ -1,0 +1,145 @@
+import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Refused, Unreachable } from "./errors.js";
+import { clock, type Options, Service } from "./service.js";
+import { type Handler, isStop, Share } from "./share.js";
+
+export interface ElectorOptions extends Options {
+  /** The lease in seconds, 1 to 3600. After a crash there is no leader for so long. Default: 15. */
+  ttl?: number;
+}
+
+interface Attempt {
+  is_leader: boolean;
+  epoch: number;
+  version: string;
+}
+
+/** One candidate in an election. */
+export class Elector {
+  /** The name of this candidate, new for each Elector. */
+  readonly identity: string;
+  readonly #service: Service;
+  readonly #ttl: number;
+  #deadline = 0;
+  #running = false;
+
+  constructor(
+    readonly name: string,
+    options: ElectorOptions = {},
+  ) {
+    this.#ttl = options.ttl ?? 15;
+    if (!name) throw new TypeError("name is empty; name the election");
+    if (!(this.#ttl >= 1 && this.#ttl <= 3600)) throw new RangeError(`ttl is ${this.#ttl}; give 1 to 3600 seconds`);
+    this.#service = new Service(options);
+    this.identity = `${this.#service.instanceId}/${randomUUID()}`;
+  }
+
+  /** Whether it leads now. It turns false by this process's clock before another can lead. */
+  get isLeader(): boolean {
+    return clock() < this.#deadline;
+  }
+
+  /**
+   * Calls `lead(term)` in each term of this candidate, until it settles by itself or `signal` is aborted.
+   *
+   * The token of `term` is the epoch, and its signal is aborted before another candidate can lead. After a lost term,
+   * the candidate stands again. Rejects with the error of `lead`, or with Refused.
+   */
+  async run(lead: Handler, { signal }: { signal?: AbortSignal } = {}): Promise<void> {
+    if (this.#running) throw new TypeError("this Elector is running; create another one");
+    this.#running = true;
+    try {
+      let done = false;
+      while (!done) done = await this.#lead(lead, await this.#win(signal), signal);
+    } catch (error) {
+      if (!(signal?.aborted && (error === signal.reason || isStop(error)))) throw error;
+    } finally {
+      await this.#call("release", { epoch: 0 }).catch(() => {}); // any term of this identity; else the lease runs out
+      this.#running = false;
+    }
+  }
+
+  #path(verb = ""): string {
+    return `/v1/elections/${encodeURIComponent(this.name)}${verb}?group=${encodeURIComponent(this.#service.group)}`;
+  }
+
+  #call(verb: string, body: object, signal?: AbortSignal): Promise<Attempt> {
+    const timeout = Math.min(2, this.#ttl / 3);
+    return this.#service.call(this.#path(`/${verb}`), { identity: this.identity, ...body }, { timeout, signal });
+  }
+
+  /** A twentieth of the lease is for clocks of different rates. */
+  #leaseFrom(sent: number): number {
+    return sent + this.#ttl * 0.95;
+  }
+
+  async #win(signal: AbortSignal | undefined): Promise<number> {
+    for (let away = false; ;) {
+      try {
+        signal?.throwIfAborted();
+        const sent = clock();
+        const attempt = await this.#call("acquire", { ttl_seconds: this.#ttl });
+        if (away) this.#service.logger.warn("coordsvc answers again");
+        away = false;
+        signal?.throwIfAborted();
+        if (attempt.is_leader) {
+          this.#deadline = this.#leaseFrom(sent);
+          if (this.isLeader) return attempt.epoch;
+        } else {
+          const held = `&wait=30&version=${encodeURIComponent(attempt.version)}`;
+          await this.#service.call(this.#path(), undefined, { hold: 30, held, signal });
+        }
+      } catch (error) {
+        if (!(error instanceof Unreachable)) throw error;
+        if (!away) this.#service.logger.warn(`coordsvc does not answer the candidate; retrying: ${error.message}`);
+        away = true;
+        await sleep(250 + Math.random() * 750, undefined, { signal });
+      }
+    }
+  }
+
+  /** Resolves to whether the run is over. The lease is renewed while `lead` stops after an abort. */
+  async #lead(lead: Handler, epoch: number, signal: AbortSignal | undefined): Promise<boolean> {
+    const term = new Share(this.name, epoch);
+    const settled = new AbortController();
+    const end = (): void => term.end();
+    term.valid = () => this.isLeader;
+    signal?.addEventListener("abort", end);
+    const keeping = this.#keep(term, settled.signal);
+    try {
+      await lead(term);
+      return !term.signal.aborted;
+    } catch (error) {
+      if (term.signal.aborted && isStop(error)) return false;
+      throw error;
+    } finally {
+      signal?.removeEventListener("abort", end);
+      settled.abort();
+      await keeping;
+    }
+  }
+
+  async #keep(term: Share, settled: AbortSignal): Promise<void> {
+    let expiry: NodeJS.Timeout | undefined;
+    for (let failing = false; this.isLeader && !settled.aborted;) {
+      clearTimeout(expiry);
+      expiry = setTimeout(() => term.end(), (this.#deadline - clock()) * 1000);
+      try {
+        await sleep((this.#ttl / (failing ? 15 : 3)) * 1000, undefined, { signal: settled });
+        const sent = clock();
+        await this.#call("renew", { epoch: term.token }, settled);
+        if (this.isLeader) this.#deadline = this.#leaseFrom(sent); // a term that has ended never resumes
+        failing = false;
+      } catch (error) {
+        if (settled.aborted || (error instanceof Refused && error.type === "not-holder")) break;
+        if (!failing)
+          this.#service.logger.warn(`the lease of ${this.name} was not renewed; retrying: ${String(error)}`);
+        failing = true;
+      }
+    }
+    clearTimeout(expiry);
+    this.#deadline = 0;
+    term.end();
+  }
+}

@@ -1,0 +1,174 @@
+import { listOf, Member, type MemberOptions, type Reply } from "./member.js";
+import { clock } from "./service.js";
+import { type Handler, isStop, Share } from "./share.js";
+
+export interface RunOptions extends MemberOptions {
+  /** The most subscriptions that this process takes. */
+  capacity?: number;
+  /** Those that begin the drain. Default: SIGTERM and SIGINT. */
+  signals?: readonly NodeJS.Signals[];
+  /** Begins the drain too. */
+  signal?: AbortSignal;
+}
+
+/**
+ * Calls `work(share)` for each subscription that the service gives to this process, until SIGTERM or SIGINT.
+ *
+ * Start the program as often as you like: each name has one owner at a time. The next owner waits until `work` has
+ * settled. If it settles before `share.signal` is aborted, the service tries again after a growing wait.
+ * Rejects with Refused if the service refuses the first heartbeat. While the service is away, it waits and retries.
+ *
+ * @param names what this process can serve: names, or ranges such as "invoices-{0..15}"
+ */
+export async function run(work: Handler, names: string | Iterable<string>, options: RunOptions = {}): Promise<void> {
+  if (typeof work !== "function") throw new TypeError("work is not a function; give it without calling it");
+  const worker = new Placed(work, listOf(names), options);
+  const signals = options.signals ?? ["SIGTERM", "SIGINT"];
+  const leave = (): void => worker.leave();
+  const restore = (): void => signals.forEach((name) => process.off(name, signalled));
+  let received = 0;
+  const signalled = (): void => {
+    if (++received === 1) return leave();
+    restore(); // the third ends the process
+    worker.stopAll();
+  };
+  if (options.signal?.aborted) return;
+  signals.forEach((name) => process.on(name, signalled));
+  options.signal?.addEventListener("abort", leave);
+  try {
+    await worker.start();
+  } finally {
+    restore();
+    options.signal?.removeEventListener("abort", leave);
+  }
+}
+
+/** The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered. */
+const MAX_REFUSALS = 16 << 10;
+
+class Placed extends Member {
+  #listed = new Map<string, number>();
+  readonly #running = new Map<string, Share>();
+  /** Until the service takes the name off the list. */
+  readonly #failed = new Map<string, { token: number; reason: string }>();
+  #follows = 0;
+  #stopWhenCutOff = false;
+  #closed = false;
+  #warned = false;
+
+  constructor(
+    private readonly handler: Handler,
+    private readonly names: string[],
+    private readonly options: RunOptions,
+  ) {
+    super(options);
+    if (names.length === 0) throw new TypeError("names is empty; give the subscriptions that this process can serve");
+  }
+
+  stopAll(): void {
+    this.#closed = true;
+    this.leave();
+  }
+
+  protected describe() {
+    const all = [...this.#running.values()];
+    const serving = all.filter((share) => !share.signal.aborted);
+    let room = MAX_REFUSALS;
+    const cannot = [...this.#failed].filter(([name, { reason }]) => (room -= Buffer.byteLength(name + reason)) >= 0);
+    return {
+      can_serve: this.names,
+      capacity: this.options.capacity,
+      follows: this.#follows,
+      subscriptions: serving.map((share) => share.subscription).sort(),
+      pending: all.filter((share) => share.signal.aborted).map((share) => share.subscription),
+      cannot: Object.fromEntries(cannot.map(([name, { reason }]) => [name, reason])),
+      work: Object.fromEntries(serving.map((share) => [share.subscription, share.work])),
+    };
+  }
+
+  protected apply({ serve, revision = 0, when_cut_off, etag }: Reply): void {
+    if (!etag) this.#warnOnce("this version of coordsvc places no work; upgrade the service");
+    if (!serve || revision < this.#follows) return; // answers may overtake one another
+    [this.#follows, this.#stopWhenCutOff] = [revision, when_cut_off === "stop"];
+    this.#listed = new Map(serve.map((grant) => [grant.subscription, grant.fencing_token]));
+    for (const [name, { token }] of this.#failed) if (this.#listed.get(name) !== token) this.#failed.delete(name);
+  }
+
+  protected idle(): boolean {
+    return this.#running.size === 0;
+  }
+
+  protected override advance(now: number): number {
+    let deadline = Infinity;
+    if (this.#listed.size > 0 && this.#cutOff()) {
+      this.service.logger.warn(`no heartbeat was answered for ${this.timeout} s; stopping all subscriptions`);
+      this.#listed.clear();
+    } else if (this.#listed.size > 0 && this.#stopWhenCutOff) {
+      deadline = this.answeredAt + this.timeout;
+    }
+    if (this.leavingSince !== undefined && !this.#closed) {
+      // The service takes each name off the list when another worker has room.
+      const half = this.leavingSince + this.drain / 2;
+      this.#closed = now >= half || this.failures > 1;
+      deadline = Math.min(deadline, half);
+      if (now >= this.leavingSince + 1 && this.#listed.size > 0) {
+        this.#warnOnce(
+          `no other worker has room; serving for ${Math.ceil(half - now)} s more, or until a second signal`,
+        );
+      }
+    }
+    for (const [name, share] of this.#running) {
+      if (!share.signal.aborted && (this.#closed || this.#listed.get(name) !== share.token)) {
+        share.end();
+        this.hurry();
+      }
+    }
+    for (const [name, token] of this.leavingSince === undefined ? this.#listed : []) {
+      if (!this.#running.has(name) && !this.#failed.has(name))
+        void this.#call(new Share(name, token, this.#index(name)));
+    }
+    return deadline;
+  }
+
+  #cutOff(): boolean {
+    return this.#stopWhenCutOff && clock() >= this.answeredAt + this.timeout;
+  }
+
+  #warnOnce(message: string): void {
+    if (!this.#warned) this.service.logger.warn(message);
+    this.#warned = true;
+  }
+
+  #index(name: string): number | undefined {
+    for (const pattern of this.names) {
+      const [, prefix = "", first, last, suffix = ""] = /^(.*)\{(\d+)\.\.(\d+)\}(.*)$/.exec(pattern) ?? [];
+      const digits = name.slice(prefix.length, name.length - suffix.length);
+      const index = /^\d+$/.test(digits) && name === prefix + digits + suffix ? Number(digits) : NaN;
+      if (index >= Number(first) && index <= Number(last)) return index;
+    }
+    return undefined;
+  }
+
+  async #call(share: Share): Promise<void> {
+    const name = share.subscription;
+    share.valid = () => !this.#cutOff();
+    this.#running.set(name, share);
+    this.hurry();
+    let error: unknown;
+    try {
+      await Promise.resolve(share).then(this.handler);
+    } catch (thrown) {
+      error = thrown;
+    }
+    if (!share.signal.aborted && this.leavingSince === undefined) {
+      const reason = String(error ?? "the handler returned before it was stopped");
+      this.service.logger.warn(`the handler of ${name} failed:`, error ?? reason);
+      this.#failed.set(name, { token: share.token, reason: Buffer.from(reason).toString("utf8", 0, 200) });
+    } else if (error !== undefined && !isStop(error)) {
+      this.service.logger.warn(`the handler of ${name} stopped with an error:`, error);
+    }
+    share.end();
+    this.#running.delete(name);
+    this.hurry();
+  }
+}

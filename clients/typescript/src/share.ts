@@ -1,0 +1,48 @@
+import { Lost } from "./errors.js";
+
+/** A subscription that this process owns, or a term of leadership. Tests of a handler can create one. */
+export class Share {
+  /** @internal */
+  work: { position: number; behind_seconds?: number } | undefined;
+  /** @internal */
+  valid = (): boolean => true;
+  readonly #ending = new AbortController();
+  /** Aborted when the handler must stop. */
+  readonly signal: AbortSignal = this.#ending.signal;
+
+  /**
+   * @param subscription its name, or the election's
+   * @param token the fencing token. Store it before you read the subscription's position, and send it with each write.
+   * @param index its number in a range, such as 3 for invoices-3 of "invoices-{0..15}"
+   */
+  constructor(
+    readonly subscription: string,
+    readonly token: number,
+    readonly index?: number,
+  ) {}
+
+  /** Throw Lost if the handler must stop. It reads the clock, so it is right even after a blocked event loop. */
+  check(): void {
+    if (!this.valid()) this.end();
+    this.signal.throwIfAborted();
+  }
+
+  /** Count handled messages. `behind` is the age in seconds of the oldest one that is not handled, 0 for none. */
+  progress(n = 1, behind?: number): void {
+    this.work ??= { position: 0 };
+    this.work.position += Math.trunc(n);
+    if (behind !== undefined) this.work.behind_seconds = Math.min(Math.max(behind || 0, 0), 1e9);
+  }
+
+  /** @internal */
+  end(): void {
+    this.#ending.abort(new Lost(`${this.subscription} has ended for this process (token ${this.token})`));
+  }
+}
+
+/** Works until `share.signal` is aborted, and settles when it has stopped. */
+export type Handler = (share: Share) => Promise<unknown>;
+
+/** Whether a handler's error only says that it was stopped. */
+export const isStop = (error: unknown): boolean =>
+  error instanceof Lost || (error instanceof Error && error.name === "AbortError");

@@ -1,0 +1,87 @@
+import { listOf, Member, type MemberOptions, type Reply } from "./member.js";
+
+export interface WorkerOptions extends MemberOptions {
+  /** What the program serves. */
+  serves?: string | Iterable<string>;
+  /** Called when another process has taken a subscription over. Stop it, and remove it from `serves`. */
+  onLost?: (subscription: string) => void;
+}
+
+class Reporting extends Member {
+  serves: string[];
+  finished = false;
+  readonly draining = new AbortController();
+  #lost = new Set<string>();
+
+  constructor(private readonly options: WorkerOptions) {
+    super(options);
+    this.serves = listOf(options.serves ?? []);
+  }
+
+  override leave(intent?: string): void {
+    super.leave(intent);
+    this.draining.abort();
+  }
+
+  protected describe() {
+    return { subscriptions: this.serves, pending: this.draining.signal.aborted ? this.serves : [] };
+  }
+
+  protected apply({ lost = [] }: Reply): void {
+    for (const { subscription, holder } of lost.filter((loss) => !this.#lost.has(loss.subscription))) {
+      this.service.logger.warn(`${holder} has taken ${subscription} over; stop serving it`);
+      queueMicrotask(() => this.options.onLost?.(subscription));
+    }
+    this.#lost = new Set(lost.map((loss) => loss.subscription));
+  }
+
+  protected idle(): boolean {
+    return this.finished;
+  }
+}
+
+/** Reports a program that chooses its work itself. It handles no signals, and keeps the process alive until `close`. */
+export class Worker {
+  readonly #member: Reporting;
+  readonly #left: Promise<void>;
+
+  private constructor(options: WorkerOptions) {
+    this.#member = new Reporting(options);
+    this.#left = this.#member.start();
+  }
+
+  /** Begins the heartbeats, and waits for the first. Rejects with Refused, but goes on if the service is away. */
+  static async start(options: WorkerOptions = {}): Promise<Worker> {
+    const worker = new Worker(options);
+    await Promise.race([worker.#left, new Promise<void>((resolve) => (worker.#member.onFirst = resolve))]);
+    return worker;
+  }
+
+  /** What the program serves. Assign to it, and the service is told at once. */
+  get serves(): readonly string[] {
+    return this.#member.serves;
+  }
+
+  set serves(names: Iterable<string>) {
+    this.#member.serves = listOf(names);
+    this.#member.hurry();
+  }
+
+  /** Aborted after `drain`, or when an operator asks for one. Finish the work and call `close` then. */
+  get draining(): AbortSignal {
+    return this.#member.draining.signal;
+  }
+
+  /** Announces that the program is leaving. */
+  drain(): void {
+    this.#member.leave();
+  }
+
+  /** Reports that the work has stopped, or has failed. It waits for a second at most. */
+  async close({ failed = false } = {}): Promise<void> {
+    this.#member.leave();
+    this.#member.finished = true;
+    if (failed) this.#member.intent = "health_failure";
+    await this.#left;
+  }
+}

@@ -1,0 +1,171 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import http from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { describe, test } from "node:test";
+import { Elector, type Share, verify, Worker } from "../src/index.js";
+import { aborted, binary, directory, eventually, recorder, root, serve } from "./rig.js";
+
+describe("Worker", { concurrency: true }, () => {
+  test("reports its whole life", async (t) => {
+    const service = await serve(t);
+    const worker = await Worker.start({ url: service.url, instanceId: "a", serves: "invoices" });
+    worker.serves = [...worker.serves, "stock"];
+    await eventually(async () => (await service.peer("a")).subscriptions.join() === "invoices,stock");
+    await service.call("/v1/peers/a/directives", { type: "drain", reason: "a test" });
+    await Promise.all([aborted(worker.draining), service.status("a", "draining")]);
+    await service.call("/v1/heartbeats", { instance_id: "b" });
+    const claim = await service.call("/v1/claims", { instance_id: "b", subscription: "stock" });
+    await worker.close();
+    assert.deepEqual([claim.ready, (await service.call(`/v1/claims/${claim.id}`)).ready], [false, true]);
+  });
+
+  test("passes a replica that hangs, and ends within a second when all do", async (t) => {
+    const [service, logger] = [await serve(t), recorder()];
+    const [first, second] = [await service.network(), await service.network()];
+    first.requests = false;
+    const worker = await Worker.start({ url: `${first.url}/ , ${second.url}`, instanceId: "a", logger });
+    assert.deepEqual([(await service.peer("a")).status, logger.lines], ["healthy", []]);
+    second.answers = false;
+    const began = Date.now();
+    await worker.close();
+    assert.ok(Date.now() - began < 1900);
+  });
+
+  test("uses TLS and a token", async (t) => {
+    const [certificate, key, tokens] = [
+      join(directory(), "crt"),
+      join(directory(), "key"),
+      join(directory(), "t.yaml"),
+    ];
+    const subject = [
+      "-subj",
+      "/CN=test",
+      "-addext",
+      "subjectAltName=IP:127.0.0.1",
+      "-keyout",
+      key,
+      "-out",
+      certificate,
+    ];
+    execFileSync(
+      "openssl",
+      ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", ...subject],
+      { stdio: "pipe" },
+    );
+    const printed = execFileSync(binary, ["token", "new", "--auth-file", tokens, "--name", "w", "--scope", "worker"], {
+      stdio: "pipe",
+    });
+    const service = await serve(t, "--tls-cert-file", certificate, "--tls-key-file", key, "--auth-file", tokens);
+    const options = { url: service.url.replace("http:", "https:"), caFile: certificate, logger: recorder() };
+    await assert.rejects(Worker.start(options), { status: 401, type: "unauthenticated" });
+    await (await Worker.start({ ...options, token: `${printed.toString().trim().split(/\s/).pop()}\r\n` })).close();
+    assert.deepEqual(options.logger.lines, []);
+  });
+});
+
+describe("Elector", { concurrency: true }, () => {
+  test("stops the leader before the next, and stands again", async (t) => {
+    const service = await serve(t);
+    const [network, leading, terms, epochs] = [await service.network(), new Set(), [] as string[], [] as number[]];
+    const candidate = (name: string, url: string) => {
+      const [leave, elector] = [
+        new AbortController(),
+        new Elector("a/b ü?", { group: "g&h", url, ttl: 3, logger: recorder() }),
+      ];
+      const lead = async (term: Share) => {
+        terms.push(`${name} ${leading.add(name).size}`);
+        epochs.push(term.token);
+        await aborted(term.signal);
+        leading.delete(name);
+        term.check();
+      };
+      t.after(() => leave.abort());
+      return { leave, elector, done: elector.run(lead, leave) };
+    };
+    const first = candidate("a", network.url);
+    await eventually(() => leading.has("a"));
+    const second = candidate("b", service.url);
+    network.requests = false;
+    await eventually(() => leading.has("b"));
+    assert.deepEqual([first.elector.isLeader, second.elector.isLeader], [false, true]);
+    await service.call("/v1/elections/clock/acquire", { identity: "x", ttl_seconds: 4 });
+    network.requests = true;
+    await eventually(async () => (await service.call("/v1/elections/clock")).state !== "held"); // longer than a lease
+    second.leave.abort();
+    await eventually(() => leading.has("a"));
+    first.leave.abort();
+    await Promise.all([first.done, second.done]);
+    assert.deepEqual([terms, epochs], [["a 1", "b 1", "a 1"], [...new Set(epochs)].sort((a, b) => a - b)]);
+    assert.equal((await service.call("/v1/elections?group=g%26h")).items[0].state, "released");
+  });
+
+  test("ends with its function, and the next leads at once", async (t) => {
+    const { url } = await serve(t);
+    const began = Date.now();
+    const leads = [() => Promise.reject(new Error("no report")), async () => {}, async () => {}];
+    const results = await Promise.allSettled(leads.map((lead) => new Elector("e", { url, ttl: 600 }).run(lead)));
+    assert.deepEqual(
+      results.map(({ status }) => status),
+      ["rejected", "fulfilled", "fulfilled"],
+    );
+    assert.ok(Date.now() - began < 10_000);
+    assert.throws(() => new Elector("e", { ttl: NaN }), /give 1 to 3600/);
+  });
+
+  test("knows by its own clock that a blocked loop has cost the term", async (t) => {
+    await (
+      await serve(t)
+    )
+      .node(
+        `
+      import { Elector } from "coordsvc";
+      const elector = new Elector("e", { ttl: 1 });
+      await elector.run(async (term) => {
+        while (elector.isLeader);
+        try { term.check(); } catch (error) { console.log(error.name); process.exit(); }
+      });`,
+      )
+      .expect(/^Lost$/);
+  });
+});
+
+test("verify accepts a real delivery and nothing else", async (t) => {
+  const [service, receiver] = [await serve(t), http.createServer()];
+  await once(receiver.listen(0, "127.0.0.1"), "listening");
+  t.after(() => receiver.close().closeAllConnections());
+  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+  const { id, secret } = await service.call("/v1/webhooks", { url, event_types: ["peer.*"] });
+  const rotated = await service.call(`/v1/webhooks/${id}/rotate-secret`, {});
+  const [[request]] = await Promise.all([
+    once(receiver, "request"),
+    service.call("/v1/heartbeats", { instance_id: "wörker" }),
+  ]);
+  const [body, headers] = [await buffer(request), request.headers];
+  assert.equal(verify(body, headers, secret).data.instance_id, "wörker");
+  const delivery = verify(body.toString(), new Headers(headers), `${rotated.secret}\n`);
+  assert.deepEqual([delivery.type, typeof delivery.timestamp], ["peer.joined", "string"]);
+  assert.throws(() => verify(`${body.toString()} `, headers, secret), /no signature matches/);
+  assert.throws(() => verify(body, headers, `whsec_${"A".repeat(32)}`), /no signature matches/);
+  assert.throws(() => verify(body, { ...headers, "webhook-timestamp": "1" }, secret), /more than 300 s/);
+  assert.throws(() => verify(body, {}, secret), /webhook-id is missing/);
+  assert.throws(() => verify(JSON.parse(body.toString()), headers, secret), /raw bytes/);
+  assert.throws(() => verify(body, headers, ""), /the secret is not/);
+});
+
+test("the examples of the README run and end in silence", async (t) => {
+  const service = await serve(t);
+  const blocks = [...readFileSync(join(root, "README.md"), "utf8").matchAll(/```js\n(.*?)```/gs)].map(
+    (found) => found[1] ?? "",
+  );
+  assert.equal(blocks.length, 3);
+  for (const [block, program] of blocks.map((each) => [each, service.node(each)] as const)) {
+    await program.expect(/working on/);
+    if (!block.includes("Elector")) program.child.kill("SIGTERM");
+    assert.deepEqual([await program.ended, program.lines.filter((line) => !line.startsWith("working on"))], [0, []]);
+  }
+});

@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { describe, test, type TestContext } from "node:test";
+import { type Handler, run, type RunOptions, type Share } from "../src/index.js";
+import { aborted, eventually, recorder, serve } from "./rig.js";
+
+const program = (id: string) => `
+  import { once } from "node:events";
+  import { run } from "coordsvc";
+  await run(async (share) => {
+    console.log("start " + [share.subscription, share.index, share.token].join(" "));
+    await once(share.signal, "abort");
+    console.log("stop");
+  }, "p-{7..7}", { instanceId: "${id}" });`;
+
+async function fleet(t: TestContext, ...flags: string[]) {
+  const service = await serve(t, ...flags);
+  const [running, starts, logger] = [new Map<string, Share>(), [] as string[], recorder()];
+  async function start(instanceId: string, work: Handler = (share) => aborted(share.signal), options: RunOptions = {}) {
+    const leave = new AbortController();
+    const recorded = async (share: Share) => {
+      starts.push(`${instanceId} ${running.set(instanceId, share).size}`);
+      await work(share).finally(() => running.delete(instanceId));
+    };
+    const done = run(recorded, "s", {
+      url: service.url,
+      instanceId,
+      drain: 0.2,
+      logger,
+      signal: leave.signal,
+      signals: [],
+      ...options,
+    });
+    t.after(() => leave.abort());
+    await service.status(instanceId, "healthy");
+    return { leave, done };
+  }
+  return { ...service, running, starts, logger, start, runs: (id: string) => eventually(() => running.get(id)) };
+}
+
+describe("run", { concurrency: true }, () => {
+  test("takes over after kill and after SIGTERM", async (t) => {
+    const service = await serve(t);
+    let owner = service.node(program("a"));
+    let token = Number((await owner.expect(/start p-7 7 (\d+)/))[1]);
+    for (const [id, signal, limit] of [
+      ["b", "SIGKILL", 4000],
+      ["c", "SIGTERM", 1000],
+    ] as const) {
+      const successor = service.node(program(id));
+      await service.status(id, "healthy");
+      const began = Date.now();
+      owner.child.kill(signal);
+      const newer = Number((await successor.expect(/start p-7 7 (\d+)/))[1]);
+      assert.ok(Date.now() - began < limit && newer > token, `${signal}: ${Date.now() - began} ms`);
+      assert.deepEqual([await owner.ended, owner.lines.slice(1)], signal === "SIGTERM" ? [0, ["stop"]] : [null, []]);
+      [owner, token] = [successor, newer];
+    }
+  });
+
+  test("stops at a second signal when there is no successor", async (t) => {
+    const service = await serve(t);
+    await service.call("/v1/workloads/default", { subscriptions: ["p-7"] }, "PUT");
+    const worker = service.node(program("a"));
+    await worker.expect(/start/);
+    worker.child.kill("SIGINT");
+    await worker.expect(/no other worker has room/);
+    const began = Date.now();
+    worker.child.kill("SIGINT");
+    assert.deepEqual([await worker.ended, Date.now() - began < 10_000], [0, true]);
+  });
+
+  test("lets the next owner wait for a slow stop", async (t) => {
+    const [f, mayEnd] = [await fleet(t), new AbortController()];
+    const { leave, done } = await f.start("a", () => aborted(mayEnd.signal));
+    const share = await f.runs("a");
+    await f.start("b");
+    leave.abort();
+    await f.status("a", "terminated"); // past its deadline
+    assert.throws(() => share.check(), { name: "Lost" });
+    assert.equal((await f.placement()).phase, "stopping");
+    mayEnd.abort();
+    await Promise.all([done, f.runs("b")]);
+    assert.deepEqual(f.starts, ["a 1", "b 1"]);
+  });
+
+  test("gives a failed subscription to another worker", async (t) => {
+    const f = await fleet(t);
+    await f.start("a", () => Promise.reject(new Error(`no table ${"é".repeat(500)}`)));
+    await f.start("b");
+    await f.runs("b");
+    assert.match((await f.placement()).failure, /^Error: no table éé/);
+    assert.deepEqual(f.logger.lines, ["the handler of s failed:"]);
+  });
+
+  test("reports progress, and resolves when an operator asks for a drain", async (t) => {
+    const f = await fleet(t);
+    const { done } = await f.start("a", (share) => {
+      share.progress(3, 1.5);
+      return aborted(share.signal);
+    });
+    const work = await eventually(async () => (await f.placement()).work);
+    assert.deepEqual([work.position, work.behind_seconds], [3, 1.5]);
+    await f.call("/v1/peers/a/directives", { type: "drain", reason: "a test" });
+    await done;
+    assert.deepEqual([f.running.size, (await f.peer("a")).status], [0, "terminated"]);
+  });
+
+  for (const [whenCutOff, atOnce] of [
+    ["stop", 1],
+    ["continue", 2],
+  ]) {
+    test(`obeys when_cut_off: ${whenCutOff}`, async (t) => {
+      const f = await fleet(t, "--heartbeat-timeout", "3s");
+      const network = await f.network();
+      await f.call("/v1/workloads/default", { subscriptions: ["s"], when_cut_off: whenCutOff }, "PUT");
+      await f.start("a", undefined, { url: network.url });
+      await f.runs("a");
+      await f.start("b");
+      network.requests = network.answers = false;
+      await f.runs("b");
+      assert.deepEqual(f.starts, ["a 1", `b ${atOnce}`]);
+      const outages = () => f.logger.lines.filter((line) => line.includes("does not take heartbeats")).length;
+      await eventually(outages);
+      network.requests = network.answers = true;
+      await eventually(() => !f.running.has("a") && f.logger.lines.includes("coordsvc answers again"));
+      assert.equal(outages(), 1);
+    });
+  }
+
+  test("survives dropped connections", async (t) => {
+    const f = await fleet(t, "--heartbeat-timeout", "4s");
+    const network = await f.network();
+    await f.start("a", undefined, { url: network.url });
+    await f.runs("a");
+    await f.call("/v1/heartbeats", { instance_id: "silent" });
+    network.drop();
+    await f.status("silent", "stale");
+    assert.deepEqual([(await f.peer("a")).status, f.starts, f.logger.lines], ["healthy", ["a 1"], []]);
+  });
+
+  test("rejects what can only be a mistake", async (t) => {
+    const [{ url }, work] = [await serve(t), async () => {}];
+    await assert.rejects(run(work, "p-{9..1}", { url }), { name: "Refused", status: 422, message: /can_serve/ });
+    await assert.rejects(run(work, [" "]), /names is empty/);
+    await assert.rejects(run(work, "s", { url: "localhost:8080" }), /not a URL/);
+  });
+});

@@ -1,0 +1,50 @@
+//go:build e2e
+
+package clients_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+func TestTheTypeScriptPackagePassesItsOwnTestsAndInstallsFromItsArchive(t *testing.T) {
+	coordsvc, err := program.Coordsvc()
+	require.NoError(t, err)
+	dir, project := t.TempDir(), t.TempDir()
+	in(t, root+"/clients/typescript", "cp", "-R", "src", "test", "package.json", "package-lock.json", "tsconfig.json",
+		"README.md", dir)
+	in(t, dir, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
+	in(t, dir, "env", "COORDSVC_BINARY="+coordsvc, "npm", "test")
+	in(t, dir, "npm", "pack", "--ignore-scripts", "--pack-destination", project)
+	in(t, project, "sh", "-c", "echo {} >package.json && npm install --no-audit --no-fund ./coordsvc-*.tgz")
+
+	t.Parallel()
+	for _, example := range examples(t, dir, "js")[:2] { // run, and a Worker
+		t.Run("", func(t *testing.T) {
+			file, err := os.CreateTemp(project, "*.mjs")
+			require.NoError(t, err)
+			_, err = file.WriteString(example)
+			require.NoError(t, err)
+			require.NoError(t, file.Close())
+			passesWorkerCheck(t, "node", file.Name())
+		})
+	}
+}
+
+// examples are the fenced blocks of a package's README in a language.
+func examples(t *testing.T, dir, language string) (all []string) {
+	t.Helper()
+	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
+	require.NoError(t, err)
+	for _, block := range strings.Split(string(readme), "```"+language+"\n")[1:] {
+		example, _, _ := strings.Cut(block, "```")
+		all = append(all, example)
+	}
+	return all
+}
