@@ -28,9 +28,7 @@ def finish(*_: object) -> None:
     sys.exit(0)
 
 
-signal.signal(signal.SIGTERM, finish)
-call(agent + "/subscriptions", running)
-while True:
+def take_over() -> None:
     waiting = set()
     for orphan in call(server + "/v1/orphans?claimable=true&wait=30")["items"]:
         with contextlib.suppress(urllib.error.HTTPError):  # another worker was faster
@@ -40,3 +38,12 @@ while True:
             running.append(name)
             print("begin", name, time.time_ns() // 1_000_000, flush=True)
             call(agent + "/subscriptions", running)
+
+
+signal.signal(signal.SIGTERM, finish)
+call(agent + "/subscriptions", running)
+while True:
+    try:
+        take_over()
+    except OSError:  # the service is away
+        time.sleep(0.5)
