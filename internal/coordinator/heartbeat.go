@@ -16,18 +16,23 @@ import (
 
 // Heartbeat takes in one that came over HTTP. It costs no write unless it brings something new.
 func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (HeartbeatReply, error) {
-	reply, err := c.receive(ctx, hb, model.EntranceHTTP)
-	if err != nil {
-		return reply, err
+	reply, err := c.receiveOverHTTP(ctx, &hb)
+	if err == nil {
+		c.addOrders(&reply, &hb)
 	}
-	c.addOrders(&reply, &hb)
-	if c.opts.PublishHeartbeats {
+	return reply, err
+}
+
+// receiveOverHTTP also mirrors the heartbeat to the bus. The reply has no orders yet.
+func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat) (HeartbeatReply, error) {
+	reply, err := c.receive(ctx, *hb, model.EntranceHTTP)
+	if err == nil && c.opts.PublishHeartbeats {
 		if hb.Timestamp.IsZero() {
 			hb.Timestamp = reply.ReceivedAt
 		}
-		c.opts.Bus.PublishHeartbeat(ctx, hb)
+		c.opts.Bus.PublishHeartbeat(ctx, *hb)
 	}
-	return reply, nil
+	return reply, err
 }
 
 func groupOf(hb *model.Heartbeat) string { return cmp.Or(hb.Group, model.DefaultGroup) }

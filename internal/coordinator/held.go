@@ -86,8 +86,9 @@ func (hs *holds) wake(names ...string) {
 func (hs *holds) in(group string) (names []string) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
+	prefix := state.Name(group, "")
 	for name := range hs.of {
-		if strings.HasPrefix(name, state.Name(group, "")) {
+		if strings.HasPrefix(name, prefix) {
 			names = append(names, name)
 		}
 	}
@@ -106,7 +107,7 @@ func (c *Coordinator) HeldHeartbeats() int {
 func (c *Coordinator) HeldHeartbeat(
 	ctx context.Context, release <-chan struct{}, hb model.Heartbeat, seen string,
 ) (HeartbeatReply, error) {
-	reply, err := c.Heartbeat(ctx, hb)
+	reply, err := c.receiveOverHTTP(ctx, &hb)
 	if err != nil {
 		return reply, err
 	}
