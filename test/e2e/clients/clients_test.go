@@ -53,15 +53,17 @@ func copyTo(t *testing.T, dir, language string) {
 	require.NoError(t, os.CopyFS(dir, os.DirFS(language)))
 }
 
-// blocks are the fenced blocks of a guide in a language.
-func blocks(t *testing.T, guide, language string) (all [][]byte) {
+const guides = root + "/docs/guides/"
+
+// blocks are the fenced blocks of a page in a language.
+func blocks(t *testing.T, page, language string) (all [][]byte) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "docs", "guides", guide))
+	text, err := os.ReadFile(page)
 	require.NoError(t, err)
 	for _, m := range regexp.MustCompile("(?s)\n```"+language+"\n(.*?)```").FindAllSubmatch(text, -1) {
 		all = append(all, m[1])
 	}
-	require.NotEmpty(t, all, "%s has no block of %s", guide, language)
+	require.NotEmpty(t, all, "%s has no block of %s", page, language)
 	return all
 }
 
@@ -97,7 +99,7 @@ func TestAGeneratedTypeScriptClientLivesAWholeLife(t *testing.T) {
 	copyTo(t, dir, "typescript")
 	in(t, dir, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
 	in(t, dir, "npx", "openapi-typescript", contract(t), "--default-non-nullable", "false", "--output", "coordsvc.d.ts")
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.ts"), blocks(t, "typescript.md", "ts")[0], 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.ts"), blocks(t, guides+"typescript.md", "ts")[0], 0o600))
 	in(t, dir, "npx", "tsc")
 	require.Contains(t, in(t, dir, "node", "built/life.js", serve(t)), "a whole life")
 	checkWorker(t, plain("node", filepath.Join(dir, "built", "handover.js")))
@@ -135,7 +137,7 @@ func TestHandoverWithTheJavaGuide(t *testing.T) {
 	dir := t.TempDir()
 	copyTo(t, dir, "java")
 	for i, name := range []string{"Processors.java", "CoordsvcWorker.java"} {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), blocks(t, "java.md", "java")[i], 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), blocks(t, guides+"java.md", "java")[i], 0o600))
 	}
 	const jackson = ":/usr/share/java/jackson-" // where scripts/install-test-deps puts it
 	path := dir + jackson + "core.jar" + jackson + "databind.jar" + jackson + "annotations.jar"

@@ -26,8 +26,11 @@ func toolsPython(t *testing.T) string {
 func TestThePythonPackagePassesItsOwnTests(t *testing.T) {
 	coordsvc, err := program.Coordsvc()
 	require.NoError(t, err)
-	t.Log(in(t, pythonPackage, "env", "COORDSVC_BINARY="+coordsvc, toolsPython(t), "-m", "pytest", "-q", "-n", "5",
-		"--dist", "worksteal", "-p", "no:cacheprovider"))
+	pytest := []string{"COORDSVC_BINARY=" + coordsvc, toolsPython(t), "-m", "pytest", "-q", "-p", "no:cacheprovider"}
+	// These measure how long a handover takes, so the others must not compete for the processor.
+	const timed = "after_kill_and"
+	t.Log(in(t, pythonPackage, "env", append(pytest, "-k", timed)...))
+	t.Log(in(t, pythonPackage, "env", append(pytest, "-k", "not "+timed, "-n", "5", "--dist", "worksteal")...))
 }
 
 func TestThePythonPackageBuildsAndInstallsFromGitOnTheSystemsPython(t *testing.T) {
@@ -44,9 +47,9 @@ func TestThePythonPackageBuildsAndInstallsFromGitOnTheSystemsPython(t *testing.T
 	assert.Contains(t, built, "-py3-none-any.whl")
 	assert.Contains(t, built, ".tar.gz")
 
-	for _, example := range examples(t, pythonPackage, "python")[:3] { // coroutines, threads, a Worker
+	for _, example := range blocks(t, pythonPackage+"/README.md", "python")[:3] { // coroutines, threads, a Worker
 		t.Run("", func(t *testing.T) {
-			passesWorkerCheck(t, "env", "PYTHONPATH="+site, "/usr/bin/python3", "-W", "error", "-c", example)
+			passesWorkerCheck(t, "env", "PYTHONPATH="+site, "/usr/bin/python3", "-W", "error", "-c", string(example))
 		})
 	}
 }

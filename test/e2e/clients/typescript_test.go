@@ -4,8 +4,6 @@ package clients_test
 
 import (
 	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,26 +23,14 @@ func TestTheTypeScriptPackagePassesItsOwnTestsAndInstallsFromItsArchive(t *testi
 	in(t, project, "sh", "-c", "echo {} >package.json && npm install --no-audit --no-fund ./coordsvc-*.tgz")
 
 	t.Parallel()
-	for _, example := range examples(t, dir, "js")[:2] { // run, and a Worker
+	for _, example := range blocks(t, dir+"/README.md", "js")[:2] { // run, and a Worker
 		t.Run("", func(t *testing.T) {
 			file, err := os.CreateTemp(project, "*.mjs")
 			require.NoError(t, err)
-			_, err = file.WriteString(example)
+			_, err = file.Write(example)
 			require.NoError(t, err)
 			require.NoError(t, file.Close())
 			passesWorkerCheck(t, "node", file.Name())
 		})
 	}
-}
-
-// examples are the fenced blocks of a package's README in a language.
-func examples(t *testing.T, dir, language string) (all []string) {
-	t.Helper()
-	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
-	require.NoError(t, err)
-	for _, block := range strings.Split(string(readme), "```"+language+"\n")[1:] {
-		example, _, _ := strings.Cut(block, "```")
-		all = append(all, example)
-	}
-	return all
 }
