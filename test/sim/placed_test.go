@@ -33,6 +33,8 @@ type process struct {
 type handler struct {
 	token             uint64
 	started, stopping bool
+	// position is where it believes the subscription to be.
+	position int
 }
 
 // letter is a request or an answer on its way.
@@ -59,6 +61,8 @@ type fleet struct {
 	// fence is the largest token that the workers' database has seen of each subscription. grants counts the owners.
 	fence  map[string]uint64
 	grants map[string]int
+	// position counts the writes that the database has accepted.
+	position map[string]int
 	// poison kills the process that starts it, if fatal says so.
 	poison string
 	fatal  func(*process) bool
@@ -194,15 +198,29 @@ func (f *fleet) begin(p *process, sub string) {
 			f.failf("%v and %v both run %s, with the tokens %d and %d", p.Process, other.Process, sub, token, h.token)
 		}
 	}
-	p.running[sub], f.fence[sub] = &handler{token: token}, max(f.fence[sub], token)
+	f.fence[sub] = max(f.fence[sub], token)
+	p.running[sub] = &handler{token: token, position: f.position[sub]}
 	if sub == f.poison && f.fatal(p) {
 		f.kill(p)
 	}
 }
 
+// write handles the next event. If the database accepts two owners, one of them repeats an event.
+func (f *fleet) write(sub string, h *handler) {
+	if h.token < f.fence[sub] {
+		return
+	}
+	if h.position != f.position[sub] {
+		f.failf("event %d of %s is accepted twice, now with the token %d", h.position, sub, h.token)
+	}
+	h.position++
+	f.position[sub], f.fence[sub] = h.position, h.token
+}
+
 // work lets handlers finish starting or stopping, each with a chance in percent. A drained process says so, and ends.
 func (f *fleet) work(p *process, chance int) {
 	for _, sub := range slices.Sorted(maps.Keys(p.running)) {
+		f.write(sub, p.running[sub])
 		if h := p.running[sub]; !f.chance(chance) {
 			continue
 		} else if h.started = true; h.stopping {

@@ -14,6 +14,10 @@ var placementMistakes = []mistake{
 		"hb.Pending = append(hb.Pending, sub)", "_ = sub",
 	},
 	{"an older list is followed", "../test/sim/placed_test.go", " || l.list.Revision < p.follows", ""},
+	{
+		"the position is read before the token is stored", "../test/sim/placed_test.go",
+		"f.fence[sub] = max(f.fence[sub], token)", "",
+	},
 	{"what is revoked is free at once", ownership, "if informed && !p.Runs(o.Subscription) {", "{"},
 	{"a placement's tokens repeat", ownership, "to.ID, o.d.Number, o.d.Number", "to.ID, o.d.Number, max(o.Token, 1)"},
 	{"a replaced process is not told to stop", "rules/workload.go", " || p.Incarnation != incarnation", ""},

@@ -21,7 +21,7 @@ func newFleet(t *testing.T, seed uint64, subscriptions int, adjust func(*model.W
 	t.Helper()
 	f := &fleet{
 		world: newWorld(t, seed), workload: model.DefaultWorkload("g"), fence: map[string]uint64{},
-		grants: map[string]int{},
+		grants: map[string]int{}, position: map[string]int{},
 	}
 	f.fleet, f.workload.Subscriptions = f, []string{fmt.Sprintf("s{1..%d}", subscriptions)}
 	adjust(&f.workload)
@@ -284,6 +284,17 @@ func TestScenarioAnAnswerThatWasOvertakenStartsNothing(t *testing.T) {
 		f.pass(35 * time.Second)
 		f.receive(late)
 		assert.Equal(t, []int{1, 1}, f.loads())
+	})
+}
+
+func TestScenarioAnOwnerThatIsCutOffWritesOnAndIsRefused(t *testing.T) {
+	scenario(t, 2, 2, defaults, func(t *testing.T, f *fleet) {
+		old, next := f.processes[0], f.processes[1]
+		sub := slices.Collect(maps.Keys(old.running))[0]
+		old.cut = true
+		f.pass(3 * timeout)
+		assert.Less(t, old.running[sub].position, f.position[sub])
+		assert.Equal(t, f.position[sub], next.running[sub].position)
 	})
 }
 
