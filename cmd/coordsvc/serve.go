@@ -37,7 +37,7 @@ func serveCommand(s *streams) *cobra.Command {
 
 func serve(ctx context.Context, s *streams, options app.Options) error {
 	options.Build = buildInfo()
-	options.LogOutput = s.err
+	options.LogOutput, options.InContainer = s.err, os.Getpid() == 1
 	options.Getenv = os.Getenv
 	options.Level = new(slog.LevelVar)
 	options.Level.Set(options.LogLevel)

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 	"github.com/stretchr/testify/assert"
@@ -41,6 +43,40 @@ func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testi
 	queues := ctl(t, broker, "list_queues", "name", "type", "consumers", "arguments")
 	assert.Contains(t, queues, p.probes+"\tclassic\t1")
 	assert.Contains(t, queues, r.shutdownQueue()+"\tclassic")
+}
+
+// RabbitMQ 4 drops a message of a quorum queue after 20 deliveries, unless the queue has another limit.
+func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *testing.T) {
+	manual, err := os.ReadFile("../../docs/operations.md")
+	require.NoError(t, err)
+	found := regexp.MustCompile(`x-delivery-limit: (\d+)`).FindSubmatch(manual)
+	require.Len(t, found, 2)
+	limit, err := strconv.Atoi(string(found[1]))
+	require.NoError(t, err)
+	broker, name := shared(t).URL(1), unique(t)
+	w := newWorker(t, broker)
+	queue, err := w.ch.QueueDeclare("coordsvc."+name+".shutdown", true, false, false, false,
+		amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": limit, "x-overflow": "reject-publish"})
+	require.NoError(t, err)
+	up(t, broker, name, "replica-a", nil).stop()
+	w.publish(name, model.TopicShutdown, leaving("worker"))
+	for range 25 {
+		eventually(t, "a delivery", func() bool {
+			d, some, err := w.ch.Get(queue.Name, false)
+			return err == nil && some && d.Reject(true) == nil
+		})
+	}
+	await(t, "the shutdown", up(t, broker, name, "replica-a", nil).shutdowns)
+}
+
+func TestOpenAsksForTheDocumentedHeartbeat(t *testing.T) {
+	for silence, want := range map[time.Duration]time.Duration{3 * time.Second: time.Second, 6 * time.Second: 2 * time.Second} {
+		b := offline(t, func(o *Options) { o.URL, o.Silence = shared(t).URL(1), silence })
+		conn, err := b.open(t.Context(), "test", func(*amqp.Connection) error { return nil })
+		require.NoError(t, err)
+		assert.Equal(t, want, conn.Config.Heartbeat)
+		require.NoError(t, conn.Close())
+	}
 }
 
 func TestPublishDeadLetterDropsHeadersThatRouteOrDoNotFit(t *testing.T) {

@@ -300,6 +300,14 @@ func TestRun_ASecondOneOnTheSameDirectoryOrPortIsRefused(t *testing.T) {
 	s.end()
 }
 
+func TestRunWarnsOfLoopbackOnlyInAContainer(t *testing.T) {
+	for _, inContainer := range []bool{true, false} {
+		o := options(t)
+		o.InContainer = inContainer
+		assert.Equal(t, inContainer, strings.Contains(start(t, o).log.String(), "the container's loopback"))
+	}
+}
+
 func TestRun_AStopBeforeTheStartIsNoFailure(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

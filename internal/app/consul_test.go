@@ -38,3 +38,11 @@ func TestValidateTakesAPodsIPv6AddressAndNoDotAsCluster(t *testing.T) {
 	o.Cluster = "."
 	assert.ErrorContains(t, o.Validate(), "cannot be a part of a key")
 }
+
+func TestRunWarnsOfAClusterNameThatNewerConsulsRefuse(t *testing.T) {
+	consul := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(consul.Close)
+	o := options(t)
+	o.Consul.Addr, o.Cluster = consul.URL, "prod eu"
+	assert.Contains(t, start(t, o).log.String(), "may refuse this cluster name")
+}

@@ -74,6 +74,8 @@ type Options struct {
 
 	// Build tells which build this is.
 	Build Build
+	// InContainer: the process is the first of its namespace, so its loopback is not the host's.
+	InContainer bool
 	// Getenv reads OpenTelemetry's own variables; nil: there are none.
 	Getenv func(string) string
 	// Settings are shown on the dashboard, to whoever can open it.

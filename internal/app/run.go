@@ -215,6 +215,9 @@ func (r *running) announce() {
 	}
 	log.Info("coordsvc is up", "version", r.options.Build.Version)
 	r.log.Info("try it", "command", "curl "+base+"/v1/summary")
+	if host, _, _ := net.SplitHostPort(address.String()); r.options.InContainer && isLoopback(host) {
+		r.log.Warn("listening on the container's loopback: published ports reach it only with --listen 0.0.0.0:8080")
+	}
 	if r.options.OnListening != nil {
 		r.options.OnListening(address)
 	}

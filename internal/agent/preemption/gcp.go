@@ -2,6 +2,7 @@ package preemption
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -39,6 +40,9 @@ func (g *gcp) poll(ctx context.Context) (*Notice, error) {
 	case err != nil:
 		g.seen = "" // whether it is there at all is found out soon, not after a minute
 		return nil, err
+	case r.status == http.StatusNotFound && r.header.Get("Metadata-Flavor") == "Google":
+		g.seen = ""
+		return nil, fmt.Errorf("%w; on GKE with Workload Identity, the pod needs hostNetwork", r.unexpected(gcpPreempted))
 	case r.status != http.StatusOK || r.header.Get("Metadata-Flavor") != "Google":
 		g.seen = ""
 		return nil, r.unexpected(gcpPreempted)

@@ -154,6 +154,19 @@ func TestWatch_APreemptionBetweenTwoQuestionsOrBeforeTheFirstIsNotMissed(t *test
 	})
 }
 
+func TestWatchNamesHostNetworkWhenGKEsMetadataServerLacksThePath(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := watch(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+			rw.Header().Set("Metadata-Flavor", "Google")
+			http.NotFound(rw, r)
+		}), Options{Clouds: []string{GCP}})
+		defer w.end()
+		pass(time.Minute)
+		require.NotEmpty(t, w.log.lines())
+		assert.Contains(t, w.log.lines()[0], "hostNetwork")
+	})
+}
+
 // A proxy or a captive page answers everything with 200.
 func TestWatch_WhoeverIsNotTheMetadataServerIsNotBelieved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

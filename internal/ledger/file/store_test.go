@@ -219,3 +219,20 @@ func TestCompactKeepsTheOldFileIfTheCopyFails(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, map[string][]byte{"a": []byte("third"), "b": []byte("afterwards")}, found)
 }
+
+func TestAppendResumesAfterAFailedSync(t *testing.T) {
+	t.Parallel()
+	dir, _ := filled(t)
+	s := open(t, dir)
+	_, number, err := s.Load(t.Context(), "2")
+	require.NoError(t, err)
+	e := ledger.Entry{Number: number + 1, Writes: map[string][]byte{"b": nil}}
+	s.moved = true // the next write syncs the directory first
+	require.NoError(t, os.Rename(dir, dir+".away"))
+	require.ErrorIs(t, s.Append(t.Context(), "2", e), ledger.ErrUnavailable)
+	require.NoError(t, os.Rename(dir+".away", dir))
+	require.NoError(t, s.Append(t.Context(), "2", e))
+	found, _, err := s.Load(t.Context(), "3")
+	require.NoError(t, err)
+	assert.Equal(t, map[string][]byte{"a": []byte("third")}, found)
+}
