@@ -1,8 +1,10 @@
 package client_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"log/slog"
 	"maps"
 	"net/http"
 	"sync"
@@ -151,6 +153,25 @@ func TestRun_StopsByItsOwnClockOnlyIfTheWorkloadSaysSo(t *testing.T) {
 			assert.Len(t, p.after(15*time.Second), 1)
 		})
 	}
+}
+
+func TestRun_LogsAServerThatHangsThoughEachHeartbeatIsOvertaken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, log := newPlacer(), &bytes.Buffer{}
+		p.list = object{"etag": "e", "heartbeat_timeout_seconds": 3}
+		o := p.options()
+		o.Logger = slog.New(slog.NewTextHandler(log, nil))
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		running.Go(func() { _ = client.Run(ctx, o, map[string]client.Handler{"s": p.handler(0)}) })
+		p.after(3 * time.Second)
+		p.hang("a", true)
+		p.after(10 * time.Second)
+		p.hang("a", false)
+		cancel()
+		running.Wait()
+		assert.Contains(t, log.String(), "no server took the heartbeat")
+	})
 }
 
 func TestShare_HasADeadlineOnceItsWorkerIsCutOff(t *testing.T) {

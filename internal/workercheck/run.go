@@ -69,7 +69,9 @@ func Run(ctx context.Context, o Options) error {
 	defer c.kill()
 	var result error
 	for _, step := range c.steps() {
+		began := time.Now()
 		err := step.run(ctx)
+		err = cmp.Or(c.refusal(began), err)
 		c.proxy.set(noFault, nil)
 		_, skipped := errors.AsType[skipError](err)
 		switch {
@@ -111,11 +113,23 @@ func (c *check) launch(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("no heartbeat arrived: %w. The program must use the URL in COORDSVC_SERVER, or in {server}", err)
-	case m.status >= http.StatusBadRequest:
-		return fmt.Errorf("the service refused the heartbeat: %s", bytes.TrimSpace(m.answer))
+	case m.status/100 == 4:
+		return c.refusal(began)
 	}
 	c.first, c.first.Group = m, cmp.Or(m.Group, "default")
 	return nil
+}
+
+// refusal quotes the first 4xx since an instant. It explains whatever else went wrong in that step.
+func (c *check) refusal(since time.Time) error {
+	m, found := c.find(since, func(m *message) bool { return m.status/100 == 4 })
+	switch {
+	case !found:
+		return nil
+	case m.shutdown:
+		return fmt.Errorf("the service refused the notification: %s", bytes.TrimSpace(m.answer))
+	}
+	return fmt.Errorf("the service refused the heartbeat: %s", bytes.TrimSpace(m.answer))
 }
 
 func (c *check) kill() {

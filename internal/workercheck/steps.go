@@ -1,14 +1,12 @@
 package workercheck
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
-	"syscall"
 	"time"
 )
 
@@ -16,8 +14,6 @@ const (
 	startWithin, drainWithin = 30 * time.Second, time.Minute
 	// During an outage a worker may send mostRetries heartbeats.
 	outage, mostRetries = 2 * time.Second, 50
-	// inTransit is how much later than "finished" a heartbeat may arrive that was sent before it.
-	inTransit = 250 * time.Millisecond
 )
 
 type step struct {
@@ -76,7 +72,8 @@ func (c *check) lostAnswer(ctx context.Context) error {
 		return fmt.Errorf("no further heartbeat arrived: %w. Send one every next_heartbeat_seconds", err)
 	}
 	if _, err := c.awaitMessage(ctx, lost.at, Timeout, func(m *message) bool { return !m.shutdown }); err != nil {
-		return fmt.Errorf("no heartbeat followed one without an answer: %w. Give each request a timeout of 2 s", err)
+		return fmt.Errorf("no heartbeat followed one without an answer: %w. Give each request a timeout of 2 s, "+
+			"and send one every next_heartbeat_seconds", err)
 	}
 	return nil
 }
@@ -103,35 +100,6 @@ func (c *check) outage(ctx context.Context) error {
 		if !slices.Contains(back.Subscriptions, sub) {
 			return fmt.Errorf("it stopped %q because of an answer of 503. Only a list or lost takes work away", sub)
 		}
-	}
-	return nil
-}
-
-func (c *check) drain(ctx context.Context) error {
-	began := time.Now()
-	if err := c.program.Process.Signal(syscall.SIGTERM); err != nil {
-		return skipError(errEnded.Error())
-	}
-	if err := c.await(ctx, drainWithin, func() bool { return false }); !errors.Is(err, errEnded) {
-		return fmt.Errorf("it did not end after SIGTERM: %w", err)
-	}
-	last, finished := c.find(began, func(m *message) bool { return m.shutdown && m.Finished })
-	refusal, refused := c.find(began, func(m *message) bool { return m.shutdown && m.status >= http.StatusBadRequest })
-	_, announced := c.find(began, func(m *message) bool { return m.shutdown })
-	_, goesOn := c.find(last.at.Add(inTransit), func(m *message) bool {
-		return !m.shutdown && len(m.Subscriptions)+len(m.Pending) > 0
-	})
-	switch {
-	case refused:
-		return fmt.Errorf("the service refused the notification: %s", bytes.TrimSpace(refusal.answer))
-	case !announced:
-		return errors.New("it ended without POST /v1/shutdowns. Handle SIGTERM; a start script must exec the worker")
-	case !finished:
-		return errors.New(`it ended without "finished": true, so its successors wait for a timeout`)
-	case last.Incarnation != c.first.Incarnation:
-		return errors.New("the notification has another incarnation than the heartbeats")
-	case goesOn:
-		return errors.New(`it reported work after "finished": true. Send that last`)
 	}
 	return nil
 }
@@ -176,7 +144,9 @@ func (c *check) loss(ctx context.Context) error {
 		rival(sub)
 		_, stopped := c.find(began, func(m *message) bool { return m.shutdown || !m.runs(sub) })
 		return stopped
-	}); err != nil {
+	}); errors.Is(err, errEnded) {
+		return fmt.Errorf("%w without a notification when it lost %q. Stop only that subscription, or drain", err, sub)
+	} else if err != nil {
 		return fmt.Errorf("it still reports %q, which the answers list under lost: %w", sub, err)
 	}
 	return nil

@@ -111,3 +111,20 @@ def test_worker_uses_tls_and_a_token_from_the_environment(closing, tmp_path, mon
     assert caplog.text == ""
     with coordsvc.Worker(url=url):
         assert "CERTIFICATE_VERIFY_FAILED" in caplog.text
+
+
+def test_worker_logs_a_refusal_that_comes_after_the_start_and_retries(service, network, caplog):
+    network.requests = False
+    with coordsvc.Worker(url=network.url, serves="x" * 300) as worker:
+        network.requests = True
+        eventually(lambda: "subscriptions" in caplog.text)
+        worker.serves = ["s"]
+        eventually(lambda: service.call("/v1/peers")["total"] == 1)
+
+
+def test_worker_has_its_own_id_beside_another_and_names_overdue_work(service, caplog):
+    options = {"url": service.url, "group": "twins", "drain": 0}
+    with coordsvc.Worker(serves="a", **options), coordsvc.Worker(serves="b", **options) as second:
+        assert service.call("/v1/peers?group=twins")["total"] == 2
+        second.drain()
+        eventually(lambda: "still waiting for the work to stop: b" in caplog.text)

@@ -28,10 +28,21 @@ const FAREWELL = 1;
 export const listOf = (names: string | Iterable<string>): string[] =>
   [...new Set([...(typeof names === "string" ? [names] : names)].map((name) => name.trim()))].filter(Boolean).sort();
 
+/** How many workers of each group this process has started under the default id. */
+const started = new Map<string, number>();
+
+function distinct({ group, instanceId }: Service): string {
+  const n = (started.get(group) ?? 0) + 1;
+  started.set(group, n);
+  return n === 1 ? instanceId : `${instanceId}-${n}`;
+}
+
 /** One process as the service sees it: heartbeats, the announcement of its drain, and its last notification. */
 export abstract class Member {
   /** Called when the first heartbeat was answered, or has failed twice. */
   onFirst = (): void => {};
+  /** Whether the caller still waits for the first heartbeat, and so can receive its refusal. */
+  awaited = true;
   intent = "graceful";
   protected readonly service: Service;
   protected readonly drain: number;
@@ -39,12 +50,12 @@ export abstract class Member {
   protected answeredAt = -Infinity;
   protected failures = 0;
   protected leavingSince: number | undefined;
-  readonly #who: object;
+  readonly #who: { group: string; instance_id: string; incarnation: string };
   readonly #labels: object;
   readonly #ended = new AbortController();
   #timer: NodeJS.Timeout | undefined;
-  #beat = { seen: "", sent: -Infinity, due: 0, path: "/v1/heartbeats/held", duplicate: false };
-  #notice = { subscriptions: [] as string[], due: Infinity, open: false, giveUp: Infinity };
+  #beat = { seen: "", sent: -Infinity, due: 0, path: "/v1/heartbeats/held", duplicate: false, refused: false };
+  #notice = { subscriptions: [] as string[], due: Infinity, open: false, giveUp: Infinity, overdue: false };
   #started = false;
 
   constructor(options: MemberOptions) {
@@ -52,12 +63,13 @@ export abstract class Member {
     if (!(this.drain >= 0 && this.drain <= 86_400))
       throw new RangeError(`drain is ${this.drain}; give 0 to 86400 seconds`);
     this.service = new Service(options);
-    this.#who = { group: this.service.group, instance_id: this.service.instanceId, incarnation: randomUUID() };
+    const id = options.instanceId || distinct(this.service);
+    this.#who = { group: this.service.group, instance_id: id, incarnation: randomUUID() };
     this.#labels = { ...options.labels };
   }
 
   /** The keys of a heartbeat that say what runs. */
-  protected abstract describe(): { subscriptions: string[] };
+  protected abstract describe(): { subscriptions: string[]; pending: string[] };
   protected abstract apply(reply: Reply): void;
   /** Whether all work has stopped. */
   protected abstract idle(): boolean;
@@ -123,15 +135,14 @@ export abstract class Member {
 
   #answered(sent: number, reply: Reply): void {
     const beat = this.#beat;
-    if (this.failures > 1) this.service.logger.warn("coordsvc answers again");
+    if (this.failures > 1 || beat.refused) this.service.logger.warn("coordsvc answers again");
+    beat.refused = false;
     [this.timeout, this.answeredAt, this.failures] = [reply.heartbeat_timeout_seconds ?? this.timeout, sent, 0];
     if (sent === beat.sent) {
       beat.seen = reply.etag ?? "";
       beat.due = Math.min(beat.due, sent + (beat.seen ? SPACING : this.timeout / 3));
       if (reply.outcome === "ignored_stale" && !beat.duplicate) {
-        this.service.logger.warn(
-          `another process sends heartbeats as ${this.service.instanceId}; give each its own id`,
-        );
+        this.service.logger.warn(`another worker sends heartbeats as ${this.#who.instance_id}; give each its own id`);
         beat.duplicate = true;
       }
     }
@@ -144,10 +155,12 @@ export abstract class Member {
     const beat = this.#beat;
     if (error instanceof Refused && error.status === 404 && beat.path.endsWith("/held")) {
       Object.assign(beat, { path: "/v1/heartbeats", due: 0 }); // an older service
-    } else if (error instanceof Refused && this.answeredAt === -Infinity) {
+    } else if (error instanceof Refused && this.answeredAt === -Infinity && this.awaited) {
       this.#ended.abort(error);
     } else {
-      if (++this.failures === 2) {
+      const refused = error instanceof Refused && !beat.refused;
+      beat.refused = error instanceof Refused;
+      if (++this.failures === 2 || refused) {
         this.service.logger.warn(`coordsvc does not take heartbeats; retrying: ${error.message}`);
         this.onFirst();
       }
@@ -161,6 +174,12 @@ export abstract class Member {
     if (this.leavingSince === undefined) return Infinity;
     const finished = this.idle();
     if (finished && notice.giveUp === Infinity) Object.assign(notice, { giveUp: now + FAREWELL, due: 0 });
+    if (!finished && !notice.overdue && now >= this.leavingSince + Math.max(this.drain, FAREWELL)) {
+      const { subscriptions, pending } = this.describe();
+      const names = listOf([...subscriptions, ...pending]).join(", ");
+      this.service.logger.warn(`the drain of ${this.drain} s is over; still waiting for the work to stop: ${names}`);
+      notice.overdue = true;
+    }
     if (now >= notice.giveUp) {
       this.service.logger.warn("coordsvc did not take the last notification; it will wait for the heartbeat timeout");
       this.#ended.abort();

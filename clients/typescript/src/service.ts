@@ -11,7 +11,7 @@ export interface Options {
   group?: string;
   /** One or several replicas. Default: COORDSVC_SERVER, else http://127.0.0.1:8080. */
   url?: string | readonly string[];
-  /** Unique in the group. Default: the host's name and the process id. */
+  /** Unique in the group. Default: the host's name and the process id, numbered from the second worker on. */
   instanceId?: string;
   /** The bearer token. Default: COORDSVC_TOKEN. */
   token?: string;

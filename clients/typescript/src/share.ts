@@ -44,5 +44,6 @@ export class Share {
 export type Handler = (share: Share) => Promise<unknown>;
 
 /** Whether a handler's error only says that it was stopped. */
-export const isStop = (error: unknown): boolean =>
-  error instanceof Lost || (error instanceof Error && error.name === "AbortError");
+export const isStop = (error: unknown, depth = 8): boolean =>
+  error instanceof Lost ||
+  (error instanceof Error && (error.name === "AbortError" || (depth > 0 && isStop(error.cause, depth - 1))));

@@ -30,7 +30,7 @@ class Reporting extends Member {
   protected apply({ lost = [] }: Reply): void {
     for (const { subscription, holder } of lost.filter((loss) => !this.#lost.has(loss.subscription))) {
       this.service.logger.warn(`${holder} has taken ${subscription} over; stop serving it`);
-      queueMicrotask(() => this.options.onLost?.(subscription));
+      setImmediate(() => this.options.onLost?.(subscription)); // after Worker.start has returned
     }
     this.#lost = new Set(lost.map((loss) => loss.subscription));
   }
@@ -54,6 +54,7 @@ export class Worker {
   static async start(options: WorkerOptions = {}): Promise<Worker> {
     const worker = new Worker(options);
     await Promise.race([worker.#left, new Promise<void>((resolve) => (worker.#member.onFirst = resolve))]);
+    worker.#member.awaited = false;
     return worker;
   }
 

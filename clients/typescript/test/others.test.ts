@@ -36,6 +36,40 @@ describe("Worker", { concurrency: true }, () => {
     assert.ok(Date.now() - began < 1900);
   });
 
+  test("logs a refusal that comes after the start, and retries", async (t) => {
+    const [service, logger] = [await serve(t, "--max-labels", "0"), recorder()];
+    const network = await service.network();
+    network.requests = false;
+    const worker = await Worker.start({ url: network.url, labels: { version: "1" }, logger });
+    network.requests = true;
+    await eventually(() => logger.lines.some((line) => line.includes("labels")));
+    await worker.close();
+  });
+
+  test("calls onLost only after start has returned", async (t) => {
+    const service = await serve(t, "--heartbeat-timeout", "1s");
+    await service.call("/v1/heartbeats", { instance_id: "a", subscriptions: ["s"] });
+    await service.status("a", "stale");
+    await service.call("/v1/heartbeats", { instance_id: "b" });
+    await service.call("/v1/claims", { instance_id: "b", subscription: "s" });
+    await service.call("/v1/heartbeats", { instance_id: "b", subscriptions: ["s"] });
+    const options = { url: service.url, instanceId: "a", serves: "s", logger: recorder() };
+    const worker: Worker = await Worker.start({ ...options, onLost: () => worker.drain() });
+    await aborted(worker.draining);
+    await worker.close();
+  });
+
+  test("has an id of its own beside another in the process, and names overdue work", async (t) => {
+    const [service, logger] = [await serve(t), recorder()];
+    const start = (serves: string) => Worker.start({ url: service.url, group: "twins", serves, drain: 0, logger });
+    const workers = await Promise.all([start("a"), start("b")]);
+    assert.equal((await service.call("/v1/peers?group=twins")).total, 2);
+    workers[1].drain();
+    await eventually(() => logger.lines.length);
+    await Promise.all(workers.map((worker) => worker.close()));
+    assert.deepEqual(logger.lines, ["the drain of 0 s is over; still waiting for the work to stop: b"]);
+  });
+
   test("uses TLS and a token", async (t) => {
     const [certificate, key, tokens] = [
       join(directory(), "crt"),
@@ -82,7 +116,7 @@ describe("Elector", { concurrency: true }, () => {
         epochs.push(term.token);
         await aborted(term.signal);
         leading.delete(name);
-        term.check();
+        throw new Error("query cancelled", { cause: term.signal.reason });
       };
       t.after(() => leave.abort());
       return { leave, elector, done: elector.run(lead, leave) };

@@ -50,6 +50,8 @@ func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 	t.Parallel()
 	for mistakes, want := range map[string][]string{
 		"no-timeout no-incarnation": {"start: the heartbeat has no incarnation", "lost answer: no heartbeat followed"},
+		"exit-on-lost":              {"loss: the program has ended"},
+		"refused-later":             {"outage: the service refused the heartbeat"},
 		"no-backoff no-signal same-incarnation no-lost": {
 			"outage: it sent", "drain: it ended without POST", "restart: the incarnation is", "loss: it still reports",
 		},
@@ -63,7 +65,7 @@ func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 			for _, line := range want {
 				assert.Contains(t, report, "FAIL  "+line)
 			}
-			if !strings.Contains(mistakes, "no-timeout") { // that one hangs, and fails whatever follows
+			if !regexp.MustCompile("no-timeout|later").MatchString(mistakes) { // those fail whatever follows
 				assert.Len(t, regexp.MustCompile("(?m)^FAIL").FindAllString(report, -1), len(want), report)
 			}
 		})

@@ -1,14 +1,16 @@
 """One process as the service sees it: heartbeats, the announcement of its drain, and its last notification."""
 
+import collections
 import concurrent.futures
 import datetime
+import itertools
 import logging
 import math
 import queue
 import random
 import uuid
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from urllib.parse import quote
 
 from ._errors import Refused
@@ -24,6 +26,14 @@ FAREWELL = 1.0
 
 Answer = concurrent.futures.Future[Json]
 
+# Numbers the workers of each group that one process starts under the default id.
+_started: dict[tuple[str, str], Iterator[int]] = collections.defaultdict(lambda: itertools.count(1))
+
+
+def _distinct_id(group: str) -> str:
+    name = default_instance_id()
+    return name if (n := next(_started[group, name])) == 1 else f"{name}-{n}"
+
 
 class Member(ABC):
     """One thread owns all state. Other threads and signal handlers only `post`, which takes no lock."""
@@ -35,7 +45,7 @@ class Member(ABC):
             if not (isinstance(name, str) and isinstance(value, str)):
                 raise TypeError(f"{name} is {value!r}; give a string")
         self.service, self.drain_seconds, self._labels = service, drain, labels
-        self.who = {"group": group, "instance_id": instance_id or default_instance_id()}
+        self.who = {"group": group, "instance_id": instance_id or _distinct_id(group)}
         self.who["incarnation"] = uuid.uuid4().hex
         self.first_answer: concurrent.futures.Future[None] = concurrent.futures.Future()
         self.timeout, self.answered_at, self.failures = 15.0, -math.inf, 0
@@ -45,7 +55,7 @@ class Member(ABC):
         self._seen, self._sent, self._beat_due, self._holds = "", -math.inf, 0.0, True
         self._left_with: list[str] = []
         self._notify_due, self._notifying, self._give_up = math.inf, False, math.inf
-        self._ended = self._duplicate = False
+        self._ended = self._duplicate = self._refused = self._overdue = False
         self._refusal: Refused | None = None
 
     @abstractmethod
@@ -59,6 +69,10 @@ class Member(ABC):
     @abstractmethod
     def idle(self) -> bool:
         """Whether all work has stopped."""
+
+    def can_raise(self) -> bool:
+        """Whether the caller still waits, and so can receive a refusal."""
+        return True
 
     def advance(self, now: float) -> float:
         """Do what is due, and return the next deadline."""
@@ -126,15 +140,16 @@ class Member(ABC):
             self._unanswered(error, newest=sent == self._sent)
             return
         reply = answer.result()
-        if self.failures > 1:
+        if self.failures > 1 or self._refused:
             log.warning("coordsvc answers again")
+        self._refused = False
         self.timeout, self.answered_at, self.failures = reply.get("heartbeat_timeout_seconds", self.timeout), sent, 0
         if sent == self._sent:
             self._seen = reply.get("etag", "")
             self._beat_due = min(self._beat_due, sent + (SPACING if self._seen else self.timeout / 3))
         duplicate = reply.get("outcome") == "ignored_stale"
         if duplicate and not self._duplicate and sent == self._sent:
-            log.warning("another process sends heartbeats as %s; give each its own id", self.who["instance_id"])
+            log.warning("another worker sends heartbeats as %s; give each its own id", self.who["instance_id"])
             self._duplicate = True
         self.apply(reply)
         if any(directive["type"] == "drain" for directive in reply.get("directives", [])):
@@ -146,11 +161,12 @@ class Member(ABC):
         if isinstance(error, Refused) and error.status == 404 and self._holds:  # an older service
             self._holds, self._beat_due = False, 0.0
             return
-        if isinstance(error, Refused) and self.answered_at == -math.inf:
+        if isinstance(error, Refused) and self.answered_at == -math.inf and self.can_raise():
             self._refusal, self._ended = error, True
             return
         self.failures += 1
-        if self.failures == 2:
+        refused, self._refused = isinstance(error, Refused) and not self._refused, isinstance(error, Refused)
+        if self.failures == 2 or refused:
             log.warning("coordsvc does not take heartbeats; retrying: %s", error)
             if not self.first_answer.done():
                 self.first_answer.set_result(None)
@@ -164,6 +180,10 @@ class Member(ABC):
         finished = self.idle()
         if finished and self._give_up == math.inf:
             self._give_up, self._notify_due = now + FAREWELL, 0.0
+        if not (finished or self._overdue) and now >= self.leaving_since + max(self.drain_seconds, FAREWELL):
+            work, self._overdue = self.describe(), True
+            names = ", ".join(sorted({*work["subscriptions"], *work["pending"]}))
+            log.warning("the drain of %g s is over; still waiting for the work to stop: %s", self.drain_seconds, names)
         if now >= self._give_up:
             log.warning("coordsvc did not take the last notification; it will wait for the heartbeat timeout")
             self._ended = True

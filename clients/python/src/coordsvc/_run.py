@@ -36,7 +36,7 @@ def run(
     names: what this process can serve: names, or ranges such as "invoices-{0..15}".
     group: the processes that share the work.
     url: one or several replicas. Default: COORDSVC_SERVER, else http://127.0.0.1:8080.
-    instance_id: unique in the group. Default: the host's name and the process id.
+    instance_id: unique in the group. Default: the host's name and the process id, numbered from the second worker on.
     labels: shown on the dashboard. Set "version" to something that changes with each rollout.
     capacity: the most subscriptions that this process takes.
     drain: seconds from the signal until the work should have stopped. If no other process has room, the work goes on

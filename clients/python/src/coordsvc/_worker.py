@@ -28,6 +28,9 @@ class _Reporting(Member):
             log.warning("%s has taken %s over; stop serving it", lost[name], name)
         self.lost = frozenset(lost)
 
+    def can_raise(self) -> bool:
+        return not self.first_answer.done()
+
     def idle(self) -> bool:
         return self._finished
 

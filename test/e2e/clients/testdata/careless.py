@@ -35,6 +35,10 @@ while True:
     except OSError:
         time.sleep(0.005 if "no-backoff" in wrong else 0.5)
         continue
+    if "refused-later" in wrong:
+        state["timestamp"] = "yesterday"
+    if reply.get("lost") and "exit-on-lost" in wrong:
+        sys.exit(0)
     if reply.get("lost") and "no-lost" not in wrong:
         state["subscriptions"] = []
     if "serve" in reply and (reply["revision"] >= state["follows"] or "old-list" in wrong):
