@@ -64,14 +64,14 @@ test: ## All that protects a merge, compat included; a real-engine test that fai
 	$(BIN)/suite -beside '$(MAKE) --no-print-directory -j2 --output-sync lint verify' unit sim tools integration e2e clients
 
 .PHONY: test-all
-test-all: test kubernetes-check dist-test compose-check fuzz-short ## That, and what only releases and manifests need
+test-all: test kubernetes-check dist-test compose-check postgres-versions fuzz-short ## That, and what only releases and manifests need
 
 .PHONY: unit
 unit: $(BIN)/suite ## Unit tests, with the race detector, in random order
 	$(BIN)/suite unit tools
 
 .PHONY: integration
-integration: test-deps $(BIN)/suite ## What needs more than Go: a real Consul and RabbitMQ, promtool, the webhook guide's receivers in Python and Node
+integration: test-deps $(BIN)/suite ## What needs more than Go: a real PostgreSQL, Consul and RabbitMQ, promtool, the webhook guide's receivers in Python and Node
 	$(BIN)/suite integration
 
 .PHONY: e2e
@@ -81,6 +81,15 @@ e2e: test-deps $(BIN)/suite ## End-to-end tests: the real binary, a real browser
 .PHONY: compat
 compat: test-consul compat-deps ## Compare with the release in testdata/released: contract, Go API, settings, metrics, events, stores, a rolling upgrade
 	$(GO) test -tags e2e -count=1 -run '^TestCompat' ./test/e2e ./test/e2e/compat
+
+.PHONY: postgres-versions
+postgres-versions: test-deps ## The tests of PostgreSQL on conda-forge's oldest and newest; needs micromamba
+	for version in 9.5 18; do \
+	  prefix=/tmp/coordsvc-postgresql-$$version; \
+	  [[ -x $$prefix/bin/postgres ]] || micromamba create -y -q -p $$prefix -c conda-forge postgresql=$$version; \
+	  POSTGRES_BIN=$$prefix/bin $(GO) test -tags integration -count=1 -parallel 8 ./internal/ledger/postgres; \
+	  POSTGRES_BIN=$$prefix/bin $(GO) test -tags e2e -count=1 -parallel 8 -run 'Postgres|Standby.*Behind|Privileges' ./test/e2e; \
+	done
 
 .PHONY: stress
 stress: test-deps $(BIN)/suite ## The tests on real engines and in the browser again and again for STRESS_TIME, every core kept busy; prints what failed how often
@@ -126,7 +135,7 @@ mistakes: ## Plants the mistakes of docs/testing.md one after the other; the sim
 	$(GO) test -tags mistakes -run MistakesAreCaught -count=1 -v -timeout 30m ./test/sim
 
 .PHONY: crash
-crash: test-deps ## kill -9 at 200 random instants under load, and of 100 leaders on Consul; nothing acknowledged may be lost
+crash: test-deps ## kill -9 at 200 random instants under load, and of 100 leaders each on Consul and PostgreSQL; nothing acknowledged may be lost
 	COORDSVC_KILLS=200 $(GO) test -timeout 30m -count=1 -v -run Kill -tags e2e ./test/e2e/...
 
 .PHONY: chaos

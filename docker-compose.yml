@@ -3,6 +3,8 @@
 #   docker compose up --build                   the dashboard is at http://127.0.0.1:8080/
 #   docker compose --profile demo up --build    with a simulated fleet
 #
+# deploy/compose/postgres.yml puts PostgreSQL in the place of Consul.
+#
 # For a look and for development: one Consul server and one RabbitMQ node survive no machine's death, and nobody is asked for
 # credentials. Set RABBITMQ_PASSWORD to something else than its default where others reach this network.
 name: coordsvc

@@ -4215,7 +4215,7 @@ components:
         `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
         `subscription.paused`, `subscription.resumed`,
         `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
-        `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `webhook.disabled`, and in a test send
+        `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
         `webhook.test`. More may be added.
     EventData:
       type: object
@@ -4287,6 +4287,9 @@ components:
         swings: {type: integer, minimum: 0, description: 'Returns from staleness that led to it, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}
         previous_identity: {type: string, description: 'Who led before, in `leader.changed`.'}
+        lost_since: {type: string, format: date-time, description: 'Changes after this time are lost, in `store.rolled_back`.'}
+        last_kept: {type: integer, format: int64, minimum: 0, description: 'The newest entry that is left, in `store.rolled_back`.'}
+        last_lost: {type: integer, format: int64, minimum: 0, description: 'The newest entry known to be lost, in `store.rolled_back`.'}
         webhook_id: {type: string}
         url: {type: string, description: 'Without credentials and query.'}
         reason: {type: string}

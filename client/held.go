@@ -55,7 +55,7 @@ func (w *Worker) beatHeld(life context.Context) {
 			timer.Reset(hold + hold/5) // the next one is due by the worker's clock, answered or not
 		case x := <-ended:
 			switch w.noteHeld(x); {
-			case !x.sent.Equal(w.lastSent): // a newer one is open, as always with a short timeout and a server that hangs
+			case !x.sent.Equal(w.lastSent): // a newer one is open, as always if a server hangs at a short timeout
 				if x.err != nil && time.Since(w.Snapshot().AnsweredAt) > 3*w.hold() {
 					w.opts.Logger.Warn("no server took the heartbeat", "instance_id", w.opts.InstanceID, "error", x.err)
 				}

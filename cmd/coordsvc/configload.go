@@ -30,7 +30,9 @@ type loader struct {
 	all     []*setting
 	flags   map[string]string // by name, those given
 	environ []string
-	faults  []string
+	// unvalidated checks only the form of each value.
+	unvalidated bool
+	faults      []string
 }
 
 func (l *loader) load() (loaded, error) {
@@ -54,11 +56,8 @@ func (l *loader) load() (loaded, error) {
 		result.options.TLS.CAFile = ""
 		delete(result.origins, "tls-ca-file")
 	}
-	var invalid *app.InvalidOptionsError
-	if err := result.options.Validate(); errors.As(err, &invalid) {
-		l.faults = append(l.faults, l.explain(invalid.Faults, result.origins)...)
-	} else if err != nil {
-		return loaded{}, err
+	if invalid, is := errors.AsType[*app.InvalidOptionsError](result.options.Validate()); is && !l.unvalidated {
+		l.faults = append(l.faults, explain(invalid.Faults, result.origins)...)
 	}
 	if len(l.faults) > 0 {
 		return loaded{}, &configError{l.faults}
@@ -245,7 +244,7 @@ func (l *loader) fromGroups(groups map[string]map[string]given, result *loaded) 
 }
 
 // explain puts the place in front of every fault: the operator looks where the value was given.
-func (l *loader) explain(faults []app.Fault, origins map[string]given) []string {
+func explain(faults []app.Fault, origins map[string]given) []string {
 	lines := make([]string, len(faults))
 	for i, f := range faults {
 		place := "--" + f.Setting

@@ -118,7 +118,7 @@ The agent exits with its program's code instead.`,
 	root.AddCommand(
 		serveCommand(s), configCommand(s), versionCommand(s), healthcheckCommand(s),
 		heartbeatCommand(s), shutdownCommand(s), agentCommand(s), tokenCommand(s), installCommand(s), demoCommand(s),
-		workloadCommand(s), workerCheckCommand(s))
+		workloadCommand(s), workerCheckCommand(s), storeCommand(s))
 	root.AddCommand(buildTimeCommands(s)...)
 	wrapArgs(root)
 	return root

@@ -84,6 +84,8 @@ type settingFlags struct {
 	streams *streams
 	all     []*setting
 	given   map[string]string
+	// manyStores leaves the validation to a command that uses several stores.
+	manyStores bool
 }
 
 func newSettingFlags(s *streams) *settingFlags {
@@ -91,7 +93,7 @@ func newSettingFlags(s *streams) *settingFlags {
 }
 
 func (f *settingFlags) load() (loaded, error) {
-	l := &loader{all: f.all, flags: f.given, environ: f.streams.environ}
+	l := &loader{all: f.all, flags: f.given, environ: f.streams.environ, unvalidated: f.manyStores}
 	return l.load()
 }
 

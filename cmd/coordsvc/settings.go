@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"net/netip"
 	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/amqpbus"
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
@@ -59,6 +61,7 @@ const (
 	sectionLimits   = "Limits"
 	sectionEvents   = "Events and webhooks"
 	sectionLogs     = "Logs"
+	sectionPostgres = "PostgreSQL, for several replicas"
 	sectionConsul   = "Consul, for several replicas"
 	sectionRabbitMQ = "RabbitMQ"
 )
@@ -143,6 +146,7 @@ func settings() []*setting {
 		text("log-format", "<format>", "text or json; the log goes to standard error.",
 			func(o *app.Options) *string { return &o.LogFormat }),
 	)
+	in(sectionPostgres, postgresSettings()...)
 	in(sectionConsul, consulSettings()...)
 	in(sectionRabbitMQ, amqpSettings()...)
 	return all
@@ -194,10 +198,29 @@ func bindings(o *app.Options) string {
 	return strings.Join(parts, ",")
 }
 
+func postgresSettings() []*setting {
+	url := text("postgres-url", "<url>",
+		"Database that elects the leader and stores the data, such as postgres://user:password@host/database.",
+		func(o *app.Options) *string { return &o.Postgres.URL })
+	url.redact = func(s string) string {
+		shown, _ := postgres.Describe(s)
+		return cmp.Or(shown, "(redacted)")
+	}
+	return []*setting{
+		url,
+		text("postgres-url-file", "<file>", "File that holds that URL. New connections use its current user and password.",
+			func(o *app.Options) *string { return &o.Postgres.URLFile }),
+		text("postgres-schema", "<name>", "Schema of the tables. Clusters can share it.",
+			func(o *app.Options) *string { return &o.Postgres.Schema }),
+		duration("postgres-lease", "How long followers wait for the leader's renewal before one takes over.",
+			func(o *app.Options) *time.Duration { return &o.Postgres.Lease }),
+	}
+}
+
 func consulSettings() []*setting {
 	return []*setting{
 		secretURL("consul-addr",
-			"Consul agent that elects the leader and holds what must last; unset: the embedded store, and this replica leads.",
+			"Consul agent that elects the leader and stores the data, instead of PostgreSQL or the embedded store.",
 			func(o *app.Options) *string { return &o.Consul.Addr }),
 		text("consul-token-file", "<file>", "File that holds the ACL token.",
 			func(o *app.Options) *string { return &o.Consul.TokenFile }),

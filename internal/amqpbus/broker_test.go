@@ -70,8 +70,8 @@ func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *te
 }
 
 func TestOpenAsksForTheDocumentedHeartbeat(t *testing.T) {
-	for silence, want := range map[time.Duration]time.Duration{3 * time.Second: time.Second, 6 * time.Second: 2 * time.Second} {
-		b := offline(t, func(o *Options) { o.URL, o.Silence = shared(t).URL(1), silence })
+	for _, want := range []time.Duration{time.Second, 2 * time.Second} {
+		b := offline(t, func(o *Options) { o.URL, o.Silence = shared(t).URL(1), 3*want })
 		conn, err := b.open(t.Context(), "test", func(*amqp.Connection) error { return nil })
 		require.NoError(t, err)
 		assert.Equal(t, want, conn.Config.Heartbeat)

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -48,6 +49,26 @@ func replicaURL(
 		ip = &self.Member.Addr
 	}
 	return scheme + "://" + (&net.TCPAddr{IP: *ip, Port: at.Port}).String()
+}
+
+// concrete replaces a wildcard by the address from which this machine reaches the database. If that is loopback, as
+// with a pooler beside the replica, it takes the machine's first other address.
+func concrete(listen net.Addr, local net.IP) string {
+	at, ok := listen.(*net.TCPAddr)
+	if !ok || !at.IP.IsUnspecified() {
+		return listen.String()
+	}
+	candidates := []net.IP{local}
+	own, _ := net.InterfaceAddrs() // without any, loopback is all there is
+	for _, address := range own {
+		if network, is := address.(*net.IPNet); is {
+			candidates = append(candidates, network.IP)
+		}
+	}
+	if i := slices.IndexFunc(candidates, net.IP.IsGlobalUnicast); i >= 0 {
+		return (&net.TCPAddr{IP: candidates[i], Port: at.Port}).String()
+	}
+	return reachable(listen)
 }
 
 // bracketed puts brackets around a bare IPv6 host in HOST:PORT or SCHEME://HOST:PORT. Kubernetes substitutes a pod's

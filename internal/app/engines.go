@@ -39,16 +39,12 @@ type engines struct {
 	closeStore func() error
 }
 
-// openEngines chooses the adapters: Consul for store and elector where its address is set, else the embedded ones.
+// openEngines chooses the adapters by the settings.
 func openEngines(
 	ctx context.Context, o *Options, listen net.Addr, tracer trace.Tracer, log *slog.Logger,
 ) (*engines, error) {
 	e := &engines{tracer: tracer}
-	open := e.openEmbedded
-	if o.Consul.Addr != "" {
-		open = e.openConsul
-	}
-	if err := open(ctx, o, listen, log); err != nil {
+	if err := e.openStore(ctx, o, listen, log); err != nil {
 		return e, err
 	}
 	if o.AMQP.URL == "" {
@@ -57,6 +53,17 @@ func openEngines(
 		return e, fmt.Errorf("build the bus: %w", err)
 	}
 	return e, nil
+}
+
+// openStore opens the store and its elector.
+func (e *engines) openStore(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
+	switch o.store() {
+	case StoreConsul:
+		return e.openConsul(ctx, o, listen, log)
+	case StorePostgres:
+		return e.openPostgres(ctx, o, listen, log)
+	}
+	return e.openEmbedded(ctx, o, listen, log)
 }
 
 func (e *engines) openRabbitMQ(o *Options, log *slog.Logger) error {

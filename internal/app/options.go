@@ -67,8 +67,9 @@ type Options struct {
 	LogLevel  slog.Level
 	LogFormat string
 
-	AMQP   AMQPOptions
-	Consul ConsulOptions
+	AMQP     AMQPOptions
+	Consul   ConsulOptions
+	Postgres PostgresOptions
 
 	// The rest is not configuration: it is what the caller brings along.
 
@@ -111,6 +112,33 @@ type ConsulOptions struct {
 	// See consulelector.Options, to which these belong.
 	SessionTTL, RenewInterval, TrustWindow, LockDelay time.Duration
 	CheckListen, CheckAddress                         string
+}
+
+// PostgresOptions are for store and elector on PostgreSQL.
+type PostgresOptions struct {
+	// URL or URLFile names the database; neither for another store.
+	URL, URLFile string
+	Schema       string
+	// Lease is how long followers wait for a renewal before one of them takes over.
+	Lease time.Duration
+}
+
+// The stores.
+const (
+	StoreEmbedded = "embedded"
+	StorePostgres = "postgres"
+	StoreConsul   = "consul"
+)
+
+// store is the one that the settings choose.
+func (o *Options) store() string {
+	switch {
+	case o.Consul.Addr != "":
+		return StoreConsul
+	case o.Postgres.URL != "" || o.Postgres.URLFile != "":
+		return StorePostgres
+	}
+	return StoreEmbedded
 }
 
 // Build tells which build this is.
@@ -203,6 +231,7 @@ func Defaults() Options {
 		LogLevel:  slog.LevelInfo,
 		LogFormat: telemetry.LogFormatText,
 		AMQP:      AMQPOptions{Exchange: model.TopicPrefix},
+		Postgres:  PostgresOptions{Schema: "coordsvc", Lease: 2 * time.Second},
 		Consul: ConsulOptions{
 			SessionTTL: 10 * time.Second, RenewInterval: 250 * time.Millisecond, TrustWindow: time.Second,
 			LockDelay: 1200 * time.Millisecond, CheckListen: "127.0.0.1:0",

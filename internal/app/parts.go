@@ -179,8 +179,8 @@ func (p *parts) buildCoordinator() {
 	p.webhooks = webhook.New(p.coordinator, p.webhookOptions())
 }
 
-// clustered: there may be other replicas on the same Consul; the embedded store has none.
-func (p *parts) clustered() bool { return p.options.Consul.Addr != "" }
+// clustered: there may be other replicas on the same store; the embedded one has none.
+func (p *parts) clustered() bool { return p.options.store() != StoreEmbedded }
 
 // defaultAutoAssignAfter is how long survivors may claim what was left behind before somebody is assigned.
 const defaultAutoAssignAfter = 30 * time.Second

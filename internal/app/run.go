@@ -204,7 +204,7 @@ func (r *running) announce() {
 	base := r.options.scheme() + "://" + reachable(address) + r.options.BasePath
 	log := r.log.With("listen", address.String(), "dashboard", base+"/", "identity", r.options.Identity,
 		"store", r.storeKind, "bus", r.bus.Health().Kind)
-	if r.options.Consul.Addr == "" {
+	if !r.clustered() {
 		dir, err := filepath.Abs(r.options.DataDir)
 		if err != nil {
 			dir = r.options.DataDir

@@ -47,13 +47,17 @@ func (o *Options) Validate() error {
 	v.groups(o)
 	v.logs(o)
 	v.engines(o)
+	return v.result()
+}
+
+type validator struct{ faults []Fault }
+
+func (v *validator) result() error {
 	if len(v.faults) > 0 {
 		return &InvalidOptionsError{v.faults}
 	}
 	return nil
 }
-
-type validator struct{ faults []Fault }
 
 func (v *validator) fault(setting, format string, args ...any) {
 	v.faults = append(v.faults, Fault{setting, fmt.Sprintf(format, args...)})
@@ -299,6 +303,7 @@ func (v *validator) engines(o *Options) {
 		v.fault("amqp-cert-file", "a client certificate needs both amqp-cert-file and amqp-key-file")
 	}
 	v.consul(&o.Consul)
+	v.postgres(o)
 }
 
 func (v *validator) consul(o *ConsulOptions) {

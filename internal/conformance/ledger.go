@@ -35,6 +35,7 @@ func Ledger(t *testing.T, factory func(t *testing.T) LedgerBackend) {
 		{"whoever led before writes nothing", exLeadersWriteNothing},
 		{"an entry is all or nothing, and none is larger than said", largestEntriesFit},
 		{"numbers of a term are above all before", numbersOnlyGrow},
+		{"numbers need more than 32 bits", numbersAreLarge},
 		{"keys and values are what they were", keysAndValuesAreKept},
 	} {
 		t.Run(test.invariant, func(t *testing.T) { test.run(t, factory(t)) })
@@ -139,6 +140,18 @@ func numbersOnlyGrow(t *testing.T, b LedgerBackend) {
 		assert.Greater(t, w.next, last)
 		last = w.next // given out, and never written
 	}
+}
+
+func numbersAreLarge(t *testing.T, b LedgerBackend) {
+	t.Helper()
+	w := b.lead(t)
+	e := w.write(map[string][]byte{"a": []byte("1")})
+	require.Greater(t, e.Number, uint64(1)<<32, "they start from the clock")
+	wrapped := ledger.Entry{Number: e.Number + 1 + 1<<32, Writes: map[string][]byte{"a": nil}}
+	require.ErrorIs(t, w.store.Append(t.Context(), w.term, wrapped), ledger.ErrDeposed, "32 of its bits would follow")
+	next := b.lead(t)
+	assert.Greater(t, next.next, e.Number)
+	assert.Equal(t, []byte("1"), next.found["a"])
 }
 
 func keysAndValuesAreKept(t *testing.T, b LedgerBackend) {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/consul/api"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
 )
 
 const (
@@ -31,29 +33,29 @@ var errNotProbed = errors.New("Consul's agent did not call the check lately") //
 // check is the service check that Consul's agent runs against this process, so that a session ends with the process and
 // not only with its TTL. It answers on a listener of its own, which nothing but the process's end can close or clog.
 type check struct {
-	elector  *Elector
+	lock     *lock
 	id       string
 	url      string
 	listener net.Listener
-	// probed is when Consul called last, on the clock of elapsed; 0: not yet.
+	// probed is when Consul called last, on the clock of elector.Elapsed; 0: not yet.
 	probed atomic.Int64
 	// failure is why the check does not work, "" while it does; nil: not known yet.
 	failure atomic.Pointer[string]
 }
 
 // listenForCheck opens the listener and says where Consul finds it.
-func listenForCheck(ctx context.Context, e *Elector) (*check, error) {
+func listenForCheck(ctx context.Context, l *lock) (*check, error) {
 	var config net.ListenConfig
-	listener, err := config.Listen(ctx, "tcp", e.options.CheckListen)
+	listener, err := config.Listen(ctx, "tcp", l.options.CheckListen)
 	if err != nil {
-		return nil, fmt.Errorf("listen for Consul's check on %s: %w", e.options.CheckListen, err)
+		return nil, fmt.Errorf("listen for Consul's check on %s: %w", l.options.CheckListen, err)
 	}
-	address := e.options.CheckAddress
+	address := l.options.CheckAddress
 	if address == "" {
 		address = listener.Addr().String()
 	}
 	id := "coordsvc-" + rand.Text()
-	return &check{elector: e, id: id, url: "http://" + address + checkPath(id), listener: listener}, nil
+	return &check{lock: l, id: id, url: "http://" + address + checkPath(id), listener: listener}, nil
 }
 
 // checkPath is each process's own: one that was started again at the same address must not answer for the one
@@ -64,7 +66,7 @@ func checkPath(id string) string { return "/livez/" + id }
 func (c *check) run(ctx context.Context) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+checkPath(c.id), func(w http.ResponseWriter, _ *http.Request) {
-		c.probed.Store(int64(elapsed()))
+		c.probed.Store(int64(elector.Elapsed()))
 		_, _ = w.Write([]byte("ok\n"))
 	})
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: checkTimeout, IdleTimeout: time.Minute}
@@ -81,12 +83,12 @@ func (c *check) run(ctx context.Context) {
 
 // keepRegistered registers the check, and again when Consul has stopped calling because its agent forgot it.
 func (c *check) keepRegistered(ctx context.Context) {
-	retry := retryMin
+	retry := elector.RetryMin
 	for ctx.Err() == nil {
 		if c.fresh() {
 			c.note(nil)
-			retry = retryMin
-			pause(ctx, checkInterval)
+			retry = elector.RetryMin
+			elector.Pause(ctx, checkInterval)
 			continue
 		}
 		err := c.ensureRegistered(ctx)
@@ -95,8 +97,8 @@ func (c *check) keepRegistered(ctx context.Context) {
 		}
 		if ctx.Err() == nil && err != nil {
 			c.note(err)
-			pause(ctx, retry)
-			retry = min(2*retry, retryMax)
+			elector.Pause(ctx, retry)
+			retry = min(2*retry, elector.RetryMax)
 		}
 	}
 }
@@ -107,7 +109,7 @@ func (c *check) note(err error) {
 	if err != nil {
 		failure = err.Error()
 	}
-	logger := c.elector.options.Logger.With("url", c.url)
+	logger := c.lock.options.Logger.With("url", c.url)
 	switch was := c.failure.Swap(&failure); {
 	case was != nil && *was == failure:
 	case err == nil:
@@ -125,7 +127,7 @@ func (c *check) ids() []string { return []string{c.id + "-1", c.id + "-2"} }
 // had yet to tell Consul's servers that the check recovered takes them for told, and they refuse sessions for a
 // minute or longer.
 func (c *check) ensureRegistered(ctx context.Context) error {
-	_, _, err := c.elector.options.Client.Agent().Service(c.id, (&api.QueryOptions{}).WithContext(ctx))
+	_, _, err := c.lock.options.Client.Agent().Service(c.id, (&api.QueryOptions{}).WithContext(ctx))
 	var status api.StatusError
 	switch {
 	case err == nil:
@@ -133,21 +135,21 @@ func (c *check) ensureRegistered(ctx context.Context) error {
 	case errors.As(err, &status) && status.Code == http.StatusNotFound:
 		return c.register(ctx)
 	default:
-		return fmt.Errorf("look for the check: %w", c.elector.explain(ctx, err))
+		return fmt.Errorf("look for the check: %w", c.lock.explain(ctx, err))
 	}
 }
 
 // register is not cut short by a stop: the agent might then hear of the service after it heard that it is gone.
 func (c *check) register(ctx context.Context) error {
-	ctx, cancel := outliving(ctx)
+	ctx, cancel := elector.Outliving(ctx)
 	defer cancel()
 	registration := &api.AgentServiceRegistration{
-		ID: c.id, Name: "coordsvc", Tags: []string{c.elector.options.Identity},
+		ID: c.id, Name: "coordsvc", Tags: []string{c.lock.options.Identity},
 	}
 	for _, id := range c.ids() {
 		registration.Checks = append(registration.Checks, &api.AgentServiceCheck{
 			CheckID:                        id,
-			Name:                           "coordsvc process " + c.elector.options.Identity,
+			Name:                           "coordsvc process " + c.lock.options.Identity,
 			HTTP:                           c.url,
 			Interval:                       checkInterval.String(),
 			Timeout:                        checkTimeout.String(),
@@ -155,57 +157,55 @@ func (c *check) register(ctx context.Context) error {
 			DeregisterCriticalServiceAfter: deregisterAfter.String(),
 		})
 	}
-	err := c.elector.options.Client.Agent().ServiceRegisterOpts(registration,
+	err := c.lock.options.Client.Agent().ServiceRegisterOpts(registration,
 		api.ServiceRegisterOpts{}.WithContext(ctx))
 	if err != nil {
-		return fmt.Errorf("register the check: %w", c.elector.explain(ctx, err))
+		return fmt.Errorf("register the check: %w", c.lock.explain(ctx, err))
 	}
 	return nil
 }
 
 func (c *check) deregister(ctx context.Context) {
-	ctx, cancel := outliving(ctx)
+	ctx, cancel := elector.Outliving(ctx)
 	defer cancel()
-	if err := c.elector.options.Client.Agent().ServiceDeregisterOpts(c.id,
+	if err := c.lock.options.Client.Agent().ServiceDeregisterOpts(c.id,
 		(&api.QueryOptions{}).WithContext(ctx)); err != nil {
-		c.elector.options.Logger.Info("the check is left for Consul to remove", "service_id", c.id,
+		c.lock.options.Logger.Info("the check is left for Consul to remove", "service_id", c.id,
 			"after", deregisterAfter, "error", err)
 	}
 }
 
 func (c *check) fresh() bool {
 	probed := time.Duration(c.probed.Load())
-	return probed > 0 && elapsed()-probed < probeFresh
+	return probed > 0 && elector.Elapsed()-probed < probeFresh
 }
 
 // awaitProbe waits until Consul has called.
 func (c *check) awaitProbe(ctx context.Context, patience time.Duration) bool {
-	for begin := elapsed(); ctx.Err() == nil && elapsed()-begin < patience; pause(ctx, syncRetry/4) {
-		if c.fresh() {
-			return true
-		}
+	for end := elector.Elapsed() + patience; ctx.Err() == nil && elector.Elapsed() < end && !c.fresh(); {
+		elector.Pause(ctx, syncRetry/4)
 	}
 	return c.fresh()
 }
 
 // sessionWithCheck makes a session that ends with the check. A check that does not work would end it at once, again and
 // again: then, and when Consul's servers do not know the check after a while, it makes one that ends by its TTL alone.
-func (e *Elector) sessionWithCheck(ctx context.Context) (string, error) {
-	c := e.check.Load()
+func (l *lock) sessionWithCheck(ctx context.Context) (string, error) {
+	c := l.check.Load()
 	if c == nil {
-		return e.createSession(ctx)
+		return l.createSession(ctx)
 	}
 	err := errNotProbed
-	for begin := elapsed(); c.fresh() && elapsed()-begin < syncPatience; pause(ctx, syncRetry) {
+	for begin := elector.Elapsed(); c.fresh() && elector.Elapsed()-begin < syncPatience; elector.Pause(ctx, syncRetry) {
 		var id string
-		if id, err = e.createSession(ctx, c.ids()...); err == nil || !strings.Contains(err.Error(), c.id) {
+		if id, err = l.createSession(ctx, c.ids()...); err == nil || !strings.Contains(err.Error(), c.id) {
 			return id, err
 		}
 	}
 	if ctx.Err() != nil {
 		return "", err
 	}
-	e.options.Logger.Warn("this session is bound to no check: should this replica be killed, the next leads only after the session's TTL",
-		"session_ttl", e.options.SessionTTL, "error", err)
-	return e.createSession(ctx)
+	l.options.Logger.Warn("this session is bound to no check: should this replica be killed, the next leads only after the session's TTL",
+		"session_ttl", l.options.SessionTTL, "error", err)
+	return l.createSession(ctx)
 }

@@ -30,7 +30,7 @@ func TestCheck_AReplicaThatIsGoneIsReplacedByItsCheckNotItsTTL(t *testing.T) {
 		})
 		begin := time.Now()
 		proxy.Cut()
-		a.check.Load().die()
+		a.lock.check.Load().die()
 		took = append(took, await(t, gainedB).from.Sub(begin))
 		proxy.Restore()
 		stopA()
@@ -66,15 +66,15 @@ func TestCheck_AReplicaAnswersTheCheckForItselfAlone(t *testing.T) {
 	}
 	options := Options{Client: clientOf(t), Key: keyOf(t), Identity: "a", Epoch: counter(), CheckListen: "127.0.0.1:0"}
 	first, _, stop := started(t, options)
-	until(t, "the check listens", func() bool { return first.check.Load() != nil })
-	c := first.check.Load()
+	until(t, "the check listens", func() bool { return first.lock.check.Load() != nil })
+	c := first.lock.check.Load()
 	if status := answer(c.url); status != http.StatusOK {
 		t.Errorf("%s: %d", c.url, status)
 	}
 	stop()
 	options.CheckListen = c.listener.Addr().String()
 	second, _, _ := started(t, options)
-	until(t, "the next check listens", func() bool { return second.check.Load() != nil })
+	until(t, "the next check listens", func() bool { return second.lock.check.Load() != nil })
 	if status := answer(c.url); status != http.StatusNotFound {
 		t.Errorf("%s answers %d for the process before", c.url, status)
 	}
@@ -86,7 +86,7 @@ func TestCheck_AReplicaThatIsStoppedAsItRegistersLeavesNothingBehind(t *testing.
 		e, _, stop := started(t, Options{
 			Client: client, Key: key, Identity: "a", Epoch: epochs, CheckListen: "127.0.0.1:0",
 		})
-		until(t, "the check listens", func() bool { return e.check.Load() != nil })
+		until(t, "the check listens", func() bool { return e.lock.check.Load() != nil })
 		stop()
 	}
 	if services, err := client.Agent().Services(); err != nil || len(services) > 0 {
@@ -138,7 +138,7 @@ func TestCheck_ACheckIsRegisteredAgainOnlyWhenTheAgentForgotIt(t *testing.T) {
 		Client: client, Key: keyOf(t), Identity: "a", Epoch: counter(), CheckListen: "127.0.0.1:0",
 	})
 	await(t, gained)
-	c := e.check.Load()
+	c := e.lock.check.Load()
 	silent := func() { c.probed.Store(0) }
 
 	for range 3 {

@@ -2,213 +2,61 @@ package consulelector
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"sync"
-	"sync/atomic"
-	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
-	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/elector"
 )
-
-const (
-	defaultAcquireTimeout = 10 * time.Second
-	// releaseTimeout bounds Release, whatever Consul does.
-	releaseTimeout = 2 * time.Second
-)
-
-var errReleased = errors.New("released")
 
 // Elector is the coordinator.Elector on a Consul session.
 type Elector struct {
-	coordinator.Broadcast
+	*elector.Elector
 
-	options Options
-	// attempt serialises TryAcquire and Release; a channel, so that waiting for it ends with the context.
-	attempt chan struct{}
-	health  atomic.Pointer[model.PartHealth]
-	// check is nil unless Run answers one.
-	check atomic.Pointer[check]
-
-	// abandoned is the last session that this replica tried to free.
-	abandoned atomic.Pointer[model.Fence]
-
-	mu sync.Mutex
-	// term is nil while this replica does not hold the key, as far as it knows.
-	term *term
-	// leader and epoch are what the key said last.
-	leader  string
-	epoch   uint64
-	address coordinator.Address
-	// cancelAttempt ends the running TryAcquire; nil when there is none.
-	cancelAttempt context.CancelCauseFunc
-	// abstainUntil is when Run may compete again after a release.
-	abstainUntil time.Time
+	lock *lock
 }
-
-var _ coordinator.Elector = (*Elector)(nil)
 
 // New returns an elector that does not lead yet.
 func New(options Options) (*Elector, error) {
-	options, err := options.withDefaults()
+	o, err := options.withDefaults()
 	if err != nil {
 		return nil, err
 	}
-	e := &Elector{options: options, attempt: make(chan struct{}, 1)}
-	e.setHealth(errors.New("Consul has not been asked yet")) //nolint:staticcheck // Consul is a name
-	return e, nil
+	l := &lock{options: o}
+	l.options.Logger = o.Logger.With("component", "elector")
+	return &Elector{lock: l, Elector: elector.New(elector.Options{
+		Lock: l, Kind: "consul", Identity: o.Identity, URL: o.URL, Epoch: o.Epoch, RenewEvery: o.RenewEvery,
+		TrustWindow: o.TrustWindow, Abstain: o.Abstain, Logger: o.Logger,
+	})}, nil
 }
 
-// Identity implements coordinator.Elector.
-func (e *Elector) Identity() string { return e.options.Identity }
-
-// IsLeader implements coordinator.Elector. It asks the clock, not Consul.
-func (e *Elector) IsLeader() bool {
-	_, leads := e.Fence()
-	return leads
-}
-
-// Fence implements coordinator.Elector.
-func (e *Elector) Fence() (model.Fence, bool) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.term == nil || !e.term.trusted() {
-		return model.Fence{}, false
-	}
-	return e.term.fence, true
-}
-
-// CurrentLeader implements coordinator.Elector. A leader in doubt does not name itself.
-func (e *Elector) CurrentLeader() string {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	switch {
-	case e.term == nil:
-		return e.leader
-	case e.term.trusted():
-		return e.options.Identity
-	default:
-		return ""
-	}
-}
-
-// Address implements coordinator.Elector.
-func (e *Elector) Address() coordinator.Address {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.term != nil && !e.term.trusted() {
-		return coordinator.Address{}
-	}
-	return e.address
-}
-
-// Epoch implements coordinator.Elector.
-func (e *Elector) Epoch() uint64 {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.epoch
-}
-
-// TryAcquire makes one attempt. It waits out a lock-delay, but not another leader. Only the requests to Consul time
-// out: taking the epoch loads the store, which may be large.
-func (e *Elector) TryAcquire(ctx context.Context) (bool, error) {
-	ctx, release := context.WithCancelCause(ctx)
-	defer release(nil)
-	bounded, cancel := within(ctx, defaultAcquireTimeout)
-	defer cancel()
-	if err := e.takeTurn(bounded); err != nil {
-		return false, fmt.Errorf("acquire leadership: %w", err)
-	}
-	defer e.endTurn()
-	if e.IsLeader() {
-		return true, nil
-	}
-	e.setAttempt(release)
-	defer e.setAttempt(nil)
-	leads, err := e.compete(ctx)
-	e.setHealth(err)
+// Run implements coordinator.Elector. It fails only when it cannot listen for Consul's check.
+func (e *Elector) Run(ctx context.Context) error {
+	stopCheck, err := e.lock.startCheck(ctx)
 	if err != nil {
-		return false, fmt.Errorf("acquire leadership: %w", err)
+		return err
 	}
-	return leads, nil
+	defer stopCheck()
+	return e.Elector.Run(ctx)
 }
 
-func within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no answer within %v: %w", d, model.ErrUnavailable))
-}
-
-func (e *Elector) takeTurn(ctx context.Context) error {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+// startCheck begins to answer Consul's check, which ends after the release; it waits a while for the first call.
+func (l *lock) startCheck(ctx context.Context) (stop func(), err error) {
+	if l.options.CheckListen == "" {
+		return func() {}, nil
 	}
-	select {
-	case e.attempt <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
-func (e *Elector) endTurn() { <-e.attempt }
-
-func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.cancelAttempt = cancel
-}
-
-// Release implements coordinator.Elector. This replica stops leading at once; freeing the key takes at most 2 s. Run
-// then stands back for a while. To stop for good, end Run's context instead.
-func (e *Elector) Release(ctx context.Context) error {
-	ctx, cancel := within(context.WithoutCancel(ctx), releaseTimeout)
-	defer cancel()
-	t := e.endTerm(nil)
-	e.mu.Lock()
-	if t != nil {
-		e.abstainUntil = e.options.Now().Add(e.options.Abstain)
-	}
-	if e.cancelAttempt != nil {
-		e.cancelAttempt(errReleased)
-	}
-	e.mu.Unlock()
-	if err := e.takeTurn(ctx); err != nil {
-		return fmt.Errorf("release leadership: %w", err)
-	}
-	defer e.endTurn()
-	if t == nil {
-		return nil
-	}
-	t.stop()
-	if err := e.free(ctx, t.fence); err != nil {
-		return fmt.Errorf("release leadership: %w", err)
-	}
-	return nil
-}
-
-// Health implements coordinator.Elector.
-func (e *Elector) Health() model.PartHealth { return *e.health.Load() }
-
-// setHealth notes the outcome of asking Consul and logs its edges.
-func (e *Elector) setHealth(err error) {
-	if err != nil && (errors.Is(err, errReleased) || errors.Is(err, context.Canceled)) {
-		return
-	}
-	reason := ""
+	c, err := listenForCheck(ctx, l)
 	if err != nil {
-		reason = err.Error()
+		return nil, err
 	}
-	previous := e.health.Load()
-	if previous != nil && previous.Reason == reason {
-		return
-	}
-	next := model.PartHealth{
-		Name: "elector", Kind: "consul", Ready: err == nil, Reason: reason, Since: e.options.Now(),
-	}
-	if previous != nil && previous.Ready == next.Ready {
-		next.Since = previous.Since
-	} else if previous != nil {
-		e.options.Logger.Info("readiness of the election changed", "ready", next.Ready, "reason", reason)
-	}
-	e.health.Store(&next)
+	checkCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		c.run(checkCtx)
+	}()
+	l.check.Store(c)
+	c.awaitProbe(ctx, syncPatience)
+	return func() {
+		l.check.Store(nil)
+		cancel()
+		<-done
+	}, nil
 }

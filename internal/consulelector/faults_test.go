@@ -227,7 +227,7 @@ func TestCreateSession_TheSessionIsBoundToTheChecksAndNothingElse(t *testing.T) 
 	for _, c := range entry.ServiceChecks {
 		bound = append(bound, c.ID)
 	}
-	if len(entry.NodeChecks) > 0 || !slices.Equal(bound, e.check.Load().ids()) {
+	if len(entry.NodeChecks) > 0 || !slices.Equal(bound, e.lock.check.Load().ids()) {
 		t.Errorf("node checks %v, service checks %v", entry.NodeChecks, bound)
 	}
 	if entry.Behavior != "release" || entry.TTL != "10s" || entry.LockDelay != 1200*time.Millisecond {

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/elector"
 )
 
 // Options configures New. Client, Key, Identity and Epoch are required.
@@ -39,7 +40,6 @@ type Options struct {
 	// CheckAddress is the host:port by which the agent reaches CheckListen (the address listened on).
 	CheckAddress string
 	Logger       *slog.Logger
-	Now          func() time.Time
 }
 
 func (o Options) withDefaults() (Options, error) {
@@ -51,14 +51,11 @@ func (o Options) withDefaults() (Options, error) {
 	case o.Epoch == nil:
 		return o, errors.New("consul elector: Epoch is nil")
 	}
-	if o.URL == nil {
-		o.URL = func(context.Context) string { return "" }
-	}
 	o.SessionTTL = cmp.Or(o.SessionTTL, 10*time.Second)
 	o.RenewEvery = cmp.Or(o.RenewEvery, 250*time.Millisecond)
 	o.TrustWindow = cmp.Or(o.TrustWindow, time.Second)
 	o.LockDelay = cmp.Or(o.LockDelay, 1200*time.Millisecond)
-	o.Abstain = cmp.Or(o.Abstain, 5*time.Second)
+	o.Abstain = cmp.Or(o.Abstain, elector.DefaultAbstain)
 	switch {
 	case o.SessionTTL < 10*time.Second || o.SessionTTL > 24*time.Hour:
 		return o, fmt.Errorf("consul elector: SessionTTL is %v, it must be 10s to 24h", o.SessionTTL)
@@ -69,13 +66,6 @@ func (o Options) withDefaults() (Options, error) {
 	case o.Abstain < 0:
 		return o, fmt.Errorf("consul elector: Abstain is %v, it must not be negative", o.Abstain)
 	}
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	} else {
-		o.Logger = o.Logger.With("component", "elector")
-	}
-	if o.Now == nil {
-		o.Now = time.Now
-	}
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	return o, nil
 }

@@ -79,7 +79,7 @@ func TestExplain_WhatConsulAnswersIsExplained(t *testing.T) {
 		{errors.New("dial tcp 127.0.0.1:8500: connect: connection refused"), "Consul cannot be reached"},
 	} {
 		t.Run(fmt.Sprint(test.err), func(t *testing.T) {
-			got := e.explain(t.Context(), test.err)
+			got := e.lock.explain(t.Context(), test.err)
 			if !errors.Is(got, model.ErrUnavailable) || !strings.Contains(got.Error(), test.want) {
 				t.Errorf("%v, want one that says %q and can be retried", got, test.want)
 			}

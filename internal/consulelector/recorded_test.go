@@ -11,7 +11,6 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,6 +18,8 @@ import (
 	"github.com/hashicorp/consul/api"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
 )
 
 // refusal is an answer that Consul gives in a state, or a version, that the tests cannot bring about.
@@ -74,25 +75,6 @@ func TestWatchLeaderFreesAKeyThatItsOwnReleaseLeftLocked(t *testing.T) {
 	assert.Greater(t, await(t, gained).fence.Epoch, first.fence.Epoch)
 }
 
-func TestWatchLeaderResetsThePauseOnceItSeesALeader(t *testing.T) {
-	_, options := relayed(t)
-	_, gained, _ := started(t, options)
-	await(t, gained)
-	options.Identity = "b"
-	b, retry := open(t, options), retryMax
-	ctx, cancel := context.WithCancel(t.Context())
-	var following sync.WaitGroup
-	following.Go(func() {
-		for ctx.Err() == nil {
-			_ = b.watchLeader(ctx, &retry)
-		}
-	})
-	until(t, "b knows the leader", func() bool { return b.CurrentLeader() == "a" })
-	cancel()
-	following.Wait()
-	assert.Equal(t, retryMin, retry)
-}
-
 func TestTakeEpochHasNoDeadlineAndRenewsTheSession(t *testing.T) {
 	r, options := relayed(t)
 	r.refusal.Store(&refusal{"/v1/session/renew", http.StatusInternalServerError, "counted"})
@@ -107,7 +89,7 @@ func TestTakeEpochHasNoDeadlineAndRenewsTheSession(t *testing.T) {
 		return 0, context.Cause(ctx)
 	}
 	_, err := open(t, options).TryAcquire(t.Context())
-	assert.ErrorIs(t, err, errLost)
+	assert.ErrorIs(t, err, elector.ErrLost)
 }
 
 func TestExplainNamesTheClusterWhenConsulRefusesItsKey(t *testing.T) {

@@ -73,6 +73,11 @@ func (c *Coordinator) conclude(d *state.Draft) {
 		})
 		c.term.announced = d.Epoch
 	}
+	if r := c.ledger.TakeRollback(); r != nil {
+		c.opts.Logger.Error("store rolled back: acknowledged changes are lost", "lost_since", r.Since,
+			"last_kept", r.Kept, "last_lost", r.Lost)
+		d.Emit(model.EventStoreRolledBack, model.EventData{LostSince: r.Since, LastKept: r.Kept, LastLost: r.Lost})
+	}
 	d.QuietUntil = c.graceUntil(d.Now)
 	c.delivered.add(c.rules.Deliver(d, c.delivered.take())...)
 	if d.PlacementsPending() { // they may fill many entries, and crashes must not wait for that

@@ -57,6 +57,14 @@ type Trouble struct {
 // Trouble is nil while the store works, or was not asked for anything.
 func (l *Ledger) Trouble() *Trouble { return l.trouble.Load() }
 
+// TakeRollback returns a loss of entries that the store has noticed and this term has not reported, or nil.
+func (l *Ledger) TakeRollback() *Rollback {
+	if store, can := l.opts.Store.(Witness); can {
+		return store.TakeRollback()
+	}
+	return nil
+}
+
 // store asks the store once.
 func (l *Ledger) store(ctx context.Context, e Entry) error {
 	began := time.Now()
@@ -149,7 +157,7 @@ func (l *Ledger) Do(ctx context.Context, lane string, change func(*state.Draft) 
 // Begin reads the state anew, for a term and its epoch, which is above all earlier ones.
 func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err error) {
 	records, newest, err := l.opts.Store.Load(ctx, session)
-	if l.note(err) != nil {
+	if err = cmp.Or(l.note(err), complete(records)); err != nil {
 		return 0, fmt.Errorf("load the ledger: %w", err)
 	}
 	small := l.draft.Small

@@ -2,7 +2,12 @@ package ledger
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -15,7 +20,7 @@ var (
 	// ErrInDoubt: the term ended before the store said whether the entry is written. The next leader knows.
 	ErrInDoubt = errors.New("the change may have been made, or not")
 	// ErrUnavailable: whether the entry was written is not known. Append it again.
-	ErrUnavailable = errors.New("the store did not answer")
+	ErrUnavailable = errors.New("the store is unavailable")
 	// ErrTooLarge: the store takes no entry of that size. Later terms of this replica make smaller ones.
 	ErrTooLarge = errors.New("the entry is too large")
 	// ErrCorrupt: what is stored is damaged, or of an earlier format.
@@ -43,6 +48,19 @@ type Verifier interface {
 	Verify(ctx context.Context) error
 }
 
+// Witness is a Store that notices when its engine has lost entries, as a standby does that is promoted too early.
+type Witness interface {
+	// TakeRollback returns a loss that the term has not reported yet, or nil.
+	TakeRollback() *Rollback
+}
+
+// Rollback says that the entries after Kept are gone, up to Lost at least.
+type Rollback struct {
+	Kept, Lost uint64
+	// Since is when Kept was written, by the engine's clock; nil if no entry is left.
+	Since *time.Time
+}
+
 // What an entry holds at the most, keys included.
 const (
 	MostRecords = state.MostRecords
@@ -54,12 +72,25 @@ const (
 // faster than a store takes entries. The numbers stay below 2^53, so that JavaScript reads them exactly.
 func NextNumber(stored uint64, now time.Time) uint64 {
 	since := now.Sub(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
-	return max(stored+1, uint64(max(since, 0)/(100*time.Microsecond)))
+	return max(stored+1, uint64(max(since, 0)/numberEvery))
 }
+
+const numberEvery = 100 * time.Microsecond
 
 // Entry is one atomic change.
 type Entry struct {
 	Number uint64
 	// Writes are values by key; nil deletes.
 	Writes map[string][]byte
+}
+
+// Hash names an entry, and the term that wrote it.
+func (e Entry) Hash(session string) string {
+	h := sha256.New()
+	h.Write(fmt.Appendf(nil, "%q %d\n", session, e.Number))
+	for _, name := range slices.Sorted(maps.Keys(e.Writes)) {
+		h.Write(fmt.Appendf(nil, "%q %t %d\n", name, e.Writes[name] == nil, len(e.Writes[name])))
+		h.Write(e.Writes[name])
+	}
+	return hex.EncodeToString(h.Sum(nil)[:16])
 }

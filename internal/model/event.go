@@ -57,6 +57,8 @@ const (
 	EventGroupMassStalenessEnded EventType = "group.mass_staleness_ended"
 
 	EventLeaderChanged EventType = "leader.changed"
+	// EventStoreRolledBack: the database lost changes that it had acknowledged.
+	EventStoreRolledBack EventType = "store.rolled_back"
 
 	// EventWebhookDisabled: an endpoint was disabled by the service (410, or five days of failures).
 	EventWebhookDisabled EventType = "webhook.disabled"
@@ -75,7 +77,8 @@ func EventTypes() []EventType {
 		EventSubscriptionServed, EventSubscriptionStalled, EventSubscriptionStallEnded, EventSubscriptionPaused,
 		EventSubscriptionResumed,
 		EventAssignmentCreated, EventAssignmentDelivered, EventAssignmentAcknowledged, EventAssignmentExpired,
-		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventWebhookDisabled,
+		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventStoreRolledBack,
+		EventWebhookDisabled,
 	}
 }
 
@@ -152,6 +155,11 @@ type EventData struct {
 	// Identity and PreviousIdentity stand in leader.changed.
 	Identity         string `json:"identity,omitempty"`
 	PreviousIdentity string `json:"previous_identity,omitempty"`
+
+	// LostSince, LastKept and LastLost stand in store.rolled_back: the entries after LastKept are gone.
+	LostSince *time.Time `json:"lost_since,omitempty"`
+	LastKept  uint64     `json:"last_kept,omitempty"`
+	LastLost  uint64     `json:"last_lost,omitempty"`
 
 	// WebhookID and URL (without credentials and query) stand in webhook.*; Reason there, in peer.removed and in
 	// peer.drain_request*.

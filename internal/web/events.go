@@ -88,7 +88,7 @@ func tone(t model.EventType) string {
 	case model.EventPeerTerminated, model.EventPeerRemoved:
 		return "terminated"
 	case model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled,
-		model.EventSubscriptionUnserved:
+		model.EventSubscriptionUnserved, model.EventStoreRolledBack:
 		return "orphan"
 	default:
 		return ""
@@ -125,6 +125,11 @@ func eventText(e *model.Event) string {
 		return strconv.Itoa(d.StaleCount) + " of " + strconv.Itoa(d.PeerCount) + " peers"
 	case model.EventLeaderChanged:
 		return joined(d.Identity, "epoch "+decimal(d.Epoch))
+	case model.EventStoreRolledBack:
+		if d.LostSince == nil {
+			return "all changes are lost"
+		}
+		return "changes after " + d.LostSince.UTC().Format(time.DateTime) + " UTC are lost"
 	case model.EventPeerStuck, model.EventPeerStuckEnded:
 		return joined(inFlightText(d.InFlightCount), progressText(d.Progress))
 	case model.EventPeerFlapping:

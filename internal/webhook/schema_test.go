@@ -142,7 +142,8 @@ func exampleEvents() []model.Event {
 		model.EventGroupMassStalenessEnded: with(mass, func(d *model.EventData) {
 			d.HeldUntil = nil
 		}),
-		model.EventLeaderChanged: {Epoch: 4, Identity: "replica-b", PreviousIdentity: "replica-a"},
+		model.EventLeaderChanged:   {Epoch: 4, Identity: "replica-b", PreviousIdentity: "replica-a"},
+		model.EventStoreRolledBack: {Epoch: 90, LostSince: mass.HeldUntil, LastKept: 41, LastLost: 57},
 		model.EventWebhookDisabled: {
 			Epoch: 3, WebhookID: "wh_06f1q9", URL: "https://hooks.example.com/coordsvc",
 			Reason: "the receiver answered 410 Gone",

@@ -5,7 +5,6 @@ package e2e
 import (
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"strings"
@@ -37,11 +36,17 @@ func consulOf(t *testing.T) *engine.Consul {
 	return c
 }
 
-// cluster is several replicas on one Consul.
+// stores are those that replicas can share. Each function returns the address of the one that tests do not break.
+var stores = map[string]func(*testing.T) string{
+	"Consul":     func(t *testing.T) string { t.Helper(); return consulOf(t).Addr(1) },
+	"PostgreSQL": postgresURL,
+}
+
+// cluster is several replicas on one store.
 type cluster struct {
 	t        *testing.T
 	name     string
-	consul   string // the agent's address
+	store    string // the address of Consul's agent, or PostgreSQL's URL
 	program  string // of the replicas that start from now on; "": this build
 	args     []string
 	env      []string
@@ -51,15 +56,15 @@ type cluster struct {
 var clusters atomic.Int64
 
 // newCluster has no replicas yet. args are given to each.
-func newCluster(t *testing.T, consul string, args ...string) *cluster {
+func newCluster(t *testing.T, store string, args ...string) *cluster {
 	t.Helper()
-	return &cluster{t: t, name: fmt.Sprintf("%s-%d", t.Name(), clusters.Add(1)), consul: consul, args: args}
+	return &cluster{t: t, name: fmt.Sprintf("%s-%d", t.Name(), clusters.Add(1)), store: store, args: args}
 }
 
 // startCluster starts replicas a, b, c and waits until one of them leads.
-func startCluster(t *testing.T, consul string, replicas int, args ...string) *cluster {
+func startCluster(t *testing.T, store string, replicas int, args ...string) *cluster {
 	t.Helper()
-	c := newCluster(t, consul, args...)
+	c := newCluster(t, store, args...)
 	for i := range replicas {
 		c.replicas = append(c.replicas, c.start(i))
 	}
@@ -71,8 +76,12 @@ func identity(i int) string { return string(rune('a' + i)) }
 
 func (c *cluster) start(i int, args ...string) *service {
 	c.t.Helper()
+	flag := "--consul-addr"
+	if strings.HasPrefix(c.store, "postgres://") {
+		flag = "--postgres-url"
+	}
 	s, err := tryServeWith(c.t, cmp.Or(c.program, binary), c.env, c.t.TempDir(),
-		slices.Concat([]string{"--cluster", c.name, "--identity", identity(i), "--consul-addr", c.consul}, c.args,
+		slices.Concat([]string{"--cluster", c.name, "--identity", identity(i), flag, c.store}, c.args,
 			args)...)
 	require.NoError(c.t, err)
 	return s
@@ -117,115 +126,6 @@ func (c *cluster) acts(s *service, after float64) float64 {
 func epochOf(s *service) float64 {
 	s.t.Helper()
 	return s.get("/v1/summary")["leader"].(object)["epoch"].(float64)
-}
-
-// callers are plain HTTP clients, which try nothing again, of some replicas.
-type callers struct {
-	mu sync.Mutex
-	// refused counts, by caller, what was not answered as it should be.
-	refused map[int]int
-	answers []string
-	slowest time.Duration
-}
-
-// keepCalling has so many callers beat and claim through the replicas until stop is called.
-func keepCalling(through []*service, n int) (c *callers, stop func()) {
-	c = &callers{refused: map[int]int{}}
-	ended := make(chan struct{})
-	var done sync.WaitGroup
-	for i := range n {
-		id := fmt.Sprintf("caller-%d", i)
-		calls := []struct {
-			path string
-			body object
-		}{
-			{"/v1/heartbeats", object{"instance_id": id, "subscriptions": []string{}}},
-			{"/v1/claims", object{"instance_id": id, "subscription": "work-of-" + id}},
-		}
-		done.Go(func() {
-			for turn := 0; ; turn++ {
-				call := calls[turn%len(calls)]
-				began := time.Now()
-				status, answer, err := through[i%len(through)].try(http.MethodPost, call.path, call.body)
-				c.count(i, time.Since(began), status, fmt.Sprint(call.path, ": ", status, " ", answer, " ", err))
-				select {
-				case <-ended:
-					return
-				case <-time.After(300 * time.Millisecond):
-				}
-			}
-		})
-	}
-	return c, sync.OnceFunc(func() { close(ended); done.Wait() })
-}
-
-func (c *callers) count(caller int, took time.Duration, status int, answer string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.slowest = max(c.slowest, took)
-	if status < 200 || status > 299 {
-		c.refused[caller]++
-		c.answers = append(c.answers, answer)
-	}
-}
-
-// However the leader goes, who asks another replica gets a slow answer and no error.
-func TestNobodySeesTheLeaderGo(t *testing.T) {
-	t.Parallel()
-	for name, way := range map[string]struct {
-		signal  syscall.Signal
-		promise time.Duration
-		// refusals are how many a caller may see.
-		refusals int
-	}{
-		"killed":  {syscall.SIGKILL, 3500 * time.Millisecond, 0},
-		"stopped": {syscall.SIGTERM, 250 * time.Millisecond, 0},
-		"paused":  {syscall.SIGSTOP, 6 * time.Second, 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			var args []string
-			if !fullForm {
-				args = []string{"--leader-wait", "1m"} // beside other tests everything may take long
-			}
-			c := startCluster(t, consulOf(t).Addr(1), 3, args...)
-			rounds := times(2, 10)
-			var took []time.Duration
-			for round := range rounds {
-				old := c.leader()
-				others := []*service{c.replicas[(old+1)%3], c.replicas[(old+2)%3]}
-				others[0].drain(fmt.Sprintf("w%d", round))
-				calling, stop := keepCalling(others, times(20, 100))
-				// The agent looks after the leader twice a second; it may go at any moment in between.
-				<-time.After(time.Second + time.Duration(rand.Int64N(int64(time.Second))))
-				began := time.Now()
-				c.replicas[old].signal(way.signal)
-				eventually(t, "the next leader answers", func() bool {
-					status, answer, err := others[0].try(http.MethodGet, "/v1/summary", nil)
-					leader, _ := answer["leader"].(object)
-					return err == nil && status == http.StatusOK && leader["identity"] != identity(old)
-				})
-				took = append(took, time.Since(began))
-				stop()
-				for caller, n := range calling.refused {
-					assert.LessOrEqual(t, n, way.refusals, "caller %d: %v", caller, calling.answers)
-				}
-				t.Logf("the slowest answer took %v", calling.slowest)
-				if way.signal == syscall.SIGSTOP {
-					c.replicas[old].signal(syscall.SIGCONT)
-					eventually(t, "the paused one passes on", func() bool {
-						status, _, err := c.replicas[old].try(http.MethodGet, "/v1/summary", nil)
-						return err == nil && status == http.StatusOK
-					})
-					continue
-				}
-				<-c.replicas[old].exited
-				c.replicas[old] = c.start(old)
-			}
-			report(t, name+": until the next leader's first answer", way.promise, took)
-			c.assertEachEventOnce(rounds)
-		})
-	}
 }
 
 // times is how often a test that repeats itself does so: a few times, or in full with COORDSVC_FULL.
@@ -318,21 +218,23 @@ func TestReplicasAreListedAndATwinIsNamed(t *testing.T) {
 		assert.Equal(t, "[]", s.reasons())
 	}
 	twin := serve(t, t.TempDir(),
-		slices.Concat([]string{"--cluster", c.name, "--identity", "a", "--consul-addr", c.consul}, c.args)...)
+		slices.Concat([]string{"--cluster", c.name, "--identity", "a", "--consul-addr", c.store}, c.args)...)
 	eventually(t, "two under one name are named", func() bool {
 		return strings.Contains(c.replicas[0].reasons()+twin.reasons(), "another process runs under the identity")
 	})
 }
 
-// A wildcard is no address: the others are told the one that Consul's agent advertises.
+// A wildcard is no address: the others are told the one that Consul's agent advertises, or one of the machine's.
 func TestReplicasThatListenEverywhereReachOneAnother(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, consulOf(t).Addr(1), 2, "--listen", "0.0.0.0:0", "--insecure-no-auth")
-	for i, s := range c.replicas {
-		s.drain(identity(i))
-	}
-	for _, s := range c.replicas {
-		assert.Len(t, items(t, s.get("/v1/peers?status=draining")), 2)
+	for name, store := range stores {
+		c := startCluster(t, store(t), 2, "--listen", "0.0.0.0:0", "--insecure-no-auth")
+		for i, s := range c.replicas {
+			s.drain(identity(i))
+		}
+		for _, s := range c.replicas {
+			assert.Len(t, items(t, s.get("/v1/peers?status=draining")), 2, name)
+		}
 	}
 }
 

@@ -146,7 +146,7 @@ func TestCompatReleasedStoreOnConsul(t *testing.T) {
 		c.replicas = []*service{c.start(0)}
 		return c.replicas[c.leader()]
 	}
-	consul, err := api.NewClient(&api.Config{Address: c.consul, HttpClient: http.DefaultClient})
+	consul, err := api.NewClient(&api.Config{Address: c.store, HttpClient: http.DefaultClient})
 	require.NoError(t, err)
 	prefix := "coordsvc/" + c.name + "/store/"
 	if *recordRelease {

@@ -108,7 +108,7 @@ func TestALeaderCutOffFromConsulStopsBeforeAnotherLeads(t *testing.T) {
 	c := newCluster(t, proxy.Addr())
 	c.replicas = append(c.replicas, c.start(0))
 	c.leader()
-	c.consul = consul.Addr(1)
+	c.store = consul.Addr(1)
 	c.replicas = append(c.replicas, c.start(1))
 	cutOff, other := c.replicas[0], c.replicas[1]
 	epoch := c.acts(other, epochOf(cutOff)-1)

@@ -58,12 +58,22 @@ func TestKillAtRandomInstantsLosesNothingAcknowledged(t *testing.T) {
 	assert.Zero(t, code)
 }
 
-// The same of leaders on a real Consul, whose callers ask another replica.
-func TestKilledLeadersLoseNothingThatWasAcknowledgedOnConsul(t *testing.T) {
+// The same of leaders on a shared store, whose callers ask another replica.
+func TestKilledLeadersLoseNothingThatWasAcknowledged(t *testing.T) {
 	t.Parallel()
+	for name, store := range stores {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			killLeaders(t, store(t))
+		})
+	}
+}
+
+func killLeaders(t *testing.T, store string) {
+	t.Helper()
 	kills, l := (killsOr(t, 4)+1)/2, newLoad(t)
 	l.clustered = true
-	c, hook := startCluster(t, consulOf(t).Addr(1), 3), newReceiver(t)
+	c, hook := startCluster(t, store, 3), newReceiver(t)
 	hook.register(c.replicas[0], "peer.draining")
 	for round := range kills {
 		old, began := c.leader(), len(l.facts)

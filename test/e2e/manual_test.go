@@ -96,7 +96,7 @@ func TestMoveToConsulAndBackStartsEmptyAndKeepsNumbersGrowing(t *testing.T) {
 	c := newCluster(t, consulOf(t).Addr(1))
 	for _, args := range [][]string{
 		nil,
-		{"--consul-addr", c.consul, "--cluster", c.name},
+		{"--consul-addr", c.store, "--cluster", c.name},
 		{"--data-dir", t.TempDir()},
 	} {
 		s := serve(t, dir, append(args, "--leader-wait", "1m")...)

@@ -147,11 +147,16 @@ func BenchmarkTimeoutToWebhook(b *testing.B) {
 	b.ReportMetric(slices.Max(waits), "ms-to-webhook-max")
 }
 
-// onBothStores runs a benchmark on the embedded store and on a real Consul.
-func onBothStores(b *testing.B, benchmark func(b *testing.B, o app.Options)) {
+// onEachStore runs a benchmark on the embedded store, a real PostgreSQL and a real Consul.
+func onEachStore(b *testing.B, benchmark func(b *testing.B, o app.Options)) {
 	b.Helper()
 	b.Run("embedded", func(b *testing.B) {
 		o := app.Defaults()
+		benchmark(b, o)
+	})
+	b.Run("postgres", func(b *testing.B) {
+		db, o := engine.StartPostgres(b, 1), app.Defaults()
+		o.Postgres.URL = db.URL(db.Addr(1))
 		benchmark(b, o)
 	})
 	b.Run("consul", func(b *testing.B) {
@@ -169,7 +174,7 @@ func onBothStores(b *testing.B, benchmark func(b *testing.B, o app.Options)) {
 // BenchmarkMassEvent reports how long after their timeout 10,000 peers that vanish at once are recorded and
 // told, each of them.
 func BenchmarkMassEvent(b *testing.B) {
-	onBothStores(b, func(b *testing.B, o app.Options) {
+	onEachStore(b, func(b *testing.B, o app.Options) {
 		const peers = 10_000
 		o.HeartbeatTimeout = 10 * time.Second
 		address := serve(b, o)
@@ -198,8 +203,8 @@ func BenchmarkStart(b *testing.B) {
 
 func benchmarkStart(b *testing.B, peers int, labels ...string) {
 	b.Helper()
-	onBothStores(b, func(b *testing.B, o app.Options) {
-		args := []string{"--data-dir", b.TempDir(), "--consul-addr", o.Consul.Addr}
+	onEachStore(b, func(b *testing.B, o app.Options) {
+		args := []string{"--data-dir", b.TempDir(), "--consul-addr", o.Consul.Addr, "--postgres-url", o.Postgres.URL}
 		first := spawn(b, args...)
 		beat(b, first.address, peers, labels...)
 		first.stop()
@@ -215,7 +220,7 @@ func benchmarkStart(b *testing.B, peers int, labels ...string) {
 		b.ReportMetric(0, "ns/op")
 		b.ReportMetric(median(took), "s-to-answer")
 		b.ReportMetric(slices.Max(peak), "peak-MiB")
-		if o.Consul.Addr != "" && (median(took) > 20 || slices.Max(peak) > 1024) {
+		if o.Consul.Addr+o.Postgres.URL != "" && (median(took) > 20 || slices.Max(peak) > 1024) {
 			b.Errorf("the promise is 20 s and 1,024 MiB; it took %.1f s and %.0f MiB", took, peak)
 		}
 	})

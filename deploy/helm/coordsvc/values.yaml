@@ -1,7 +1,7 @@
 # Two Secrets must exist, or the replicas wait for them: coordsvc-engines (amqp-url) and coordsvc-auth (tokens.yaml).
 # The guide docs/guides/kubernetes.md makes them.
 
-# How many replicas. They share a Consul.
+# How many replicas. They share a PostgreSQL database or a Consul.
 replicas: 3
 
 image:
@@ -24,6 +24,10 @@ tls:
   existingSecret: ""
   # The name in the certificate, by which Prometheus knows the replicas; it trusts the Secret's ca.crt.
   serverName: ""
+
+postgres:
+  # The Secret whose key url is postgres://user:password@host:5432/database. If it is set, Consul is not used.
+  existingSecret: ""
 
 consul:
   # $(HOST_IP) is the pod's node, on which an agent listens. A Service over several agents or servers does not do: the check
@@ -90,6 +94,15 @@ networkPolicy:
         cidr: 172.16.0.0/12
     - ipBlock:
         cidr: 192.168.0.0/16
+  # Where PostgreSQL or its pooler is, on 5432 and 6432: in any namespace, or outside the cluster.
+  postgresTo:
+    - namespaceSelector: {}
+    - ipBlock:
+        cidr: 0.0.0.0/0
+        except: [169.254.0.0/16]
+    - ipBlock:
+        cidr: ::/0
+        except: [fe80::/10]
   rabbitmqTo:
     - namespaceSelector:
         matchLabels:

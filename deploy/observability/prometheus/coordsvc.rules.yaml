@@ -98,6 +98,14 @@ groups:
           description: Changes and new workers get 503 from {{ $labels.instance }}. Reads and unchanged heartbeats succeed while it leads.
           runbook_url: docs/runbooks.md#coordsvcstorenotready
 
+      - alert: CoordsvcStoreRolledBack
+        expr: sum by (job, namespace) (increase(coordsvc_events_total{type="store.rolled_back"}[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The database of coordsvc lost acknowledged changes.
+          description: The event store.rolled_back of {{ $labels.job }} says since when.
+          runbook_url: docs/runbooks.md#coordsvcstorerolledback
+
       - alert: CoordsvcBusNotReady
         expr: coordsvc_part_ready{part="bus"} == 0
         for: 1m

@@ -322,6 +322,19 @@ tests:
           - { labels: '{alertname="CoordsvcStoreNotReady"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
+  - name: The database lost acknowledged changes.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x360' }
+      - { series: 'coordsvc_events_total{job="coordsvc", instance="coordsvc-1:8080", type="store.rolled_back"}', values: '0x80 1x280' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 22m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcStoreRolledBack"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 85m, exp_samples: [] }
+
   - name: The bus cannot be used.
     interval: 15s
     input_series:

@@ -805,9 +805,18 @@ type EventData struct {
 	InstanceID *string `json:"instance_id,omitempty"`
 
 	// Intent Null in `orphan.*` of a peer that announced nothing.
-	Intent   *Intent                 `json:"intent,omitempty"`
-	LastSeen *time.Time              `json:"last_seen,omitempty"`
-	Metadata *map[string]interface{} `json:"metadata,omitempty"`
+	Intent *Intent `json:"intent,omitempty"`
+
+	// LastKept The newest entry that is left, in `store.rolled_back`.
+	LastKept *int64 `json:"last_kept,omitempty"`
+
+	// LastLost The newest entry known to be lost, in `store.rolled_back`.
+	LastLost *int64     `json:"last_lost,omitempty"`
+	LastSeen *time.Time `json:"last_seen,omitempty"`
+
+	// LostSince Changes after this time are lost, in `store.rolled_back`.
+	LostSince *time.Time              `json:"lost_since,omitempty"`
+	Metadata  *map[string]interface{} `json:"metadata,omitempty"`
 
 	// OrphanIds The orphan records of this event.
 	OrphanIds *[]string `json:"orphan_ids,omitempty"`
@@ -890,7 +899,7 @@ type EventList struct {
 // `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
 // `subscription.paused`, `subscription.resumed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
-// `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `webhook.disabled`, and in a test send
+// `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
 // `webhook.test`. More may be added.
 type EventType = string
 

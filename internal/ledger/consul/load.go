@@ -35,7 +35,7 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 		return nil, 0, err
 	}
 	number := ledger.NextNumber(stored, time.Now())
-	if err := s.write(ctx, session, head{number, hash(session, ledger.Entry{Number: number})}, nil); err != nil {
+	if err := s.write(ctx, session, head{number, ledger.Entry{Number: number}.Hash(session)}, nil); err != nil {
 		return nil, 0, err
 	}
 	return loaded, number, nil

@@ -2,8 +2,6 @@ package consul
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -77,7 +75,7 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 	if session == "" { // a key that nobody holds has this session
 		return ledger.ErrDeposed
 	}
-	next := head{Number: e.Number, Hash: hash(session, e)}
+	next := head{Number: e.Number, Hash: e.Hash(session)}
 	switch {
 	case next == s.last:
 		return nil
@@ -124,17 +122,6 @@ func (s *Store) write(ctx context.Context, session string, next head, writes map
 		s.last, s.seen = next, index
 	}
 	return err
-}
-
-// hash names an entry, and the term that wrote it.
-func hash(session string, e ledger.Entry) string {
-	h := sha256.New()
-	h.Write(fmt.Appendf(nil, "%q %d\n", session, e.Number))
-	for _, name := range slices.Sorted(maps.Keys(e.Writes)) {
-		h.Write(fmt.Appendf(nil, "%q %t %d\n", name, e.Writes[name] == nil, len(e.Writes[name])))
-		h.Write(e.Writes[name])
-	}
-	return hex.EncodeToString(h.Sum(nil)[:16])
 }
 
 // commit does all of it or nothing. It returns the head's new index.

@@ -21,9 +21,12 @@ const (
 // pinned is the name of an image that stays what it is, as far as tags go.
 var pinned = regexp.MustCompile(`:\d+\.\d+\.\d+(-[a-z]+)?$`)
 
-func project(t *testing.T) *types.Project {
+// onPostgres replaces Consul.
+var onPostgres = filepath.Join(root, "deploy/compose/postgres.yml")
+
+func project(t *testing.T, overrides ...string) *types.Project {
 	t.Helper()
-	options, err := cli.NewProjectOptions([]string{filepath.Join(root, "docker-compose.yml")},
+	options, err := cli.NewProjectOptions(append([]string{filepath.Join(root, "docker-compose.yml")}, overrides...),
 		cli.WithProfiles([]string{"*"}))
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +39,12 @@ func project(t *testing.T) *types.Project {
 }
 
 func TestEveryServiceIsHardenedAndWatched(t *testing.T) {
-	p := project(t)
+	checkHardened(t, project(t))
+	checkHardened(t, project(t, onPostgres))
+}
+
+func checkHardened(t *testing.T, p *types.Project) {
+	t.Helper()
 	if len(p.Services) < 6 {
 		t.Fatalf("only %d services", len(p.Services))
 	}
@@ -100,8 +108,18 @@ func TestThreeReplicasDifferInNothingButTheirNames(t *testing.T) {
 
 // What is set must be a setting that the binary knows, with a value that it takes: it refuses to start otherwise.
 func TestTheSettingsAreTaken(t *testing.T) {
+	checkSettings(t, project(t), "consul_addr: consul:8500")
+	p := project(t, onPostgres)
+	checkSettings(t, p, "postgres_url: postgres://coordsvc@postgres:5432/coordsvc")
+	if _, left := p.Services["consul"]; left {
+		t.Error("Consul runs beside PostgreSQL")
+	}
+}
+
+func checkSettings(t *testing.T, p *types.Project, store string) {
+	t.Helper()
 	checked := 0
-	for name, s := range project(t).Services {
+	for name, s := range p.Services {
 		if s.Image != ours || !slices.Equal(command(&s), []string{"serve"}) {
 			continue
 		}
@@ -109,7 +127,7 @@ func TestTheSettingsAreTaken(t *testing.T) {
 		for key, value := range s.Environment {
 			check.Env = append(check.Env, key+"="+*value)
 		}
-		if out, err := check.CombinedOutput(); err != nil {
+		if out, err := check.CombinedOutput(); err != nil || !strings.Contains(string(out), store) {
 			t.Errorf("%s: %v\n%s", name, err, out)
 		}
 		checked++

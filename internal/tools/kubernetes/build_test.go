@@ -40,6 +40,7 @@ type choice struct {
 func choices() []choice {
 	return []choice{
 		{"as delivered", []string{"auth-file"}, ""},
+		{"on PostgreSQL", []string{"auth-file", "postgres"}, `postgres: {existingSecret: coordsvc-postgres}`},
 		{"without authentication", []string{"no-auth"}, `auth: {existingSecret: "", insecureNoAuth: true}`},
 		{
 			"with everything",
@@ -60,6 +61,9 @@ func each(t *testing.T, test func(*testing.T, objects)) {
 		t.Run(c.name+" by Helm", func(t *testing.T) { test(t, templated(t, c.values)) })
 	}
 }
+
+// onPostgres reports whether the replicas do without Consul, by the name of the test.
+func onPostgres(t *testing.T) bool { t.Helper(); return strings.Contains(t.Name(), "PostgreSQL") }
 
 // overlay is where the overlay is in the copy that the tests build from.
 const overlay = "/overlays/three-replicas"

@@ -128,6 +128,14 @@ func TestPortsAreThoseThatTheServiceListensOn(t *testing.T) {
 		set, c := one(t, &o)
 		env := environment(t, &o, set.Spec.Template, &c, nil)
 		listening := map[string]string{"http": env["COORDSVC_LISTEN"], "check": env["COORDSVC_CONSUL_CHECK_LISTEN"]}
+		told := map[string]string{
+			"http":  strings.TrimPrefix(env["COORDSVC_ADVERTISE_URL"], "http://"),
+			"check": env["COORDSVC_CONSUL_CHECK_ADDRESS"],
+		}
+		if onPostgres(t) {
+			delete(listening, "check")
+			delete(told, "check")
+		}
 		if len(c.Ports) != len(listening) {
 			t.Errorf("ports %+v", c.Ports)
 		}
@@ -153,10 +161,7 @@ func TestPortsAreThoseThatTheServiceListensOn(t *testing.T) {
 				}
 			}
 		}
-		for name, address := range map[string]string{
-			"http":  strings.TrimPrefix(env["COORDSVC_ADVERTISE_URL"], "http://"),
-			"check": env["COORDSVC_CONSUL_CHECK_ADDRESS"],
-		} {
+		for name, address := range told {
 			if _, p, err := net.SplitHostPort(address); err != nil ||
 				p != strconv.Itoa(int(port(&c, intstr.FromString(name)))) {
 				t.Errorf("others are told of the port %s at %q", name, address)
@@ -197,7 +202,10 @@ func TestThePolicyLetsThroughWhatIsNeededAndNoMore(t *testing.T) {
 			len(from[0].NamespaceSelector.MatchLabels) != 0 || !replicas(from[1]) {
 			t.Errorf("the API is for %+v", from)
 		}
-		if from := in[8089]; len(from) != 1 ||
+		store := []int{8500, 8501}
+		if from := in[8089]; onPostgres(t) {
+			store = []int{5432, 6432}
+		} else if len(from) != 1 ||
 			from[0].NamespaceSelector.MatchLabels["kubernetes.io/metadata.name"] != "consul" ||
 			!maps.Equal(from[0].PodSelector.MatchLabels, map[string]string{"app": "consul"}) {
 			t.Errorf("the check is for %+v, want Consul's pods alone", from)
@@ -220,7 +228,8 @@ func TestThePolicyLetsThroughWhatIsNeededAndNoMore(t *testing.T) {
 				out = append(out, to)
 			}
 		}
-		if slices.Sort(out); !slices.Equal(out, []int{53, 53, 80, 443, 5671, 5672, 8080, 8080, 8443, 8500, 8501}) {
+		want := slices.Sorted(slices.Values(append(store, 53, 53, 80, 443, 5671, 5672, 8080, 8080, 8443)))
+		if slices.Sort(out); !slices.Equal(out, want) {
 			t.Errorf("it lets out to %v", out)
 		}
 	})

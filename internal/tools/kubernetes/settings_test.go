@@ -107,6 +107,14 @@ func TestTheServiceTakesItsSettings(t *testing.T) {
 		// Whether the token file can be used is no matter of the manifests.
 		delete(env, "COORDSVC_AUTH_FILE")
 		env["COORDSVC_INSECURE_NO_AUTH"] = "true"
+		store := []string{"consul_addr: http://10.0.0.7:8500 ", "consul_check_address: 10.1.2.3:8089 "}
+		if env["COORDSVC_POSTGRES_URL_FILE"] != "" {
+			file := filepath.Join(t.TempDir(), "url")
+			if err := os.WriteFile(file, []byte("postgres://user:password@db.db.svc/events"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			env["COORDSVC_POSTGRES_URL_FILE"], store = file, []string{"postgres_url_file: /", `consul_addr: ""`}
+		}
 		check := exec.CommandContext(t.Context(), program(t), "config", "check")
 		for name, value := range env {
 			check.Env = append(check.Env, name+"="+value)
@@ -115,10 +123,8 @@ func TestTheServiceTakesItsSettings(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
-		for _, want := range []string{
-			"identity: coordsvc-0 ", "consul_addr: http://10.0.0.7:8500 ", "consul_check_address: 10.1.2.3:8089 ",
-			"advertise_url: http://coordsvc-0.coordsvc-replicas.coordsvc.svc:8080 ",
-		} {
+		for _, want := range append(store,
+			"identity: coordsvc-0 ", "advertise_url: http://coordsvc-0.coordsvc-replicas.coordsvc.svc:8080 ") {
 			if !strings.Contains(string(out), want) {
 				t.Errorf("%q is not in force:\n%s", want, out)
 			}

@@ -18,11 +18,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 
+{{- /* The Secret with PostgreSQL's URL, or nothing. `helm upgrade --reuse-values` may lack the whole key. */ -}}
+{{- define "coordsvc.postgres" -}}
+{{- (.Values.postgres).existingSecret | default "" -}}
+{{- end -}}
+
 {{- /* The settings that other parts of the chart depend on, and those that the values name. */ -}}
 {{- define "coordsvc.settings" -}}
-{{- $fixed := dict "COORDSVC_LISTEN" "0.0.0.0:8080" "COORDSVC_CONSUL_CHECK_LISTEN" "0.0.0.0:8089" -}}
+{{- $fixed := dict "COORDSVC_LISTEN" "0.0.0.0:8080" -}}
+{{- if not (include "coordsvc.postgres" .) -}}
+{{- $_ := set $fixed "COORDSVC_CONSUL_CHECK_LISTEN" "0.0.0.0:8089" -}}
+{{- end -}}
 {{- range $name, $_ := .Values.settings -}}
-{{- if or (hasKey $fixed $name) (has $name (list "COORDSVC_IDENTITY" "COORDSVC_ADVERTISE_URL" "COORDSVC_REPLICA_URL" "COORDSVC_CONSUL_ADDR" "COORDSVC_CONSUL_CHECK_ADDRESS" "COORDSVC_AMQP_URL" "COORDSVC_CONSUL_TOKEN_FILE" "COORDSVC_AUTH_FILE" "COORDSVC_INSECURE_NO_AUTH")) -}}
+{{- if or (hasKey $fixed $name) (has $name (list "COORDSVC_IDENTITY" "COORDSVC_ADVERTISE_URL" "COORDSVC_REPLICA_URL" "COORDSVC_CONSUL_ADDR" "COORDSVC_CONSUL_CHECK_ADDRESS" "COORDSVC_AMQP_URL" "COORDSVC_POSTGRES_URL" "COORDSVC_POSTGRES_URL_FILE" "COORDSVC_CONSUL_TOKEN_FILE" "COORDSVC_AUTH_FILE" "COORDSVC_INSECURE_NO_AUTH")) -}}
 {{- fail (printf "settings.%s: the chart sets it by itself, or by another value" $name) -}}
 {{- end -}}
 {{- end -}}

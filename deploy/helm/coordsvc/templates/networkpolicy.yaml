@@ -21,10 +21,12 @@ spec:
               {{- include "coordsvc.selectorLabels" $ | nindent 14 }}
       ports:
         - port: http
+    {{- if not (include "coordsvc.postgres" $) }}
     - from:
         {{- toYaml .checkFrom | nindent 8 }}
       ports:
         - port: check
+    {{- end }}
   egress:
     - to:
         - podSelector:
@@ -39,11 +41,19 @@ spec:
           protocol: UDP
         - port: 53
           protocol: TCP
+    {{- if include "coordsvc.postgres" $ }}
+    - to:
+        {{- toYaml (required "networkPolicy.postgresTo is empty: say where PostgreSQL is" .postgresTo) | nindent 8 }}
+      ports:
+        - port: 5432
+        - port: 6432
+    {{- else }}
     - to:
         {{- toYaml .consulTo | nindent 8 }}
       ports:
         - port: 8500
         - port: 8501
+    {{- end }}
     - to:
         {{- toYaml .rabbitmqTo | nindent 8 }}
       ports:

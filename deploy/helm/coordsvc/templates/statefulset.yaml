@@ -1,5 +1,6 @@
 {{- $name := include "coordsvc.fullname" . }}
 {{- $auth := .Values.auth }}
+{{- $postgres := include "coordsvc.postgres" . }}
 {{- $scheme := ternary "http" "https" (empty .Values.tls.existingSecret) }}
 {{- if eq (empty $auth.existingSecret) (not $auth.insecureNoAuth) }}
 {{- fail "auth: set exactly one of auth.existingSecret (a Secret with the key tokens.yaml) and auth.insecureNoAuth" }}
@@ -103,10 +104,15 @@ spec:
               value: {{ $scheme }}://$(COORDSVC_IDENTITY).{{ $name }}-replicas.$(POD_NAMESPACE).svc:8080
             - name: COORDSVC_REPLICA_URL
               value: {{ $scheme }}://$(POD_IP):8080
+            {{- if $postgres }}
+            - name: COORDSVC_POSTGRES_URL_FILE
+              value: /etc/coordsvc/postgres/url
+            {{- else }}
             - name: COORDSVC_CONSUL_ADDR
               value: {{ .Values.consul.addr | quote }}
             - name: COORDSVC_CONSUL_CHECK_ADDRESS
               value: $(POD_IP):8089
+            {{- end }}
             - name: COORDSVC_AMQP_URL
               valueFrom:
                 secretKeyRef:
@@ -132,8 +138,10 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+            {{- if not $postgres }}
             - name: check
               containerPort: 8089
+            {{- end }}
           # It listens as soon as it has read its settings, and answers this also while Consul is away.
           startupProbe:
             httpGet:
@@ -176,8 +184,13 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          {{- if or $auth.existingSecret .Values.consul.tokenSecret .Values.tls.existingSecret }}
+          {{- if or $auth.existingSecret $postgres .Values.consul.tokenSecret .Values.tls.existingSecret }}
           volumeMounts:
+            {{- if $postgres }}
+            - name: postgres
+              mountPath: /etc/coordsvc/postgres
+              readOnly: true
+            {{- end }}
             {{- if $auth.existingSecret }}
             # The directory and not the file (subPath), or a changed Secret would not show.
             - name: auth
@@ -195,8 +208,17 @@ spec:
               readOnly: true
             {{- end }}
           {{- end }}
-      {{- if or $auth.existingSecret .Values.consul.tokenSecret .Values.tls.existingSecret }}
+      {{- if or $auth.existingSecret $postgres .Values.consul.tokenSecret .Values.tls.existingSecret }}
       volumes:
+        {{- with $postgres }}
+        - name: postgres
+          secret:
+            secretName: {{ . }}
+            defaultMode: 0440
+            items:
+              - key: url
+                path: url
+        {{- end }}
         {{- if $auth.existingSecret }}
         - name: auth
           secret:

@@ -6,6 +6,7 @@ resources:
   - ../../base
 components:
   - ../../components/auth-file # or ../../components/no-auth
+  # - ../../components/postgres # instead of Consul
   # - ../../components/consul-token
   # - ../../components/service-monitor
 replicas:

@@ -1,4 +1,4 @@
-package consulelector
+package elector
 
 import (
 	"context"
@@ -9,13 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// errLost: the session is gone or the key is another's; the term cannot be resumed.
-var errLost = errors.New("the session no longer holds the leader key")
-
-// term is one tenure of the key. Its fields are guarded by the elector's lock.
+// term is one tenure of the lock. Its fields are guarded by the elector's lock.
 type term struct {
 	fence model.Fence
-	// until is when trust ends, on the clock of elapsed.
+	// until is when trust ends, on the clock of Elapsed.
 	until time.Duration
 	// announced says whether the log last called this replica the leader.
 	announced bool
@@ -26,7 +23,7 @@ type term struct {
 	done   chan struct{}
 }
 
-func (t *term) trusted() bool { return elapsed() < t.until }
+func (t *term) trusted() bool { return Elapsed() < t.until }
 
 // stop ends the renewals and waits for them.
 func (t *term) stop() {
@@ -34,7 +31,7 @@ func (t *term) stop() {
 	<-t.done
 }
 
-// begin starts a term whose key was last seen locked at the given moment.
+// begin starts a term whose lock was last seen held at the given moment.
 func (e *Elector) begin(fence model.Fence, address coordinator.Address, seen time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &term{fence: fence, cancel: cancel, done: make(chan struct{})}
@@ -56,7 +53,7 @@ func (e *Elector) keep(ctx context.Context, t *term) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			if errors.Is(e.renew(ctx, t), errLost) {
+			if errors.Is(e.renew(ctx, t), ErrLost) {
 				return
 			}
 		}
@@ -65,12 +62,13 @@ func (e *Elector) keep(ctx context.Context, t *term) {
 
 // renew extends the trust from the moment before it asked. A lost term is ended, and no error but for keep.
 func (e *Elector) renew(ctx context.Context, t *term) error {
-	seen := elapsed()
-	ctx, cancel := context.WithTimeoutCause(ctx, e.options.TrustWindow, errNoAnswer)
+	seen := Elapsed()
+	ctx, cancel := Within(ctx, e.options.TrustWindow)
 	defer cancel()
-	err := e.confirm(ctx, t.fence.Session)
+	err := e.options.Lock.Renew(ctx, t.fence.Session)
 	switch {
-	case errors.Is(err, errLost):
+	case errors.Is(err, ErrLost):
+		e.abandoned.Store(&t.fence)
 		e.endTerm(t)
 		e.setHealth(nil)
 	case err != nil:
@@ -93,7 +91,7 @@ func (e *Elector) trust(t *term, seen time.Duration) {
 		defer e.Notify()
 	}
 	t.until = max(t.until, seen+e.options.TrustWindow)
-	t.doubt.Reset(t.until - elapsed())
+	t.doubt.Reset(t.until - Elapsed())
 	e.announce(t)
 }
 

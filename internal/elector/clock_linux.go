@@ -1,4 +1,4 @@
-package consulelector
+package elector
 
 import (
 	"time"
@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// elapsed runs on while the machine sleeps; Go's monotonic clock does not (CLOCK_BOOTTIME in clock_gettime(2)).
-func elapsed() time.Duration {
+// Elapsed runs on while the machine sleeps; Go's monotonic clock does not (CLOCK_BOOTTIME in clock_gettime(2)).
+func Elapsed() time.Duration {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {
 		panic("clock_gettime(CLOCK_BOOTTIME): " + err.Error()) // since Linux 2.6.39 it cannot fail

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
+)
+
+func storeCommand(s *streams) *cobra.Command {
+	parent := &cobra.Command{
+		Use: "store", Short: "Prepare a store, or move to another one",
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	parent.AddCommand(storeSchemaCommand(s), storeCopyCommand(s))
+	return parent
+}
+
+func storeSchemaCommand(s *streams) *cobra.Command {
+	var schema, role string
+	cmd := &cobra.Command{
+		Use:   "schema",
+		Short: "Print the SQL that creates the tables in PostgreSQL, and grants a role the least privileges",
+		Run:   func(*cobra.Command, []string) { s.printf("%s", postgres.Statements(schema, role)) },
+	}
+	cmd.Flags().StringVar(&schema, "postgres-schema", app.Defaults().Postgres.Schema, "schema of the tables")
+	cmd.Flags().StringVar(&role, "role", "coordsvc", "the role that the service connects as")
+	return cmd
+}
+
+func storeCopyCommand(s *streams) *cobra.Command {
+	var copying app.Copying
+	flags := newSettingFlags(s)
+	flags.manyStores = true
+	cmd := &cobra.Command{
+		Use:   "copy",
+		Short: "Copy the data of a stopped service to another store",
+		Example: `  coordsvc store copy --from embedded --to postgres --data-dir ./coordsvc-data --postgres-url-file url
+  coordsvc store copy --from consul --to postgres --config coordsvc.yml --postgres-url-file url`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			config, err := flags.load()
+			if err != nil {
+				return err
+			}
+			n, err := app.CopyStore(cmd.Context(), config.options, copying)
+			if invalid, is := errors.AsType[*app.InvalidOptionsError](err); is {
+				return &configError{explain(invalid.Faults, config.origins)}
+			} else if err != nil {
+				return err
+			}
+			s.printf("Copied %d records from %s to %s. Start the replicas on the new store, and never on the old one.\n",
+				n, copying.From, copying.To)
+			return nil
+		},
+	}
+	flags.register(cmd, "")
+	cmd.SetHelpFunc(nil)
+	cmd.Long = `Copy the data of a stopped service to another store. Tokens, epochs and event ids go on above the old ones.
+The source keeps its data. After an interruption, run the command again.
+
+It takes the flags, variables and file of serve, which say where both stores are.`
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = true })
+	cmd.Flags().StringVar(&copying.From, "from", "", "the source: embedded, postgres or consul")
+	cmd.Flags().StringVar(&copying.To, "to", "", "the target: embedded, postgres or consul")
+	cmd.Flags().StringVar(&copying.ToCluster, "to-cluster", "", "the target's cluster, if it differs from --cluster")
+	cmd.Flags().BoolVar(&copying.Replace, "replace", false, "delete what the target holds for this cluster")
+	return cmd
+}

@@ -1,0 +1,122 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/ledger/file"
+)
+
+// Copying says what CopyStore copies. From and To are StoreEmbedded, StorePostgres or StoreConsul.
+type Copying struct {
+	From, To string
+	// ToCluster is the target's cluster; "" for the source's.
+	ToCluster string
+	// Replace allows a target that holds data.
+	Replace bool
+}
+
+// CopyStore copies a stopped service's data, and returns the number of records. o has the settings of both stores. It
+// holds both elections meanwhile, so no replica leads.
+func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
+	from, to := o.only(c.From), o.only(c.To)
+	to.Cluster = cmp.Or(c.ToCluster, o.Cluster)
+	if err := cmp.Or(c.check(&from, &to), from.Validate(), to.Validate()); err != nil {
+		return 0, err
+	}
+	if _, err := os.Stat(filepath.Join(o.DataDir, file.Database)); err != nil && c.From == StoreEmbedded {
+		return 0, fmt.Errorf("--data-dir has no store: %w", err)
+	}
+	source, release, err := occupy(ctx, &from)
+	defer release()
+	if err != nil {
+		return 0, fmt.Errorf("the source: %w", err)
+	}
+	target, releaseTarget, err := occupy(ctx, &to)
+	defer releaseTarget()
+	if err != nil {
+		return 0, fmt.Errorf("the target: %w", err)
+	}
+	n, err := ledger.Copy(ctx, source, target, c.Replace)
+	switch {
+	case errors.Is(err, ledger.ErrEmpty):
+		return 0, fmt.Errorf("%w for the cluster %q; check --cluster", err, from.Cluster)
+	case errors.Is(err, ledger.ErrNotEmpty):
+		return 0, fmt.Errorf("%w; --replace deletes it", err)
+	}
+	return n, err
+}
+
+func (c Copying) check(from, to *Options) error {
+	v := &validator{}
+	for _, side := range []struct{ flag, want, have string }{{"from", c.From, from.store()}, {"to", c.To, to.store()}} {
+		switch side.want {
+		case side.have:
+		case StorePostgres:
+			v.fault(side.flag, "needs postgres-url or postgres-url-file")
+		case StoreConsul:
+			v.fault(side.flag, "needs consul-addr")
+		default:
+			v.fault(side.flag, "%q is not a store; use embedded, postgres or consul", side.want)
+		}
+	}
+	if len(v.faults) == 0 && c.From == c.To && (c.From == StoreEmbedded || from.Cluster == to.Cluster) {
+		v.fault("to", "is the same store as the source")
+	}
+	return v.result()
+}
+
+// only drops the settings that would choose another store.
+func (o *Options) only(store string) Options {
+	kept := *o
+	if kept.Consul.CheckListen = ""; store != StoreConsul {
+		kept.Consul.Addr = ""
+	}
+	if store != StorePostgres {
+		kept.Postgres.URL, kept.Postgres.URLFile = "", ""
+	}
+	return kept
+}
+
+// occupyWithin is longer than a killed leader keeps its lease or its session by default.
+const occupyWithin = 5 * time.Second
+
+// occupy wins a store's election without ever announcing a leader: followers take it for one that is still loading.
+func occupy(ctx context.Context, o *Options) (_ ledger.Term, release func(), err error) {
+	won, e := make(chan string), &engines{}
+	e.takeEpoch = func(ctx context.Context, session string) (uint64, error) {
+		select {
+		case won <- session:
+			<-ctx.Done()
+		case <-ctx.Done():
+		}
+		return 0, context.Cause(ctx)
+	}
+	if err := e.openStore(ctx, o, &net.TCPAddr{IP: net.IPv6loopback}, slog.New(slog.DiscardHandler)); err != nil {
+		return ledger.Term{}, func() {}, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var electing sync.WaitGroup
+	electing.Go(func() { _ = e.elector.Run(ctx) }) // without a check it cannot fail
+	release = func() { cancel(); electing.Wait(); _ = e.closeStore() }
+	select {
+	case session := <-won:
+		return ledger.Term{Store: e.ledger, Session: session}, release, nil
+	case <-ctx.Done():
+		return ledger.Term{}, release, ctx.Err()
+	case <-time.After(occupyWithin):
+	}
+	if leader := e.elector.CurrentLeader(); leader != "" {
+		return ledger.Term{}, release, fmt.Errorf("the replica %q leads; stop all replicas first", leader)
+	}
+	return ledger.Term{}, release, errors.New(cmp.Or(e.elector.Health().Reason, "its election was not won in time"))
+}

@@ -1,0 +1,65 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
+	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
+)
+
+func (e *engines) openPostgres(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
+	db, err := postgres.Open(ctx, postgres.Options{
+		URL: o.Postgres.url, Schema: o.Postgres.Schema, Cluster: o.Cluster, Identity: o.Identity,
+	})
+	if err != nil {
+		return fmt.Errorf("open the store: %w", err)
+	}
+	e.ledger, e.storeKind, e.closeStore = db, StorePostgres, db.Close
+	e.elector = db.Elector(o.Postgres.Lease, elector.Options{
+		Identity: o.Identity, Epoch: e.epoch, Logger: log,
+		URL: func(context.Context) string {
+			return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, db.LocalIP()))
+		},
+	})
+	return nil
+}
+
+func (o *PostgresOptions) url() (string, error) {
+	if o.URLFile == "" {
+		return o.URL, nil
+	}
+	text, err := os.ReadFile(o.URLFile)
+	return string(text), err
+}
+
+func (v *validator) postgres(all *Options) {
+	o := &all.Postgres
+	v.between("postgres-lease", o.Lease, 500*time.Millisecond, time.Minute)
+	if !validName(o.Schema) || len(o.Schema) > 63 || strings.HasPrefix(o.Schema, "pg_") {
+		v.fault("postgres-schema", "must be 1 to 63 bytes without control characters, and not begin with pg_")
+	}
+	setting := "postgres-url"
+	if o.URLFile != "" {
+		setting = "postgres-url-file"
+	}
+	url, err := o.url()
+	if err == nil {
+		_, err = postgres.Describe(url)
+	}
+	switch {
+	case o.URL == "" && o.URLFile == "":
+	case o.URL != "" && o.URLFile != "":
+		v.fault(setting, "contradicts postgres-url: set one of them")
+	case all.Consul.Addr != "":
+		v.fault(setting, "contradicts consul-addr: a cluster has one store. `coordsvc store copy` moves it")
+	case err != nil:
+		v.fault(setting, "%v", err)
+	}
+}

@@ -1,0 +1,232 @@
+package elector
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+const (
+	// lookAgain is the pause between two reads that cannot wait for a change.
+	lookAgain = 50 * time.Millisecond
+	// longPoll bounds one read, and so how long a follower goes on naming a leader while the engine is silent.
+	longPoll = 3 * time.Second
+	// RetryMin is the first pause after a failure.
+	RetryMin = 100 * time.Millisecond
+	// RetryMax is the longest.
+	RetryMax = 5 * time.Second
+	// loadingPatience bounds a renewal while the store is loaded.
+	loadingPatience = 5 * time.Second
+)
+
+// Run implements coordinator.Elector: it follows while another leads, competes when the lock is free, and waits while
+// it leads itself.
+func (e *Elector) Run(ctx context.Context) error {
+	defer func() { _ = e.Release(ctx) }()
+	e.campaign(ctx)
+	return nil
+}
+
+// campaign goes through the states until ctx ends.
+func (e *Elector) campaign(ctx context.Context) {
+	retry := RetryMin
+	for ctx.Err() == nil {
+		err := e.round(ctx, &retry)
+		if err == nil || errors.Is(err, errReleased) {
+			retry = RetryMin
+			continue
+		}
+		if ctx.Err() != nil {
+			break
+		}
+		e.setHealth(err)
+		e.options.Logger.Debug("campaign failed", "error", err, "retry_in", retry)
+		Pause(ctx, retry)
+		retry = min(2*retry, RetryMax)
+	}
+}
+
+// round goes through the states once. It resets retry when it sees another leader.
+func (e *Elector) round(ctx context.Context, retry *time.Duration) error {
+	e.mu.Lock()
+	t := e.term
+	e.mu.Unlock()
+	if t != nil {
+		lead(ctx, t)
+		return nil
+	}
+	if err := e.watchLeader(ctx, retry); err != nil || ctx.Err() != nil {
+		*retry = min(*retry, time.Second) // a read is cheap, unlike an attempt that loads the store
+		return err
+	}
+	_, err := e.TryAcquire(ctx)
+	return err
+}
+
+// lead waits for the term's end.
+func lead(ctx context.Context, t *term) {
+	select {
+	case <-t.done:
+	case <-ctx.Done():
+	}
+}
+
+// watchLeader returns when the lock is free and this replica does not stand back.
+func (e *Elector) watchLeader(ctx context.Context, retry *time.Duration) error {
+	var index uint64
+	for ctx.Err() == nil {
+		wait := longPoll
+		if left := e.abstains(); left > 0 {
+			wait = min(wait, left)
+		}
+		seen, err := e.options.Lock.Read(ctx, index, wait)
+		if err != nil {
+			e.observe(Sight{}) // who leads is not known
+			return err
+		}
+		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session { // or nobody leads until its TTL ends
+			cleanup, cancel := Outliving(ctx)
+			err = e.free(cleanup, *own)
+			if cancel(); err != nil {
+				return err
+			}
+			continue
+		}
+		if seen.Holder.Epoch != 0 && seen.Session != "" {
+			*retry = RetryMin
+		}
+		e.setHealth(nil)
+		e.observe(seen)
+		left := e.abstains()
+		if seen.Session == "" && left <= 0 {
+			return nil
+		}
+		if index = seen.Index; index == 0 {
+			Pause(ctx, lookAgain)
+		}
+	}
+	return nil
+}
+
+// abstains is for how long this replica still stands back.
+func (e *Elector) abstains() time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return time.Until(e.abstainUntil)
+}
+
+// observe notes what a follower read.
+func (e *Elector) observe(seen Sight) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.term != nil {
+		return
+	}
+	leader, address, epoch := e.leader, e.address, e.epoch
+	e.leader, e.address = "", coordinator.Address{}
+	if seen.Session != "" {
+		e.leader, e.address = seen.Holder.Identity, seen.Holder.Address
+		if seen.Holder.Epoch == 0 { // it is still loading the store
+			e.address = coordinator.Address{}
+		}
+		if seen.Holder.Identity != e.options.Identity {
+			e.abstainUntil = time.Time{} // the handoff is done
+		}
+	}
+	e.epoch = max(e.epoch, seen.Holder.Epoch)
+	if leader != e.leader || address != e.address || epoch != e.epoch {
+		e.Notify()
+	}
+}
+
+// compete takes the lock, unless another replica holds it. Leadership is reported only after the epoch was taken; when
+// that fails the lock is freed.
+func (e *Elector) compete(ctx context.Context) (bool, error) {
+	if held, err := e.look(ctx); err != nil || held {
+		return false, err
+	}
+	locking, locked := Within(ctx, defaultAcquireTimeout)
+	defer locked()
+	h := Holder{Identity: e.options.Identity}
+	h.URL, h.Secret = e.options.URL(locking), rand.Text()
+	session, taken, err := e.options.Lock.Take(locking, h)
+	fence := model.Fence{Session: session}
+	if taken {
+		if err = e.enter(ctx, &fence, h); err == nil {
+			return true, nil
+		}
+	} else if err == nil {
+		_, err = e.look(ctx)
+	}
+	if session == "" {
+		return false, err
+	}
+	cleanup, cancel := Outliving(ctx)
+	defer cancel()
+	if freeErr := e.free(cleanup, fence); err == nil && freeErr != nil {
+		e.options.Logger.Warn("a session was left to its TTL", "session", session, "error", freeErr)
+	}
+	return false, err
+}
+
+// look reads the lock once.
+func (e *Elector) look(ctx context.Context) (held bool, err error) {
+	seen, err := e.options.Lock.Read(ctx, 0, 0)
+	e.observe(seen)
+	return seen.Session != "", err
+}
+
+// free remembers the session, so that watchLeader tries again if this fails.
+func (e *Elector) free(ctx context.Context, fence model.Fence) error {
+	e.abandoned.Store(&fence)
+	return e.options.Lock.Free(ctx, fence.Session, Holder{Identity: e.options.Identity, Epoch: fence.Epoch})
+}
+
+// enter takes the epoch, announces it to the followers, and begins the term.
+func (e *Elector) enter(ctx context.Context, fence *model.Fence, h Holder) error {
+	epoch, err := e.takeEpoch(ctx, *fence)
+	if err != nil {
+		return err
+	}
+	fence.Epoch, h.Epoch = epoch, epoch
+	ctx, cancel := Within(ctx, defaultAcquireTimeout)
+	defer cancel()
+	seen := Elapsed()
+	if err := e.options.Lock.Announce(ctx, fence.Session, h); err != nil {
+		return err
+	}
+	e.begin(*fence, h.Address, seen)
+	return nil
+}
+
+// takeEpoch renews the session while the store is loaded, and gives up when the lock is lost.
+func (e *Elector) takeEpoch(ctx context.Context, fence model.Fence) (uint64, error) {
+	ctx, end := context.WithCancelCause(ctx)
+	var renewing sync.WaitGroup
+	defer func() { end(nil); renewing.Wait() }()
+	renewing.Go(func() {
+		for Pause(ctx, e.options.RenewEvery); ctx.Err() == nil; Pause(ctx, e.options.RenewEvery) {
+			once, cancel := Within(ctx, loadingPatience)
+			if err := e.options.Lock.Renew(once, fence.Session); errors.Is(err, ErrLost) {
+				end(err)
+			}
+			cancel()
+		}
+	})
+	return e.options.Epoch(ctx, fence.Session)
+}
+
+// Pause waits for d or the end of ctx.
+func Pause(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,210 @@
+package elector
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+const (
+	defaultAcquireTimeout = 10 * time.Second
+	// releaseTimeout bounds Release, whatever the engine does.
+	releaseTimeout = 2 * time.Second
+)
+
+var errReleased = errors.New("released")
+
+// Elector is the coordinator.Elector on a Lock.
+type Elector struct {
+	coordinator.Broadcast
+
+	options Options
+	// attempt serialises TryAcquire and Release; a channel, so that waiting for it ends with the context.
+	attempt chan struct{}
+	health  atomic.Pointer[model.PartHealth]
+
+	// abandoned is the last session that this replica lost or tried to free.
+	abandoned atomic.Pointer[model.Fence]
+
+	mu sync.Mutex
+	// term is nil while this replica does not hold the lock, as far as it knows.
+	term *term
+	// leader and epoch are what the lock said last.
+	leader  string
+	epoch   uint64
+	address coordinator.Address
+	// cancelAttempt ends the running TryAcquire; nil when there is none.
+	cancelAttempt context.CancelCauseFunc
+	// abstainUntil is when Run may compete again after a release.
+	abstainUntil time.Time
+}
+
+var _ coordinator.Elector = (*Elector)(nil)
+
+// New returns an elector that does not lead yet.
+func New(o Options) *Elector {
+	if o.URL == nil {
+		o.URL = func(context.Context) string { return "" }
+	}
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler)).With("component", "elector")
+	e := &Elector{options: o, attempt: make(chan struct{}, 1)}
+	e.health.Store(&model.PartHealth{Name: "elector", Kind: o.Kind, Reason: notAsked, Since: time.Now()})
+	return e
+}
+
+// Identity implements coordinator.Elector.
+func (e *Elector) Identity() string { return e.options.Identity }
+
+// IsLeader implements coordinator.Elector. It asks the clock, not the engine.
+func (e *Elector) IsLeader() bool {
+	_, leads := e.Fence()
+	return leads
+}
+
+// Fence implements coordinator.Elector.
+func (e *Elector) Fence() (model.Fence, bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.term == nil || !e.term.trusted() {
+		return model.Fence{}, false
+	}
+	return e.term.fence, true
+}
+
+// CurrentLeader implements coordinator.Elector. A leader in doubt does not name itself.
+func (e *Elector) CurrentLeader() string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	switch {
+	case e.term == nil:
+		return e.leader
+	case e.term.trusted():
+		return e.options.Identity
+	default:
+		return ""
+	}
+}
+
+// Address implements coordinator.Elector.
+func (e *Elector) Address() coordinator.Address {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.term != nil && !e.term.trusted() {
+		return coordinator.Address{}
+	}
+	return e.address
+}
+
+// Epoch implements coordinator.Elector.
+func (e *Elector) Epoch() uint64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.epoch
+}
+
+// TryAcquire makes one attempt. It waits out a lock-delay, but not another leader. Only the requests to the Lock time
+// out: taking the epoch loads the store, which may be large.
+func (e *Elector) TryAcquire(ctx context.Context) (bool, error) {
+	ctx, release := context.WithCancelCause(ctx)
+	defer release(nil)
+	bounded, cancel := Within(ctx, defaultAcquireTimeout)
+	defer cancel()
+	if err := e.takeTurn(bounded); err != nil {
+		return false, fmt.Errorf("acquire leadership: %w", err)
+	}
+	defer e.endTurn()
+	if e.IsLeader() {
+		return true, nil
+	}
+	e.setAttempt(release)
+	defer e.setAttempt(nil)
+	leads, err := e.compete(ctx)
+	e.setHealth(err)
+	if err != nil {
+		return false, fmt.Errorf("acquire leadership: %w", err)
+	}
+	return leads, nil
+}
+
+func (e *Elector) takeTurn(ctx context.Context) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	select {
+	case e.attempt <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (e *Elector) endTurn() { <-e.attempt }
+
+func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.cancelAttempt = cancel
+}
+
+// Release implements coordinator.Elector. This replica stops leading at once; freeing the lock takes at most 2 s. Run
+// then stands back for a while. To stop for good, end Run's context instead.
+func (e *Elector) Release(ctx context.Context) error {
+	ctx, cancel := Outliving(ctx)
+	defer cancel()
+	t := e.endTerm(nil)
+	e.mu.Lock()
+	if t != nil {
+		e.abstainUntil = time.Now().Add(e.options.Abstain)
+	}
+	if e.cancelAttempt != nil {
+		e.cancelAttempt(errReleased)
+	}
+	e.mu.Unlock()
+	if err := e.takeTurn(ctx); err != nil {
+		return fmt.Errorf("release leadership: %w", err)
+	}
+	defer e.endTurn()
+	if t == nil {
+		return nil
+	}
+	t.stop()
+	if err := e.free(ctx, t.fence); err != nil {
+		return fmt.Errorf("release leadership: %w", err)
+	}
+	return nil
+}
+
+// Health implements coordinator.Elector.
+func (e *Elector) Health() model.PartHealth { return *e.health.Load() }
+
+const notAsked = "the election has not been read yet"
+
+// setHealth notes the outcome of a request, and logs the beginning and the end of an outage.
+func (e *Elector) setHealth(err error) {
+	if errors.Is(err, errReleased) || errors.Is(err, context.Canceled) {
+		return
+	}
+	previous := e.health.Load()
+	next := model.PartHealth{Name: previous.Name, Kind: previous.Kind, Ready: err == nil, Since: previous.Since}
+	if err != nil {
+		next.Reason = err.Error()
+	}
+	if previous.Ready != next.Ready || previous.Reason == notAsked {
+		next.Since = time.Now()
+		level := slog.LevelInfo
+		if err != nil {
+			level = slog.LevelWarn
+		}
+		e.options.Logger.Log(context.Background(), level, "readiness of the election changed", "ready", next.Ready,
+			"reason", next.Reason)
+	}
+	e.health.Store(&next)
+}

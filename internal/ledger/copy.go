@@ -1,0 +1,82 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// copying is a record of a store whose copy has begun and not ended.
+const copying = "copying"
+
+// Errors of Copy.
+var (
+	ErrEmpty    = errors.New("the source holds nothing")
+	ErrNotEmpty = errors.New("the target holds data")
+)
+
+// Term is a store, with the session that may write to it.
+type Term struct {
+	Store   Store
+	Session string
+}
+
+// Copy makes the target hold the source's records, and returns their number. The target's next entry is above all of
+// the source. No leader begins on a target whose copy was interrupted.
+func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
+	records, last, err := from.Store.Load(ctx, from.Session)
+	if err = cmp.Or(err, complete(records)); err != nil {
+		return 0, fmt.Errorf("read the source: %w", err)
+	}
+	old, number, err := to.Store.Load(ctx, to.Session)
+	_, interrupted := old[copying]
+	switch {
+	case err != nil:
+		return 0, fmt.Errorf("read the target: %w", err)
+	case len(records) == 0:
+		return 0, ErrEmpty
+	case len(old) > 0 && !interrupted && !replace:
+		return 0, ErrNotEmpty
+	case number+1 < last: // both follow this machine's clock, unless the source is ahead of it
+		return 0, fmt.Errorf("this machine's clock is %v behind the source's last leader, so tokens would repeat",
+			time.Duration(last-number)*numberEvery)
+	}
+	for key := range old {
+		old[key] = nil
+	}
+	delete(old, copying)
+	maps.Copy(old, records)
+	for _, writes := range slices.Concat([]map[string][]byte{{copying: {1}}}, split(old),
+		[]map[string][]byte{{copying: nil}}) {
+		number++
+		if err := to.Store.Append(ctx, to.Session, Entry{Number: number, Writes: writes}); err != nil {
+			return 0, fmt.Errorf("write to the target: %w", err)
+		}
+	}
+	return len(records), nil
+}
+
+// complete refuses the records of an interrupted copy.
+func complete(records map[string][]byte) error {
+	if _, interrupted := records[copying]; interrupted {
+		return fmt.Errorf("%w: a copy into it was interrupted; run `coordsvc store copy` again", ErrCorrupt)
+	}
+	return nil
+}
+
+// split cuts writes into entries that every store takes, Consul before 1.14 too.
+func split(writes map[string][]byte) (entries []map[string][]byte) {
+	size := 0
+	for _, key := range slices.Sorted(maps.Keys(writes)) {
+		n := len(key) + len(writes[key])
+		if size += n; len(entries) == 0 || len(entries[len(entries)-1]) == MostRecords/2-1 || size > MostBytes/2 {
+			entries, size = append(entries, map[string][]byte{}), n
+		}
+		entries[len(entries)-1][key] = writes[key]
+	}
+	return entries
+}

@@ -1,0 +1,52 @@
+package ledger
+
+import (
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestCopyLeavesNoUsableTargetUntilItHasEnded(t *testing.T) {
+	t.Parallel()
+	source := &memory{records: map[string][]byte{}, newest: 100}
+	for i := range 500 {
+		source.records[strconv.Itoa(i)] = make([]byte, i%7*i*100+1)
+	}
+	target := &memory{records: map[string][]byte{"0": {9}, "old": {9}}, newest: 100}
+	target.answer = func(e Entry) error {
+		size := 0
+		for key, value := range e.Writes {
+			size += len(key) + len(value)
+		}
+		assert.LessOrEqual(t, size, MostBytes)
+		assert.LessOrEqual(t, len(e.Writes), 62, "Consul before 1.14 takes 64 operations")
+		if target.asked == 3 {
+			return ErrUnavailable
+		}
+		return nil
+	}
+	from, to := Term{Store: source}, Term{Store: target}
+	_, err := Copy(t.Context(), from, to, false)
+	require.ErrorIs(t, err, ErrNotEmpty)
+	_, err = Copy(t.Context(), from, to, true)
+	require.ErrorIs(t, err, ErrUnavailable)
+	_, err = New(Options{Store: target}).Begin(t.Context(), "")
+	require.ErrorContains(t, err, "run `coordsvc store copy` again")
+	_, err = Copy(t.Context(), to, from, true)
+	require.ErrorIs(t, err, ErrCorrupt)
+
+	n, err := Copy(t.Context(), from, to, false)
+	require.NoError(t, err)
+	assert.Equal(t, 500, n)
+	assert.Equal(t, source.records, target.records)
+}
+
+func TestCopyRefusesATargetWhoseNumbersAreBehind(t *testing.T) {
+	t.Parallel()
+	source, target := &memory{records: map[string][]byte{"a": {1}}, newest: 600_100}, &memory{newest: 100}
+	_, err := Copy(t.Context(), Term{Store: source}, Term{Store: target}, false)
+	require.ErrorContains(t, err, "clock is 1m0s behind")
+	assert.Zero(t, target.asked)
+}

@@ -1,0 +1,62 @@
+//go:build integration
+
+package postgres
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/conformance"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/elector"
+	"github.com/coordsvc/coordsvc/internal/ledger"
+)
+
+func TestConformance(t *testing.T) {
+	t.Parallel()
+	for way, url := range map[string]string{"direct": direct(shared), "PgBouncer": shared.URL(shared.Bouncer())} {
+		t.Run(way+"/ledger", func(t *testing.T) {
+			t.Parallel()
+			conformance.Ledger(t, func(t *testing.T) conformance.LedgerBackend {
+				t.Helper()
+				p := newPlace(t, url)
+				return conformance.LedgerBackend{
+					Open: func(*testing.T) ledger.Store { return p.open() },
+					Term: func(*testing.T) string { return term(t, p.open()) },
+				}
+			})
+		})
+		t.Run(way+"/elector", func(t *testing.T) {
+			t.Parallel()
+			conformance.Elector(t, func(t *testing.T) conformance.ElectorBackend {
+				t.Helper()
+				return electors(newPlace(t, url))
+			})
+		})
+	}
+}
+
+func electors(p *place) conformance.ElectorBackend {
+	epochs, admin := counter(), p.open()
+	return conformance.ElectorBackend{
+		New: func(t *testing.T, identity string, epoch coordinator.EpochSource) conformance.Candidate {
+			t.Helper()
+			if epoch == nil {
+				epoch = epochs
+			}
+			e := p.open().Elector(2*time.Second, elector.Options{Identity: identity, Epoch: epoch})
+			t.Cleanup(func() { _ = e.Release(context.WithoutCancel(t.Context())) })
+			return e
+		},
+		ForceLose: func(t *testing.T, _ conformance.Candidate) {
+			t.Helper()
+			_, err := admin.exec(t.Context(), `UPDATE {leases} SET term = 'revoked' WHERE cluster = $1`, p.cluster)
+			require.NoError(t, err)
+		},
+		Within: time.Minute,
+		Rounds: 10,
+	}
+}

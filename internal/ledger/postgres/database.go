@@ -1,0 +1,143 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+)
+
+// Options configures Open. All are required.
+type Options struct {
+	// URL is asked again for each new connection, so that user and password can be rotated.
+	URL             func() (string, error)
+	Schema, Cluster string
+	// Identity names the connections in pg_stat_activity.
+	Identity string
+}
+
+// maxConnections are the writer's, the elector's, and one for a release.
+const maxConnections = 3
+
+// patience bounds one statement, loadPatience one page of a load.
+const patience, loadPatience = 2 * time.Second, 30 * time.Second
+
+// The SQLSTATE codes that need more than a retry.
+const noTable, noSchema, denied, readOnly = "42P01", "3F000", "42501", "25006"
+
+// Database is one cluster's part of a database. It is the ledger.Store of one writer, and Lease returns its lock.
+type Database struct {
+	opts  Options
+	pool  *pgxpool.Pool
+	names *strings.Replacer
+	local atomic.Pointer[net.TCPAddr]
+
+	witness
+	// head is the hash that this writer stored last.
+	head string
+}
+
+// Open connects at the first request, so a replica can start while the database is away.
+func Open(ctx context.Context, o Options) (*Database, error) {
+	config, err := o.config()
+	if err != nil {
+		return nil, err
+	}
+	d := &Database{opts: o, names: names(o.Schema, "")}
+	params := config.ConnConfig.RuntimeParams
+	params["application_name"] = cmp.Or(params["application_name"], "coordsvc "+o.Identity)
+	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
+		if now, err := o.config(); err == nil { // while a file is being replaced, the first credentials stay in use
+			c.User, c.Password = now.ConnConfig.User, now.ConnConfig.Password
+		}
+		return nil
+	}
+	config.AfterConnect = func(_ context.Context, c *pgx.Conn) error {
+		if tcp, is := c.PgConn().Conn().LocalAddr().(*net.TCPAddr); is {
+			d.local.Store(tcp)
+		}
+		return nil
+	}
+	// Callers retry anyway. A ping that fails would keep its connection's place in the pool for 15 s.
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
+	if d.pool, err = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+func (o Options) config() (*pgxpool.Config, error) {
+	url, err := o.URL()
+	if err != nil {
+		return nil, err
+	}
+	return parse(url)
+}
+
+// Close closes the connections.
+func (d *Database) Close() error {
+	d.pool.Close()
+	return nil
+}
+
+// LocalIP is the address from which this replica last connected; nil if it has not, or uses a Unix socket.
+func (d *Database) LocalIP() net.IP { return cmp.Or(d.local.Load(), &net.TCPAddr{}).IP }
+
+// use runs requests on one connection, and explains their failure.
+func (d *Database) use(ctx context.Context, limit time.Duration, run func(context.Context, *pgx.Conn) error) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %v", limit))
+	defer cancel()
+	conn, err := d.pool.Acquire(ctx)
+	if err == nil {
+		if err = run(ctx, conn.Conn()); conn.Conn().IsClosed() {
+			conn.Hijack()  // or it keeps its place in the pool while pgx tries to cancel its statement
+			d.pool.Reset() // the others lead to the same server
+		}
+		conn.Release()
+	}
+	switch {
+	case err == nil || errors.Is(err, pgx.ErrNoRows):
+		return err
+	case ctx.Err() != nil:
+		err = context.Cause(ctx)
+	case code(err) == readOnly: // it has become a standby, and the name may lead elsewhere by now
+		d.pool.Reset()
+	case code(err) == denied:
+		err = fmt.Errorf("%w; an administrator has to run what `coordsvc store schema` prints", err)
+	}
+	return fmt.Errorf("%w: PostgreSQL: %w", ledger.ErrUnavailable, err)
+}
+
+func code(err error) string {
+	if refusal, is := errors.AsType[*pgconn.PgError](err); is {
+		return refusal.Code
+	}
+	return ""
+}
+
+// query reads one row.
+func (d *Database) query(ctx context.Context, sql string, args []any, into ...any) error {
+	return d.use(ctx, patience, func(ctx context.Context, c *pgx.Conn) error {
+		return c.QueryRow(ctx, d.names.Replace(sql), args...).Scan(into...)
+	})
+}
+
+// exec reports whether a statement changed a row.
+func (d *Database) exec(ctx context.Context, sql string, args ...any) (changed bool, err error) {
+	err = d.use(ctx, patience, func(ctx context.Context, c *pgx.Conn) error {
+		tag, err := c.Exec(ctx, d.names.Replace(sql), args...)
+		changed = tag.RowsAffected() > 0
+		return err
+	})
+	return changed, err
+}

@@ -1,0 +1,109 @@
+package postgres
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
+)
+
+// Elector returns an elector whose lock is the lease row. It sets the lock and the timing in o: a leader stops a fifth
+// of the lease before a follower may take it.
+func (d *Database) Elector(length time.Duration, o elector.Options) *elector.Elector {
+	o.Lock, o.Kind = &lease{db: d, length: length}, "postgres"
+	o.RenewEvery, o.TrustWindow, o.Abstain = length/8, length*4/5, elector.DefaultAbstain
+	return elector.New(o)
+}
+
+// lease implements elector.Lock.
+type lease struct {
+	db     *Database
+	length time.Duration
+
+	mu sync.Mutex
+	// renewal is the value that was read last, and since is when it was first read, on the clock of elector.Elapsed.
+	// Every write of a holder chooses a new value.
+	renewal string
+	since   time.Duration
+	expired bool
+}
+
+// Read implements elector.Lock. It never waits: LISTEN would need a connection of its own, and fails behind a pooler.
+func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.Sight, error) {
+	asked := elector.Elapsed()
+	r, err := l.db.look(ctx)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	// After an outage, the holder gets a whole lease to renew.
+	if err != nil || r.renewal != l.renewal {
+		l.renewal, l.since = r.renewal, elector.Elapsed()
+	}
+	// The holder's length counts, so replicas may have different settings.
+	l.expired = err == nil && asked-l.since >= time.Duration(r.leaseMillis)*time.Millisecond
+	if err != nil {
+		return elector.Sight{}, err
+	}
+	s := elector.Sight{Session: r.leaseTerm}
+	if l.expired {
+		s.Session = ""
+	}
+	if err := json.Unmarshal([]byte(r.holder), &s.Holder); err != nil {
+		return elector.Sight{}, fmt.Errorf("read the holder of the lease: %w", err)
+	}
+	return s, nil
+}
+
+// Take implements elector.Lock.
+func (l *lease) Take(ctx context.Context, h elector.Holder) (session string, taken bool, err error) {
+	l.mu.Lock()
+	expired, renewal := l.expired, l.renewal
+	l.mu.Unlock()
+	session = rand.Text()
+	taken, err = l.db.exec(ctx, `UPDATE {leases}
+		SET term = $2, renewal = $2, server = pg_postmaster_start_time(), lease_ms = $3, holder = $4
+		WHERE cluster = $1 AND (term = '' OR $5 AND renewal = $6)`,
+		l.db.opts.Cluster, session, l.length.Milliseconds(), encode(h), expired, renewal)
+	if err == nil && !taken {
+		session = ""
+	}
+	return session, taken, err
+}
+
+// Announce implements elector.Lock.
+func (l *lease) Announce(ctx context.Context, session string, h elector.Holder) error {
+	return l.renew(ctx, session, new(encode(h)))
+}
+
+// Renew implements elector.Lock. It also reads the rows, where a follower may have recorded a rollback.
+func (l *lease) Renew(ctx context.Context, session string) error {
+	if _, err := l.db.look(ctx); err != nil {
+		return err
+	}
+	return l.renew(ctx, session, nil)
+}
+
+func (l *lease) renew(ctx context.Context, session string, holder *string) error {
+	held, err := l.db.exec(ctx, `UPDATE {leases} SET renewal = $3, holder = coalesce($4, holder)
+		WHERE cluster = $1 AND term = $2 AND server = pg_postmaster_start_time()`,
+		l.db.opts.Cluster, session, rand.Text(), holder)
+	if err == nil && !held {
+		return elector.ErrLost
+	}
+	return err
+}
+
+// Free implements elector.Lock.
+func (l *lease) Free(ctx context.Context, session string, h elector.Holder) error {
+	_, err := l.db.exec(ctx, `UPDATE {leases} SET term = '', holder = $3 WHERE cluster = $1 AND term = $2`,
+		l.db.opts.Cluster, session, encode(h))
+	return err
+}
+
+func encode(h elector.Holder) string {
+	text, _ := json.Marshal(h) //nolint:errchkjson // strings and a number
+	return string(text)
+}

@@ -1,0 +1,95 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+)
+
+// rows are a cluster's lease and head, as of one instant.
+type rows struct {
+	leaseTerm, renewal, holder string
+	leaseMillis                int64
+	// witnessed is the newest entry that a replica has seen and missed later.
+	witnessed uint64
+
+	headTerm, hash string
+	// number is what the next entry follows. entry is the newest one with records: a load raises only number.
+	number, entry uint64
+	// The newest load found the entry resumed, and raised number to began. No entry lies between them.
+	began, resumed uint64
+	resumedAt      *time.Time
+}
+
+// lacks reports whether an entry that was committed once is not part of this history.
+func (r *rows) lacks(entry uint64) bool {
+	return r.entry < entry || r.resumed < entry && entry < r.began
+}
+
+// witness is what a replica remembers of the database.
+type witness struct {
+	mu sync.Mutex
+	// newest is the newest entry that was read or written.
+	newest uint64
+	// loaded is the term of this replica's last load. reported is began of the last load with a rollback.
+	loaded   string
+	reported uint64
+	rollback *ledger.Rollback
+}
+
+func (w *witness) with(do func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	do()
+}
+
+// TakeRollback implements ledger.Witness.
+func (w *witness) TakeRollback() (r *ledger.Rollback) {
+	w.with(func() { r, w.rollback = w.rollback, nil })
+	return r
+}
+
+// look reads the rows, creating what is missing, and compares them with what this replica has seen.
+func (d *Database) look(ctx context.Context) (r rows, err error) {
+	var seen uint64
+	d.with(func() { seen = d.newest })
+	if r, err = d.read(ctx); code(err) == noTable || code(err) == noSchema {
+		if err = d.create(ctx); err == nil {
+			r, err = d.read(ctx)
+		}
+	}
+	if errors.Is(err, pgx.ErrNoRows) {
+		if err = d.enrol(ctx); err == nil {
+			r, err = d.read(ctx)
+		}
+	}
+	if err == nil && r.lacks(seen) && r.witnessed < seen {
+		r.witnessed = seen
+		_, err = d.exec(ctx, `UPDATE {leases} SET witnessed = greatest(witnessed, $2) WHERE cluster = $1`,
+			d.opts.Cluster, seen)
+	}
+	if err != nil {
+		return rows{}, err
+	}
+	d.with(func() {
+		d.newest = max(d.newest, r.entry)
+		if r.headTerm == d.loaded && r.began != d.reported && r.resumed < r.witnessed && r.witnessed < r.began {
+			d.reported, d.rollback = r.began, &ledger.Rollback{Kept: r.resumed, Lost: r.witnessed, Since: r.resumedAt}
+		}
+	})
+	return r, nil
+}
+
+func (d *Database) read(ctx context.Context) (r rows, err error) {
+	err = d.query(ctx, `SELECT l.term, renewal, holder, lease_ms, witnessed,
+			h.term, hash, number, entry, began, resumed, resumed_at
+		FROM {leases} l JOIN {heads} h USING (cluster) WHERE cluster = $1`, []any{d.opts.Cluster},
+		&r.leaseTerm, &r.renewal, &r.holder, &r.leaseMillis, &r.witnessed,
+		&r.headTerm, &r.hash, &r.number, &r.entry, &r.began, &r.resumed, &r.resumedAt)
+	return r, err
+}

@@ -1,0 +1,83 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+const createSchema = "CREATE SCHEMA IF NOT EXISTS {schema};\n"
+
+// The fill factor leaves room for the next version of a row on its page, so that updates need no vacuum.
+const createTables = `CREATE TABLE IF NOT EXISTS {leases} (
+    cluster text COLLATE "C" PRIMARY KEY,
+    term text NOT NULL DEFAULT '',
+    server timestamptz,
+    renewal text NOT NULL DEFAULT '',
+    lease_ms bigint NOT NULL DEFAULT 0,
+    holder text NOT NULL DEFAULT '{}',
+    witnessed bigint NOT NULL DEFAULT 0
+) WITH (fillfactor = 20);
+CREATE TABLE IF NOT EXISTS {heads} (
+    cluster text COLLATE "C" PRIMARY KEY,
+    term text NOT NULL DEFAULT '',
+    server timestamptz,
+    number bigint NOT NULL DEFAULT 0,
+    hash text NOT NULL DEFAULT '',
+    entry bigint NOT NULL DEFAULT 0,
+    entry_at timestamptz,
+    began bigint NOT NULL DEFAULT 0,
+    resumed bigint NOT NULL DEFAULT 0,
+    resumed_at timestamptz
+) WITH (fillfactor = 20);
+CREATE TABLE IF NOT EXISTS {records} (
+    cluster text COLLATE "C",
+    key text COLLATE "C",
+    value bytea NOT NULL,
+    PRIMARY KEY (cluster, key)
+);
+`
+
+const grants = `GRANT USAGE ON SCHEMA {schema} TO {role};
+GRANT SELECT, INSERT, UPDATE ON {leases}, {heads} TO {role};
+GRANT SELECT, INSERT, UPDATE, DELETE ON {records} TO {role};
+`
+
+// Statements create the tables, and grant a role the least that it needs.
+func Statements(schema, role string) string {
+	return names(schema, role).Replace(createSchema + createTables + grants)
+}
+
+func names(schema, role string) *strings.Replacer {
+	table := func(name string) string { return pgx.Identifier{schema, "coordsvc_" + name}.Sanitize() }
+	return strings.NewReplacer("{schema}", pgx.Identifier{schema}.Sanitize(), "{role}", pgx.Identifier{role}.Sanitize(),
+		"{leases}", table("leases"), "{heads}", table("heads"), "{records}", table("records"))
+}
+
+// create makes the tables. CREATE SCHEMA needs its privilege even if the schema exists.
+func (d *Database) create(ctx context.Context) error {
+	var exists bool
+	if err := d.query(ctx, `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1)`, []any{d.opts.Schema},
+		&exists); err != nil {
+		return err
+	}
+	statements := createTables
+	if !exists {
+		statements = createSchema + createTables
+	}
+	// Without the lock, IF NOT EXISTS fails on the catalogue's unique index when replicas start together.
+	_, err := d.exec(ctx, "SELECT pg_advisory_xact_lock(hashtext('coordsvc schema'));\n"+statements)
+	if err != nil {
+		return fmt.Errorf("create the tables: %w", err)
+	}
+	return nil
+}
+
+// enrol adds this cluster's rows.
+func (d *Database) enrol(ctx context.Context) error {
+	_, err := d.exec(ctx, `WITH lease AS (INSERT INTO {leases} (cluster) VALUES ($1) ON CONFLICT DO NOTHING)
+		INSERT INTO {heads} (cluster) VALUES ($1) ON CONFLICT DO NOTHING`, d.opts.Cluster)
+	return err
+}

@@ -1,0 +1,131 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+)
+
+var _ interface {
+	ledger.Store
+	ledger.Verifier
+	ledger.Witness
+} = (*Database)(nil)
+
+// Load implements ledger.Store. It reads in pages, so neither a statement_timeout nor vacuum meets a long transaction.
+func (d *Database) Load(ctx context.Context, session string) (map[string][]byte, uint64, error) {
+	d.with(func() { d.loaded, d.rollback = session, nil })
+	number, err := d.fence(ctx, session)
+	if err != nil {
+		return nil, 0, err
+	}
+	records := map[string][]byte{}
+	for after, more := "", true; more; {
+		if after, more, err = d.page(ctx, after, records); err != nil {
+			return nil, 0, err
+		}
+	}
+	return records, number, d.Verify(ctx) // so all pages are of one history
+}
+
+// fence writes the term into the head, with a number above all that were given out.
+func (d *Database) fence(ctx context.Context, session string) (number uint64, err error) {
+	for {
+		r, err := d.look(ctx)
+		switch {
+		case err != nil:
+			return 0, err
+		case session == "" || r.leaseTerm != session:
+			return 0, ledger.ErrDeposed
+		}
+		number = ledger.NextNumber(max(r.number, r.witnessed), time.Now())
+		d.head = ledger.Entry{Number: number}.Hash(session)
+		done, err := d.exec(ctx, `UPDATE {heads} SET term = $2, server = pg_postmaster_start_time(), number = $4,
+				hash = $5, began = $4, resumed = entry, resumed_at = entry_at
+			WHERE cluster = $1 AND number = $3 AND EXISTS (SELECT FROM {leases} WHERE cluster = $1 AND term = $2)`,
+			d.opts.Cluster, session, r.number, number, d.head)
+		if done || err != nil {
+			return number, err
+		}
+		// The last leader's last entry came in between.
+	}
+}
+
+const pageSize = 2000
+
+// page adds the records after a key. With cluster = $1 in the inner query, a table without statistics is sorted again
+// for every page.
+func (d *Database) page(
+	ctx context.Context, after string, records map[string][]byte,
+) (last string, more bool, err error) {
+	before := len(records)
+	err = d.use(ctx, loadPatience, func(ctx context.Context, c *pgx.Conn) error {
+		found, _ := c.Query(ctx, d.names.Replace(`SELECT key, value FROM (
+			SELECT * FROM {records} WHERE (cluster, key) > ($1, $2) ORDER BY cluster, key LIMIT $3
+		) page WHERE cluster = $1`), d.opts.Cluster, after, pageSize)
+		var key string
+		var value []byte
+		_, err := pgx.ForEachRow(found, []any{&key, &value}, func() error {
+			records[key], last = value, max(last, key)
+			return nil
+		})
+		return err
+	})
+	return last, len(records)-before == pageSize, err
+}
+
+// appendEntry writes an entry that is there already once more. An attempt that was cancelled while it waited for a
+// synchronous standby is visible but not replicated, and only another commit waits for that again.
+const appendEntry = `WITH head AS (
+	UPDATE {heads} SET number = $3, entry = $3, entry_at = now(), hash = $4
+	WHERE cluster = $1 AND term = $2 AND server = pg_postmaster_start_time()
+		AND (number = $3::bigint - 1 OR number = $3 AND hash = $4)
+	RETURNING 1
+), deleted AS (
+	DELETE FROM {records} WHERE cluster = $1 AND key = ANY ($7::text[]) AND EXISTS (SELECT FROM head)
+), written AS (
+	INSERT INTO {records} (cluster, key, value)
+	SELECT $1, key, value FROM unnest($5::text[], $6::bytea[]) AS given (key, value) WHERE EXISTS (SELECT FROM head)
+	ON CONFLICT (cluster, key) DO UPDATE SET value = excluded.value
+)
+SELECT EXISTS (SELECT FROM head),
+	CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`
+
+// Append implements ledger.Store.
+func (d *Database) Append(ctx context.Context, session string, e ledger.Entry) error {
+	var keys, deleted []string
+	var values [][]byte
+	for key, value := range e.Writes {
+		if value == nil {
+			deleted = append(deleted, key)
+		} else {
+			keys, values = append(keys, key), append(values, value)
+		}
+	}
+	hash, done := e.Hash(session), false
+	err := d.query(ctx, appendEntry, []any{d.opts.Cluster, session, e.Number, hash, keys, values, deleted}, &done, nil)
+	switch {
+	case code(err) == noTable:
+		return fmt.Errorf("%w: its tables were dropped", ledger.ErrDeposed)
+	case err != nil:
+		return err
+	case !done:
+		return ledger.ErrDeposed
+	}
+	d.head = hash
+	d.with(func() { d.newest = max(d.newest, e.Number) })
+	return nil
+}
+
+// Verify implements ledger.Verifier.
+func (d *Database) Verify(ctx context.Context) error {
+	r, err := d.look(ctx)
+	if err == nil && r.hash != d.head {
+		return fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed)
+	}
+	return err
+}

@@ -1,0 +1,164 @@
+//go:build integration
+
+package postgres
+
+import (
+	"crypto/rand"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
+	"github.com/coordsvc/coordsvc/internal/ledger"
+)
+
+func TestLoadReadsEveryPageOfItsOwnClusterOnlyForTheHolder(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t, direct(shared))
+	neighbour := *p
+	neighbour.cluster += "2"
+	require.NoError(t, lead(t, neighbour.open()).write("theirs"))
+	w, writes := lead(t, p.open()), map[string][]byte{}
+	for i := range 2 * pageSize {
+		writes[strconv.Itoa(i)] = []byte(rand.Text())
+	}
+	require.NoError(t, w.Append(t.Context(), w.session, ledger.Entry{Number: w.number + 1, Writes: writes}))
+	assert.Equal(t, writes, lead(t, p.open()).found)
+	_, _, err := w.Load(t.Context(), w.session)
+	assert.ErrorIs(t, err, ledger.ErrDeposed)
+}
+
+// An index takes 2,704 bytes. The longest key has three names of 255 bytes, each byte escaped.
+func TestAppendTakesTheLongestKeyOfTheLongestCluster(t *testing.T) {
+	t.Parallel()
+	random := func(n int) (s string) {
+		for len(s) < n {
+			s += rand.Text()
+		}
+		return s[:n]
+	}
+	p := newPlace(t, direct(shared))
+	p.cluster = random(255)
+	assert.NoError(t, lead(t, p.open()).write(random(3*3*255+40)))
+}
+
+func role(options ...string) string {
+	name := "role " + rand.Text()
+	shared.SQL(1, fmt.Sprintf(`CREATE ROLE %q LOGIN PASSWORD 'p@ss/w:rd'`, name))
+	for _, option := range options {
+		shared.SQL(1, fmt.Sprintf("ALTER ROLE %q %s", name, option))
+	}
+	return name
+}
+
+func (p *place) as(role string) *place {
+	p.url, p.schema = shared.URLAs(role, "p@ss/w:rd"), role+`'s "own"`
+	return p
+}
+
+// life uses every statement.
+func life(t *testing.T, d *Database) error {
+	t.Helper()
+	if _, err := d.look(t.Context()); err != nil {
+		return err
+	}
+	l := &lease{db: d}
+	session, _, err := l.Take(t.Context(), elector.Holder{})
+	if err != nil {
+		return err
+	}
+	w := &writer{Database: d, t: t, session: session}
+	if _, w.number, err = d.Load(t.Context(), session); err != nil {
+		return err
+	}
+	if err := w.write("a"); err != nil {
+		return err
+	}
+	return l.Free(t.Context(), session, elector.Holder{})
+}
+
+func TestStatementsGrantWhatIsNeededAndNoMore(t *testing.T) {
+	t.Parallel()
+	name := role()
+	p := newPlace(t, "").as(name)
+	require.ErrorContains(t, life(t, p.open()), "`coordsvc store schema`")
+	shared.SQL(1, Statements(p.schema, name))
+	require.NoError(t, life(t, p.open()))
+	for _, privilege := range []string{
+		"USAGE ON SCHEMA {schema}", "SELECT ON {leases}", "INSERT ON {leases}", "UPDATE ON {leases}",
+		"SELECT ON {heads}", "INSERT ON {heads}", "UPDATE ON {heads}",
+		"SELECT ON {records}", "INSERT ON {records}", "UPDATE ON {records}", "DELETE ON {records}",
+	} {
+		shared.SQL(1, Statements(p.schema, name)+names(p.schema, name).Replace("REVOKE "+privilege+" FROM {role}"))
+		p.cluster = rand.Text()
+		assert.ErrorContains(t, life(t, p.open()), "`coordsvc store schema`", privilege)
+	}
+}
+
+func TestCreateNeedsOnlyASchemaOfItsOwnAndReplicasMayStartTogether(t *testing.T) {
+	t.Parallel()
+	name := role()
+	p := newPlace(t, "").as(name)
+	shared.SQL(1, names(p.schema, name).Replace("CREATE SCHEMA {schema} AUTHORIZATION {role}"))
+	var starting sync.WaitGroup
+	for range 6 {
+		d := p.open()
+		starting.Go(func() {
+			_, err := d.look(t.Context())
+			assert.NoError(t, err)
+		})
+	}
+	starting.Wait()
+	assert.NoError(t, life(t, p.open()))
+}
+
+func TestRenewAndAppendDoNotConflictUnderADatabasesStrictDefaults(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t, "").as(role("SUPERUSER", "SET default_transaction_isolation = serializable",
+		"SET search_path = nowhere", "SET statement_timeout = '5s'", "SET bytea_output = 'escape'"))
+	w := lead(t, p.open())
+	var renewing sync.WaitGroup
+	renewing.Go(func() {
+		for range 200 {
+			assert.NoError(t, (&lease{db: w.Database}).Renew(t.Context(), w.session))
+		}
+	})
+	for range 200 {
+		assert.NoError(t, w.write("a"))
+	}
+	renewing.Wait()
+}
+
+func TestOpenUsesARotatedPasswordForNewConnections(t *testing.T) {
+	t.Parallel()
+	name := role("SUPERUSER")
+	p := newPlace(t, "").as(name)
+	w := lead(t, p.open())
+	shared.SQL(1, fmt.Sprintf(`ALTER ROLE "%[1]s" PASSWORD 'rotated';
+		SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%[1]s'`, name))
+	eventually(t, func() error {
+		if err := w.write("a"); err == nil || !strings.Contains(err.Error(), "password authentication failed") {
+			return fmt.Errorf("not refused yet: %w", err)
+		}
+		return nil
+	})
+	p.url = shared.URLAs(name, "rotated")
+	eventually(t, func() error { return w.write("a") })
+}
+
+func TestAppendEndsTheTermWhenTheTablesAreDropped(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t, direct(shared))
+	p.schema = rand.Text()
+	w := lead(t, p.open())
+	require.NoError(t, w.write("a"))
+	shared.SQL(1, names(p.schema, "").Replace("DROP SCHEMA {schema} CASCADE"))
+	require.ErrorIs(t, w.write("b"), ledger.ErrDeposed)
+	assert.Greater(t, lead(t, w.Database).number, w.number)
+	assert.Equal(t, &ledger.Rollback{Lost: w.number}, w.TakeRollback())
+}
