@@ -48,6 +48,8 @@ func storeCopyCommand(s *streams) *cobra.Command {
 			n, err := app.CopyStore(cmd.Context(), config.options, copying)
 			if invalid, is := errors.AsType[*app.InvalidOptionsError](err); is {
 				return &configError{explain(invalid.Faults, config.origins)}
+			} else if err != nil && cmd.Context().Err() != nil {
+				return errors.New("the copy was interrupted; run it again before you start a replica")
 			} else if err != nil {
 				return err
 			}

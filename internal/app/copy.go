@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
 )
 
 // Copying says what CopyStore copies. From and To are StoreEmbedded, StorePostgres or StoreConsul.
@@ -87,7 +88,7 @@ func (o *Options) only(store string) Options {
 	return kept
 }
 
-// occupyWithin is longer than a killed leader keeps its lease or its session by default.
+// occupyWithin is longer than a killed leader keeps its Consul session by default.
 const occupyWithin = 5 * time.Second
 
 // occupy wins a store's election without ever announcing a leader: followers take it for one that is still loading.
@@ -108,12 +109,16 @@ func occupy(ctx context.Context, o *Options) (_ ledger.Term, release func(), err
 	var electing sync.WaitGroup
 	electing.Go(func() { _ = e.elector.Run(ctx) }) // without a check it cannot fail
 	release = func() { cancel(); electing.Wait(); _ = e.closeStore() }
+	wait := occupyWithin
+	if db, is := e.ledger.(*postgres.Database); is { // a lease ends only while somebody watches it
+		wait += db.HoldersLease(ctx)
+	}
 	select {
 	case session := <-won:
 		return ledger.Term{Store: e.ledger, Session: session}, release, nil
 	case <-ctx.Done():
 		return ledger.Term{}, release, ctx.Err()
-	case <-time.After(occupyWithin):
+	case <-time.After(wait):
 	}
 	if leader := e.elector.CurrentLeader(); leader != "" {
 		return ledger.Term{}, release, fmt.Errorf("the replica %q leads; stop all replicas first", leader)

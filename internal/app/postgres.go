@@ -16,13 +16,13 @@ import (
 
 func (e *engines) openPostgres(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
 	db, err := postgres.Open(ctx, postgres.Options{
-		URL: o.Postgres.url, Schema: o.Postgres.Schema, Cluster: o.Cluster, Identity: o.Identity,
+		URL: o.Postgres.url, Schema: o.Postgres.Schema, Cluster: o.Cluster, Identity: o.Identity, Lease: o.Postgres.Lease,
 	})
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
 	e.ledger, e.storeKind, e.closeStore = db, StorePostgres, db.Close
-	e.elector = db.Elector(o.Postgres.Lease, elector.Options{
+	e.elector = db.Elector(elector.Options{
 		Identity: o.Identity, Epoch: e.epoch, Logger: log,
 		URL: func(context.Context) string {
 			return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, db.LocalIP()))

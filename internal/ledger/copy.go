@@ -26,7 +26,7 @@ type Term struct {
 }
 
 // Copy makes the target hold the source's records, and returns their number. The target's next entry is above all of
-// the source. No leader begins on a target whose copy was interrupted.
+// the source. No leader begins on a target that has only a part of the records.
 func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 	records, last, err := from.Store.Load(ctx, from.Session)
 	if err = cmp.Or(err, complete(records)); err != nil {

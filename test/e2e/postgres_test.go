@@ -172,7 +172,7 @@ func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
 		"consul": {"--consul-addr", consulOf(t).Addr(1)},
 	}
 	start := func(store string) *service {
-		flags := []string{"--cluster", cluster, "--leader-wait", "1m"}
+		flags := []string{"--cluster", cluster, "--leader-wait", "1m", "--postgres-lease", "6s"}
 		return serve(t, dir, slices.Concat(where[store], timeless, flags)...)
 	}
 	copyStore := func(from, to string, more ...string) (string, int) {
@@ -198,8 +198,11 @@ func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
 		var more []string
 		if to == "consul" {
 			refused("stop all replicas", 1, from, to)
+			s.kill() // its lease is longer than the default
+		} else {
+			s.terminate()
 		}
-		if s.terminate(); to == "embedded" {
+		if to == "embedded" {
 			refused("--replace", 1, from, to)
 			more = []string{"--replace"}
 		}

@@ -47,7 +47,7 @@ func electors(p *place) conformance.ElectorBackend {
 			if epoch == nil {
 				epoch = epochs
 			}
-			e := p.open().Elector(2*time.Second, elector.Options{Identity: identity, Epoch: epoch})
+			e := p.open().Elector(elector.Options{Identity: identity, Epoch: epoch})
 			t.Cleanup(func() { _ = e.Release(context.WithoutCancel(t.Context())) })
 			return e
 		},

@@ -24,12 +24,17 @@ type Options struct {
 	Schema, Cluster string
 	// Identity names the connections in pg_stat_activity.
 	Identity string
+	// Lease is how long a silent leader keeps its place.
+	Lease time.Duration
 }
+
+// trust is how long a leader answers after a renewal: it stops a fifth of the lease before a follower may take it.
+func (o Options) trust() time.Duration { return o.Lease * 4 / 5 }
 
 // maxConnections are the writer's, the elector's, and one for a release.
 const maxConnections = 3
 
-// patience bounds one statement, loadPatience one page of a load.
+// patience bounds one statement, unless the lease allows more. loadPatience bounds one page of a load.
 const patience, loadPatience = 2 * time.Second, 30 * time.Second
 
 // The SQLSTATE codes that need more than a retry.
@@ -41,6 +46,8 @@ type Database struct {
 	pool  *pgxpool.Pool
 	names *strings.Replacer
 	local atomic.Pointer[net.TCPAddr]
+	// known is whether this process has read its rows.
+	known atomic.Bool
 
 	witness
 	// head is the hash that this writer stored last.
@@ -127,14 +134,14 @@ func code(err error) string {
 
 // query reads one row.
 func (d *Database) query(ctx context.Context, sql string, args []any, into ...any) error {
-	return d.use(ctx, patience, func(ctx context.Context, c *pgx.Conn) error {
+	return d.use(ctx, max(patience, d.opts.trust()), func(ctx context.Context, c *pgx.Conn) error {
 		return c.QueryRow(ctx, d.names.Replace(sql), args...).Scan(into...)
 	})
 }
 
 // exec reports whether a statement changed a row.
 func (d *Database) exec(ctx context.Context, sql string, args ...any) (changed bool, err error) {
-	err = d.use(ctx, patience, func(ctx context.Context, c *pgx.Conn) error {
+	err = d.use(ctx, max(patience, d.opts.trust()), func(ctx context.Context, c *pgx.Conn) error {
 		tag, err := c.Exec(ctx, d.names.Replace(sql), args...)
 		changed = tag.RowsAffected() > 0
 		return err

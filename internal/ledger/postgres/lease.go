@@ -11,12 +11,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/elector"
 )
 
-// Elector returns an elector whose lock is the lease row. It sets the lock and the timing in o: a leader stops a fifth
-// of the lease before a follower may take it.
-func (d *Database) Elector(length time.Duration, o elector.Options) *elector.Elector {
-	o.Lock, o.Kind = &lease{db: d, length: length}, "postgres"
-	o.RenewEvery, o.TrustWindow, o.Abstain = length/8, length*4/5, elector.DefaultAbstain
+// Elector returns an elector whose lock is the lease row. It sets the lock and the timing in o.
+func (d *Database) Elector(o elector.Options) *elector.Elector {
+	o.Lock, o.Kind = &lease{db: d, length: d.opts.Lease}, "postgres"
+	o.RenewEvery, o.TrustWindow, o.Abstain = d.opts.Lease/8, d.opts.trust(), elector.DefaultAbstain
 	return elector.New(o)
+}
+
+// HoldersLease is the length of the lease that its last holder chose; 0 if it cannot be read.
+func (d *Database) HoldersLease(ctx context.Context) time.Duration {
+	r, _ := d.read(ctx)
+	return time.Duration(r.leaseMillis) * time.Millisecond
 }
 
 // lease implements elector.Lock.

@@ -38,11 +38,12 @@ func TestMain(m *testing.M) {
 type place struct {
 	t                    *testing.T
 	url, schema, cluster string
+	lease                time.Duration
 }
 
 func newPlace(t *testing.T, url string) *place {
 	t.Helper()
-	return &place{t: t, url: url, schema: "coordsvc", cluster: rand.Text()}
+	return &place{t: t, url: url, schema: "coordsvc", cluster: rand.Text(), lease: 2 * time.Second}
 }
 
 func direct(server *engine.Postgres) string { return server.URL(server.Addr(1)) }
@@ -51,6 +52,7 @@ func (p *place) open() *Database {
 	p.t.Helper()
 	d, err := Open(p.t.Context(), Options{
 		URL: func() (string, error) { return p.url, nil }, Schema: p.schema, Cluster: p.cluster, Identity: "test",
+		Lease: p.lease,
 	})
 	require.NoError(p.t, err)
 	p.t.Cleanup(func() { _ = d.Close() })

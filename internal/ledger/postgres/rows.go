@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -54,20 +55,11 @@ func (w *witness) TakeRollback() (r *ledger.Rollback) {
 	return r
 }
 
-// look reads the rows, creating what is missing, and compares them with what this replica has seen.
+// look reads the rows, and compares them with what this replica has seen.
 func (d *Database) look(ctx context.Context) (r rows, err error) {
 	var seen uint64
 	d.with(func() { seen = d.newest })
-	if r, err = d.read(ctx); code(err) == noTable || code(err) == noSchema {
-		if err = d.create(ctx); err == nil {
-			r, err = d.read(ctx)
-		}
-	}
-	if errors.Is(err, pgx.ErrNoRows) {
-		if err = d.enrol(ctx); err == nil {
-			r, err = d.read(ctx)
-		}
-	}
+	r, err = d.find(ctx)
 	if err == nil && r.lacks(seen) && r.witnessed < seen {
 		r.witnessed = seen
 		_, err = d.exec(ctx, `UPDATE {leases} SET witnessed = greatest(witnessed, $2) WHERE cluster = $1`,
@@ -85,10 +77,37 @@ func (d *Database) look(ctx context.Context) (r rows, err error) {
 	return r, nil
 }
 
+var errGone = fmt.Errorf("%w: PostgreSQL: the cluster's tables or rows are gone; "+
+	"finish restoring them, or restart the replicas to begin with an empty store", ledger.ErrUnavailable)
+
+// find creates what is missing only until it has found the rows once: after that, it would disturb a restore.
+func (d *Database) find(ctx context.Context) (rows, error) {
+	r, err := d.read(ctx)
+	noTables := code(err) == noTable || code(err) == noSchema
+	if d.known.Load() && (noTables || errors.Is(err, pgx.ErrNoRows)) {
+		return r, errGone
+	}
+	if noTables {
+		if err = d.create(ctx); err == nil {
+			r, err = d.read(ctx)
+		}
+	}
+	if errors.Is(err, pgx.ErrNoRows) {
+		if err = d.enrol(ctx); err == nil {
+			r, err = d.read(ctx)
+		}
+	}
+	d.known.CompareAndSwap(false, err == nil)
+	return r, err
+}
+
+// read finds nothing while the records have no primary key, which a restore adds after their last row.
 func (d *Database) read(ctx context.Context) (r rows, err error) {
 	err = d.query(ctx, `SELECT l.term, renewal, holder, lease_ms, witnessed,
 			h.term, hash, number, entry, began, resumed, resumed_at
-		FROM {leases} l JOIN {heads} h USING (cluster) WHERE cluster = $1`, []any{d.opts.Cluster},
+		FROM {leases} l JOIN {heads} h USING (cluster) WHERE cluster = $1
+			AND EXISTS (SELECT FROM pg_index WHERE indrelid = $2::text::regclass AND indisprimary)`,
+		[]any{d.opts.Cluster, d.names.Replace("{records}")},
 		&r.leaseTerm, &r.renewal, &r.holder, &r.leaseMillis, &r.witnessed,
 		&r.headTerm, &r.hash, &r.number, &r.entry, &r.began, &r.resumed, &r.resumedAt)
 	return r, err

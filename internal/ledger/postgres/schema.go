@@ -77,7 +77,7 @@ func (d *Database) create(ctx context.Context) error {
 
 // enrol adds this cluster's rows.
 func (d *Database) enrol(ctx context.Context) error {
-	_, err := d.exec(ctx, `WITH lease AS (INSERT INTO {leases} (cluster) VALUES ($1) ON CONFLICT DO NOTHING)
-		INSERT INTO {heads} (cluster) VALUES ($1) ON CONFLICT DO NOTHING`, d.opts.Cluster)
+	_, err := d.exec(ctx, `WITH lease AS (INSERT INTO {leases} (cluster) VALUES ($1) ON CONFLICT (cluster) DO NOTHING)
+		INSERT INTO {heads} (cluster) VALUES ($1) ON CONFLICT (cluster) DO NOTHING`, d.opts.Cluster)
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -159,6 +160,46 @@ func TestAppendEndsTheTermWhenTheTablesAreDropped(t *testing.T) {
 	require.NoError(t, w.write("a"))
 	shared.SQL(1, names(p.schema, "").Replace("DROP SCHEMA {schema} CASCADE"))
 	require.ErrorIs(t, w.write("b"), ledger.ErrDeposed)
+	require.ErrorIs(t, w.Verify(t.Context()), errGone)
+	require.NoError(t, life(t, p.open())) // a replica that starts now makes the tables
 	assert.Greater(t, lead(t, w.Database).number, w.number)
-	assert.Equal(t, &ledger.Rollback{Lost: w.number}, w.TakeRollback())
+}
+
+// The statements are in the order of pg_restore --clean.
+func TestARunningReplicaWaitsForTheEndOfARestore(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t, direct(shared))
+	p.schema = rand.Text()
+	w := lead(t, p.open())
+	require.NoError(t, w.write("a"))
+	run := func(sql string) { shared.SQL(1, names(p.schema, "").Replace(sql)) }
+	run(`CREATE TABLE {schema}.l AS TABLE {leases}; CREATE TABLE {schema}.h AS TABLE {heads};
+		CREATE TABLE {schema}.r AS TABLE {records}`)
+	require.NoError(t, w.write("lost"))
+	for _, step := range []string{
+		"DROP TABLE {records}", "DROP TABLE {leases}, {heads}",
+		"CREATE TABLE {heads} (LIKE {schema}.h); CREATE TABLE {leases} (LIKE {schema}.l)",
+		"CREATE TABLE {records} (LIKE {schema}.r)",
+		"INSERT INTO {heads} TABLE {schema}.h; INSERT INTO {leases} TABLE {schema}.l",
+		"INSERT INTO {records} TABLE {schema}.r",
+		"ALTER TABLE {heads} ADD PRIMARY KEY (cluster); ALTER TABLE {leases} ADD PRIMARY KEY (cluster)",
+	} {
+		run(step)
+		_, err := w.look(t.Context())
+		require.ErrorIs(t, err, errGone, step)
+	}
+	run("ALTER TABLE {records} ADD PRIMARY KEY (cluster, key)")
+	assert.Equal(t, map[string][]byte{"a": {1}}, lead(t, w.Database).found)
+	assert.Equal(t, w.number, w.TakeRollback().Lost)
+}
+
+func TestAppendWaitsAsLongAsTheLeaseAllows(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t, direct(shared))
+	p.schema, p.lease = rand.Text(), 30*time.Second
+	w := lead(t, p.open())
+	shared.SQL(1, names(p.schema, "").Replace(`CREATE FUNCTION {schema}.slow() RETURNS trigger LANGUAGE plpgsql
+			AS 'BEGIN PERFORM pg_sleep(2.2); RETURN NEW; END';
+		CREATE TRIGGER slow AFTER UPDATE ON {heads} FOR EACH ROW EXECUTE PROCEDURE {schema}.slow()`))
+	assert.NoError(t, w.write("a"))
 }

@@ -22,13 +22,27 @@ var scheme = regexp.MustCompile(`^(jdbc:)?postgres(ql)?(\+\w+)?://`)
 var errForm = errors.New("is not of the form postgres://user:password@host:5432/database; " +
 	"percent-encode characters such as @, / and % in the password")
 
+// ignored are parameters of other clients that PostgreSQL would refuse. unsupported are those that secure or direct a
+// connection, and so must not be dropped in silence.
+var (
+	ignored = strings.Fields(`keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout
+		fallback_application_name gssencmode sslcompression load_balance_hosts
+		currentSchema tcpKeepAlive prepareThreshold schema pgbouncer connection_limit`)
+	unsupported = strings.Fields(`hostaddr sslcrl sslcrldir requirepeer ssl_min_protocol_version
+		ssl_max_protocol_version`)
+)
+
 // parse returns no error that quotes the URL, of which any part may be a password.
 func parse(url string) (*pgxpool.Config, error) {
 	url = strings.TrimSpace(strings.TrimPrefix(url, "\ufeff"))
 	if !scheme.MatchString(url) {
 		return nil, errForm
 	}
-	config, err := pgxpool.ParseConfig(scheme.ReplaceAllString(url, "postgres://"))
+	rest := scheme.ReplaceAllString(url, "")
+	if at := strings.LastIndex(rest, "@"); at >= 0 && strings.ContainsAny(rest[:at], "@/?#") {
+		return nil, errForm
+	}
+	config, err := pgxpool.ParseConfig("postgres://" + rest)
 	if err != nil {
 		if _, reason, is := strings.Cut(err.Error(), "`: failed to configure TLS "); is {
 			return nil, fmt.Errorf("has unusable TLS parameters %s", reason)
@@ -36,8 +50,12 @@ func parse(url string) (*pgxpool.Config, error) {
 		return nil, errForm
 	}
 	c := config.ConnConfig
-	if strings.Contains(c.Database+strings.Join(hosts(&c.Config), ""), "@") {
-		return nil, errForm
+	for name, value := range c.RuntimeParams {
+		if slices.Contains(unsupported, name) || name == "gssencmode" && value == "require" {
+			return nil, fmt.Errorf("has the parameter %s, which is not supported; for TLS, use sslmode", name)
+		} else if slices.Contains(ignored, name) {
+			delete(c.RuntimeParams, name)
+		}
 	}
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, 2*time.Second)
 	if c.ValidateConnect == nil {

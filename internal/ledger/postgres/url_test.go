@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestDescribeShowsNoPassword(t *testing.T) {
@@ -22,6 +23,10 @@ func TestDescribeShowsNoPassword(t *testing.T) {
 		"postgres://u:secret/1@h/d":                      "percent-encode",
 		"postgres://u:1/secret@h/d":                      "percent-encode",
 		"postgres://u:1@secret@h/d":                      "percent-encode",
+		"postgres://u:se@secret?x=y@h/d":                 "percent-encode",
+		"postgres://u:1/secret?a=b@h/d":                  "percent-encode",
+		"postgres://u:secret@h/d?gssencmode=require":     "gssencmode, which is not supported",
+		"jdbc:postgresql://h/d?password=secret&sslcrl=x": "sslcrl, which is not supported",
 		"postgres://u:secret%@h/d":                       "percent-encode",
 		"postgres://u:secret@h/d?sslmode=on":             "sslmode is invalid",
 		"postgres://u:secret@h/d?sslrootcert=/not/there": "/not/there",
@@ -35,6 +40,13 @@ func TestDescribeShowsNoPassword(t *testing.T) {
 	}
 }
 
+func TestParseSendsPostgresOnlyItsOwnParameters(t *testing.T) {
+	t.Parallel()
+	config, err := parse("postgres://h/d?keepalives=1&gssencmode=disable&currentSchema=x&statement_timeout=5000")
+	require.NoError(t, err)
+	assert.Equal(t, map[string]string{"statement_timeout": "5000"}, config.ConnConfig.RuntimeParams)
+}
+
 func FuzzDescribe(f *testing.F) {
 	for _, seed := range []string{"", "@", "/", "?", "#", ":", "%", ",", "1/", "1?a=", "@h/?x="} {
 		f.Add(seed)
@@ -45,7 +57,7 @@ func FuzzDescribe(f *testing.F) {
 		if err != nil {
 			shown = err.Error()
 		}
-		if strings.Contains(shown, marker) && !strings.Contains(before, "=") { // else it is a parameter's value
+		if strings.Contains(shown, marker) {
 			t.Errorf("%q shows the password: %s", before, shown)
 		}
 	})
