@@ -152,8 +152,8 @@ bench: test-deps ## Heartbeats/s against a bare net/http server and through anot
 	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 60m ./test/load
 
 .PHONY: bench-dashboard
-bench-dashboard: ## The dashboard with 10,000 peers at 2,000 heartbeats/s: fragments, and what 200 open dashboards cost; fails where a promise is missed
-	$(GO) test -tags load -run '^$$' -bench 'Fragment|Dashboards' -benchtime $(BENCH_TURNS) -timeout 15m ./test/load
+bench-dashboard: ## The dashboard with 10,000 peers at 2,000 heartbeats/s: pages, and what 200 open dashboards cost; fails where a promise is missed
+	$(GO) test -tags load -run '^$$' -bench 'Page$$|Dashboards' -benchtime $(BENCH_TURNS) -timeout 15m ./test/load
 
 .PHONY: bench-parts
 bench-parts: ## The parts alone: the coordinator, the store, the entrance

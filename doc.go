@@ -11,7 +11,7 @@
 //   - internal/coordinator: the use cases, a file each, on the ledger that one replica writes
 //   - internal/api: the HTTP entrance, generated from openapi.yaml, with thin handlers
 //   - internal/app: how the parts are put together, run and stopped
-//   - docs/architecture.md and docs/adr: the rest, and why it is so
+//   - docs/architecture.md and docs/decisions.md: the rest, and the reasons
 //
 // This package holds the HTTP contract, which the service serves at /openapi.yaml and validates its
 // tests against, and the tests of what no single package can promise: who may import whom

@@ -4287,6 +4287,7 @@ components:
         swings: {type: integer, minimum: 0, description: 'Returns from staleness that led to it, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}
         previous_identity: {type: string, description: 'Who led before, in `leader.changed`.'}
+        by: {type: string, description: 'The name of the operator''s or admin''s token whose request emitted the event.'}
         lost_since: {type: string, format: date-time, description: 'Changes after this time are lost, in `store.rolled_back`.'}
         last_kept: {type: integer, format: int64, minimum: 0, description: 'The newest entry that is left, in `store.rolled_back`.'}
         last_lost: {type: integer, format: int64, minimum: 0, description: 'The newest entry known to be lost, in `store.rolled_back`.'}

@@ -772,8 +772,11 @@ type EventData struct {
 	AssignmentID *string `json:"assignment_id,omitempty"`
 
 	// BehindSeconds In `subscription.stalled`.
-	BehindSeconds *float64     `json:"behind_seconds,omitempty"`
-	Cause         *OrphanCause `json:"cause,omitempty"`
+	BehindSeconds *float64 `json:"behind_seconds,omitempty"`
+
+	// By The name of the operator's or admin's token whose request emitted the event.
+	By    *string      `json:"by,omitempty"`
+	Cause *OrphanCause `json:"cause,omitempty"`
 
 	// ClaimID In `orphan.claimed` and `orphan.resolved`.
 	ClaimID *string `json:"claim_id,omitempty"`

@@ -125,7 +125,7 @@ func writeOtherVariables(b *strings.Builder) {
 		{envPreemptionEndpoint, "`agent`", "As `--preemption-endpoint`."},
 		{envDrainOnRebalance, "`agent`", "As `--drain-on-rebalance`."},
 		{envPrefix + "AGENT", "the agent's program", "The agent sets it to its own [URL](guides/agent.md)."},
-		{"OTEL_…", "`serve`", "OpenTelemetry's variables for [traces](operations.md#traces)."},
+		{"OTEL_…", "`serve`", "OpenTelemetry's variables for [traces](monitoring.md#traces)."},
 	} {
 		fmt.Fprintf(b, "| `%s` | %s | %s |\n", v[0], v[1], v[2])
 	}

@@ -21,7 +21,7 @@ import (
 )
 
 func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/operations.md")
+	manual, err := os.ReadFile("../../docs/high-availability.md")
 	require.NoError(t, err)
 	found := regexp.MustCompile(`set_permissions[^']+'([^']+)'[^']+'([^']+)'[^']+'([^']+)'`).
 		FindStringSubmatch(string(manual))
@@ -47,7 +47,7 @@ func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testi
 
 // RabbitMQ 4 drops a message of a quorum queue after 20 deliveries, unless the queue has another limit.
 func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/operations.md")
+	manual, err := os.ReadFile("../../docs/high-availability.md")
 	require.NoError(t, err)
 	found := regexp.MustCompile(`x-delivery-limit: (\d+)`).FindSubmatch(manual)
 	require.Len(t, found, 2)

@@ -169,7 +169,7 @@ func (p *parts) buildCoordinator() {
 		},
 		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AutoAssign: autoAssign(&p.options),
 		Parts: p.health, Logger: p.log.With("component", "service"), Metrics: p.metrics,
-		Tracer: p.tracing.Tracer(),
+		Tracer: p.tracing.Tracer(), Actor: operator,
 	}
 	if p.clustered() {
 		c.Replicas = func() []model.ReplicaView { return p.replica.Views() }
@@ -177,6 +177,14 @@ func (p *parts) buildCoordinator() {
 	p.coordinator = coordinator.New(c)
 	p.takeEpoch = p.coordinator.Begin
 	p.webhooks = webhook.New(p.coordinator, p.webhookOptions())
+}
+
+// operator names the caller, unless it is a worker: its events name its instance already.
+func operator(ctx context.Context) string {
+	if p, known := auth.From(ctx); known && p.Scope.Allows(auth.Operator) {
+		return p.Name
+	}
+	return ""
 }
 
 // clustered: there may be other replicas on the same store; the embedded one has none.

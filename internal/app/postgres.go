@@ -16,7 +16,8 @@ import (
 
 func (e *engines) openPostgres(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
 	db, err := postgres.Open(ctx, postgres.Options{
-		URL: o.Postgres.url, Schema: o.Postgres.Schema, Cluster: o.Cluster, Identity: o.Identity, Lease: o.Postgres.Lease,
+		URL: o.Postgres.url, Schema: o.Postgres.Schema, Cluster: o.Cluster, Identity: o.Identity,
+		Lease: o.Postgres.Lease,
 	})
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)

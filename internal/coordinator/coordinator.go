@@ -339,10 +339,10 @@ func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*st
 		ctx, span = c.opts.Tracer.Start(ctx, "store entry")
 		defer span.End()
 	}
-	cause := traceparent(ctx)
+	cause, actor := traceparent(ctx), c.opts.Actor(ctx)
 	err := c.ledger.Do(ctx, lane, func(d *state.Draft) (refused error) {
-		d.Cause = cause
-		defer func() { d.Cause = "" }()
+		d.Cause, d.Actor = cause, actor
+		defer func() { d.Cause, d.Actor = "", "" }()
 		*answer, refused = change(d)
 		return refused
 	})

@@ -2,10 +2,12 @@ package coordinator
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"iter"
 	"math"
+	"regexp"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -58,6 +60,8 @@ type EventQuery struct {
 	InstanceID string
 	// Q matches a substring of the instance id, case-insensitively. Events also matches a subscription's whole name.
 	Q string
+	// Subscription keeps the events that name it. Only Events applies it.
+	Subscription string
 	// OldestFirst turns the default order, newest first, around.
 	OldestFirst bool
 }
@@ -102,7 +106,7 @@ func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
 		}
 	}
 	selected := c.View().Events.Select(q.Group, q.InstanceID, q.MatchesType)
-	searches, found := q.Q != "", eventSearch(q.Q)
+	searches, found := q.Q+q.Subscription != "", eventSearch(q.Q, q.Subscription)
 	list.Partial = searches && selected.Len > maxExamined
 	if q.Q = ""; !searches {
 		list.Total = selected.Len
@@ -150,10 +154,15 @@ func matchingEvents(
 }
 
 // eventSearch matches a part of the instance id, or a whole value of the payload, such as a subscription's name.
-func eventSearch(text string) func(*state.Event) bool {
-	quoted, _ := json.Marshal(text) //nolint:errchkjson // a string
+func eventSearch(text, subscription string) func(*state.Event) bool {
+	quoted, _ := json.Marshal(cmp.Or(subscription, text)) //nolint:errchkjson // a string
 	key := slices.Concat(quoted, []byte(":"))
+	// A subscription is often named like its group, so it counts only under its own keys.
+	ofSubscription := regexp.MustCompile(`"subscriptions?":(\[("(\\.|[^"\\])*",)*)?` + regexp.QuoteMeta(string(quoted)))
 	return func(e *state.Event) bool {
+		if subscription != "" {
+			return bytes.Contains(e.JSON, quoted) && ofSubscription.Match(e.JSON)
+		}
 		return containsFold(e.InstanceID, text) || bytes.Count(e.JSON, quoted) > bytes.Count(e.JSON, key)
 	}
 }

@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 	"math/rand/v2"
 	"time"
@@ -42,6 +43,8 @@ type Options struct {
 	Metrics Metrics
 	// Tracer records what requests wait for.
 	Tracer trace.Tracer
+	// Actor names the operator behind a call, for the events that it causes.
+	Actor func(context.Context) string
 }
 
 func (o *Options) setDefaults() {
@@ -60,6 +63,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.Tracer == nil {
 		o.Tracer = noop.NewTracerProvider().Tracer("")
+	}
+	if o.Actor == nil {
+		o.Actor = func(context.Context) string { return "" }
 	}
 	if o.Bus == nil {
 		o.Bus = NoBus{}

@@ -44,6 +44,8 @@ func (c *Coordinator) orphan(v *state.State, o state.Left) Orphan {
 	}
 	if o.Running() {
 		view.Due, view.Overdue = o.Peer.Due(), o.Peer.Overdue
+	} else {
+		view.StoppedAt = stoppedAt(o)
 	}
 	if asked := c.rules.Awaited(v, c.opts.Now(), o.Group, o.Subscription); asked != nil {
 		view.Assignment = asked
@@ -127,7 +129,7 @@ func matchesOrphanClass(q *OrphanQuery, v *state.State, o state.Left) bool {
 		q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan),
 		q.Claimable && (o.State != model.OrphanOpen || v.IsClaimed(o)),
 		q.Claimed && !v.IsClaimed(o),
-		q.Running && !o.Running():
+		q.Running && !o.Running(), q.Stopped && o.Running():
 		return false
 	}
 	return true

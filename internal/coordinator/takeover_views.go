@@ -32,6 +32,8 @@ type Orphan struct {
 	Claim *Claim
 	// Assignment is one whose target may still begin.
 	Assignment *state.Assignment
+	// StoppedAt is zero while that peer may still work.
+	StoppedAt time.Time
 	// Due and Overdue are those of the peer that leaves.
 	Due, Overdue bool
 	// DismissReason is what the person who dismissed it wrote.
@@ -52,8 +54,8 @@ type OrphanQuery struct {
 	Claimable bool
 	// Claimed keeps unresolved ones that somebody claims.
 	Claimed bool
-	// Running keeps those on which a leaving peer may still work.
-	Running bool
+	// Running keeps those on which a leaving peer may still work, Stopped the others.
+	Running, Stopped bool
 	// Unserved keeps the dismissed ones whose subscriptions no peer serves. It combines with names only.
 	Unserved bool
 	// MostUrgent lists the work that stands still first, oldest first.

@@ -80,6 +80,15 @@ func (c *Coordinator) Lags(group string, most int) (lags []Lag) {
 	return lags
 }
 
+// Lag is how far behind a peer says that it is on one subscription; nil if it does not say.
+func (c *Coordinator) Lag(peer model.PeerKey, subscription string) *Lag {
+	lag, known := c.lags.Of(peer, subscription)
+	if !known {
+		return nil
+	}
+	return new(lagIn(c.View(), &lag))
+}
+
 // DeclaredLags is Lags of all groups, for the subscriptions that should run, each once. It reads at most ten times
 // as many as it returns.
 func (c *Coordinator) DeclaredLags(most int) (lags []Lag) {

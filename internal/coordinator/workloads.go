@@ -156,6 +156,16 @@ func (c *Coordinator) placement(v *state.State, x *state.Placement) Placement {
 	return p
 }
 
+// Placement reads one subscription that should run.
+func (c *Coordinator) Placement(k model.SubscriptionKey) (Placement, error) {
+	v := c.View()
+	x := v.Placements.Get(state.Name(k.Group, k.Subscription))
+	if x == nil || x.Retired {
+		return Placement{}, model.NotFound("subscription", k.Group+"/"+k.Subscription)
+	}
+	return c.placement(v, x), nil
+}
+
 // Placements pages the subscriptions that should run in a group ("" for all), in some conditions (none for all).
 func (c *Coordinator) Placements(group string, p model.Page, in ...state.Condition) (model.List[Placement], error) {
 	v := c.View()

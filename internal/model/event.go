@@ -101,6 +101,8 @@ type EventData struct {
 	InstanceID string `json:"instance_id,omitempty"`
 	// Epoch is the term of the leader that raised the event.
 	Epoch uint64 `json:"epoch"`
+	// By names the token of the operator or admin whose request emitted the event.
+	By string `json:"by,omitempty"`
 
 	Status         Status `json:"status,omitempty"`
 	PreviousStatus Status `json:"previous_status,omitempty"`

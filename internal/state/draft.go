@@ -35,6 +35,8 @@ type Draft struct {
 	Small bool
 	// Cause is the trace that the change at hand belongs to, as a traceparent; "": none.
 	Cause string
+	// Actor names the operator who asked for that change; "": none.
+	Actor string
 	// Recipients says to which endpoints an event is to be sent; nil: to none.
 	Recipients func(d *Draft, e *model.Event, text json.RawMessage, place string) []string
 }

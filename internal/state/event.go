@@ -93,7 +93,7 @@ func EventNumber(name string) uint64 {
 
 // Emit adds an event to the entry. Its id is the entry's number and its place there.
 func (d *Draft) Emit(t model.EventType, data model.EventData) {
-	data.Epoch = d.Epoch
+	data.Epoch, data.By = d.Epoch, d.Actor
 	e := model.Event{
 		ID: fmt.Sprintf("evt_%d_%d", d.Number, len(d.emitted)), Type: t, Data: data, Traceparent: d.Cause,
 		Timestamp: d.Now.UTC().Truncate(time.Microsecond), // as in its JSON, which the next leader reads

@@ -3,8 +3,9 @@ package web
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
-	"strings"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -14,28 +15,35 @@ import (
 
 // chosen are the records that an action is about: one, those ticked, or all that match a filter.
 type chosen[T any] struct {
-	noun string
-	list []T
+	noun, nouns string
+	list        []T
 	// gone counts those ticked that no longer exist.
 	gone int
-	// one: the action was started from the record's own page or row.
+	// one: the action began at the record's own page or row.
 	one bool
-	row func(*T) views.NamedRow
+	// names returns a record's group and name, and a line about it.
+	names func(*T) (group, id string, line node)
 }
 
 const (
+	// listLimit bounds a page of records, and what one action does.
 	listLimit = 1000
-	// namedInList is how many records the question names.
-	namedInList = 20
+	// namedInList is how many records the question names. With more, their number must be typed.
+	namedInList, typedAbove = 20, 20
 	// atOnce is how many are changed side by side, because each waits for the store.
 	atOnce = 16
 )
 
+func unprocessable(title, text string, values ...any) error {
+	return &refusal{http.StatusUnprocessableEntity, title, fmt.Sprintf(text, values...)}
+}
+
 // tick reads the records that a form names.
-func tick[K, T any](c *chosen[T], keys []K, read func(K) (T, error)) error {
+func (c *chosen[T]) tick(keys []string, read func(string) (T, error)) error {
 	if len(keys) == 0 {
-		return nothingChosen(c.noun + "s")
+		return unprocessable("Nothing is chosen", "Go back and tick some %s, or the box for all that match.", c.nouns)
 	}
+	keys = slices.Compact(slices.Sorted(slices.Values(keys)))
 	c.one = len(keys) == 1
 	for _, k := range keys {
 		switch record, err := read(k); {
@@ -55,10 +63,16 @@ func (c *chosen[T]) all(list model.List[T], err error) error {
 	switch c.list = list.Items; {
 	case err != nil:
 		return err
-	case list.Total > maxBulk || list.NextCursor != "":
-		return tooMany(list.Total, c.noun+"s")
+	case list.Total > listLimit || list.NextCursor != "":
+		return unprocessable(
+			"These are too many at once",
+			"%s %s match; one step takes at most %s. Go back and narrow the filter.",
+			grouped(list.Total),
+			c.nouns,
+			grouped(listLimit),
+		)
 	case len(list.Items) == 0:
-		return &refusal{http.StatusUnprocessableEntity, "No " + c.noun + " matches", "Go back and choose again."}
+		return unprocessable("Nothing matches", "Go back and choose other %s.", c.nouns)
 	}
 	return nil
 }
@@ -71,68 +85,65 @@ func (c *chosen[T]) single() *T {
 	return nil
 }
 
-// question names the records: one in the title, several in a list. gone says what became of the missing ones.
-func (c *chosen[T]) question(m views.Confirm, gone string, key func(*T) []string) *question {
-	var keys []string
+// question names one record in its title, or several in a list.
+func (c *chosen[T]) question(button, title string) *question {
+	q, keys := asking(button, say(title, counted(len(c.list), c.noun, c.nouns))), []string{}
 	for i := range c.list {
-		keys = append(keys, key(&c.list[i])...)
-		if row := c.row(&c.list[i]); c.one {
-			m.Name, m.Group = row.Name, row.Group
+		group, id, line := c.names(&c.list[i])
+		if keys = append(keys, group, id); c.one {
+			q.Title, q.Group = say(title, id), group
 		} else if i < namedInList {
-			m.Noun, m.Named = counted(len(c.list), c.noun, c.noun+"s"), append(m.Named, row)
+			q.Named = append(q.Named, all(line, dim(name(group))))
 		}
 	}
-	if more := len(c.list) - namedInList; more > 0 {
-		m.NamedMore = "and " + grouped(more) + " more"
-	}
-	if c.gone > 0 {
-		m.Warning = sentence(words(counted(c.gone, c.noun+" that was ticked is ", c.noun+"s that were ticked are ") +
-			gone))
-	}
-	return &question{page: m, seen: digest(keys...), typed: pick(len(c.list) > typedAbove, len(c.list), 0)}
+	q.Named = append(q.Named, nodes(dim(plural(max(len(c.list)-namedInList, 0), "and 1 more", "and {} more")))...)
+	q.Warnings = nodes(plural(c.gone, "1 that you ticked is gone.", "{} that you ticked are gone."))
+	q.seen, q.count = digest(keys...), len(c.list)
+	return q
 }
 
-// deed has the words for a record that was changed, that was so already, and that is out of reach.
-type deed struct{ done, same, moved string }
+// deed has the sentences for one record that was changed or was so already, and the words for a count of changed ones.
+type deed struct{ done, same, many string }
 
 // each changes all records. An error is the action's only if nothing at all could be done.
 func (c *chosen[T]) each(d deed, change func(*T) (changed bool, err error)) (outcome, error) {
+	idOf := func(i int) string { _, id, _ := c.names(&c.list[i]); return id }
 	if record := c.single(); record != nil {
 		changed, err := change(record)
-		title := short(c.row(record).Name) + pick(changed, " is "+d.done, " was "+d.same)
-		return outcome{result: done(title), objects: pick(changed, 1, 0)}, err
+		return pick(changed, done(sayOf(d.done, idOf(0))), unchanged(sayOf(cmp.Or(d.same, d.done), idOf(0)))), err
 	}
 	changed, errs := make([]bool, len(c.list)), make([]error, len(c.list))
-	var all errgroup.Group
-	all.SetLimit(atOnce)
+	var workers errgroup.Group
+	workers.SetLimit(atOnce)
 	for i := range c.list {
-		all.Go(func() error { changed[i], errs[i] = change(&c.list[i]); return nil })
+		workers.Go(func() error { changed[i], errs[i] = change(&c.list[i]); return nil })
 	}
-	_ = all.Wait()
-	counts, failure := map[string]int{}, ""
+	_ = workers.Wait()
+	var out outcome
+	var failed []int
 	for i, err := range errs {
-		switch {
-		case err == nil:
-			counts[pick(changed[i], d.done, d.same)]++
-		case errors.Is(err, model.ErrNotFound), errors.Is(err, model.ErrEnded), errors.Is(err, model.ErrLeaving):
-			counts[d.moved]++
-		default:
-			_, why := inWords(err)
-			failure = cmp.Or(failure, "failed, the first "+short(c.row(&c.list[i]).Name)+": "+why)
-			counts[failure]++
+		if err == nil && changed[i] {
+			out.objects++
+		} else if err != nil && !errors.Is(err, model.ErrNotFound) && !errors.Is(err, model.ErrEnded) &&
+			!errors.Is(err, model.ErrLeaving) {
+			failed = append(failed, i)
 		}
 	}
-	if counts[failure] == len(errs) {
-		return outcome{}, errs[0]
+	if len(failed) == len(errs) {
+		return out, errs[0]
 	}
-	var rest []string
-	for _, what := range []string{d.same, d.moved, failure} {
-		if counts[what] > 0 {
-			rest = append(rest, grouped(counts[what])+" "+what)
-		}
+	out.Result = unchanged(fmt.Sprintf(d.many, counted(out.objects, c.noun, c.nouns))).Result
+	if same := len(errs) - len(failed) - out.objects; same > 0 {
+		out.Text = fmt.Sprintf("%d needed no change. ", same)
 	}
-	return outcome{objects: counts[d.done], result: views.Result{
-		Tone: pick(failure == "", views.ToneInfo, views.ToneWarn), Text: strings.Join(rest, "; "),
-		Title: counted(counts[d.done], c.noun, c.noun+"s") + " " + d.done,
-	}}, nil
+	if failed != nil {
+		_, why := inWords(errs[failed[0]])
+		out.Tone, out.Text = views.ToneWarn, out.Text+fmt.Sprintf(
+			"%d failed, the first %s: %s",
+			len(failed),
+			short(idOf(failed[0])),
+			why,
+		)
+	}
+	return out, nil
 }

@@ -1,42 +1,48 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// askDrain asks peers to drain.
-func (s *site) askDrain(f *form) (*question, error) {
-	c, err := s.choosePeers(f)
-	if err != nil {
-		return nil, err
+func (f *form) askDrain() (*question, error) {
+	c, err := f.choosePeers()
+	if err != nil || len(c.list) == 0 {
+		return nil, cmp.Or(err, noSuch("peer"))
 	}
-	if len(c.list) == 0 {
-		return nil, missing(model.ErrNotFound, "No such peer",
-			"It was never heard, or it was forgotten meanwhile.")
-	}
-	q := s.aboutPeers(c, drainState, views.Confirm{
-		Before: "Ask ", After: " to drain?", Button: "Ask to drain", Consequences: s.drainConsequences(c),
-		Fields: []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; the worker is told.", Max: "1024"}},
-	})
-	if emptied := s.emptiedGroups(c); len(emptied) > 0 {
-		q.page.Warning, q.page.Danger = append(emptied, q.page.Warning...), true
-	}
-	if p := c.single(); p != nil {
-		q.already, q.page.Blocked = drainObstacle(s.Now(), p)
+	q := c.question("Ask to drain", "Ask {} to drain?")
+	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; the worker is told.", Max: "1024"}}
+	q.Effects = nodes(
+		"The answer to its next heartbeat asks a worker to announce its shutdown, finish its work and leave.",
+		"Its subscriptions become orphans, unless a healthy peer serves them too.",
+		say("A worker may ignore the request, which expires after {}.", length(f.DirectiveTTL)),
+	)
+	emptied := f.emptiedGroups(c.list)
+	q.Warnings, q.Danger = append(emptied, q.Warnings...), emptied != nil
+	if x := c.single(); x != nil {
+		switch f.aboutPeer(q, x, drainState(x)...); {
+		case x.Status == model.StatusDraining:
+			q.already = sayOf("%s is draining already", x.InstanceID)
+		case x.Shutdown != nil:
+			q.Blocked = "Its drain is over. Forget it if it is gone for good."
+		case len(x.Directives) > 0:
+			q.already = sayOf("%s is asked already", x.InstanceID)
+		case x.Status != model.StatusHealthy:
+			q.Effects = append(q.Effects, say("No heartbeats are arriving from it now."))
+		}
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		wording := deed{done: "asked to drain", same: "asked already", moved: "leaving already, or gone"}
-		return c.each(wording, func(p *coordinator.Peer) (bool, error) {
-			key := model.PeerKey{Group: p.Group, InstanceID: p.InstanceID}
-			_, created, err := s.Service.RequestDrain(ctx, key, f.values.Get(paramReason))
+		wording := deed{done: "%s is asked to drain", same: "%s was asked already", many: "%s asked to drain"}
+		return c.each(wording, func(x *coordinator.Peer) (bool, error) {
+			_, created, err := f.Service.RequestDrain(ctx, keyOf(x), f.values.Get(paramReason))
 			return created, err
 		})
 	}
@@ -44,134 +50,75 @@ func (s *site) askDrain(f *form) (*question, error) {
 }
 
 // emptiedGroups warns of each group whose healthy peers are all chosen.
-func (s *site) emptiedGroups(c *chosenPeers) (warning views.Sentence) {
+func (f *form) emptiedGroups(list []coordinator.Peer) (warnings []node) {
 	peers, subs := map[string]int{}, map[string][]string{}
-	for i := range c.list {
-		if p := &c.list[i]; p.Status == model.StatusHealthy {
-			peers[p.Group]++
-			subs[p.Group] = append(subs[p.Group], p.Subscriptions...)
+	for i := range list {
+		if x := &list[i]; x.Status == model.StatusHealthy {
+			peers[x.Group], subs[x.Group] = peers[x.Group]+1, append(subs[x.Group], x.Subscriptions...)
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(peers)) {
-		if peers[group] < scopeOf(s.Service.Glance(group), group).peers[model.StatusHealthy] {
-			continue
+		f.sum = f.Service.Glance(group) // among many groups, it may not have this one yet
+		if g, _ := f.counts(group); peers[group] >= g.Peers[model.StatusHealthy] {
+			n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
+			warnings = append(warnings, all(say("No healthy peer would be left in {}.", group),
+				plural(n, "1 subscription stops.", "{} subscriptions stop.")))
 		}
-		n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
-		warning = append(warning, words("No healthy peer would be left in "), named(group),
-			words(": "+counted(n, "subscription stops", "subscriptions stop")+". "))
 	}
-	return warning
+	return warnings
 }
 
-func drainState(p *coordinator.Peer) []string {
-	state := []string{strconv.FormatBool(p.Shutdown != nil)}
-	for i := range p.Directives {
-		state = append(state, p.Directives[i].RequestedAt.String())
-	}
-	return state
-}
-
-// drainObstacle says why one peer cannot, or need not, be asked.
-func drainObstacle(now time.Time, p *coordinator.Peer) (already *views.Result, blocked string) {
-	switch {
-	case p.Shutdown != nil && p.Status == model.StatusDraining:
-		return alreadySo(short(p.InstanceID)+" is draining",
-			"it announced its shutdown; there is nothing to ask of it"), ""
-	case p.Shutdown != nil:
-		return nil, "It announced its shutdown, and its drain is over; there is nothing to ask of it. " +
-			"Forget it if it is gone for good."
-	case len(p.Directives) > 0:
-		d := &p.Directives[0]
-		return alreadySo(short(p.InstanceID)+" is asked already",
-			"since "+clockOf(now, d.RequestedAt).Text+" UTC, and until "+clockOf(now, d.ExpiresAt).Text+
-				" UTC unless it follows"), ""
-	}
-	return nil, ""
-}
-
-func (s *site) drainConsequences(c *chosenPeers) []views.Sentence {
-	list := []views.Sentence{
-		sentence(words("It is told in the answer to its next heartbeat, and should announce its shutdown, finish its work and leave.")),
-		sentence(words("What it serves and no healthy peer serves too becomes orphaned, for the others to take over.")),
-		sentence(words("It is a request. A worker that does not know of it goes on; after " + length(s.DirectiveTTL) +
-			" it is not asked any more.")),
-	}
-	p := c.single()
-	if p == nil {
-		list[0] = sentence(words("Each is told in the answer to its next heartbeat, and should announce its shutdown, finish its work and leave."))
-		list[1] = sentence(words("What they serve and no healthy peer serves too becomes orphaned. Draining all at once leaves fewer peers to take over."))
-		list[2] = sentence(words("It is a request. Those that leave already, or were asked, stay as they are. After " +
-			length(s.DirectiveTTL) + " nobody is asked any more."))
-		return list
-	}
-	switch p.Status {
-	case model.StatusStale, model.StatusUnknown:
-		list[0] = sentence(words("No heartbeats are arriving. It will see the request in the answer to its next one."))
-	case model.StatusHealthy, model.StatusDraining, model.StatusTerminated:
-	}
-	return list
+func drainState(x *coordinator.Peer) []string {
+	return append(each(x.Directives, func(d state.Directive) string { return d.RequestedAt.String() }),
+		strconv.FormatBool(x.Shutdown != nil))
 }
 
 // askWithdraw takes a request to drain back.
-func (s *site) askWithdraw(f *form) (*question, error) {
-	p, err := s.onePeer(f)
-	if err != nil {
-		return nil, err
-	}
-	q := &question{seen: digest(append(drainState(p), p.Group, p.InstanceID)...)}
-	q.page = views.Confirm{
-		Before: "No longer ask ", Name: p.InstanceID, Group: p.Group, After: " to drain?",
-		Button: "Withdraw the request",
-		Consequences: []views.Sentence{
-			sentence(words("Its next heartbeats are answered without the request.")),
-			sentence(words("If it has heard of it already, it may drain all the same.")),
-		},
-		Facts: peerFacts(s.Now(), p),
-	}
-	switch {
-	case p.Shutdown != nil:
-		q.page.Blocked = "It has followed: it announced its shutdown. Cancel the drain instead, if it is to stay."
-	case len(p.Directives) == 0:
-		q.already = alreadySo(short(p.InstanceID)+" is not asked to drain", "")
+func (f *form) askWithdraw() (*question, error) {
+	x, err := f.peerNamed(f.values.Get(paramPeer))
+	q := f.aboutPeer(
+		asking("Withdraw the request", say("No longer ask {} to drain?", x.InstanceID)),
+		&x,
+		drainState(&x)...)
+	q.Effects = nodes(
+		"Its next heartbeats are answered without the request.",
+		"If it has seen the request, it may still drain.",
+	)
+	if x.Shutdown != nil {
+		q.Blocked = "It has announced its shutdown already. To keep it, cancel the drain."
+	} else if len(x.Directives) == 0 {
+		q.already = sayOf("%s is not asked to drain", x.InstanceID)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		err := s.Service.WithdrawDrain(ctx, model.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
-		return outcome{result: done(short(p.InstanceID) + " is no longer asked to drain"), objects: 1}, err
+		return done(sayOf("%s is no longer asked to drain", x.InstanceID)), f.Service.WithdrawDrain(ctx, keyOf(&x))
 	}
-	return q, nil
+	return q, missing(err, "peer")
 }
 
 // askCancelDrain takes a shutdown notification back.
-func (s *site) askCancelDrain(f *form) (*question, error) {
-	p, err := s.onePeer(f)
-	if err != nil {
-		return nil, err
-	}
-	q := &question{}
-	q.page = views.Confirm{
-		Before: "Cancel the drain of ", Name: p.InstanceID, Group: p.Group, After: "?", Button: "Cancel the drain",
-		Consequences: []views.Sentence{
-			sentence(words("Its announcement is withdrawn; its status is again what its heartbeats say, and its open orphans resolve as recovered.")),
-			sentence(words("Claims on its subscriptions are revoked.")),
-			sentence(words("The worker itself is not stopped from leaving: it only reads its status in the answers to its heartbeats. If it goes all the same, it turns stale.")),
-		},
-		Facts: peerFacts(s.Now(), p),
-	}
-	switch {
-	case p.Shutdown == nil:
-		q.already = alreadySo(short(p.InstanceID)+" is not draining", "")
-		q.seen = digest("none")
-	case p.Status == model.StatusTerminated:
-		_, q.page.Blocked = inWords(model.ErrPeerTerminated)
-	default:
-		q.seen = digest(p.Group, p.InstanceID, p.Shutdown.ReceivedAt.String(), p.Shutdown.Deadline.String())
-		q.page.Facts = append(q.page.Facts, views.Fact{
-			Name: "Deadline", At: until(s.Now(), p.Shutdown.Deadline),
-		})
+func (f *form) askCancelDrain() (*question, error) {
+	x, err := f.peerNamed(f.values.Get(paramPeer))
+	n := cmp.Or(x.Shutdown, &coordinator.ShutdownView{})
+	q := f.aboutPeer(
+		asking("Cancel the drain", say("Cancel the drain of {}?", x.InstanceID)),
+		&x,
+		n.ReceivedAt.String(),
+		n.Deadline.String(),
+	)
+	q.Facts = append(q.Facts, fact("Deadline", f.clock(n.Deadline)))
+	q.Effects = nodes(
+		"Its announcement is withdrawn, and its open orphans resolve as recovered.",
+		"Claims on its subscriptions are revoked.",
+		"This does not keep the worker from leaving. If it leaves, it turns stale.",
+	)
+	if x.Shutdown == nil {
+		q.already = sayOf("%s is not draining", x.InstanceID)
+	} else if x.Status == model.StatusTerminated {
+		_, q.Blocked = inWords(model.ErrPeerTerminated)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		_, err := s.Service.CancelDrain(ctx, model.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
-		return outcome{result: done("The drain of " + short(p.InstanceID) + " is cancelled"), objects: 1}, err
+		_, err := f.Service.CancelDrain(ctx, keyOf(&x))
+		return done(sayOf("The drain of %s is cancelled", x.InstanceID)), err
 	}
-	return q, nil
+	return q, missing(err, "peer")
 }

@@ -63,7 +63,7 @@ func TestDecide_ALargeNumberMustBeTyped(t *testing.T) {
 
 func TestChoosePeers_ABulkActionThatIsTooLargeIsRefused(t *testing.T) {
 	s := newStage()
-	for i := range maxBulk + 1 {
+	for i := range listLimit + 1 {
 		s.peers = append(s.peers, peer("g", decimal(uint64(i)), model.StatusHealthy, 0))
 	}
 	w := get(t, site1(t, s.settle()), "/actions/drain?all=1")
@@ -158,7 +158,7 @@ func TestChoosePeers_AllThatMatchAreThoseThatTheListShows(t *testing.T) {
 			if n.Data == "ul" && attr(n, "class") == "named" {
 				for li := range n.ChildNodes() {
 					if li.Type == html.ElementNode {
-						for c := range li.ChildNodes() {
+						for c := range li.Descendants() {
 							if c.Type == html.ElementNode && (c.Data == "a" || c.Data == "bdi") {
 								listed = append(listed, text(c))
 								break

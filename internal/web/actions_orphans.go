@@ -3,113 +3,87 @@ package web
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-type chosenOrphans = chosen[coordinator.Orphan]
-
 // chooseOrphans leaves the resolved ones out of a bulk action.
-func (s *site) chooseOrphans(f *form) (*chosenOrphans, error) {
-	c := &chosenOrphans{noun: "orphan", row: func(o *coordinator.Orphan) views.NamedRow {
-		return views.NamedRow{
-			Name: o.Subscription, Group: o.Group, By: o.InstanceID, Href: s.peerURL(f.view, o.Group, o.InstanceID),
-			Status: status(o.Cause),
-		}
-	}}
-	if f.values.Get(paramAll) == "" {
-		return c, tick(c, f.values[paramOrphan], func(id string) (coordinator.Orphan, error) {
-			o, err := s.Service.Orphan(id)
+func (f *form) chooseOrphans() (*chosen[coordinator.Orphan], error) {
+	c := &chosen[coordinator.Orphan]{
+		noun:  "orphan",
+		nouns: "orphans",
+		names: func(o *coordinator.Orphan) (string, string, node) {
+			return o.Group, o.Subscription, all(views.Badge(causeOf(o)),
+				span("", say("{} left by {}", o.Subscription, f.peerLink(o.Group, o.InstanceID))))
+		},
+	}
+	if !f.has(paramAll) {
+		return c, c.tick(f.values[paramOrphan], func(id string) (coordinator.Orphan, error) {
+			o, err := f.Service.Orphan(id)
 			return o, pick(o.State == model.OrphanResolved && !c.one, model.ErrNotFound, err)
 		})
 	}
-	v, err := f.filter("/orphans")
+	v, err := parseView("/orphans", f.values)
 	q := v.orphanQuery()
-	q.Page = model.Page{Limit: listLimit}
-	if v.state == "all" || v.state == string(model.OrphanResolved) {
+	if q.Page = (model.Page{Limit: listLimit}); len(q.State) == 0 || q.State[0] == model.OrphanResolved {
 		q.State = unresolved()
 	}
-	return c, cmp.Or(err, c.all(s.Service.Orphans(q)))
+	return c, cmp.Or(err, c.all(f.Service.Orphans(q)))
 }
 
-func claimOf(o *coordinator.Orphan) string {
-	if o.Claim == nil {
-		return ""
+// aboutOrphan asks again if the orphan's state or claim changes.
+func (f *form) aboutOrphan(q *question, o *coordinator.Orphan) *question {
+	claim := cmp.Or(o.Claim, &coordinator.Claim{})
+	q.Group, q.seen = o.Group, digest(o.ID, string(o.State), claim.ID)
+	q.Facts = []views.Fact{
+		fact("Left by", name(o.InstanceID)), fact("Cause", causeOf(o).Label), fact("Open for", f.age(o.OpenedAt)),
+		fact("Claimed by", name(claim.Holder)), fact("Covered by", name(some(o.CoveredBy, 2))),
 	}
-	return o.Claim.ID
+	if o.State == model.OrphanResolved {
+		q.already = fmt.Sprintf("%s is %s already", short(o.Subscription), spaced(o.Resolution))
+	}
+	return q
 }
 
-func (s *site) orphanFacts(o *coordinator.Orphan) []views.Fact {
-	now := s.Now()
-	list := []views.Fact{
-		{Name: "Left by", Text: o.InstanceID},
-		{Name: "Cause", Text: status(o.Cause).Label},
-		ageFact("Open for", now, o.OpenedAt),
+func (f *form) askDismiss() (*question, error) {
+	c, err := f.chooseOrphans()
+	if err != nil || len(c.list) == 0 {
+		return &question{
+			already: "They are resolved already",
+		}, cmp.Or(
+			err,
+			pick(f.posted && !c.one, nil, noSuch("orphan")),
+		)
 	}
-	if o.Claim != nil {
-		list = append(list, views.Fact{Name: "Claimed by", Text: o.Claim.Holder})
-	}
-	if len(o.CoveredBy) > 0 {
-		list = append(list, views.Fact{Name: "Covered by", Text: some(o.CoveredBy, subscriptionsNamed)})
-	}
-	return list
-}
-
-// askDismiss ends orphans because somebody says that nobody need take them over.
-func (s *site) askDismiss(f *form) (*question, error) {
-	c, err := s.chooseOrphans(f)
-	if err != nil {
-		return nil, err
-	}
-	if len(c.list) == 0 {
-		if f.posted && !c.one {
-			return &question{already: alreadySo("They are resolved already", "")}, nil
+	q, holders := c.question("Dismiss", "Dismiss {}?"), []string{}
+	q.seen = digest(each(c.list, func(o coordinator.Orphan) string { return o.ID })...)
+	for i := range c.list {
+		if claim := c.list[i].Claim; claim != nil {
+			holders = append(holders, claim.Holder)
 		}
-		return nil, missing(model.ErrNotFound, "No such orphan", "It was resolved, and has left the history meanwhile.")
 	}
-	q := c.question(views.Confirm{
-		Before: "Dismiss ", After: "?", Button: "Dismiss", Danger: true, Consequences: dismissConsequences(c),
-		Fields: []views.Field{
-			{Name: paramReason, Label: "Reason", Hint: "Optional; kept with the record.", Max: "1024"},
-		},
-	}, "resolved already.", func(o *coordinator.Orphan) []string { return []string{o.ID} })
+	q.Danger, q.Effects = true, nodes(
+		"A dismissed orphan counts as resolved, and nobody is asked to take it over. You cannot undo this.",
+		plural(
+			len(holders),
+			"1 claim is revoked, so {} must stop.",
+			"{} claims are revoked, so {} must stop.",
+			some(holders, namesShown),
+		),
+		"A new orphan opens when a peer that serves the subscription leaves or drops it.",
+	)
+	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; kept with the record.", Max: "1024"}}
 	if o := c.single(); o != nil {
-		q.seen, q.page.Facts = digest(o.ID, string(o.State), claimOf(o)), s.orphanFacts(o)
-		if o.State == model.OrphanResolved {
-			q.already = alreadySo(short(o.Subscription)+" is "+spaced(o.Resolution)+" already", "")
-		}
+		f.aboutOrphan(q, o)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(deed{done: "dismissed", moved: "resolved meanwhile"}, func(o *coordinator.Orphan) (bool, error) {
-			_, err := s.Service.DismissOrphan(ctx, o.ID, f.values.Get(paramReason))
+		return c.each(deed{done: "%s is dismissed", many: "%s dismissed"}, func(o *coordinator.Orphan) (bool, error) {
+			_, err := f.Service.DismissOrphan(ctx, o.ID, f.values.Get(paramReason))
 			return true, err
 		})
 	}
 	return q, nil
-}
-
-func dismissConsequences(c *chosenOrphans) []views.Sentence {
-	claimed := 0
-	for i := range c.list {
-		if c.list[i].Claim != nil {
-			claimed++
-		}
-	}
-	list := []views.Sentence{
-		sentence(words("It counts as resolved: nobody is asked to take it over, and it cannot be claimed as an orphan any more. This cannot be taken back.")),
-	}
-	if len(c.list) > 1 {
-		list[0] = sentence(words("They count as resolved: nobody is asked to take them over. This cannot be taken back."))
-	}
-	switch o := c.single(); {
-	case o != nil && o.Claim != nil:
-		list = append(list, sentence(words("The claim of "), named(o.Claim.Holder),
-			words(" is revoked: it must stop serving it.")))
-	case claimed > 0:
-		list = append(list, sentence(words(counted(claimed, "claim is revoked: its holder must stop.",
-			"claims are revoked: their holders must stop."))))
-	}
-	return append(list, sentence(words("It opens anew when a peer that serves it leaves or drops it.")))
 }

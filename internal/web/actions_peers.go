@@ -3,9 +3,7 @@ package web
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strconv"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -14,116 +12,75 @@ import (
 
 type chosenPeers = chosen[coordinator.Peer]
 
-func (s *site) choosePeers(f *form) (*chosenPeers, error) {
-	c := &chosenPeers{noun: "peer", row: func(p *coordinator.Peer) views.NamedRow {
-		return views.NamedRow{
-			Name: p.InstanceID, Group: p.Group, Href: s.peerURL(f.view, p.Group, p.InstanceID), Status: peerStatus(p),
-		}
-	}}
-	if f.values.Get(paramAll) == "" {
-		keys, err := f.peers()
-		return c, cmp.Or(err, tick(c, keys, s.Service.Peer))
-	}
-	v, err := f.filter("/peers")
-	q := v.peerQuery()
-	q.Order, q.OrderLabel, q.Page = "", "", model.Page{Limit: listLimit}
-	return c, cmp.Or(err, c.all(s.Service.Peers(q)))
+func keyOf(x *coordinator.Peer) model.PeerKey {
+	return model.PeerKey{Group: x.Group, InstanceID: x.InstanceID}
 }
 
-// aboutPeers asks again if the peers change. For a single peer, its state counts too.
-func (s *site) aboutPeers(c *chosenPeers, state func(*coordinator.Peer) []string, m views.Confirm) *question {
-	q := c.question(m, "not there any more.", func(p *coordinator.Peer) []string {
-		return []string{p.Group, p.InstanceID}
-	})
-	if p := c.single(); p != nil {
-		q.seen, q.page.Facts = digest(append(state(p), p.Group, p.InstanceID, p.Incarnation)...), peerFacts(s.Now(), p)
+func (f *form) peerNamed(value string) (coordinator.Peer, error) {
+	group, id, valid := pairOf(value)
+	if !valid {
+		return coordinator.Peer{}, model.Invalid("/"+paramPeer, "must be group/id")
+	}
+	return f.Service.Peer(model.PeerKey{Group: group, InstanceID: id})
+}
+
+func (f *form) choosePeers() (*chosenPeers, error) {
+	c := &chosenPeers{noun: "peer", nouns: "peers", names: func(x *coordinator.Peer) (string, string, node) {
+		return x.Group, x.InstanceID, all(views.Badge(peerStatus(x)), f.peerLink(x.Group, x.InstanceID))
+	}}
+	if !f.has(paramAll) {
+		return c, c.tick(f.values[paramPeer], f.peerNamed)
+	}
+	v, err := parseView("/peers", f.values)
+	q := v.peerQuery()
+	q.Order, q.OrderLabel, q.Page = "", "", model.Page{Limit: listLimit}
+	return c, cmp.Or(err, c.all(f.Service.Peers(q)))
+}
+
+// aboutPeer asks again if the peer's process, or the state that is given, changes.
+func (f *form) aboutPeer(q *question, x *coordinator.Peer, state ...string) *question {
+	q.Group, q.seen = x.Group, digest(append(state, x.Group, x.InstanceID, x.Incarnation)...)
+	q.Facts = []views.Fact{
+		fact("Status", peerStatus(x).Label), fact("Last heartbeat", f.age(x.LastSeen)),
+		fact("Subscriptions", len(x.Subscriptions)), fact("Open orphans", when(x.OpenOrphans > 0, x.OpenOrphans)),
+	}
+	if hb := x.LastHeartbeat; hb != nil {
+		q.Facts = append(q.Facts, fact("In flight", hb.InFlightCount))
 	}
 	return q
 }
 
-func peerFacts(now time.Time, p *coordinator.Peer) []views.Fact {
-	list := []views.Fact{{Name: "Status", Text: peerStatus(p).Label}}
-	if !p.LastSeen.IsZero() {
-		list = append(list, ageFact("Last heartbeat", now, p.LastSeen))
+func (f *form) askForget() (*question, error) {
+	c, err := f.choosePeers()
+	if err != nil || len(c.list) == 0 {
+		return &question{already: "Forgotten already"}, cmp.Or(err, pick(f.posted, nil, noSuch("peer")))
 	}
-	list = append(list, views.Fact{Name: "Subscriptions", Text: grouped(len(p.Subscriptions))})
-	if hb := p.LastHeartbeat; hb != nil {
-		list = append(list, views.Fact{Name: "In flight", Text: strconv.FormatInt(hb.InFlightCount, 10)})
+	orphans, alive := 0, 0
+	for i := range c.list {
+		x := &c.list[i]
+		orphans, alive = orphans+x.OpenOrphans, alive+pick(
+			x.Status == model.StatusHealthy || x.Status == model.StatusDraining,
+			1,
+			0,
+		)
 	}
-	if p.OpenOrphans > 0 {
-		list = append(list, views.Fact{Name: "Open orphans", Text: grouped(p.OpenOrphans)})
-	}
-	return list
-}
-
-// onePeer is for actions that have no bulk form.
-func (s *site) onePeer(f *form) (*coordinator.Peer, error) {
-	keys, err := f.peers()
-	if err != nil {
-		return nil, err
-	}
-	if len(keys) != 1 {
-		return nil, nothingChosen("peer")
-	}
-	p, err := s.Service.Peer(keys[0])
-	if err != nil {
-		return nil, missing(err, "No such peer", "It was never heard, or it was forgotten meanwhile.")
-	}
-	return &p, nil
-}
-
-// askForget forgets peers.
-func (s *site) askForget(f *form) (*question, error) {
-	c, err := s.choosePeers(f)
-	if err != nil {
-		return nil, err
-	}
-	if len(c.list) == 0 {
-		if !f.posted {
-			return nil, missing(model.ErrNotFound, "No such peer",
-				"It was never heard, or it was forgotten meanwhile.")
-		}
-		return &question{already: alreadySo("Forgotten already", "")}, nil
-	}
-	state := func(p *coordinator.Peer) []string { return []string{string(p.Status), strconv.Itoa(p.OpenOrphans)} }
-	q := s.aboutPeers(c, state, views.Confirm{
-		Before: "Forget ", After: "?", Button: "Forget", Danger: true, Consequences: forgetConsequences(c),
-	})
-	if alive := slices.DeleteFunc(slices.Clone(c.list), func(p coordinator.Peer) bool {
-		return p.Status != model.StatusHealthy && p.Status != model.StatusDraining
-	}); len(alive) > 0 {
-		q.page.Warning = forgetWarning(c, len(alive))
+	q := c.question("Forget", "Forget {}?")
+	q.Danger, q.Effects = true, nodes(
+		"Status, heartbeats and labels are deleted on every replica. You cannot undo this.",
+		plural(orphans, "1 open orphan resolves as removed, and nobody is asked to take it over.",
+			"{} open orphans resolve as removed, and nobody is asked to take them over."),
+		"A peer that sends another heartbeat is registered again.",
+	)
+	q.Warnings = append(q.Warnings, nodes(plural(alive,
+		"1 peer is alive, and will be back with its next heartbeat. To make it leave, ask it to drain.",
+		"{} peers are alive, and will be back with their next heartbeat. To make them leave, ask them to drain."))...)
+	if x := c.single(); x != nil {
+		f.aboutPeer(q, x, string(x.Status), strconv.Itoa(x.OpenOrphans))
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(deed{done: "forgotten", moved: "gone already"}, func(p *coordinator.Peer) (bool, error) {
-			return true, s.Service.RemovePeer(ctx, model.PeerKey{Group: p.Group, InstanceID: p.InstanceID})
+		return c.each(deed{done: "%s is forgotten", many: "%s forgotten"}, func(x *coordinator.Peer) (bool, error) {
+			return true, f.Service.RemovePeer(ctx, keyOf(x))
 		})
 	}
 	return q, nil
-}
-
-func forgetConsequences(c *chosenPeers) []views.Sentence {
-	orphans := 0
-	for i := range c.list {
-		orphans += c.list[i].OpenOrphans
-	}
-	list := []views.Sentence{
-		sentence(words("What is known of it goes, on every replica, at once: its status, its heartbeats, its labels. This cannot be taken back.")),
-	}
-	if len(c.list) > 1 {
-		list[0] = sentence(words("What is known of them goes, on every replica, at once: status, heartbeats, labels. This cannot be taken back."))
-	}
-	if orphans > 0 {
-		list = append(list, sentence(words(counted(orphans, "open orphan resolves", "open orphans resolve")+
-			" as removed: nobody is asked to take over what nobody serves.")))
-	}
-	return append(list, sentence(words("A peer that sends another heartbeat is registered again.")))
-}
-
-func forgetWarning(c *chosenPeers, alive int) views.Sentence {
-	if c.single() != nil {
-		return sentence(words("It is alive, and will be back with its next heartbeat. To make a worker leave, ask it to drain."))
-	}
-	return sentence(words(counted(alive, "of them is", "of them are") +
-		" alive, and will be back with the next heartbeat. To make workers leave, ask them to drain."))
 }

@@ -36,13 +36,13 @@ func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 			nil,
 			[]string{"drain billing-consumer-2 ", "drain orders-worker-85c6d-kf8ww "},
 			"/",
-			"2 peers asked to drain 1 leaving already, or gone",
+			"2 peers asked to drain 1 needed no change.",
 		},
 		"drain all": {
 			requested, "/actions/drain?all=1&group=orders&status=healthy&back=%2Fpeers", nil,
 			[]string{"drain orders-worker-85c6d-kf8ww ", "drain orders-worker-85c6d-q7t2c "},
 			"/peers",
-			"2 peers asked to drain 1 asked already",
+			"2 peers asked to drain 1 needed no change.",
 		},
 		"withdraw": {
 			requested, "/actions/withdraw?peer=orders%2Forders-worker-85c6d-4mmzz", nil,
@@ -99,25 +99,25 @@ func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 			[]string{"strategy", "sticky"},
 			[]string{"plan orders sticky"},
 			"/plans/pln_made",
-			"The plan is made There is nothing to give away, or nobody to give it to.",
+			"The plan is made",
 		},
 		"plan, no group": {
 			planned, "/actions/plan", nil,
 			[]string{"plan billing least_loaded"},
 			"/plans/pln_made",
-			"The plan is made There is nothing to give away, or nobody to give it to.",
+			"The plan is made",
 		},
 		"plan, too many groups to list": {
 			manyGroups, "/actions/plan",
 			[]string{"in", "group-100"},
 			[]string{"plan group-100 least_loaded"},
 			"/plans/pln_made",
-			"The plan is made There is nothing to give away, or nobody to give it to.",
+			"The plan is made",
 		},
 		"apply": {
 			planned, "/actions/apply-plan?plan=pln_new&back=%2Fplans%2Fpln_new", nil,
 			[]string{"apply pln_new"},
-			"/plans/pln_new", "3 peers are asked to take 3 subscriptions",
+			"/plans/pln_new", "The plan is applied 3 subscriptions to 3 peers",
 		},
 		"hand over": {
 			leading, "/actions/hand-over?back=%2Fsystem", nil,
@@ -149,6 +149,9 @@ func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 			[]string{"end sil_1"},
 			"/webhooks",
 			"The silence is over",
+		},
+		"retry all": {
+			hooked, "/actions/retry-all?webhook=wh_1", nil, []string{"retry msg_4"}, "/", "1 delivery due now",
 		},
 		"retry": {
 			hooked, "/actions/retry?delivery=msg_4", nil, []string{"retry msg_4"}, "/", "The delivery is due now",
@@ -247,7 +250,7 @@ func TestInWords_WhatFailsIsToldInPlainWords(t *testing.T) {
 		status int
 		text   string
 	}{
-		"store away": {model.ErrUnavailable, 503, "The store that must keep it is away"},
+		"store away": {model.ErrUnavailable, 503, "The store is unavailable"},
 		"too late":   {model.ErrPeerTerminated, 409, "Its drain is over"},
 		"gone":       {model.ErrNotFound, 404, "It is gone"},
 		"a secret":   {assert.AnError, 500, "The service failed; its log says why."},
@@ -276,7 +279,7 @@ func TestInWords_WhatFailsIsToldInPlainWords(t *testing.T) {
 		s.deeds.fail("forget orders-worker-04", model.ErrNotFound)
 		h := site1(t, s)
 		said := resultOf(t, h, do(t, h, "/actions/forget?all=1", "typed", "25"))
-		assert.Contains(t, said, "23 peers forgotten 1 gone already; 1 failed, the first orders-worker-03: The store")
+		assert.Contains(t, said, "23 peers forgotten 1 needed no change. 1 failed, the first orders-worker-03: The store")
 	})
 	t.Run("all of many", func(t *testing.T) {
 		s := crowded()
@@ -352,9 +355,9 @@ func TestResult_AResultIsToldOnceAndByAPageOnly(t *testing.T) {
 	assert.Contains(t, set, "HttpOnly")
 	assert.Contains(t, set, "SameSite=Strict")
 	cookie := strings.Split(set, ";")[0]
-	part := get(t, h, "/peers?part=peers", "Cookie", cookie)
+	part := get(t, h, "/peers", "Cookie", cookie, "X-Live", "1")
 	assert.NotContains(t, part.Body.String(), `id="result"`)
-	assert.Empty(t, part.Header().Get("Set-Cookie"), "a part leaves it to the page")
+	assert.Empty(t, part.Header().Get("Set-Cookie"), "an update leaves it to the page")
 	page := get(t, h, "/peers", "Cookie", cookie)
 	assert.Contains(t, page.Body.String(), `id="result"`)
 	assert.Contains(t, page.Body.String(), `http-equiv="refresh" content="60"`, "time to read it")

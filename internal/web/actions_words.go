@@ -3,11 +3,11 @@ package web
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/web/views"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
@@ -34,9 +34,9 @@ func inWords(err error) (status int, text string) {
 		return gone.status, gone.title + ". " + gone.text
 	case errors.Is(err, model.ErrNotFound):
 		return http.StatusNotFound,
-			"It is gone: forgotten, deleted or replaced by somebody else meanwhile. Go back to see what is there."
+			"It is gone meanwhile. Go back to see what is there."
 	case errors.Is(err, model.ErrLeaving):
-		return http.StatusConflict, "It has announced its shutdown already; there is nothing to ask of it."
+		return http.StatusConflict, "It has announced its shutdown already."
 	case errors.Is(err, model.ErrNotDraining):
 		return http.StatusConflict,
 			"It is not draining any more: the drain was cancelled, or the peer came back. Nothing is left to do."
@@ -51,10 +51,10 @@ func inWords(err error) (status int, text string) {
 		return http.StatusConflict, "The webhook is disabled. Enable it first; what waits is delivered then."
 	case errors.Is(err, model.ErrLimit):
 		return http.StatusTooManyRequests,
-			"A limit of the service is reached. Wait until something has been worked off, then try again."
+			"A limit of the service is reached. Try again later."
 	case errors.Is(err, model.ErrUnavailable), errors.Is(err, model.ErrGap):
 		return http.StatusServiceUnavailable,
-			"The store that must keep it is away, so it may or may not have been written. Try again in a moment; doing it twice does no harm."
+			"The store is unavailable, so the change may or may not be saved. Try again; doing it twice does no harm."
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), errors.Is(err, errTooSlow):
 		return http.StatusServiceUnavailable,
 			"It took too long and was cut short. Go back to see how far it got, then try again."
@@ -62,29 +62,19 @@ func inWords(err error) (status int, text string) {
 	return http.StatusInternalServerError, "The service failed; its log says why."
 }
 
-// sentence makes a sentence of texts and names. Names are set apart, because they may hold anything.
-func sentence(pieces ...views.Piece) views.Sentence { return pieces }
-
-func words(s string) views.Piece { return views.Piece{Text: s} }
-
-func named(s string) views.Piece { return views.Piece{Text: s, Name: true} }
-
-// done is the result of something that was done to one thing.
-func done(title string) views.Result { return views.Result{Tone: views.ToneInfo, Title: title} }
-
-// alreadySo is a question about something that is so.
-func alreadySo(title, text string) *views.Result {
-	return &views.Result{Tone: views.ToneInfo, Title: title, Text: text}
-}
-
-// The isolates keep a name's direction to itself, where no element can.
-const isolate, popIsolate = "\u2068", "\u2069"
-
-// short keeps a name in a sentence from filling a line.
-func short(name string) string {
-	const most = 60
-	if runes := []rune(name); len(runes) > most {
-		name = string(runes[:most-1]) + "…"
+// noSuch is the page for a record that does not exist.
+func noSuch(noun string) error {
+	return &refusal{
+		http.StatusNotFound,
+		"No such " + noun,
+		"It never existed, or it was removed. Ended records are kept only for a while.",
 	}
-	return isolate + name + popIsolate
 }
+
+// missing puts words in the place of a bare not-found.
+func missing(err error, noun string) error {
+	return pick(errors.Is(err, model.ErrNotFound), noSuch(noun), err)
+}
+
+// sayOf puts a name into a sentence of plain text.
+func sayOf(sentence, name string) string { return fmt.Sprintf(sentence, short(name)) }

@@ -88,7 +88,7 @@ func TestValues_AddressesWriteBackWhatTheySaid(t *testing.T) {
 		require.NoError(t, err)
 		v, err := parseView("/", values)
 		require.NoError(t, err)
-		assert.Equal(t, q, v.values().Encode())
+		assert.Equal(t, q, v.params.Encode())
 	}
 }
 
@@ -107,16 +107,14 @@ func TestParseView_WrongAddressesNameTheParameter(t *testing.T) {
 		{"/peers?label=x", http.StatusBadRequest, "/label: must be name=value"},
 		{"/orphans?state=dead", http.StatusBadRequest, "/state: must be open, held, resolved or all"},
 		{"/orphans?cause=healthy", http.StatusBadRequest, "/cause: must be draining, terminated, stale or dropped"},
+		{"/orphans?work=fast", http.StatusBadRequest, "/work: must be still or moving"},
 		{"/orphans?claim=maybe", http.StatusBadRequest, "/claim: must be no or yes"},
 		{"/events?type=peer.born", http.StatusBadRequest, "/type: must be peer.*, peer.joined,"},
 		{"/events?cursor=nonsense", http.StatusBadRequest, "/cursor"},
-		{"/orphans?part=claims", http.StatusBadRequest, "no part claims"},
-		{"/system?part=groups", http.StatusBadRequest, "no part groups"},
 		{"/icon.svg?n=0", http.StatusNotFound, "no such picture"},
 		{"/icon.svg?n=%3Cb%3E", http.StatusNotFound, "no such picture"},
-		{"/?part=engine", http.StatusBadRequest, "no part engine"},
 		{"/?cursor=nonsense", http.StatusBadRequest, "/cursor"},
-		{"/peers/x?part=peers", http.StatusNotFound, "No such peer"},
+		{"/peers/x", http.StatusNotFound, "No such peer"},
 		{"/peers/", http.StatusNotFound, "no such page"},
 		{"/static/nothing.js", http.StatusNotFound, "no such page"},
 		{"/static/../options.go", http.StatusNotFound, "no such page"},
@@ -182,11 +180,11 @@ func TestDrainsKeepTheirFiltersInTheAddress(t *testing.T) {
 	page := get(t, h, "/drains?q=o&time=local").Body.String()
 	assert.Contains(t, page, `href="/drains?cursor=page2&amp;q=o&amp;time=local"`)
 	assert.Contains(t, page, `action="/drains"`)
-	assert.Contains(t, page, `data-src="/drains?part=drains&amp;q=o&amp;time=local"`)
+	assert.Contains(t, page, `data-src="/drains?q=o&amp;time=local"`)
 	second := get(t, h, "/drains?cursor=page2").Body.String()
 	assert.NotContains(t, second, "data-overdue", "the overdue stand above the first page")
 	assert.Equal(t, http.StatusBadRequest, get(t, h, "/drains?cursor=nonsense").Code)
-	assert.Equal(t, http.StatusBadRequest, get(t, h, "/drains?part=nothing").Code)
+	assert.Equal(t, http.StatusNotFound, get(t, h, "/drains?part=drains").Code, "a tab of an older version reloads")
 }
 
 func TestGroupSwitch_TheGroupSwitchKeepsTheViewAndBeginsAtItsFirstPage(t *testing.T) {

@@ -2,13 +2,9 @@ package web
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"io/fs"
 	"net/http"
 	"path"
-
-	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
 type assets struct {
@@ -27,8 +23,7 @@ func loadAssets(files fs.FS, base string) (*assets, error) {
 		if err != nil {
 			return nil, err
 		}
-		sum := sha256.Sum256(body)
-		a.byName[name] = picture{body: body, tag: hex.EncodeToString(sum[:8])}
+		a.byName[name] = pictureOf(body)
 	}
 	return a, nil
 }
@@ -44,20 +39,6 @@ func contentType(name string) string {
 // url is a file's address; its content's hash makes it safe to keep for ever.
 func (a *assets) url(name string) string {
 	return a.base + "/static/" + name + "?v=" + a.byName[name].tag
-}
-
-func (a *assets) links() views.Assets {
-	return views.Assets{
-		CSS:       a.url("app.css"),
-		Icon:      a.url("icon.svg"),
-		IconAlert: a.base + "/icon.svg?n=",
-		HTMX:      a.url("htmx.min.js"),
-		Morph:     a.url("idiomorph-ext.min.js"),
-		Stream:    a.url("stream.js"),
-		Live:      a.url("live.js"),
-		Keys:      a.url("keys.js"),
-		Actions:   a.url("actions.js"),
-	}
 }
 
 func (a *assets) serve(w http.ResponseWriter, r *http.Request, name string) bool {

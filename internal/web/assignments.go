@@ -1,10 +1,9 @@
 package web
 
 import (
+	"cmp"
+	"context"
 	"strconv"
-	"time"
-
-	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -14,103 +13,102 @@ import (
 
 const takeoversPerPage = 25
 
-// assignments is the page at /assignments: who was asked to take work over, and who took it.
-func (s *site) assignments(p *screen) (templ.Component, error) {
+// assignments lists who was asked to take work over, and who took it.
+func (p *screen) assignments() []node {
 	p.title = "Assignments and claims"
-	lists := views.Box("lead stack",
-		p.part("assignments", s.assignmentTable), p.part("claims", s.claimTable), p.part("plans", s.planTable))
-	events := s.events(p, eventsOf{types: "assignment.* orphan.claimed orphan.resolved"})
-	return views.Box("cols", lists, events), nil
-}
-
-func (s *site) assignmentTable(p *screen) (templ.Component, error) {
-	q := coordinator.AssignmentQuery{Page: p.page(takeoversPerPage), Group: p.v.group}
-	if !p.v.showAll {
-		q.State = []model.AssignmentState{model.AssignmentPending, model.AssignmentDelivered}
-	}
-	list, err := s.Service.Assignments(q)
-	t := table(s, p, "assignments", list, s.assignmentRow)
-	t.Toggle, t.ToggleLabel = s.url(p.v.toggled()), pick(t.All, "open only", "with ended")
-	return views.AssignmentsPart(t), err
-}
-
-// toggled is the view with what has ended, or without. It begins anew: a place in one list is none in the other.
-func (v view) toggled() view {
-	v.showAll, v.cursor, v.claimsCursor = !v.showAll, "", ""
-	return v
-}
-
-func (s *site) assignmentRow(v view, now time.Time, a *state.Assignment) views.AssignmentRow {
-	row := views.AssignmentRow{
-		ID: elementID("a", a.ID), Group: a.Group,
-		Target: views.Link{Label: a.Target, Href: s.peerURL(v, a.Group, a.Target)},
-		Status: assignmentStatus(a.State), Assigned: ageOf(now, a.AssignedAt),
-		Subs: a.Subscriptions[:min(ownersNamed, len(a.Subscriptions))],
-	}
-	if more := len(a.Subscriptions) - len(row.Subs); more > 0 {
-		row.SubsMore = "+" + strconv.Itoa(more)
-	}
-	if row.Planned = a.Source == model.PlanSource; a.Source != "" && !row.Planned {
-		row.Source = &views.Link{Label: a.Source, Href: s.peerURL(v, a.Group, a.Source)}
-	}
-	if a.Priority != 0 {
-		row.Priority = "priority " + strconv.FormatInt(a.Priority, 10)
-	}
-	if !a.EndedAt.IsZero() {
-		row.Ended = optional(ageOf(now, a.EndedAt), a.EndedAt)
-	} else {
-		row.Expires = optional(deadline(now, a.ExpiresAt), a.ExpiresAt)
-	}
-	return row
-}
-
-// deadline is an instant that the browser counts down to.
-func deadline(now, t time.Time) views.Instant {
-	i := clockOf(now, t)
-	i.Text = "until " + i.Text
-	return i
-}
-
-func assignmentStatus(st model.AssignmentState) views.Status {
-	return badge(st, map[model.AssignmentState]string{
-		model.AssignmentPending: "stale", model.AssignmentDelivered: "draining", model.AssignmentCovered: "healthy",
-		model.AssignmentAcknowledged: "healthy", model.AssignmentExpired: "terminated",
+	ended := p.has(paramShow)
+	asked, err := p.Service.Assignments(coordinator.AssignmentQuery{
+		Page: p.page(takeoversPerPage), Group: p.group(), State: pick(ended, nil, openAssignments()),
 	})
+	p.failed(err)
+	claims, err := p.Service.Claims(coordinator.ClaimQuery{
+		Page: model.Page{Limit: takeoversPerPage, Cursor: p.get(paramClaims)}, Group: p.group(),
+		State: pick(ended, nil, []model.ClaimState{model.ClaimActive}),
+	})
+	p.failed(err)
+	return columns([]node{
+		table(
+			p,
+			"assignments",
+			"Assignments",
+			"Subscriptions|Status:state|Target:owner+|Time:when+",
+			asked,
+			p.assignmentRow,
+		).
+			links(
+				p.toggle(paramShow, "with ended", "open only"),
+			).
+			or(
+				pick(ended, "No assignment is remembered.", "No assignment waits for its target."),
+			),
+		table(p, paramClaims, "Claims", "Subscription|Status:state|Holder:owner+|Time:when+", claims, p.claimRow).
+			or(pick(ended, "No claim is remembered.", "Nobody holds a claim.")),
+		p.planTable(),
+	}, p.events(eventsOf{types: "assignment.* orphan.claimed orphan.resolved"}))
 }
 
-func (s *site) claimTable(p *screen) (templ.Component, error) {
-	q := coordinator.ClaimQuery{Page: model.Page{Limit: takeoversPerPage, Cursor: p.v.claimsCursor}, Group: p.v.group}
-	if !p.v.showAll {
-		q.State = []model.ClaimState{model.ClaimActive}
-	}
-	list, err := s.Service.Claims(q)
-	return views.ClaimsPart(table(s, p, "claims", list, s.claimRow)), err
+func openAssignments() []model.AssignmentState {
+	return []model.AssignmentState{model.AssignmentPending, model.AssignmentDelivered}
 }
 
-func (s *site) claimRow(v view, now time.Time, c *coordinator.Claim) views.ClaimRow {
-	row := views.ClaimRow{
-		ID: elementID("c", c.ID), Group: c.Group, Subscription: c.Subscription, Token: "#" + decimal(c.Token),
-		Holder: views.Link{Label: c.Holder, Href: s.peerURL(v, c.Group, c.Holder)}, Status: claimStatus(c),
-		Claimed: ageOf(now, c.ClaimedAt), Ended: optional(ageOf(now, c.EndedAt), c.EndedAt),
-	}
-	if row.Start = start(now, c); row.Start.Since != nil {
-		row.Status = views.Status{Key: "stale", Label: "Not started"}
-	}
-	if c.State == model.ClaimActive {
-		row.Actions = s.releaseLink(v, c)
-	}
-	if c.State == model.ClaimActive && !c.Ready {
-		row.NotBefore, row.Waits = optional(clockOf(now, c.NotBefore), c.NotBefore), c.NotBefore.IsZero()
-	}
-	return row
+func (p *screen) assignmentRow(a *state.Assignment) views.Row {
+	return row(elementID("a", a.ID), all(p.subscriptionLinks(a.Group, a.Subscriptions, namesShown), p.inGroup(a.Group)),
+		all(badge(a.State, map[model.AssignmentState]string{
+			model.AssignmentPending: amber, model.AssignmentDelivered: blue, model.AssignmentCovered: green,
+			model.AssignmentAcknowledged: green, model.AssignmentExpired: grey,
+		}), when(a.Priority != 0, below(say("priority {}", a.Priority)))),
+		all(p.peerLink(a.Group, a.Target),
+			below(pick(a.Source == model.PlanSource, say("by a plan"), say("from {}", p.peerLink(a.Group, a.Source))))),
+		all(p.ago(a.AssignedAt),
+			below(cmp.Or(say("ended {}", p.ago(a.EndedAt)), say("valid {}", p.countdown(a.ExpiresAt, false))))))
 }
 
-func claimStatus(c *coordinator.Claim) views.Status {
+func (p *screen) claimRow(c *coordinator.Claim) views.Row {
+	st := badge(c.State, map[model.ClaimState]string{
+		model.ClaimDone: green, model.ClaimReleased: grey, model.ClaimExpired: grey, model.ClaimRevoked: grey,
+	})
 	if c.Active() {
-		return pick(c.Ready, views.Status{Key: "healthy", Label: "Ready"}, views.Status{Key: "stale", Label: "Waiting"})
+		st = views.Badge(pick(p.isIdle(c), status(amber, "Not started"),
+			pick(c.Ready, status(green, "Ready"), status(amber, "Waiting"))))
 	}
-	return badge(c.State, map[model.ClaimState]string{
-		model.ClaimDone: "healthy", model.ClaimReleased: "terminated", model.ClaimExpired: "terminated",
-		model.ClaimRevoked: "terminated",
-	})
+	return row(
+		elementID("c", c.ID),
+		all(p.subscriptionLink(c.Group, c.Subscription), p.inGroup(c.Group)),
+		st,
+		all(
+			p.peerLink(c.Group, c.Holder),
+			below(say("fencing token {}", c.Token)),
+			rowActions(p.releaseAction(c), c.Subscription),
+		),
+		all(p.ago(c.ClaimedAt), below(pick(c.Active(), p.claimProgress(c), say("ended {}", p.ago(c.EndedAt))))),
+	)
+}
+
+func (p *screen) releaseAction(c *coordinator.Claim) []views.Link {
+	if c == nil || !c.Active() {
+		return nil
+	}
+	return p.action("Release", "release", paramClaim, c.ID)
+}
+
+// askRelease takes a claim from its holder.
+func (f *form) askRelease() (*question, error) {
+	c, err := f.Service.ClaimByID(f.values.Get(paramClaim))
+	q := asking("Release", say("Release the claim on {}?", c.Subscription), c.ID, strconv.FormatBool(c.Ready))
+	q.Group, q.Danger = c.Group, true
+	q.Facts = []views.Fact{
+		fact("Holder", name(c.Holder)),
+		fact("Claimed", f.ago(c.ClaimedAt)),
+		fact("Fencing token", c.Token),
+	}
+	q.Effects = nodes("Any peer can then claim the subscription, and gets a larger fencing token.")
+	q.Warnings = nodes(when(c.Ready, say("{} may have started without reporting it. This does not stop it.", c.Holder)))
+	if !c.Active() {
+		q.already = sayOf("The claim on %s has ended already", c.Subscription)
+	}
+	q.do = func(ctx context.Context) (outcome, error) {
+		_, err := f.Service.ReleaseClaim(ctx, c.ID)
+		return done(sayOf("The claim on %s is released", c.Subscription)), err
+	}
+	return q, missing(err, "claim")
 }

@@ -1,76 +1,57 @@
 package web
 
 import (
-	"strconv"
-	"time"
-
-	"github.com/a-h/templ"
+	"cmp"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-const (
-	drainsPerPage = 25
-	// workShown is how many subscriptions of a leaving peer are told one by one.
-	workShown = 6
-)
+// workShown is how many subscriptions of a leaving peer are listed.
+const drainsPerPage, workShown = 25, 6
 
-// drains is the page at /drains: every peer that is leaving, and what becomes of its work.
-func (s *site) drains(p *screen) (templ.Component, error) {
-	board := views.Box("lead", s.filter(p.v, "Search peers"), p.part("drains", s.drainBoard))
-	ended := s.events(p, eventsOf{types: "peer.terminated peer.rejoined", title: "Deadlines and returns"})
-	return views.Box("cols", board, ended), nil
-}
-
-func (s *site) drainBoard(p *screen) (templ.Component, error) {
-	list, err := s.Service.Peers(coordinator.PeerQuery{
-		Page: p.page(drainsPerPage), Group: p.v.group, Q: p.v.q, Leaving: true, Order: coordinator.OrderUrgency,
+// drains lists every peer that is leaving, and what becomes of its work.
+func (p *screen) drains() []node {
+	list, err := p.Service.Peers(coordinator.PeerQuery{
+		Page: p.page(drainsPerPage), Group: p.group(), Q: p.get(paramQ), Leaving: true, Order: coordinator.OrderUrgency,
 	})
-	n := scopeOf(p.sum, p.v.group).overdue
-	overdue := pick(n > 0 && p.v.q == "", grouped(n)+" overdue", "")
-	return views.DrainsPart(table(s, p, "drains", list, s.drainRow), overdue), err
+	p.failed(err)
+	t := table(p, "drains", "Draining", "Peer|Left:left|In flight:flight|Subscriptions:work+", list, p.drainRow).
+		or(p.unmatched("No draining peer matches.", "Nobody is leaving."))
+	if g, _ := p.counts(p.group()); g.Overdue > 0 && !p.has(paramQ) {
+		t.links(p.to(grouped(g.Overdue)+" overdue", p.beside("/peers", paramFlag, flagOverdue)))
+	}
+	return columns([]node{p.filter("Search peers"), t},
+		p.events(eventsOf{types: "peer.terminated peer.rejoined", title: "Deadlines and returns"}))
 }
 
-func (s *site) drainRow(v view, now time.Time, p *coordinator.Peer) views.DrainRow {
-	row := views.DrainRow{
-		ID: elementID("d", p.Group, p.InstanceID), Name: p.InstanceID, Group: p.Group,
-		Href: s.peerURL(v, p.Group, p.InstanceID), Status: peerStatus(p), Version: p.Labels["version"],
-		LastSeen: optional(ageOf(now, p.LastSeen), p.LastSeen),
+func (p *screen) drainRow(x *coordinator.Peer) views.Row {
+	left := p.Service.PeerOrphans(model.PeerKey{Group: x.Group, InstanceID: x.InstanceID}, workShown)
+	work := all(items("work", each(left.Items, func(o coordinator.Orphan) node {
+		return all(p.subscriptionLink(o.Group, o.Subscription), p.fate(&o))
+	})), below(p.linkTo(p.record("/peers", x.Group, x.InstanceID),
+		plural(left.Total-len(left.Items), "1 more", "{} more"))))
+	if left.Total == 0 && len(x.Subscriptions) > 0 {
+		work = all(p.subscriptionLinks(x.Group, x.Subscriptions, workShown), below("not concluded yet"))
 	}
-	if p.Status == model.StatusDraining {
-		row.Actions = s.link("Cancel", "cancel-drain", v, one(paramPeer, peerValue(p.Group, p.InstanceID)), false)
+	var cancel []views.Link
+	if x.Status == model.StatusDraining {
+		cancel = p.action("Cancel", "cancel-drain", paramPeer, pairValue(x.Group, x.InstanceID))
 	}
-	if d := drain(now, p); d != nil {
-		row.Drain = *d
-		row.InFlight = inFlightLeft(p)
-	}
-	left := s.Service.PeerOrphans(model.PeerKey{Group: p.Group, InstanceID: p.InstanceID}, workShown)
-	for i := range left.Items {
-		row.Work = append(row.Work, s.orphanRow(v, now, &left.Items[i]))
-	}
-	if more := left.Total - len(left.Items); more > 0 {
-		row.WorkMore = grouped(more) + " more"
-	}
-	if left.Total == 0 {
-		row.Subs = p.Subscriptions[:min(workShown, len(p.Subscriptions))]
-		if more := len(p.Subscriptions) - len(row.Subs); more > 0 {
-			row.WorkMore = grouped(more) + " more"
-		}
-	}
-	return row
-}
-
-const inFlightUnits = 60
-
-// inFlightLeft is how much of the announced work is still in flight.
-func inFlightLeft(p *coordinator.Peer) *views.Share {
-	now, announced := inFlight(p), p.Shutdown.InFlightCount
-	share := &views.Share{Text: strconv.FormatInt(now, 10)}
-	if announced > 0 {
-		share.Of = "of " + strconv.FormatInt(announced, 10)
-		share.Width = strconv.FormatInt(min(max(now, 0), announced)*inFlightUnits/announced, 10)
-	}
-	return share
+	announced := x.Shutdown.InFlightCount
+	r := row(
+		elementID("d", x.Group, x.InstanceID),
+		all(p.peerLink(x.Group, x.InstanceID), p.inGroup(x.Group),
+			below(join(" · ", []node{name(x.Labels["version"]), say("heard {}", p.ago(x.LastSeen))}))),
+		all(span("big", p.drainTime(x)), when(x.Overdue, views.Badge(peerStatus(x))), below(spaced(x.Shutdown.Intent)),
+			rowActions(cancel, x.InstanceID)),
+		all(
+			pick(announced > 0, say("{} of {}", inFlight(x), announced), all(inFlight(x))),
+			bar(inFlight(x), announced, false),
+		),
+		cmp.Or(work, dim("none")),
+	)
+	r.Key = peerStatus(x).Key
+	return r
 }

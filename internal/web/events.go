@@ -2,12 +2,8 @@ package web
 
 import (
 	"cmp"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
-
-	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -16,160 +12,107 @@ import (
 
 const journalPerPage = 50
 
-// journal is the page at /events: what happened, newest first.
-func (s *site) journal(p *screen) (templ.Component, error) {
-	filter := s.filter(p.v, searchPeers, selectOf(paramType, "Type", p.v.types, typeOptions()))
-	return templ.Join(filter, s.events(p, eventsOf{instance: p.v.instance, types: p.v.types, title: "Events"})), nil
+// journal lists what happened, newest first.
+func (p *screen) journal() []node {
+	list, err := p.Service.Events(coordinator.EventQuery{
+		Page: p.page(journalPerPage), Group: p.group(), Q: p.get(paramQ), InstanceID: p.get(paramInstance),
+		Types: strings.Fields(p.get(paramType)),
+	})
+	p.failed(err)
+	t := table(p, "events", "Events", "", list, p.eventRow)
+	return []node{p.filter(searchPeers, paramType), t.or(p.unmatched("No event matches.", "No events in the journal."))}
 }
 
-// eventsOf narrows a list of events.
+// eventsOf narrows an extract of the journal.
 type eventsOf struct {
-	// types are patterns with spaces between them; none means all.
-	types, instance string
-	title, none     string
+	// types are patterns with spaces between them.
+	types, instance, subscription string
+	title, none                   string
 	// allGroups is for events that belong to no group.
 	allGroups bool
 }
 
-// events is the part with the newest ones. Outside the journal it is an extract, without filters and pages.
-func (s *site) events(of *screen, only eventsOf) templ.Component {
-	return of.part("events", func(*screen) (templ.Component, error) {
-		p, journal := *of, ""
-		p.v.group = pick(only.allGroups, "", p.v.group)
-		q := coordinator.EventQuery{Group: p.v.group, InstanceID: only.instance, Types: strings.Fields(only.types)}
-		if q.Limit = eventsPerPage; p.v.route == "/events" {
-			q.Page, q.Q = p.page(journalPerPage), p.v.q
-		}
-		list, err := s.Service.Events(q)
-		t := table(s, &p, "events", list, func(v view, now time.Time, e *coordinator.JournalEntry) views.EventRow {
-			return s.eventRow(v, now, &e.Event, only.instance)
-		})
-		if p.v.route != "/events" {
-			t.Shown, t.First, t.Next, t.Clear = "", "", "", ""
-			journal = pick(len(t.Rows) > 0, s.url(p.v.listAt("/events", only.instance)), "")
-		}
-		none := cmp.Or(only.none, "No events in the journal.")
-		return views.EventsPart(t, cmp.Or(only.title, "Recent events"), none, journal), err
+func (p *screen) events(only eventsOf) node {
+	group := pick(only.allGroups, "", p.group())
+	list, err := p.Service.Events(coordinator.EventQuery{
+		Page: model.Page{Limit: eventsPerPage}, Group: group, InstanceID: only.instance,
+		Subscription: only.subscription, Types: strings.Fields(only.types),
 	})
+	p.failed(err)
+	list.Partial = false
+	t := extract(p, "events", cmp.Or(only.title, "Recent events"), "", list, p.eventRow)
+	if t.Count = ""; len(list.Items) > 0 {
+		t.links(
+			p.to(
+				"journal",
+				p.at("/events", paramGroup, group, paramInstance, only.instance, paramQ, only.subscription),
+			),
+		)
+	}
+	return t.or(cmp.Or(only.none, "No events in the journal."))
 }
 
-func (s *site) eventRow(v view, now time.Time, e *model.Event, ofInstance string) views.EventRow {
-	row := views.EventRow{
-		ID: elementID("e", e.ID), Type: string(e.Type), Tone: tone(e.Type), At: clockOf(now, e.Timestamp),
-		Group: e.Data.Group, Text: eventText(e),
+func (p *screen) eventRow(entry *coordinator.JournalEntry) views.Row {
+	e, d := &entry.Event, &entry.Event.Data
+	key, what := tone(e), p.eventText(e)
+	if e.Type == model.EventPeerTerminated && p.stillLeaving(e) {
+		key, what = amber, say("deadline passed, may still be working")
 	}
-	if e.Type == model.EventPeerTerminated && s.stillLeaving(e) {
-		row.Tone, row.Text = "stale", "deadline passed, may still be working"
-	}
-	if e.Data.InstanceID != "" && e.Data.InstanceID != ofInstance {
-		row.Peer, row.PeerHref = e.Data.InstanceID, s.peerURL(v, e.Data.Group, e.Data.InstanceID)
-	}
-	return row
+	ownPage := p.under("/peers") && d.InstanceID == p.id
+	return row(elementID("e", e.ID), all(span("at", p.clock(e.Timestamp)), span("event", mark(key, e.Type),
+		when(!ownPage, p.peerLink(d.Group, d.InstanceID)), p.inGroup(d.Group),
+		dim(join(" · ", []node{what, say("by {}", d.By)})))))
 }
 
 // stillLeaving reports whether the drain that an event is about goes on past its deadline.
-func (s *site) stillLeaving(e *model.Event) bool {
-	p, err := s.Service.Peer(model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
-	return err == nil && (p.Due || p.Overdue) && p.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
+func (p *screen) stillLeaving(e *model.Event) bool {
+	x, err := p.Service.Peer(model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
+	return err == nil && (x.Due || x.Overdue) && x.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
 }
 
-// tone is the colour of an event's line.
-func tone(t model.EventType) string {
-	switch t {
+// tone is an event's colour. It is never red, because the trouble may be over.
+func tone(e *model.Event) string {
+	switch e.Type {
 	case model.EventPeerJoined, model.EventPeerRecovered, model.EventPeerRejoined,
 		model.EventOrphanResolved, model.EventPeerStuckEnded, model.EventPeerFlappingEnded,
 		model.EventSubscriptionServed, model.EventSubscriptionStallEnded:
-		return "healthy"
+		return green
 	case model.EventPeerDraining, model.EventPeerDrainRequested:
-		return "draining"
+		return blue
 	case model.EventPeerStale, model.EventGroupMassStaleness, model.EventPeerIDConflict,
-		model.EventSubscriptionConflict, model.EventPeerStuck, model.EventPeerFlapping, model.EventSubscriptionStalled:
-		return "stale"
-	case model.EventPeerTerminated, model.EventPeerRemoved:
-		return "terminated"
-	case model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled,
+		model.EventSubscriptionConflict, model.EventPeerStuck, model.EventPeerFlapping, model.EventSubscriptionStalled,
+		model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled,
 		model.EventSubscriptionUnserved, model.EventStoreRolledBack:
-		return "orphan"
+		return pick(e.Data.Cause == model.StatusDraining, blue, amber)
 	default:
 		return ""
 	}
 }
 
-const namesInEvent = 2
-
-// eventText says in a few words what the type alone does not.
-func eventText(e *model.Event) string {
-	d := &e.Data
+// eventText shows the fields that an event has.
+func (p *screen) eventText(e *model.Event) node {
+	d, subs := &e.Data, e.Data.Subscriptions
 	switch e.Type {
-	case model.EventPeerDraining:
-		return joined(spaced(d.Intent), inFlightText(d.InFlightCount))
-	case model.EventPeerIDConflict:
-		return "incarnations " + some(d.Incarnations, namesInEvent)
 	case model.EventOrphanDetected, model.EventOrphanEscalated:
-		return joined(some(d.Uncovered, namesInEvent), string(d.Cause))
-	case model.EventOrphanClaimed:
-		return joined(some(d.Subscriptions, namesInEvent), prefixed("by ", d.Claimant))
-	case model.EventOrphanResolved:
-		return joined(some(d.Subscriptions, namesInEvent), spaced(d.Resolution)+prefixed(" by ", d.Claimant))
-	case model.EventSubscriptionConflict, model.EventSubscriptionConflictResolved:
-		return joined(d.Subscription, prefixed("by ", some(d.Peers, namesInEvent)))
-	case model.EventSubscriptionUnserved, model.EventSubscriptionServed, model.EventSubscriptionResumed:
-		return joined(some(d.Subscriptions, namesInEvent), spaced(d.Reason))
-	case model.EventSubscriptionPaused:
-		return joined(some(d.Subscriptions, namesInEvent), d.Reason)
-	case model.EventSubscriptionStalled:
-		return joined(d.Subscription, behindText(d.BehindSeconds)+" behind")
-	case model.EventSubscriptionStallEnded:
-		return d.Subscription
+		subs = d.Uncovered
+	case model.EventPeerDraining, model.EventPeerTerminated, model.EventPeerStale, model.EventPeerRemoved:
+		subs = nil // the events of its orphans name them
 	case model.EventGroupMassStaleness, model.EventGroupMassStalenessEnded:
-		return strconv.Itoa(d.StaleCount) + " of " + strconv.Itoa(d.PeerCount) + " peers"
+		return say("{} of {} peers", d.StaleCount, d.PeerCount)
 	case model.EventLeaderChanged:
-		return joined(d.Identity, "epoch "+decimal(d.Epoch))
+		return say("{} leads epoch {}", d.Identity, d.Epoch)
 	case model.EventStoreRolledBack:
-		if d.LostSince == nil {
-			return "all changes are lost"
-		}
-		return "changes after " + d.LostSince.UTC().Format(time.DateTime) + " UTC are lost"
-	case model.EventPeerStuck, model.EventPeerStuckEnded:
-		return joined(inFlightText(d.InFlightCount), progressText(d.Progress))
-	case model.EventPeerFlapping:
-		return counted(d.Swings, "swing", "swings")
-	case model.EventPeerDrainRequested, model.EventPeerDrainRequestEnded:
-		return d.Reason
-	case model.EventWebhookDisabled:
-		return joined(d.URL, d.Reason)
-	case model.EventPeerJoined, model.EventAssignmentCreated, model.EventAssignmentDelivered,
-		model.EventAssignmentAcknowledged, model.EventAssignmentExpired:
-		return some(d.Subscriptions, namesInEvent)
+		return cmp.Or(
+			say("changes after {} are lost", p.clock(*cmp.Or(d.LostSince, &time.Time{}))),
+			say("all changes are lost"),
+		)
 	default:
-		return ""
 	}
+	return join(" · ", nodes(
+		p.subscriptionLinks(d.Group, subs, 2), p.subscriptionLink(d.Group, d.Subscription), name(d.URL),
+		cmp.Or(spaced(d.Resolution), string(d.Cause), spaced(d.Intent)), name(d.Reason),
+		say("to {}", p.peerLink(d.Group, d.Claimant)), say("served by {}", p.peerLinks(d.Group, d.Peers, len(d.Peers))),
+		say("incarnations {}", some(d.Incarnations, 2)), say("{} in flight", given(d.InFlightCount)),
+		say("progress {}", given(d.Progress)), plural(d.Swings, "1 swing", "{} swings"),
+		when(d.BehindSeconds > 0, say("{} behind", behindText(d.BehindSeconds)))))
 }
-
-func progressText(n *int64) string {
-	if n == nil {
-		return ""
-	}
-	return "progress " + strconv.FormatInt(*n, 10)
-}
-
-func inFlightText(n *int64) string {
-	if n == nil {
-		return ""
-	}
-	return strconv.FormatInt(*n, 10) + " in flight"
-}
-
-func prefixed(prefix, s string) string {
-	if s == "" {
-		return ""
-	}
-	return prefix + s
-}
-
-// joined puts a middle dot between what is there.
-func joined(parts ...string) string {
-	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), " · ")
-}
-
-func decimal(n uint64) string { return strconv.FormatUint(n, 10) }

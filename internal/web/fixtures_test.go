@@ -35,6 +35,11 @@ func (s *stage) settle() *stage {
 		groups[g.Group] = &kept
 		order = append(order, g.Group)
 	}
+	for i := range s.orphans {
+		if o := &s.orphans[i]; o.Cause != model.StatusDraining && !o.Overdue {
+			o.StoppedAt = o.OpenedAt
+		}
+	}
 	s.summary.Peers = map[model.Status]int{}
 	for _, p := range s.peers {
 		group(p.Group).Peers[p.Status]++

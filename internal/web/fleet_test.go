@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
@@ -43,11 +44,11 @@ func withFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
 			}, slog.New(slog.DiscardHandler))
 		f.Coordinator = coordinator.New(coordinator.Options{
 			Store: store, Elector: elector, Rules: rules.Rules{Config: model.DefaultConfig()},
-			Limits: model.DefaultLimits(),
+			Limits: model.DefaultLimits(), Actor: func(ctx context.Context) string { p, _ := auth.From(ctx); return p.Name },
 		})
 		f.must(elector.TryAcquire(t.Context()))
 		go func() { _ = f.Lead(t.Context()); _ = store.Close() }()
-		f.site, err = New(Options{Service: f, Webhooks: &hooks{}})
+		f.site, err = New(Options{Service: f, Webhooks: newStage().hooks})
 		require.NoError(t, err)
 		test(t, f)
 	})
@@ -83,18 +84,25 @@ func (f *fleet) crash(id string) string {
 	return f.PeerOrphans(model.PeerKey{Group: model.DefaultGroup, InstanceID: id}, 1).Items[0].ID
 }
 
-// reads is the text of a page.
+// reads is the text of a page, or of the panel that follows a #.
 func (f *fleet) reads(path string) string {
 	f.t.Helper()
+	path, panel, _ := strings.Cut(path, "#")
 	page, err := html.Parse(get(f.t, f.site, path).Body)
 	require.NoError(f.t, err)
+	for n := range page.Descendants() {
+		if attr(n, "id") == "part-"+panel {
+			page = n
+			break
+		}
+	}
 	var all []string
 	for n := range page.Descendants() {
 		if n.Type == html.TextNode {
 			all = append(all, strings.Fields(n.Data)...)
 		}
 	}
-	return strings.Join(all, " ")
+	return strings.NewReplacer(" .", ".", " ,", ",").Replace(strings.Join(all, " "))
 }
 
 func (f *fleet) shows(path string, texts ...string) {
@@ -111,11 +119,11 @@ func TestOverview_PagesShowCrashedWorkFirstAndThenWhoEndsNext(t *testing.T) {
 			f.drain(fmt.Sprintf("w%02d", i), time.Duration(100-i)*time.Minute)
 		}
 		assert.Equal(t, []string{"z", "w69", "w68"}, names(t, f.site, "/peers")[:3])
-		assert.Regexp(t, `^Draining 25 of 70 \D+69 `, f.reads("/drains?part=drains"))
-		for _, path := range []string{"/?part=orphans", "/orphans", "/subscriptions"} {
+		assert.Regexp(t, `^Draining 25 of 70 \D+69 `, f.reads("/drains#drains"))
+		for _, path := range []string{"/#orphans", "/orphans", "/subscriptions"} {
 			assert.Equal(t, "work-z", regexp.MustCompile(`work-\w+`).FindString(f.reads(path)), path)
 		}
-		f.shows("/", "71 Orphans 1 stopped")
+		f.shows("/", "1 Standing still 70 Handing over")
 	})
 }
 
@@ -137,11 +145,11 @@ func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 		<-time.After(16 * time.Second)
 		f.shows("/drains", "Nobody is leaving")
 		f.shows("/", "0 Peers +1 ended", "ended 00:00:06")
-		f.shows("/subscriptions", "work-a Orphaned under a minute nobody")
+		f.shows("/subscriptions", "work-a Standing still under a minute nobody")
 	})
 }
 
-func TestPeers_TheOverviewFoldsEndedPeersIntoOneRow(t *testing.T) {
+func TestPeers_ListsFoldEndedPeersIntoOneRow(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		for i := range 12 {
 			f.must(f.Shutdown(t.Context(), model.Shutdown{
@@ -152,7 +160,7 @@ func TestPeers_TheOverviewFoldsEndedPeersIntoOneRow(t *testing.T) {
 		f.beat("new")
 		assert.Equal(t, []string{"new"}, names(t, f.site, "/"))
 		assert.Len(t, names(t, f.site, "/?status=terminated"), 12)
-		assert.Len(t, names(t, f.site, "/peers"), 13)
+		assert.Equal(t, []string{"new"}, names(t, f.site, "/peers"))
 	})
 }
 
@@ -200,11 +208,11 @@ func TestAskReleaseEndsAClaimWhoseHolderDoesNotStart(t *testing.T) {
 		claim, _, err := f.Claim(t.Context(), coordinator.ClaimRequest{Subscription: "work-z", InstanceID: "a"})
 		require.NoError(t, err)
 		for range 3 {
-			f.shows("/?group=default", "claimed a ready", "1 claimed")
+			f.shows("/?group=default", "claimed by a ready", "1 claimed")
 			f.beat("a")
 			<-time.After(10 * time.Second)
 		}
-		f.shows("/orphans", "claimed a has not started", "Release work-z")
+		f.shows("/orphans", "claimed by a has not started", "Release work-z")
 		f.shows("/assignments", "Not started", "Release work-z")
 		release := "/actions/release?claim=" + claim.ID
 		assert.Equal(t, "The claim on work-z is released", resultOf(t, f.site, do(t, f.site, release)))
@@ -217,7 +225,7 @@ func TestAskDrainWarnsOfAGroupWithoutSurvivors(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.beat("a", "s")
 		f.beat("b", "u")
-		f.shows("/actions/drain?all=1", "No healthy peer would be left in default : 2 subscriptions stop.")
+		f.shows("/actions/drain?all=1", "No healthy peer would be left in default. 2 subscriptions stop.")
 		assert.NotContains(t, f.reads("/actions/drain?peer=default/a"), "No healthy peer would")
 	})
 }
@@ -226,14 +234,14 @@ func TestFilter_SearchFindsEventsAndPeersBySubscription(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.crash("z")
 		f.beat("a")
-		f.shows("/events?q=work-z&part=events", "Events 3 ")
+		f.shows("/events?q=work-z#events", "Events 3 ")
 		assert.Equal(t, []string{"z"}, names(t, f.site, "/peers?q=work-z"))
 	})
 }
 
 func TestFailAnswersHtmxWithAPage(t *testing.T) {
 	for path, kind := range map[string]string{
-		"/peers/nobody": "text/html", "/actions/drain": "text/html", "/peers/nobody?part=peer": "problem+json",
+		"/peers/nobody": "text/html", "/actions/drain": "text/html", "/?part=peers": "problem+json",
 	} {
 		w := get(t, site1(t, rollout()), path, "Accept", "*/*", "HX-Request", "true")
 		assert.Contains(t, w.Header().Get("Content-Type"), kind, path)

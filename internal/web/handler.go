@@ -2,19 +2,21 @@ package web
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"log/slog"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/klauspost/compress/gzhttp"
-
 	"github.com/a-h/templ"
+	"github.com/klauspost/compress/gzhttp/writer/gzkp"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -51,10 +53,12 @@ func (s *site) handler() http.Handler {
 			w.Header().Set("Allow", pick(acts, "GET, HEAD, POST", "GET, HEAD"))
 			s.fail(w, r, http.StatusMethodNotAllowed, "This page can only be read",
 				"The method "+r.Method+" is not known here.")
+		case r.URL.Query().Has("part"): // a tab from an older version reloads at this answer
+			wire.WriteProblem(w, http.StatusNotFound, "about:blank", "Pages are fetched whole", "Leave out part.")
 		case acts:
 			s.act(w, r, action)
 		default:
-			s.route(w, r, p)
+			s.dispatch(w, r, p)
 		}
 	})
 }
@@ -75,8 +79,27 @@ func draw(ctx context.Context, c templ.Component) picture {
 	if err := c.Render(ctx, &b); err != nil {
 		return picture{err: err}
 	}
-	sum := sha256.Sum256(b.Bytes())
-	return picture{body: b.Bytes(), tag: hex.EncodeToString(sum[:16])}
+	return pictureOf(b.Bytes())
+}
+
+// picture is a page or a file with its tag, or why there is none.
+type picture struct {
+	body []byte
+	// zipped compresses once for all readers.
+	zipped func() []byte
+	tag    string
+	err    error
+}
+
+func pictureOf(body []byte) picture {
+	sum := sha256.Sum256(body)
+	return picture{body: body, tag: hex.EncodeToString(sum[:8]), zipped: sync.OnceValue(func() []byte {
+		var b bytes.Buffer
+		z := gzkp.NewWriter(&b, gzip.DefaultCompression) // from a pool
+		_, _ = z.Write(body)                             // a buffer cannot fail
+		_ = z.Close()
+		return b.Bytes()
+	})}
 }
 
 // renderOnce sends a page that may hold a secret. It is neither cached nor compressed.
@@ -102,37 +125,45 @@ func (s *site) send(w http.ResponseWriter, r *http.Request, status int, p pictur
 	p.serve(w, r, status)
 }
 
-// serve answers 304 if the reader has the bytes. Parts are small and fetched every second, so they are not compressed.
+// acceptsGzip leaves out gzip;q=0.
+var acceptsGzip = regexp.MustCompile(`\bgzip\s*(,|$|;\s*q=[0.]*[1-9])`)
+
+// serve answers 304 if the reader has the bytes.
 func (p picture) serve(w http.ResponseWriter, r *http.Request, status int) {
-	send := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if status != http.StatusOK {
-			w.WriteHeader(status)
-			_, _ = w.Write(p.body) //nolint:gosec // templ has escaped it
-			return
-		}
-		w.Header().Set("ETag", `W/"`+p.tag+`"`) // weak, because it stands for each encoding
-		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(p.body))
-	})
-	if partName(r) == "" {
-		send = gzhttp.GzipHandler(send)
+	body := p.body
+	if w.Header().Add("Vary", "Accept-Encoding"); acceptsGzip.MatchString(r.Header.Get("Accept-Encoding")) {
+		w.Header().Set("Content-Encoding", "gzip")
+		body = p.zipped()
 	}
-	send(w, r)
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	if status != http.StatusOK {
+		w.WriteHeader(status)
+		_, _ = w.Write(body)
+		return
+	}
+	w.Header().Set("ETag", `W/"`+p.tag+`"`) // weak, because it stands for each encoding
+	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
 }
 
 // fail renders an error page, or a problem (RFC 9457) for a client that does not read HTML.
 func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, text string) {
 	// htmx accepts */*, and shows the answer in place of the page.
-	if !readsHTML(r) && (r.Header.Get("Hx-Request") == "" || partName(r) != "") {
+	if !readsHTML(r) && r.Header.Get("Hx-Request") == "" {
 		wire.WriteProblem(w, status, "about:blank", title, text)
 		return
 	}
-	v := view{route: "/"}
-	page := s.page(r, v, s.Service.Glance(v.group), title+" · coordsvc")
-	page.RefreshOn = false
-	for i := range page.Nav {
-		page.Nav[i].Current = false
+	p := s.screen(r, view{route: "/failure"})
+	p.title, p.fixed = title, true
+	// A page that is missing or unavailable may come back, so it keeps itself current.
+	if path := strings.TrimPrefix(r.URL.EscapedPath(), s.BasePath); r.Method == http.MethodGet &&
+		(status == http.StatusNotFound || status >= http.StatusInternalServerError) &&
+		!strings.HasPrefix(path, actionsPrefix) && localPath(path) == path {
+		v, _ := parseView(path, r.URL.Query()) // it keeps what is valid
+		p.look(v)
+		p.fixed, p.id = false, pick(strings.Count(path, "/") > 1, path, "")
 	}
-	s.render(w, r, status, views.FailurePage(page, title, text))
+	s.render(w, r, status, p.frame(block("empty", views.Detail("failure", say("{}", title), block("text", text),
+		block("text", p.linkTo(p.at("/"), "Go to the overview"))))))
 }
 
 // failWith maps an error of the service to its page.
@@ -143,23 +174,15 @@ func (s *site) failWith(w http.ResponseWriter, r *http.Request, err error) {
 	case errors.As(err, &no):
 		s.fail(w, r, no.status, no.title, no.text)
 	case errors.As(err, &invalid):
-		s.fail(w, r, http.StatusBadRequest, "This address asks for something that cannot be", invalid.Error())
+		s.fail(w, r, http.StatusBadRequest, "This address is invalid", invalid.Error())
 	case errors.Is(err, model.ErrUnavailable):
 		w.Header().Set("Retry-After", "5")
 		s.fail(w, r, http.StatusServiceUnavailable, "This cannot be read now",
-			"The store that it is in is away. The page comes back by itself; nothing needs a restart.")
+			"The store is unavailable. The page comes back by itself.")
 	default:
 		s.Logger.Error("page failed", slog.String("path", r.URL.Path), slog.Any("error", err))
-		s.fail(w, r, http.StatusInternalServerError, "This page could not be made", "The service's log says why.")
+		s.fail(w, r, http.StatusInternalServerError, "This page failed", "The service's log says why.")
 	}
-}
-
-// missing puts words in the place of a bare not-found; other errors stay as they are.
-func missing(err error, title, text string) error {
-	if errors.Is(err, model.ErrNotFound) {
-		return &refusal{http.StatusNotFound, title, text}
-	}
-	return err
 }
 
 func readsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }

@@ -9,7 +9,7 @@ import (
 // mostInIcon is the largest number that can be read in a tab's icon.
 const mostInIcon = 99
 
-// icon draws the tab's icon with the number of open orphans.
+// icon draws the tab's icon with the number of subscriptions that stand still.
 func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 	n, err := strconv.Atoi(r.URL.Query().Get("n"))
 	if err != nil || n < 1 {
@@ -27,8 +27,11 @@ func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Type", "image/svg+xml")
 	h.Set("Cache-Control", "public, max-age=86400")
 	// A reader that went away is no news.
-	_, _ = fmt.Fprintf(w,
+	_, _ = fmt.Fprintf(
+		w,
 		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 20 20"><rect width="20" height="20" rx="4.5" fill="#b3261e"/>`+
 			`<text x="10" y="10" dy="0.36em" fill="#fff" font-family="sans-serif" font-weight="700" font-size="%d" text-anchor="middle">%s</text></svg>`,
-		size, text)
+		size,
+		text,
+	)
 }

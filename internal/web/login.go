@@ -4,7 +4,6 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
@@ -45,9 +44,8 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 	}
 	reader, known := s.Login.Authenticate(r)
 	switch {
-	case !known && r.Method == http.MethodGet && readsHTML(r) && partName(r) == "":
-		to := url.Values{paramNext: {address("", p, r.URL.Query())}}
-		w.Header().Set("Location", address(s.BasePath, loginPath, to))
+	case !known && r.Method == http.MethodGet && readsHTML(r) && !isUpdate(r):
+		w.Header().Set("Location", s.url(view{route: loginPath}.set(paramNext, view{p, r.URL.Query()}.String())))
 		w.Header().Set("Cache-Control", "no-store")
 		w.WriteHeader(http.StatusSeeOther)
 		return r, false
@@ -61,7 +59,7 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 	case !reader.Scope.Allows(auth.Viewer) || len(reader.Groups)+len(reader.Instances) > 0:
 		s.refuse(auth.RefusedScope)
 		s.loginPage(w, r, http.StatusForbidden,
-			"This token cannot open the dashboard: it is a worker's, or bound to groups or instances, and the dashboard shows all. Use another one.")
+			"This token cannot open the dashboard. Use a viewer's token that is not bound to groups or instances.")
 		return r, false
 	}
 	s.Login.Renew(w, r)
@@ -94,11 +92,11 @@ func (s *site) login(w http.ResponseWriter, r *http.Request) {
 	case errors.Is(err, auth.ErrRefused):
 		s.refuse(auth.RefusedUnknown)
 		s.Logger.Warn("login refused", slog.String("remote", r.RemoteAddr))
-		s.loginPage(w, r, http.StatusUnauthorized, "No such token is known. It may have been revoked, or is not whole.")
+		s.loginPage(w, r, http.StatusUnauthorized, "No such token is known. It may be revoked or incomplete.")
 	case err != nil:
 		s.Logger.Error("login failed", slog.Any("error", err))
 		s.loginPage(w, r, http.StatusServiceUnavailable,
-			"The store that keeps what sessions need is away. Try again in a moment.")
+			"The store is unavailable. Try again in a moment.")
 	default:
 		s.Logger.Info("login", slog.String("principal", p.Name), slog.String("scope", string(p.Scope)),
 			slog.String("remote", r.RemoteAddr))
@@ -119,7 +117,7 @@ func (s *site) goOn(w http.ResponseWriter, next string) {
 // logout ends the session.
 func (s *site) logout(w http.ResponseWriter, r *http.Request) {
 	if s.Login == nil || r.Method != http.MethodPost {
-		s.fail(w, r, http.StatusNotFound, "There is no such page", "Log out with the button in the header.")
+		s.fail(w, r, http.StatusNotFound, "There is no such page", "Log out with the button in the footer.")
 		return
 	}
 	if p, known := s.Login.Authenticate(r); known {
@@ -138,7 +136,7 @@ func (s *site) loginPage(w http.ResponseWriter, r *http.Request, status int, fau
 		next = strings.TrimPrefix(r.URL.RequestURI(), s.BasePath)
 	}
 	s.renderOnce(w, r, status, views.LoginPage(views.Login{
-		Theme: theme(r), Assets: s.assets.links(), Action: s.BasePath + loginPath, Next: localPath(next), Fault: fault,
+		Theme: theme(r), Asset: s.assets.url, Action: s.BasePath + loginPath, Next: localPath(next), Fault: fault,
 	}))
 }
 
@@ -151,13 +149,10 @@ func needed(action string) auth.Scope {
 	return auth.Operator
 }
 
-// mayDo reports whether the view's reader may do an action here.
-func (s *site) mayDo(v view, action string) bool {
-	return !v.reader.readOnly && (s.Login == nil || v.reader.scope.Allows(needed(action)))
+// mayDo reports whether the reader may do an action; for "", what operators do.
+func (p *screen) mayDo(action string) bool {
+	return !p.reader.readOnly && (p.Login == nil || p.reader.scope.Allows(needed(action)))
 }
-
-// mayAct reports whether the view's reader may do what operators do.
-func (s *site) mayAct(v view) bool { return s.mayDo(v, "") }
 
 // reader is what somebody may do here.
 type reader struct {
@@ -172,11 +167,8 @@ func (s *site) readerOf(r *http.Request) reader {
 	return reader{p.Scope, s.ReadOnly(r.Context())}
 }
 
-// account is who reads, as the header shows it.
-func (s *site) account(r *http.Request) *views.Account {
+// account is nil in an update, which readers share. The script keeps the one that it has.
+func account(r *http.Request) *views.Account {
 	p, known := auth.From(r.Context())
-	if !known {
-		return nil
-	}
-	return &views.Account{Name: p.Name, Scope: string(p.Scope), Logout: s.BasePath + logoutPath}
+	return pick(known && !isUpdate(r), &views.Account{Name: p.Name, Scope: string(p.Scope)}, nil)
 }

@@ -83,10 +83,8 @@ type site struct {
 	Options
 
 	assets  *assets
-	pages   []route
 	streams chan struct{}
 	sharing sharing
-	asks    map[string]ask
 	once    once
 	// assigning lets one assignment after the other be made.
 	assigning sync.Mutex
@@ -106,9 +104,8 @@ func New(o Options) (http.Handler, error) {
 		Options: o, assets: a, streams: make(chan struct{}, o.MaxStreams), boot: rand.Text()[:8],
 		sharing: sharing{turns: map[string]*turn{}}, once: once{sent: map[string]*sending{}},
 	}
-	s.pages, s.asks = s.routes(), s.actions()
 	if s.Acted != nil {
-		for name := range s.asks {
+		for name := range actions() {
 			s.Acted(name, 0)
 		}
 	}

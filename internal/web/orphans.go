@@ -1,9 +1,8 @@
 package web
 
 import (
-	"time"
-
-	"github.com/a-h/templ"
+	"cmp"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -12,120 +11,157 @@ import (
 
 const orphansListed = 50
 
-// orphanList is the page at /orphans: unserved subscriptions, their age, and the peers that take them over.
-func (s *site) orphanList(p *screen) (templ.Component, error) {
-	filter := s.filter(p.v, "Search subscriptions",
-		selectOf(paramState, "State", p.v.state, orphanStateOptions()),
-		selectOf(paramClaim, "Claim", p.v.claim, claimOptions()),
-		selectOf(paramCause, "Cause", p.v.cause, causeOptions()))
-	return templ.Join(filter, p.part("orphans", s.orphanTable)), nil
+const orphanColumns = "Subscription|Status:state|Age:age|Left by:fate+|Claim or resolution:fate+"
+
+// orphanList lists unserved subscriptions, and the peers that take them over.
+func (p *screen) orphanList() []node {
+	list, err := p.Service.Orphans(p.orphanQuery())
+	p.failed(err)
+	t := table(p, "orphans", "Orphans", orphanColumns, list, p.orphanRow).
+		or(p.unmatched("No orphan matches.", "No open orphans.")).note(p.dismissedNote(p.get(paramInstance))).
+		note(p.linkTo(p.beside("/subscriptions"), plural(
+			p.standing.Still-p.standing.Stopped,
+			"1 more subscription stands still without an orphan",
+			"{} more subscriptions stand still without an orphan",
+		)))
+	if p.get(paramState) != string(model.OrphanResolved) && list.Total > 0 {
+		t.Bulk = p.bulk(paramOrphan, list.Total, "dismiss", "Dismiss")
+		t.links(p.action("Plan takeovers", "plan", paramGroup, cmp.Or(p.group(), firstGroup(list.Items)))...)
+	}
+	return []node{p.filter("Search subscriptions", paramWork, paramState, paramClaim, paramCause), t}
 }
 
-func (s *site) orphanTable(p *screen) (templ.Component, error) {
-	list, err := s.Service.Orphans(p.v.orphanQuery())
-	t := table(s, p, "orphans", list, s.orphanRow)
-	t.Bulk = s.orphanBulk(p.v, list.Total)
-	return views.OrphanTablePart(t, s.unserved(p.v, p.v.instance)), err
+func firstGroup(list []coordinator.Orphan) string {
+	if len(list) == 0 {
+		return ""
+	}
+	return list[0].Group
 }
 
 // orphans is the extract beside the overview, or beside one peer.
-func (s *site) orphans(p *screen) (templ.Component, error) {
-	v := p.v
-	list, err := s.Service.Orphans(coordinator.OrphanQuery{
-		Page: model.Page{Limit: orphansPerPage}, Group: v.group, InstanceID: p.id, MostUrgent: true,
-		State: pick(v.allOrphans, nil, unresolved()),
+func (p *screen) orphans() node {
+	list, err := p.Service.Orphans(coordinator.OrphanQuery{
+		Page: model.Page{Limit: orphansPerPage}, Group: p.group(), InstanceID: p.id, MostUrgent: true,
+		State: pick(p.has(paramOrphans), nil, unresolved()),
 	})
-	var more *views.Link
-	if n := list.Total - len(list.Items); n > 0 {
-		all := v.listAt("/orphans", p.id)
-		all.state = pick(v.allOrphans, "all", "")
-		more = &views.Link{Label: "and " + grouped(n) + " more", Href: s.url(all)}
-	}
-	t := table(s, p, "orphans", list, s.orphanRow)
-	v.allOrphans = !v.allOrphans
-	t.Shown, t.Toggle, t.ToggleLabel = grouped(list.Total), s.url(v), pick(v.allOrphans, "with resolved", "open only")
-	return views.OrphansPart(t, p.id != "", s.unserved(v, p.id), more), err
+	p.failed(err)
+	t := extract(p, "orphans", "Orphans", "", list, func(o *coordinator.Orphan) views.Row {
+		return orphanLook(o, row(
+			elementID("o", o.ID),
+			all(
+				span("name", p.subscriptionLink(o.Group, o.Subscription)),
+				p.inGroup(o.Group),
+				span("when", p.orphanAge(o)),
+			),
+			all(views.Badge(causeOf(o)), p.orphanDeadline(o), p.peerLink(o.Group, o.InstanceID)),
+			all(p.fate(o), p.orphanActions(o)),
+		))
+	})
+	more := p.beside("/orphans", paramInstance, p.id, paramState, p.get(paramOrphans))
+	return t.links(p.toggle(paramOrphans, "with resolved", "open only")).
+		or(pick(p.id == "", "No open orphans.", "This peer has no open orphans.")).note(p.dismissedNote(p.id)).
+		note(p.linkTo(more, plural(list.Total-len(list.Items), "and 1 more", "and {} more")))
 }
 
-func unresolved() []model.OrphanState {
-	return []model.OrphanState{model.OrphanOpen, model.OrphanHeld}
-}
+func unresolved() []model.OrphanState { return []model.OrphanState{model.OrphanOpen, model.OrphanHeld} }
 
-func (s *site) countOrphans(q coordinator.OrphanQuery) int {
-	q.Limit = 1
-	list, _ := s.Service.Orphans(q) // only a cursor or a limit can be refused
+// dismissed counts the subscriptions whose orphans were dismissed, and that no peer serves.
+func (p *screen) dismissed(instance string) int {
+	list, _ := p.Service.Orphans(coordinator.OrphanQuery{ // only a cursor can be refused
+		Page: model.Page{Limit: 1}, Group: p.group(), InstanceID: instance, Unserved: true,
+	})
 	return list.Total
 }
 
-// unserved links the subscriptions whose orphans were dismissed, and that no peer serves; nil for none.
-func (s *site) unserved(v view, instance string) *views.Link {
-	n := s.countOrphans(coordinator.OrphanQuery{Group: v.group, InstanceID: instance, Unserved: true})
-	if n == 0 {
-		return nil
-	}
-	return &views.Link{
-		Label: grouped(n) + " dismissed, served by nobody",
-		Href:  s.url(view{route: "/subscriptions", group: v.group, localTime: v.localTime}),
-	}
+func (p *screen) dismissedNote(instance string) node {
+	return p.linkTo(p.beside("/subscriptions"),
+		mark(amber, plural(p.dismissed(instance), "1 dismissed, served by nobody", "{} dismissed, served by nobody")))
 }
 
-func (s *site) orphanRow(v view, now time.Time, o *coordinator.Orphan) views.OrphanRow {
-	r := views.OrphanRow{
-		ID: elementID("o", o.ID), Subscription: o.Subscription, Group: o.Group,
-		Peer: o.InstanceID, PeerHref: s.peerURL(v, o.Group, o.InstanceID),
-		Cause: leavingStatus(o.Cause, o.Due, o.Overdue), Opened: ageOf(now, o.OpenedAt), Claim: s.claim(v, now, o),
-		Intent: spaced(o.Intent), Reason: o.DismissReason, CoveredBy: some(o.CoveredBy, subscriptionsNamed),
+func causeOf(o *coordinator.Orphan) views.Status { return leavingStatus(o.Cause, o.Due, o.Overdue) }
+
+// orphanStatus is red only if the work has stopped.
+func orphanStatus(o *coordinator.Orphan) views.Status {
+	switch {
+	case o.State == model.OrphanResolved:
+		return status(green, "Resolved")
+	case o.StoppedAt.IsZero():
+		return status(pick(o.Overdue, warning, blue), "Handing over")
 	}
-	if (o.Cause == model.StatusDraining || o.Overdue) && !o.Deadline.IsZero() {
-		r.Deadline = countdown(now, o.Deadline, o.Overdue)
-	}
-	if a := o.Assignment; a != nil {
-		r.Asked = &views.Link{Label: a.Target, Href: s.peerURL(v, o.Group, a.Target)}
-		if a.EndedAt.IsZero() {
-			r.AskedUntil = countdown(now, a.ExpiresAt, false)
-		}
-	}
-	switch o.State {
-	case model.OrphanResolved:
-		r.State = views.Status{Key: "healthy", Label: "Resolved"}
-		r.Resolution = spaced(o.Resolution)
-		r.Resolved = optional(ageOf(now, o.ResolvedAt), o.ResolvedAt)
-	case model.OrphanHeld:
-		r.State = views.Status{Key: "stale", Label: "Held"}
-		r.Held = optional(clockOf(now, o.HeldUntil), o.HeldUntil)
-	case model.OrphanOpen:
-		r.State = views.Status{Key: "orphan", Label: "Open"}
-		if r.Cause.Key == string(model.StatusDraining) { // its peer still does the work
-			r.State.Key = r.Cause.Key
-		}
-	}
-	if o.State != model.OrphanResolved {
-		r.Pick, r.Actions = s.orphanActions(v, o)
-	}
+	return status(red, pick(o.State == model.OrphanHeld, "Held", "Standing still"))
+}
+
+func orphanLook(o *coordinator.Orphan, r views.Row) views.Row {
+	r.Key, r.Done = orphanStatus(o).Key, o.State == model.OrphanResolved
+	r.Urgent, r.Pick, r.Name = !r.Done, pick(r.Done, "", o.ID), o.Subscription
 	return r
 }
 
-func (s *site) claim(v view, now time.Time, o *coordinator.Orphan) views.Claim {
-	c := o.Claim
-	if c == nil {
-		return views.Claim{State: "none"}
-	}
-	m := views.Claim{
-		State: "waiting", Holder: c.Holder, HolderHref: s.peerURL(v, o.Group, c.Holder),
-		Token: "#" + decimal(c.Token), NotBefore: optional(clockOf(now, c.NotBefore), c.NotBefore),
-	}
-	if c.Ready {
-		m.State = "ready"
-	}
-	if m.Start = start(now, c); m.Start.Since != nil {
-		m.State = "waiting"
-	}
-	return m
+// orphanAge counts from the stop of the work, like the headline.
+func (p *screen) orphanAge(o *coordinator.Orphan) node {
+	return p.age(pick(o.State == model.OrphanResolved, o.OpenedAt, cmp.Or(o.StoppedAt, o.OpenedAt)))
 }
 
-func start(now time.Time, c *coordinator.Claim) views.Start {
-	if c.IdleAt.IsZero() || now.Before(c.IdleAt) {
-		return views.Start{By: optional(instant(c.IdleAt, ""), c.IdleAt)}
+func (p *screen) orphanDeadline(o *coordinator.Orphan) node {
+	running := o.State != model.OrphanResolved && (o.Cause == model.StatusDraining || o.Overdue)
+	return when(running, p.countdown(o.Deadline, o.Overdue))
+}
+
+func (p *screen) orphanRow(o *coordinator.Orphan) views.Row {
+	return orphanLook(o, row(elementID("o", o.ID), all(p.subscriptionLink(o.Group, o.Subscription), p.inGroup(o.Group)),
+		views.Badge(orphanStatus(o)), p.orphanAge(o),
+		all(p.peerLink(o.Group, o.InstanceID), below(causeOf(o).Label, spaced(o.Intent), p.orphanDeadline(o))),
+		all(p.fate(o), below(name(o.DismissReason)), p.orphanActions(o))))
+}
+
+func (p *screen) orphanActions(o *coordinator.Orphan) node {
+	return when(o.State != model.OrphanResolved, rowActions(slices.Concat(
+		p.releaseAction(o.Claim),
+		p.action(
+			"Assign",
+			"assign",
+			paramOrphan,
+			o.ID,
+		),
+		p.action("Dismiss", "dismiss", paramOrphan, o.ID),
+	), o.Subscription))
+}
+
+// fate says who takes an orphan over.
+func (p *screen) fate(o *coordinator.Orphan) node {
+	covered := p.peerLinks(o.Group, o.CoveredBy, len(o.CoveredBy))
+	var fate node
+	switch c, a := o.Claim, o.Assignment; {
+	case o.State == model.OrphanResolved:
+		fate = all(mark(green, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("by {}", covered))
+	case o.State == model.OrphanHeld:
+		fate = mark(amber, cmp.Or(say("claims wait until {}", p.clock(o.HeldUntil)), say("claims wait")))
+	case c != nil:
+		fate = all(
+			say("claimed by {}", p.peerLink(o.Group, c.Holder)),
+			p.claimProgress(c),
+			dim(say("token {}", c.Token)),
+		)
+	case a != nil:
+		fate = all(mark(amber, "asked"), p.peerLink(o.Group, a.Target),
+			when(a.EndedAt.IsZero(), dim(say("valid {}", p.countdown(a.ExpiresAt, false)))))
+	default:
+		fate = all(mark(orphanStatus(o).Key, "unclaimed"), say("covered by {}", covered))
 	}
-	return views.Start{Since: new(ageOf(now, c.ReadyAt))}
+	return span("fate", fate)
+}
+
+// isIdle reports whether the holder of a claim is late to begin.
+func (p *screen) isIdle(c *coordinator.Claim) bool {
+	return !c.IdleAt.IsZero() && !p.sum.Now.Before(c.IdleAt)
+}
+
+func (p *screen) claimProgress(c *coordinator.Claim) node {
+	switch {
+	case p.isIdle(c):
+		return mark(amber, say("has not started for {}", p.age(c.ReadyAt)))
+	case c.Ready:
+		return mark(green, "ready")
+	}
+	return dim(cmp.Or(say("not before {}", p.clock(c.NotBefore)), say("waits for the old owner")))
 }

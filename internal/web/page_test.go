@@ -127,7 +127,7 @@ func TestPeerURL_EveryPeerIsReachableByItsLink(t *testing.T) {
 	h := site1(t, s)
 	links := map[string]string{}
 	walk(t, get(t, h, "/").Body.String(), func(n *html.Node) {
-		if n.Data == "tr" && attr(n, "data-k") != "" {
+		if isRowOf(n, "peers") {
 			a := subject(n)
 			links[text(a)] = attr(a, "href")
 		}
@@ -136,9 +136,9 @@ func TestPeerURL_EveryPeerIsReachableByItsLink(t *testing.T) {
 	for _, p := range s.peers {
 		w := get(t, h, links[p.InstanceID])
 		assert.Equal(t, http.StatusOK, w.Code, "%s at %s", p.InstanceID, links[p.InstanceID])
-		assert.Contains(t, w.Body.String(), "<bdi>"+html.EscapeString(p.InstanceID)+"</bdi>", links[p.InstanceID])
+		assert.Contains(t, w.Body.String(), html.EscapeString(p.InstanceID), links[p.InstanceID])
 	}
-	assert.Equal(t, "/?group=%3Cb%3Eg%3C%2Fb%3E&q=..", links[".."])
+	assert.Equal(t, "/peers?group=%3Cb%3Eg%3C%2Fb%3E&q=..", links[".."])
 }
 
 func TestServe_EqualPicturesAreNotSentTwice(t *testing.T) {
@@ -149,19 +149,9 @@ func TestServe_EqualPicturesAreNotSentTwice(t *testing.T) {
 	})
 	require.NoError(t, err)
 	for _, path := range []string{
-		"/subscriptions", "/subscriptions?part=subscriptions", "/subscriptions?part=glance",
-		"/subscriptions?part=header", "/assignments", "/assignments?part=assignments", "/assignments?part=claims",
-		"/assignments?part=events", "/elections", "/elections?part=elections", "/elections?part=glance",
-		"/elections?part=header", "/webhooks", "/webhooks?part=endpoints", "/webhooks?part=events",
-		"/webhooks?part=header", "/webhooks/wh_1", "/webhooks/wh_1?part=endpoint", "/webhooks/wh_1?part=deliveries",
-		"/webhooks/deliveries/msg_2", "/webhooks/deliveries/msg_2?part=delivery", "/peers", "/peers?part=peers",
-		"/peers?part=glance", "/peers?by=version", "/peers?by=version&part=labels", "/peers?part=header",
-		"/peers?part=body", "/orphans", "/orphans?part=orphans", "/orphans?part=glance", "/orphans?part=header",
-		"/events", "/events?part=events", "/events?part=glance", "/?part=groups", "/peers/forgotten?part=groups",
-		"/peers/billing-consumer-0?group=billing&part=groups", "/system", "/system?part=system", "/system?part=events",
-		"/drains", "/drains?part=glance", "/drains?part=drains", "/drains?part=events", "/", "/?part=glance",
-		"/?part=peers", "/?part=orphans", "/?part=events", "/?part=header", "/?part=body",
-		"/peers/billing-consumer-0?group=billing", "/peers/billing-consumer-0?group=billing&part=peer",
+		"/", "/peers", "/peers?by=version", "/subscriptions", "/drains", "/orphans", "/assignments", "/elections",
+		"/events", "/webhooks", "/webhooks/wh_1", "/webhooks/deliveries/msg_2", "/system",
+		"/peers/billing-consumer-0?group=billing", "/subscriptions/orders.audit?group=orders",
 	} {
 		first := get(t, h, path)
 		require.Equal(t, http.StatusOK, first.Code, path)
@@ -180,15 +170,18 @@ func TestServe_EqualPicturesAreNotSentTwice(t *testing.T) {
 	}
 }
 
-func TestServe_APartChangesItsTagWithItsContentOnly(t *testing.T) {
+func TestServe_APageChangesItsTagWithItsContent(t *testing.T) {
 	s := rollout()
 	h := site1(t, s)
-	peers, events := get(t, h, "/?part=peers").Header().Get("ETag"), get(t, h, "/?part=events").Header().Get("ETag")
-	s.mu.Lock()
+	peers, events := get(t, h, "/").Header().Get("ETag"), get(t, h, "/events").Header().Get("ETag")
 	s.peers[0].LastSeen = now
-	s.mu.Unlock()
-	assert.NotEqual(t, peers, get(t, h, "/?part=peers").Header().Get("ETag"))
-	assert.Equal(t, events, get(t, h, "/?part=events").Header().Get("ETag"))
+	assert.NotEqual(t, peers, get(t, h, "/").Header().Get("ETag"))
+	assert.Equal(t, events, get(t, h, "/events").Header().Get("ETag"))
+}
+
+// isRowOf reports whether an element is a row of the panel with that id.
+func isRowOf(n *html.Node, panel string) bool {
+	return n.Data == "tr" && attr(n, "id") != "" && attr(n.Parent.Parent.Parent, "id") == "part-"+panel
 }
 
 func names(t *testing.T, h http.Handler, path string) []string {
@@ -197,7 +190,7 @@ func names(t *testing.T, h http.Handler, path string) []string {
 	require.Equal(t, http.StatusOK, w.Code, path)
 	var list []string
 	walk(t, w.Body.String(), func(n *html.Node) {
-		if n.Data == "tr" && attr(n, "data-k") != "" {
+		if isRowOf(n, "peers") || isRowOf(n, "orphans") {
 			list = append(list, text(subject(n)))
 		}
 	})
@@ -252,19 +245,14 @@ func TestDrain_ADrainReadsAsWhatItIs(t *testing.T) {
 	old := draining
 	old.LastHeartbeat = &coordinator.HeartbeatView{ReceivedAt: ago(time.Hour), InFlightCount: 99}
 
-	assert.Nil(t, drain(now, &coordinator.Peer{}))
-	d := drain(now, &draining)
-	assert.Equal(t, "until 12:03:41", d.Deadline.Text)
-	assert.Equal(t, "2026-03-14T12:03:41.000Z", d.Deadline.RFC3339)
-	assert.Equal(t, "4 in flight", d.InFlight)
-	assert.Equal(t, "health failure", d.Intent)
-	assert.Equal(t, "4 in flight", drain(now, &old).InFlight, "the notification is newer than the heartbeat")
-	assert.True(t, drain(now, &over).Over)
 	early.Shutdown.FinishedAt = ago(time.Second)
-	assert.Equal(t, "12:03:10", drain(now, &early).Deadline.Text)
-	assert.Equal(t, "since 12:02:11", drain(now, &overdue).Deadline.Text)
-	assert.True(t, drain(now, &overdue).Overdue)
-	assert.False(t, drain(now, &overdue).Over)
+	p := &screen{sum: coordinator.Summary{Now: now}}
+	for x, want := range map[*coordinator.Peer]string{
+		{}: "", &draining: "until 12:03:41 4 in flight", &old: "until 12:03:41 4 in flight", &over: "ended 12:03:10",
+		&early: "ended 12:03:10", &overdue: "since 12:02:11 0 in flight",
+	} {
+		assert.Equal(t, want, textOf(t, all(p.drainTime(x), inFlightText(x))))
+	}
 }
 
 func TestSubscriptionTable_WhatIsOrphanedOrServedTwiceStandsAboveTheFirstPage(t *testing.T) {
@@ -273,7 +261,7 @@ func TestSubscriptionTable_WhatIsOrphanedOrServedTwiceStandsAboveTheFirstPage(t 
 	h := site1(t, s)
 	rows := func(path string) (names []string) {
 		walk(t, get(t, h, path).Body.String(), func(n *html.Node) {
-			if n.Data == "tr" && attr(n, "id") != "" {
+			if isRowOf(n, "subscriptions") {
 				names = append(names, text(subject(n)))
 			}
 		})
@@ -281,7 +269,7 @@ func TestSubscriptionTable_WhatIsOrphanedOrServedTwiceStandsAboveTheFirstPage(t 
 	}
 	first := rows("/subscriptions")
 	assert.Equal(t, []string{
-		"orders.invoices", "orders.projection", "orders.audit", "billing.dunning", "billing.ledger", "orders.search",
+		"orders.invoices", "orders.projection", "billing.dunning", "orders.search", "billing.ledger", "orders.audit",
 	}, first[:6])
 	assert.NotContains(t, first[6:], "billing.dunning", "none stands there twice")
 	assert.Contains(t, rows("/subscriptions?cursor=page2"), "orders.audit",
@@ -303,7 +291,7 @@ func TestDeliveryLog_AnEndpointsLogIsNarrowedByState(t *testing.T) {
 	page := get(t, h, "/webhooks/wh_1?state=dead&time=local").Body.String()
 	assert.Contains(t, page, "orphan.escalated")
 	assert.NotContains(t, page, "webhook.test")
-	assert.Contains(t, page, `data-src="/webhooks/wh_1?part=deliveries&amp;state=dead&amp;time=local"`)
+	assert.Contains(t, page, `data-src="/webhooks/wh_1?state=dead&amp;time=local"`)
 	assert.Equal(t, http.StatusBadRequest, get(t, h, "/webhooks/wh_1?state=lost").Code)
 	assert.Contains(t, get(t, h, "/webhooks/wh_1").Body.String(),
 		`<a href="/webhooks" aria-current="page">Webhooks</a>`)
@@ -318,9 +306,9 @@ func TestIsWeb_OnlyTheWebBecomesALink(t *testing.T) {
 	}
 }
 
-func TestIcon_TheIconShowsTheNumberOfOpenOrphans(t *testing.T) {
+func TestIcon_TheIconShowsTheNumberThatStandsStill(t *testing.T) {
 	h := site1(t, rollout())
-	assert.Contains(t, get(t, h, "/").Body.String(), `href="/icon.svg?n=5"`)
+	assert.Contains(t, get(t, h, "/").Body.String(), `href="/icon.svg?n=3"`)
 	for query, text := range map[string]string{"1": ">1<", "42": ">42<", "100": ">99+<", "9999999": ">99+<"} {
 		w := get(t, h, "/icon.svg?n="+query)
 		assert.Equal(t, "image/svg+xml", w.Header().Get("Content-Type"))

@@ -1,100 +1,128 @@
 package web
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
-
-	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// peer is the page of one peer; the group of the address is the default one unless it says otherwise.
-func (s *site) peer(p *screen) (templ.Component, error) {
-	peer, err := s.Service.Peer(model.PeerKey{Group: cmp.Or(p.v.group, model.DefaultGroup), InstanceID: p.id})
-	if err != nil {
-		return nil, missing(err, "No such peer",
-			"It was never heard, or was forgotten: a peer that stays away is forgotten after a while.")
+// peer is the page of one peer.
+func (p *screen) peer() []node {
+	key := model.PeerKey{Group: cmp.Or(p.group(), model.DefaultGroup), InstanceID: p.id}
+	p.about(p.id, "All peers", p.at("/peers"))
+	p.look(p.set(paramGroup, key.Group))
+	x, err := p.Service.Peer(key)
+	if errors.Is(err, model.ErrNotFound) {
+		return p.formerPeer(key)
+	} else if p.failed(err) {
+		return nil
 	}
-	detail := views.Box("lead", p.fixed("peer", views.PeerPart(s.peerDetail(p.v, p.sum, &peer))))
-	p.title, p.back = peer.InstanceID, views.Link{Label: "All peers", Href: s.pageURL(p.v, "/peers")}
-	p.v.group, p.sum = peer.Group, s.Service.Glance(peer.Group)
-	return views.Box("cols", detail, p.part("orphans", s.orphans), s.events(p, eventsOf{instance: p.id})), nil
+	n, spark := cmp.Or(x.Shutdown, &coordinator.ShutdownView{}), sparkline(x.Intervals, x.HeartbeatTimeout)
+	var intervals node
+	if spark != nil {
+		intervals = section("Heartbeat intervals", block("wide", drawing(spark)),
+			block("dim", say("{}, timeout {}; newest at the right.", spark.Label, length(x.HeartbeatTimeout))))
+	}
+	subs := each(x.Subscriptions, func(s string) node { return p.subscriptionLink(x.Group, s) })
+	detail := views.Detail("peer", all(name(p.id), below(name(x.Group))),
+		block("state", views.Badge(peerStatus(&x)), span("big", p.drainTime(&x)), dim(spaced(n.Intent)),
+			span("", inFlightText(&x)), flags(&x)),
+		views.Buttons(p.peerActions(&x)), views.Facts(p.peerFacts(&x)...), intervals,
+		section("Subscriptions", cmp.Or(items("tags", subs), dim("None reported."))),
+		section("If it leaves", p.successors(key)), section("Labels", pairs(x.Labels)),
+		section("Shutdown metadata", code(n.Metadata)))
+	return columns([]node{detail}, p.orphans(), p.events(eventsOf{instance: p.id}))
 }
 
-func (s *site) peerDetail(v view, sum coordinator.Summary, p *coordinator.Peer) views.PeerDetail {
-	d := views.PeerDetail{
-		Part: s.partURL(v, "peer"), Row: s.peerRow(v, sum.Now, p), Subs: p.Subscriptions,
-		Spark: sparkline(p.Intervals, p.HeartbeatTimeout), Facts: facts(sum.Now, p),
+func (p *screen) peerFacts(x *coordinator.Peer) []views.Fact {
+	list := []views.Fact{
+		fact("Last heartbeat", cmp.Or(p.age(x.LastSeen), say("never"))), fact("First seen", p.clock(x.FirstSeen)),
+		fact("Incarnation", name(x.Incarnation)), fact("Last progress", p.age(x.ProgressAt)),
+		fact("Flapping until", when(x.Flapping, p.clock(x.FlappingUntil))),
 	}
-	if d.Spark != nil {
-		d.Intervals = d.Spark.Label + ", timeout " + length(p.HeartbeatTimeout) + "; newest at the right."
+	if hb := x.LastHeartbeat; hb != nil {
+		list = append(
+			list,
+			fact("In flight", hb.InFlightCount),
+			fact("Load", loadText(x)),
+			fact("Progress", given(hb.Progress)),
+		)
 	}
-	d.Labels, d.Actions, d.Successors = sortedFacts(p.Labels), s.peerActions(v, p), s.successors(v, p)
-	if p.Shutdown != nil {
-		d.Metadata = indented(p.Shutdown.Metadata)
+	if x.ClockSkew != nil {
+		list = append(list, fact("Clock skew", signed(*x.ClockSkew)))
 	}
-	return d
-}
-
-func sortedFacts(values map[string]string) (list []views.Fact) {
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		list = append(list, views.Fact{Name: name, Text: values[name]})
+	if n := x.Shutdown; n != nil {
+		list = append(list, fact("Shutdown announced", p.clock(n.ReceivedAt)), fact("Deadline", p.clock(n.Deadline)))
 	}
 	return list
 }
 
-func facts(now time.Time, p *coordinator.Peer) []views.Fact {
-	list := []views.Fact{{Name: "Last heartbeat", Text: "never"}}
-	if !p.LastSeen.IsZero() {
-		list[0] = ageFact("Last heartbeat", now, p.LastSeen)
+func given(n *int64) node {
+	if n == nil {
+		return nil
 	}
-	list = append(list, clockFact("First seen", now, p.FirstSeen))
-	if p.Incarnation != "" {
-		list = append(list, views.Fact{Name: "Incarnation", Text: p.Incarnation})
-	}
-	if hb := p.LastHeartbeat; hb != nil {
-		list = append(list,
-			views.Fact{Name: "In flight", Text: strconv.FormatInt(hb.InFlightCount, 10)},
-			views.Fact{Name: "Load", Text: load(hb.LoadFactor).Text})
-		if hb.Progress != nil {
-			list = append(list, views.Fact{Name: "Progress", Text: strconv.FormatInt(*hb.Progress, 10)})
-		}
-		if !p.ProgressAt.IsZero() {
-			list = append(list, ageFact("Last progress", now, p.ProgressAt))
-		}
-	}
-	if p.Flapping {
-		list = append(list, clockFact("Flapping until", now, p.FlappingUntil))
-	}
-	if p.ClockSkew != nil {
-		list = append(list, views.Fact{Name: "Clock skew", Text: signed(*p.ClockSkew)})
-	}
-	if sd := p.Shutdown; sd != nil {
-		list = append(list,
-			clockFact("Shutdown announced", now, sd.ReceivedAt),
-			views.Fact{Name: "Intent", Text: spaced(sd.Intent)},
-			clockFact("Deadline", now, sd.Deadline))
-	}
-	return list
+	return nodeOf(*n)
 }
 
-// indented is a JSON object for reading, "" when it is empty.
-func indented(raw []byte) string {
-	trimmed := bytes.TrimSpace(raw)
-	if len(trimmed) == 0 || bytes.Equal(trimmed, []byte("{}")) {
-		return ""
+// successors says who would take over what from a worker that the service gives work to.
+func (p *screen) successors(key model.PeerKey) node {
+	takes := map[string][]string{}
+	for _, m := range p.Service.Successors(key) {
+		takes[m.To] = append(takes[m.To], m.Subscription)
 	}
-	var b bytes.Buffer
-	if err := json.Indent(&b, trimmed, "", "  "); err != nil {
-		return string(raw)
+	return items("named", each(slices.Sorted(maps.Keys(takes)), func(to string) node {
+		subs := p.subscriptionLinks(key.Group, takes[to], namedInList)
+		return span("", cmp.Or(say("{} takes {}", p.peerLink(key.Group, to), subs),
+			span("late", say("No worker has room for {}", subs))))
+	}))
+}
+
+func (p *screen) peerActions(x *coordinator.Peer) (list []views.Link) {
+	who := pairValue(x.Group, x.InstanceID)
+	switch {
+	case x.Status == model.StatusDraining:
+		list = p.action("Cancel the drain", "cancel-drain", paramPeer, who)
+	case x.Shutdown != nil:
+	case len(x.Directives) > 0:
+		list = p.action("Withdraw the request to drain", "withdraw", paramPeer, who)
+	default:
+		list = p.action("Ask to drain", "drain", paramPeer, who)
 	}
-	return b.String()
+	return append(list, p.action("Forget", "forget", paramPeer, who, paramBack, p.at("/peers").String())...)
+}
+
+// formerPeer tells what the journal still knows of a peer that was forgotten.
+func (p *screen) formerPeer(key model.PeerKey) []node {
+	list, err := p.Service.Events(coordinator.EventQuery{
+		Page: model.Page{Limit: journalPerPage}, Group: key.Group, InstanceID: key.InstanceID,
+	})
+	if p.failed(err) || len(list.Items) == 0 {
+		p.failed(noSuch("peer"))
+		return nil
+	}
+	var subs []string
+	last := map[model.EventType]time.Time{}
+	for _, entry := range slices.Backward(list.Items) {
+		last[entry.Event.Type], subs = entry.Event.Timestamp, append(subs, entry.Event.Data.Subscriptions...)
+	}
+	slices.Sort(subs)
+	return columns([]node{
+		views.Detail("peer", all(name(p.id), below(name(key.Group))),
+			block("state", views.Badge(status(grey, "Gone")), dim("This page is made from its last events.")),
+			views.Facts(fact("Joined", p.clock(last[model.EventPeerJoined])),
+				fact("Shutdown announced", p.clock(last[model.EventPeerDraining])),
+				fact("Turned stale", p.clock(last[model.EventPeerStale])),
+				fact("Terminated", p.clock(last[model.EventPeerTerminated])),
+				fact("Forgotten", p.clock(last[model.EventPeerRemoved]))),
+			section("Subscriptions", items("tags", each(slices.Compact(subs), func(s string) node {
+				return p.subscriptionLink(key.Group, s)
+			})))),
+		p.events(eventsOf{instance: p.id}),
+	}, p.orphans())
 }

@@ -2,12 +2,8 @@ package web
 
 import (
 	"cmp"
-	"math"
-	"slices"
 	"strconv"
 	"time"
-
-	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -15,135 +11,149 @@ import (
 )
 
 const (
-	subscriptionsNamed = 2
 	// skewShown is the clock skew that the service begins to correct for.
 	skewShown = 2 * time.Second
-	loadUnits = 40.0
 	loadHigh  = 0.8
+	// labelValuesShown bounds the comparison by label.
+	labelValuesShown = 20
 )
 
-func (s *site) peers(p *screen) (templ.Component, error) {
-	v, q := p.v, p.v.peerQuery()
-	q.HideEnded = v.route == "/" && cmp.Or(v.q, v.status, v.label, v.flag) == ""
-	list, err := s.Service.Peers(q)
-	t := table(s, p, "peers", list, s.peerRow)
-	ended := pick(q.HideEnded, max(scopeOf(p.sum, v.group).total-list.Total, 0), 0)
-	if t.Bulk = s.peerBulk(v, list.Total+ended); ended > 0 {
-		v.status, v.cursor = string(model.StatusTerminated), ""
-		t.Toggle, t.ToggleLabel = s.url(v), counted(ended, "ended peer", "ended peers")
-	}
-	return views.PeersPart(t), err
+func (p *screen) peerList() []node {
+	return p.withPeers(func() []node {
+		if p.has(paramBy) {
+			return []node{p.filter(searchPeers, paramStatus, paramFlag, paramBy), p.labelTable(), p.peers()}
+		}
+		return []node{p.filter(searchPeers, paramStatus, paramFlag, paramBy, paramSort), p.peers()}
+	})
 }
 
-func shown(here, total int) string {
-	if here == total {
-		return grouped(total)
-	}
-	return grouped(here) + " of " + grouped(total)
+func (p *screen) peers() node {
+	q := p.peerQuery()
+	list, err := p.Service.Peers(q)
+	p.failed(err)
+	t := table(p, "peers", "Peers", "Peer|Status:status|Heartbeat:seen|Drain:drain|Subscriptions:subs+|Load:load|"+
+		"Version:ver|Intervals:spark+", list, p.peerRow)
+	t.Bulk = p.bulk(paramPeer, list.Total, "drain", "Ask to drain", "forget", "Forget")
+	_, total := p.counts(p.group())
+	ended := pick(q.HideEnded, max(total-list.Total, 0), 0)
+	return t.or(pick(ended > 0, say("No peer is running."), p.unmatched("No peer matches.", "No peer matches."))).
+		note(
+			p.linkTo(
+				p.with(paramStatus, string(model.StatusTerminated)),
+				plural(ended, "1 ended peer", "{} ended peers"),
+			),
+		)
 }
 
-func (s *site) peerRow(v view, now time.Time, p *coordinator.Peer) views.PeerRow {
-	row := views.PeerRow{
-		ID: elementID("p", p.Group, p.InstanceID), Name: p.InstanceID, Group: p.Group,
-		Href: s.peerURL(v, p.Group, p.InstanceID), Status: peerStatus(p), Flags: flags(p),
-		LastSeen: optional(ageOf(now, p.LastSeen), p.LastSeen), Drain: drain(now, p),
-		Version: p.Labels["version"], Spark: sparkline(p.Intervals, p.HeartbeatTimeout),
+func (p *screen) peerRow(x *coordinator.Peer) views.Row {
+	var load node
+	if hb := x.LastHeartbeat; hb != nil && x.Status != model.StatusTerminated {
+		load = all(loadText(x), bar(hb.LoadFactor, 1, hb.LoadFactor >= loadHigh))
 	}
-	if v.by != "" {
-		row.Section = labelText(v.by, p.Labels)
+	st := peerStatus(x)
+	r := row(elementID("p", x.Group, x.InstanceID),
+		all(p.peerLink(x.Group, x.InstanceID), p.inGroup(x.Group), flags(x)),
+		all(views.Badge(st), below(mark(pick(isLeaving(x), blue, pick(x.Status == model.StatusHealthy, amber, red)),
+			plural(x.OpenOrphans, "1 orphan", "{} orphans")))),
+		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), below(inFlightText(x))),
+		span("subs", cmp.Or(p.subscriptionLinks(x.Group, x.Subscriptions, 2), dim("none"))),
+		load, span("ver", name(x.Labels["version"])), drawing(sparkline(x.Intervals, x.HeartbeatTimeout)))
+	r.Key, r.Pick, r.Name = st.Key, pairValue(x.Group, x.InstanceID), x.InstanceID
+	if by := p.get(paramBy); by != "" {
+		value, found := x.Labels[by]
+		r.Section = pick(found, by+" "+value, "without "+by)
 	}
-	if s.picks(v) {
-		row.Pick = peerValue(p.Group, p.InstanceID)
-	}
-	row.Subs = p.Subscriptions[:min(subscriptionsNamed, len(p.Subscriptions))]
-	if more := len(p.Subscriptions) - len(row.Subs); more > 0 {
-		row.SubsMore = "+" + strconv.Itoa(more)
-	}
-	if p.OpenOrphans > 0 {
-		row.Orphans = counted(p.OpenOrphans, "orphan", "orphans")
-	}
-	if p.LastHeartbeat != nil && p.Status != model.StatusTerminated {
-		row.Load = load(p.LastHeartbeat.LoadFactor)
-	}
-	return row
+	return r
 }
 
-func peerStatus(p *coordinator.Peer) views.Status {
-	if p.Stuck && p.Status == model.StatusHealthy {
-		return views.Status{Key: flagStuck, Label: "Stuck"}
+// isLeaving reports whether a peer announced its shutdown and may still work.
+func isLeaving(x *coordinator.Peer) bool {
+	return x.Shutdown != nil && (x.Status != model.StatusTerminated || x.Due || x.Overdue)
+}
+
+func peerStatus(x *coordinator.Peer) views.Status {
+	if x.Stuck && x.Status == model.StatusHealthy {
+		return status(flagStuck, "Stuck")
 	}
-	return leavingStatus(p.Status, p.Due, p.Overdue)
+	return leavingStatus(x.Status, x.Due, x.Overdue)
 }
 
 // leavingStatus does not call a peer terminated that may still work.
 func leavingStatus(st model.Status, due, overdue bool) views.Status {
 	switch {
 	case overdue:
-		return views.Status{Key: flagOverdue, Label: "Overdue"}
+		return status(warning, "Overdue")
 	case due:
-		return views.Status{Key: string(model.StatusDraining), Label: "Due"}
+		return status(blue, "Due")
 	}
-	return status(st)
+	return status(string(st), capital(string(st)))
 }
 
-func status(st model.Status) views.Status {
-	return views.Status{Key: string(st), Label: statusLabel(st)}
+func flags(x *coordinator.Peer) node {
+	skew := *cmp.Or(x.ClockSkew, new(time.Duration))
+	return all(
+		span("flag", when(x.LastHeartbeat != nil && x.LastHeartbeat.IsLeader, "leader")),
+		span("flag late", when(x.Stuck && x.Status != model.StatusHealthy, "stuck")),
+		span("flag late", when(x.Flapping, "flapping")), span("flag late", when(x.IDConflict, "id conflict")),
+		span("flag", when(skew.Abs() > skewShown, say("clock {}", signed(skew)))),
+		span("flag", when(len(x.Directives) > 0, "drain requested")))
 }
 
-func flags(p *coordinator.Peer) []views.Flag {
-	var list []views.Flag
-	note := func(is bool, text string, warn bool) {
-		if is {
-			list = append(list, views.Flag{Text: text, Warn: warn})
-		}
-	}
-	note(p.LastHeartbeat != nil && p.LastHeartbeat.IsLeader, "leader", false)
-	note(p.Stuck && p.Status != model.StatusHealthy, "stuck", true)
-	note(p.Flapping, "flapping", true)
-	note(p.IDConflict, "id conflict", true)
-	if p.ClockSkew != nil && p.ClockSkew.Abs() > skewShown {
-		note(true, "clock "+signed(*p.ClockSkew), false)
-	}
-	note(len(p.Directives) > 0, "drain requested", false)
-	return list
-}
-
-func countdown(now, end time.Time, overdue bool) *views.Drain {
-	if overdue {
-		return &views.Drain{Deadline: instant(end, "since "+clockOf(now, end).Text), Overdue: true}
-	}
-	return &views.Drain{Deadline: deadline(now, end)}
-}
-
-func drain(now time.Time, p *coordinator.Peer) *views.Drain {
-	n := p.Shutdown
-	switch {
+// drainTime counts down, or says when the drain ended.
+func (p *screen) drainTime(x *coordinator.Peer) node {
+	switch n := x.Shutdown; {
 	case n == nil:
 		return nil
-	case p.Status == model.StatusTerminated && !p.Overdue && !p.Due:
-		ended := n.FinishedAt
-		if ended.IsZero() { // a late worker worked until its last heartbeat
-			ended = slices.MaxFunc([]time.Time{n.Deadline, p.LastSeen}, time.Time.Compare)
-		}
-		return &views.Drain{Deadline: clockOf(now, ended), Over: true, Intent: spaced(n.Intent)}
+	case !isLeaving(x): // a late worker worked until its last heartbeat
+		return dim(
+			say("ended {}", p.clock(cmp.Or(n.FinishedAt, pick(x.LastSeen.After(n.Deadline), x.LastSeen, n.Deadline)))),
+		)
+	case x.Due && !x.Overdue:
+		return say("due now")
 	}
-	d := countdown(now, n.Deadline, p.Overdue)
-	d.Due, d.Intent, d.InFlight = p.Due, spaced(n.Intent), strconv.FormatInt(inFlight(p), 10)+" in flight"
-	return d
+	return p.countdown(x.Shutdown.Deadline, x.Overdue)
 }
 
-// inFlight is the newest word on work in flight.
-func inFlight(p *coordinator.Peer) int64 {
-	if hb := p.LastHeartbeat; hb != nil && hb.ReceivedAt.After(p.Shutdown.ReceivedAt) {
+// inFlight is the newest count of a leaving peer.
+func inFlight(x *coordinator.Peer) int64 {
+	if hb := x.LastHeartbeat; hb != nil && hb.ReceivedAt.After(x.Shutdown.ReceivedAt) {
 		return hb.InFlightCount
 	}
-	return p.Shutdown.InFlightCount
+	return x.Shutdown.InFlightCount
 }
 
-func load(factor float64) *views.Load {
-	return &views.Load{
-		Text:  strconv.FormatFloat(factor, 'f', pick(factor < 100, 2, 0), 64),
-		Width: strconv.Itoa(int(math.Round(min(factor, 1) * loadUnits))),
-		High:  factor >= loadHigh,
+func inFlightText(x *coordinator.Peer) node {
+	if !isLeaving(x) {
+		return nil
 	}
+	return say("{} in flight", inFlight(x))
+}
+
+func loadFactor(x *coordinator.Peer) float64 {
+	return cmp.Or(x.LastHeartbeat, &coordinator.HeartbeatView{}).LoadFactor
+}
+
+func loadText(x *coordinator.Peer) string {
+	return strconv.FormatFloat(loadFactor(x), 'f', pick(loadFactor(x) < 100, 2, 0), 64)
+}
+
+// labelTable compares all peers of the group by the values of a label.
+func (p *screen) labelTable() node {
+	by := p.get(paramBy)
+	counts, others := p.Service.LabelCounts(p.group(), by, labelValuesShown)
+	_, total := p.counts(p.group())
+	t := extract(p, "labels", "", "Value|Peers:share|Healthy:count|Draining:count|Stale:count|Terminated:count|"+
+		"Overdue:count|With orphans:count", listOf(counts, len(counts)), func(c *coordinator.LabelCount) views.Row {
+		value := pick(c.Without, dim(say("without {}", by)),
+			p.linkTo(p.with(paramLabel, by+"="+c.Value), name(cmp.Or(c.Value, `""`))))
+		cells := []any{value, all(c.Total, bar(c.Total, total, false))}
+		for _, st := range statuses() {
+			cells = append(cells, tally(string(st), c.Peers[st]))
+		}
+		return row(elementID("l", c.Value, strconv.FormatBool(c.Without)),
+			append(cells, tally(warning, c.Overdue), tally(amber, c.Orphaned))...)
+	})
+	t.Title, t.Count = say("By {}", by), ""
+	return t.or("No peer is here to be compared.").
+		note(plural(others, "1 peer has another value", "{} peers have other values"))
 }

@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -25,6 +26,12 @@ type Coordinator interface {
 	Orphan(id string) (coordinator.Orphan, error)
 	Placements(group string, p model.Page, in ...state.Condition) (model.List[coordinator.Placement], error)
 	Lags(group string, most int) []coordinator.Lag
+	Lag(peer model.PeerKey, subscription string) *coordinator.Lag
+	Placement(k model.SubscriptionKey) (coordinator.Placement, error)
+	Pause(ctx context.Context, k model.SubscriptionKey, reason string, d time.Duration) (coordinator.Placement, error)
+	Resume(ctx context.Context, k model.SubscriptionKey) (coordinator.Placement, error)
+	Standing(group string) coordinator.Standing
+	Rollout(group string) coordinator.Rollout
 	Successors(key model.PeerKey) []coordinator.Move
 	Orphans(q coordinator.OrphanQuery) (model.List[coordinator.Orphan], error)
 	PeerOrphans(key model.PeerKey, limit int) model.List[coordinator.Orphan]
@@ -47,6 +54,7 @@ type Coordinator interface {
 
 // Webhooks is the same for *webhook.Webhooks.
 type Webhooks interface {
+	Failing() int
 	Get(id string) (webhook.Webhook, error)
 	List(page model.Page) (model.List[webhook.Webhook], error)
 	Patch(ctx context.Context, id string, req webhook.Patch) (webhook.Webhook, error)

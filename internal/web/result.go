@@ -40,9 +40,9 @@ func (s *site) setResult(w http.ResponseWriter, value string, age int) {
 
 // result is what the page has to tell of the action before it; nil for nothing. What the cookie says is text,
 // whoever wrote it.
-func result(r *http.Request) *views.Result {
+func result(r *http.Request) node {
 	c, err := r.Cookie(resultCookie)
-	if err != nil || r.Method != http.MethodGet || partName(r) != "" {
+	if err != nil || r.Method != http.MethodGet || isUpdate(r) {
 		return nil
 	}
 	raw, err := base64.RawURLEncoding.DecodeString(c.Value)
@@ -53,15 +53,13 @@ func result(r *http.Request) *views.Result {
 	if err := json.Unmarshal(raw, &m); err != nil || m.Title == "" {
 		return nil
 	}
-	if m.Tone != views.ToneWarn && m.Tone != views.ToneAlert {
-		m.Tone = views.ToneInfo
-	}
-	return &m
+	tone := pick(m.Tone == views.ToneWarn, m.Tone, views.ToneInfo)
+	return views.Live("result", "status", banner("result", tone, name(m.Title), name(m.Text)))
 }
 
 // dropResult keeps a result from being told twice.
 func (s *site) dropResult(w http.ResponseWriter, r *http.Request) {
-	if _, err := r.Cookie(resultCookie); err == nil && r.Method == http.MethodGet && partName(r) == "" {
+	if _, err := r.Cookie(resultCookie); err == nil && r.Method == http.MethodGet {
 		s.setResult(w, "", -1)
 	}
 }

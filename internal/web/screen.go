@@ -3,111 +3,263 @@ package web
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"net/http"
-	"time"
-
-	"github.com/a-h/templ"
+	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// screen is one request for a page. The page's function names its live parts and arranges them. A part reads its
-// records only when it is rendered, so a request for one part costs no more than that part.
+// screen is one request for a page.
 type screen struct {
-	r   *http.Request
-	v   view
-	sum coordinator.Summary
-	// id names the record of a page that shows one, and back leads to its list.
-	id    string
-	back  views.Link
-	title string
-	// tiles shows the counts above the page.
-	tiles bool
-	parts map[string]templ.Component
+	*site
+	view
+
+	r      *http.Request
+	reader reader
+	sum    coordinator.Summary
+	// standing covers the view's group.
+	standing coordinator.Standing
+	// id names the record of a page that shows one, and crumb leads to its list.
+	id, title string
+	crumb     node
+	// fixed pages do not update, because somebody types or copies there.
+	fixed bool
+	// err is the first failed read. The page is an error page then.
+	err error
 }
 
-// compose makes the content of a page, or of one of its parts.
-type compose func(p *screen) (templ.Component, error)
-
-// part names a component that the browser can fetch by itself.
-func (p *screen) part(name string, read compose) templ.Component {
-	return p.fixed(name, templ.ComponentFunc(func(ctx context.Context, w io.Writer) error {
-		c, err := read(p)
-		if err != nil {
-			return err
-		}
-		return c.Render(ctx, w)
-	}))
+func (s *site) screen(r *http.Request, v view) *screen {
+	p := &screen{site: s, r: r, reader: s.readerOf(r)}
+	p.look(v)
+	return p
 }
 
-// fixed is part for a component whose record has been read already.
-func (p *screen) fixed(name string, c templ.Component) templ.Component {
-	p.parts[name] = c
-	return c
+func (p *screen) look(v view) {
+	p.view, p.sum, p.standing = v, p.Service.Glance(v.group()), p.Service.Standing(v.group())
 }
 
-// drawScreen renders a page, or the part of it that the address names.
-func (s *site) drawScreen(ctx context.Context, r *http.Request, v view, page *route, id string) picture {
-	p := &screen{r: r, v: v, sum: s.Service.Glance(v.group), id: id, title: page.label}
-	p.parts = map[string]templ.Component{}
-	if partName(r) == "groups" {
-		if g := s.groupSwitch(v, p.sum); g != nil {
-			return draw(ctx, views.GroupsPart(*g))
-		}
+// failed keeps the first error.
+func (p *screen) failed(err error) bool {
+	p.err = cmp.Or(p.err, err)
+	return err != nil
+}
+
+// about makes this the page of one record.
+func (p *screen) about(title, list string, at view) {
+	p.title, p.crumb = title, views.Crumb(p.to(list, at))
+}
+
+func (p *screen) to(label string, v view) views.Link { return views.Link{Label: label, Href: p.url(v)} }
+
+func (p *screen) linkTo(v view, parts ...any) node { return link(p.url(v), parts...) }
+
+// toggle switches between a list's default and all its records.
+func (p *screen) toggle(param, more, less string) views.Link {
+	return p.to(pick(p.has(param), less, more), p.with(param, pick(p.has(param), "", "all")))
+}
+
+// choices link each value of a parameter.
+func (p *screen) choices(f views.Field, current string) []views.Link {
+	return each(f.Choices, func(c views.Choice) views.Link {
+		to := pick(f.Name == paramState, p.with(), p.view).set(f.Name, c.Value)
+		return views.Link{Label: c.Label, Href: p.url(to), Current: c.Value == current}
+	})
+}
+
+// frame puts what every page has around its parts.
+func (p *screen) frame(parts ...node) node {
+	frozen, told := p.r.URL.Query().Get(paramRefresh) == "off" && !p.fixed, result(p.r)
+	title := strings.TrimPrefix(p.title+" · coordsvc", " · ")
+	page := views.Page{
+		Title: pick(p.standing.Still > 0, fmt.Sprintf("(%d) %s", p.standing.Still, title), title),
+		Icon: pick(
+			p.standing.Still > 0,
+			fmt.Sprintf("%s/icon.svg?n=%d", p.BasePath, p.standing.Still),
+			p.assets.url("icon.svg"),
+		),
+		Theme: theme(p.r),
+		Zone:  cmp.Or(p.get(paramTime), "utc"),
+		Base:  p.BasePath,
+		Home:  p.url(p.at("/")),
+		Asset: p.assets.url,
+		Nav:   p.navigation(),
+		Zones: p.choices(field(paramTime, "", "", "UTC", "local", ""), p.get(paramTime)),
+		Themes: p.choices(
+			field(paramTheme, "", "system", "", "light", "", "dark", ""),
+			cmp.Or(theme(p.r), "system"),
+		),
+		Vitals:    p.vitals(),
+		Groups:    p.groupSwitch(),
+		Account:   account(p.r),
+		ReadOnly:  p.reader.readOnly,
+		Version:   p.Version,
+		Replica:   cmp.Or(p.sum.Leader.Replica, p.Identity),
+		HasResult: told != nil,
 	}
-	body, err := page.compose(p)
-	if err != nil {
-		return picture{err: err}
+	if p.fixed {
+		return views.Layout(page, parts...)
 	}
-	title := joined(p.title, productTitle)
-	glance := p.part("glance", func(*screen) (templ.Component, error) { return s.glance(p, title), nil })
-	switch name := partName(r); name {
-	case "":
-		body = views.Screen(s.page(r, v, p.sum, title), cmp.Or(p.title, page.label), p.back, glance, body)
-	case "header":
-		body = views.HeaderPart(s.page(r, v, p.sum, title))
-	default:
-		if body = p.parts[name]; body == nil {
-			return picture{err: model.Invalid("/"+paramPart, "this page has no part "+name)}
-		}
+	above := []node{p.headline(), told}
+	if frozen {
+		page.Pause = new(p.to("Resume", p.view))
+		above = append(above, banner("frozen", views.ToneWarn, say("This page is frozen"),
+			say("It shows the state at {}. {}", p.clock(p.sum.Now), link(page.Pause.Href, "Resume"))))
+	} else {
+		page.Pause, page.Source = new(p.to("Freeze", p.set(paramRefresh, "off"))), p.url(p.view)
 	}
-	return draw(ctx, body)
+	return views.Layout(page, slices.Concat(above, p.banners(), parts)...)
 }
 
-// table turns a page of records into rows. The claims stand beside another list, so they have their own cursor.
-func table[R, Row any](
-	s *site, p *screen, part string, list model.List[R], row func(view, time.Time, *R) Row,
-) views.Table[Row] {
-	v := p.v
-	t := views.Table[Row]{
-		Part: s.partURL(v, part), Shown: shown(len(list.Items), list.Total), Partial: list.Partial,
-		ShowGroup: v.group == "" && len(p.sum.Groups) > 1, All: v.showAll,
+func (p *screen) vitals() node {
+	l := p.sum.Leader
+	leader := say("leader {}", span("name", name(l.Identity)))
+	if leader == nil {
+		leader = span("no-leader", mark(warning, "nobody leads"))
+	}
+	return all(block("vital", leader, dim(say("epoch {}", l.Epoch))), partsOf(p.sum.Parts))
+}
+
+func partsOf(parts []model.PartHealth) node {
+	return span("parts", join("", each(parts, func(h model.PartHealth) node {
+		state := pick(h.Ready, "ready", cmp.Or(h.Reason, "unavailable"))
+		return views.Part(h.Name, fmt.Sprintf("%s (%s): %s", h.Name, h.Kind, state), h.Ready)
+	})))
+}
+
+// groupSwitch leads to the same view of another group; from a record to its list.
+func (p *screen) groupSwitch() node {
+	if p.fixed || p.route == "/system" || p.under("/webhooks") || p.under("/plans") || p.sum.Groups == nil {
+		return nil
+	}
+	to := p.with(paramGroup, "", paramInstance, "")
+	if p.id != "" {
+		to = p.at(p.route[:strings.LastIndex(p.route, "/")])
+	}
+	f := p.groupField(paramGroup, "All groups", func(coordinator.GroupSummary) string { return "" })
+	if f.Value = p.group(); f.Choices != nil {
+		f = chosenIn(f, f.Value)
+	}
+	return views.GroupSwitch(p.BasePath+to.route, to.hidden(), f)
+}
+
+// groupField offers the groups, after a choice for none if that has a label. With too many, the name is typed.
+func (p *screen) groupField(name, none string, note func(coordinator.GroupSummary) string) views.Field {
+	if len(p.sum.Groups) > coordinator.MaxGroups {
+		return views.Field{Name: name, Label: "Group", Max: "255"}
+	}
+	options := pick(none != "", []string{"", none}, nil)
+	for _, g := range p.sum.Groups {
+		options = append(options, g.Group, g.Group+note(g))
+	}
+	return field(name, "Group", options...)
+}
+
+// groups are those that the view covers.
+func (p *screen) groups() []coordinator.GroupSummary {
+	return slices.DeleteFunc(slices.Clone(p.sum.Groups), func(g coordinator.GroupSummary) bool {
+		return p.has(paramGroup) && p.group() != g.Group
+	})
+}
+
+// inGroup names a record's group where the page shows several.
+func (p *screen) inGroup(group string) node {
+	return when(!p.has(paramGroup) && len(p.sum.Groups) > 1, below(name(group)))
+}
+
+func (p *screen) peerLink(group, id string) node {
+	return p.linkTo(p.record("/peers", group, id), podName(id))
+}
+
+func (p *screen) subscriptionLink(group, id string) node {
+	return p.linkTo(p.record("/subscriptions", group, id), name(id))
+}
+
+// namesShown bounds a list of names in a row.
+const namesShown = 3
+
+func (p *screen) peerLinks(group string, ids []string, total int) node {
+	return few(ids, total, namesShown, func(id string) node { return p.peerLink(group, id) })
+}
+
+func (p *screen) subscriptionLinks(group string, ids []string, most int) node {
+	return few(ids, len(ids), most, func(id string) node { return p.subscriptionLink(group, id) })
+}
+
+// panel is a views.Panel that is a node.
+type panel struct{ views.Panel }
+
+// Render implements node.
+func (t *panel) Render(ctx context.Context, w io.Writer) error {
+	return views.Draw(&t.Panel).Render(ctx, w)
+}
+
+// table shows a page of records. Its columns are separated by |. Each has a name, then optionally a colon and the class
+// of its width, then a + if it takes a whole line on a phone. Without columns it is a list.
+func table[R any](p *screen, id, title, columns string, list model.List[R], row func(*R) views.Row) *panel {
+	t := &panel{views.Panel{ID: id, Title: nodeOf(title), Count: grouped(list.Total)}}
+	if len(list.Items) != list.Total {
+		t.Count = grouped(len(list.Items)) + " of " + t.Count
+	}
+	for column := range strings.FieldsFuncSeq(columns, func(r rune) bool { return r == '|' }) {
+		column, wide := strings.CutSuffix(column, "+")
+		label, width, _ := strings.Cut(column, ":")
+		t.Columns = append(t.Columns, views.Column{Name: label, Class: "c-" + cmp.Or(width, "rest"), Wide: wide})
 	}
 	for i := range list.Items {
-		t.Rows = append(t.Rows, row(v, p.sum.Now, &list.Items[i]))
+		t.Rows = append(t.Rows, row(&list.Items[i]))
 	}
-	if v.narrowed() {
-		t.Clear = s.plainURL(v)
+	t.note(when(list.Partial, "This search has read only a part of the records. The next page continues it."))
+	cursor := pick(id == paramClaims, paramClaims, paramCursor) // the claims stand beside another list
+	if p.has(cursor) {
+		t.Pages = append(t.Pages, p.to("First page", p.set(cursor, "")))
 	}
-	cursor := pick(part == "claims", &v.claimsCursor, &v.cursor)
-	if *cursor != "" {
-		*cursor = ""
-		t.First = s.url(v)
-	}
-	if *cursor = list.NextCursor; *cursor != "" {
-		t.Next = s.url(v)
+	if list.NextCursor != "" {
+		t.Pages = append(t.Pages, p.to("Next page", p.set(cursor, list.NextCursor)))
 	}
 	return t
 }
 
-func pick[T any](first bool, a, b T) T {
-	if first {
-		return a
-	}
-	return b
+// extract is a table without further pages.
+func extract[R any](p *screen, id, title, columns string, list model.List[R], row func(*R) views.Row) *panel {
+	t := table(p, id, title, columns, list, row)
+	t.Pages = nil
+	return t
 }
 
-func (p *screen) page(limit int) model.Page { return model.Page{Limit: limit, Cursor: p.v.cursor} }
+func listOf[R any](records []R, most int) model.List[R] {
+	return model.List[R]{Items: records[:min(len(records), most)], Total: len(records)}
+}
+
+// row has cells of texts, numbers or nodes.
+func row(id string, cells ...any) views.Row { return views.Row{ID: id, Cells: each(cells, nodeOf)} }
+
+// or says what stands in place of no rows.
+func (t *panel) or(parts ...any) *panel {
+	t.None = all(parts...)
+	return t
+}
+
+func (t *panel) note(n node) *panel {
+	t.Notes = append(t.Notes, n)
+	return t
+}
+
+func (t *panel) links(links ...views.Link) *panel {
+	t.Links = append(t.Links, links...)
+	return t
+}
+
+// unmatched tells an empty list from a filter without a match.
+func (p *screen) unmatched(noMatch string, empty ...any) node {
+	return pick(p.has(narrowing()...), all(noMatch, p.linkTo(p.at(p.route), "Show all")), all(empty...))
+}
+
+// columns has a wide part, and narrow ones beside it.
+func columns(lead []node, side ...node) []node {
+	return []node{views.Block("cols", views.Block("lead", lead...), views.Block("side", side...))}
+}

@@ -12,30 +12,23 @@ import (
 )
 
 const (
-	// shareFor is how soon after one rendering of a fragment the next may begin: who asks meanwhile waits for that one,
+	// shareFor is how soon after one rendering of a page the next may begin: who asks meanwhile waits for that one,
 	// together with all others who do. A hundred dashboards that are told of one change cost little more than one.
-	shareFor = 25 * time.Millisecond
-	// turnsKept bounds what is remembered of fragments that nobody asks for any more.
+	shareFor = 250 * time.Millisecond
+	// turnsKept bounds what is remembered of pages that nobody asks for any more.
 	turnsKept = 512
 )
 
-var errRenderPanic = errors.New("the request that rendered this part panicked")
+var errRenderPanic = errors.New("the request that rendered this page panicked")
 
-// picture is a rendered fragment with its tag, or why there is none.
-type picture struct {
-	body []byte
-	tag  string
-	err  error
-}
-
-// sharing renders a fragment once for all who ask for it at about the same time. Nobody gets one whose rendering began
+// sharing renders a page once for all who ask for it at about the same time. Nobody gets one whose rendering began
 // before they asked, so that what a reader was told to fetch is in it.
 type sharing struct {
 	mu    sync.Mutex
 	turns map[string]*turn
 }
 
-// turn is one fragment: when it was last begun, and who waits for the next time.
+// turn is one page: when it was last begun, and who waits for the next time.
 type turn struct {
 	began time.Time
 	next  *rendering
@@ -69,7 +62,7 @@ func (s *sharing) get(ctx context.Context, key string, render func(context.Conte
 	return r.picture
 }
 
-// join returns the fragment's next rendering, whether the caller is to do it, and how long to wait before.
+// join returns the page's next rendering, whether the caller is to do it, and how long to wait before.
 func (s *sharing) join(key string) (r *rendering, mine bool, wait time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,7 +87,7 @@ func (s *sharing) begin(key string) {
 	t.began, t.next = time.Now(), nil
 }
 
-// sweep forgets fragments whose turn is over.
+// sweep forgets pages whose turn is over.
 func (s *sharing) sweep() {
 	if len(s.turns) < turnsKept {
 		return
@@ -106,11 +99,11 @@ func (s *sharing) sweep() {
 	}
 }
 
-// shareKey is what a fragment depends on beside the state of the service.
+// shareKey is what a page depends on beside the state of the service.
 func (s *site) shareKey(r *http.Request) string {
 	key := r.Host + " " + r.URL.EscapedPath() + "?" + r.URL.RawQuery
 	if auth.OverTLS(r) {
 		key = "s " + key
 	}
-	return fmt.Sprint(s.readerOf(r)) + " " + key
+	return fmt.Sprint(s.readerOf(r), " ", theme(r), " ", key)
 }

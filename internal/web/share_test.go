@@ -40,7 +40,7 @@ func TestSharing_WhoAsksAtOnceSharesOneRendering(t *testing.T) {
 		assert.Equal(t, shareFor, time.Since(began))
 
 		s.get(t.Context(), "b", render)
-		assert.Equal(t, shareFor, time.Since(began), "another fragment has its own turns")
+		assert.Equal(t, shareFor, time.Since(began), "another page has its own turns")
 	})
 }
 
@@ -82,7 +82,7 @@ func TestSharing_AReaderWhoLeavesDoesNotEndTheRenderingOfOthers(t *testing.T) {
 	})
 }
 
-func TestSharing_FragmentsThatNobodyAsksForAreForgotten(t *testing.T) {
+func TestSharing_PagesThatNobodyAsksForAreForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := sharing{turns: map[string]*turn{}}
 		for i := range 3 * turnsKept {
@@ -95,10 +95,11 @@ func TestSharing_FragmentsThatNobodyAsksForAreForgotten(t *testing.T) {
 	})
 }
 
-func TestSharing_AFragmentIsSharedBetweenEqualAddressesOnly(t *testing.T) {
+func TestSharing_APageIsSharedBetweenEqualAddressesOnly(t *testing.T) {
 	h := site1(t, newStage().settle())
 	get := func(host string) string {
-		r := request(t, http.MethodGet, "/?part=body")
+		r := request(t, http.MethodGet, "/")
+		r.Header.Set("X-Live", "1")
 		r.Host = host
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, r)

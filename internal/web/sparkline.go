@@ -73,3 +73,34 @@ func sparkText(intervals []time.Duration) string {
 	sorted := slices.Sorted(slices.Values(intervals))
 	return "median " + length(sorted[len(sorted)/2]) + ", longest " + length(sorted[len(sorted)-1])
 }
+
+// curve draws values from 0 to their largest, the newest at the right.
+func curve(values []float32) *views.Spark {
+	if len(values) < 2 {
+		return nil
+	}
+	top, path := max(slices.Max(values), 0.001), make([]string, len(values))
+	for i, value := range values {
+		x, y := sparkWidth*i/(len(values)-1), sparkHeight-1-int(value/top*(sparkHeight-2))
+		path[i] = strconv.Itoa(x) + " " + strconv.Itoa(y)
+	}
+	return &views.Spark{
+		Path: "M" + strings.Join(path, "L"), Width: strconv.Itoa(sparkWidth),
+		Label: "from " + behindText(float64(values[0])) + " to " + behindText(float64(values[len(values)-1])),
+	}
+}
+
+func drawing(s *views.Spark) node {
+	if s == nil {
+		return nil
+	}
+	return views.Drawing(*s)
+}
+
+// bar shows a part of a whole.
+func bar[N int | int64 | float64](part, whole N, high bool) node {
+	if whole <= 0 {
+		return nil
+	}
+	return views.Bar(int(math.Ceil(100*float64(min(max(part, 0), whole))/float64(whole))), high)
+}

@@ -179,7 +179,7 @@ func (s *stage) Orphans(q coordinator.OrphanQuery) (model.List[coordinator.Orpha
 			(len(q.State) == 0 || slices.Contains(q.State, o.State)) && (q.Cause == "" || q.Cause == o.Cause) &&
 			(!q.Claimable || o.State == model.OrphanOpen && o.Claim == nil) &&
 			(!q.Claimed || o.Claim != nil) && !q.Unserved && (!q.Running || o.Cause == model.StatusDraining) &&
-			strings.Contains(o.Subscription, q.Q) {
+			strings.Contains(o.Subscription, q.Q) && (q.Subscription == "" || q.Subscription == o.Subscription) {
 			l.Items = append(l.Items, o)
 		}
 	}
@@ -287,6 +287,7 @@ func (s *stage) Subscription(key model.SubscriptionKey) (coordinator.Subscriptio
 			sub.ServedBy = append(sub.ServedBy, p.InstanceID)
 		default:
 			sub.OtherBy = append(sub.OtherBy, p.InstanceID)
+			sub.Leaving = pick(isLeaving(&p), &p, sub.Leaving)
 		}
 	}
 	slices.Sort(sub.ServedBy)

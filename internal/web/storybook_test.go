@@ -76,18 +76,15 @@ func mainText(page string) string {
 	return strings.Join(strings.Fields(page), " ")
 }
 
-func TestDrawScreen_EachLivePartIsAsOnItsPage(t *testing.T) {
-	source := regexp.MustCompile(`data-src="([^"]*)"`)
+func TestShow_AnUpdateIsThePageThatAskedForIt(t *testing.T) {
+	source := regexp.MustCompile(`data-src="([^"]+)"`)
 	for _, st := range stories {
 		h := site1(t, st.stage())
-		page := get(t, h, st.path)
-		if page.Code != http.StatusOK {
-			continue
-		}
-		for _, m := range source.FindAllStringSubmatch(page.Body.String(), -1) {
-			part := get(t, h, html.UnescapeString(m[1])).Body.String()
-			assert.Contains(t, part, m[0], st.name)
-			assert.Contains(t, page.Body.String(), part, st.name)
+		page := get(t, h, st.path).Body.String()
+		if m := source.FindStringSubmatch(page); m != nil {
+			assert.Equal(t, page, get(t, h, html.UnescapeString(m[1]), "X-Live", "1").Body.String(), st.name)
+		} else {
+			assert.Regexp(t, "/actions/|refresh=off|=asleep", st.path, "only forms, frozen pages and mistakes stand still")
 		}
 	}
 }

@@ -1,144 +1,121 @@
 package web
 
 import (
+	"cmp"
 	"slices"
-	"strconv"
-	"time"
-
-	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-const (
-	subscriptionsPerPage = 50
-	// urgentShown bounds the orphaned and contested ones that stand above the first page.
-	urgentShown = 25
-	ownersNamed = 3
-)
+// urgentShown bounds the orphaned and contested ones that stand above the first page.
+const subscriptionsPerPage, urgentShown = 50, 25
 
-// subscriptions is the page at /subscriptions: who runs what.
-func (s *site) subscriptions(p *screen) (templ.Component, error) {
-	workloads := p.part("workloads", s.workloads)
-	if p.v.q != "" || p.v.cursor != "" {
-		workloads = templ.NopComponent
-	}
-	filter := s.filter(p.v, "Search subscriptions")
-	return templ.Join(filter, workloads, p.part("subscriptions", s.subscriptionTable)), nil
-}
-
-// subscriptionTable is one page by name; what is orphaned or served twice stands above the first, whatever its name.
-// A search orders its page by urgency instead: everything that is found is on it.
-func (s *site) subscriptionTable(p *screen) (templ.Component, error) {
-	list, err := s.Service.Subscriptions(coordinator.SubscriptionQuery{
-		Page: p.page(subscriptionsPerPage), Group: p.v.group, Q: p.v.q,
+// subscriptions lists who runs what, by name. Trouble stands above the first page, and first in a search.
+func (p *screen) subscriptions() []node {
+	list, err := p.Service.Subscriptions(coordinator.SubscriptionQuery{
+		Page: p.page(subscriptionsPerPage), Group: p.group(), Q: p.get(paramQ),
 	})
-	var urgent model.List[coordinator.Subscription]
-	if p.v.q != "" {
+	p.failed(err)
+	parts := []node{p.filter("Search subscriptions")}
+	if p.has(paramQ) {
 		slices.SortStableFunc(list.Items, byUrgency)
-	} else if p.v.cursor == "" && err == nil {
-		urgent.Items, err = s.urgentSubscriptions(p.v)
+	} else if !p.has(paramCursor) {
+		urgent := p.urgentSubscriptions()
+		list.Items = slices.Concat(urgent, slices.DeleteFunc(list.Items, func(a coordinator.Subscription) bool {
+			return slices.ContainsFunc(
+				urgent,
+				func(b coordinator.Subscription) bool { return a.Group == b.Group && a.Name == b.Name },
+			)
+		}))
+		list.Total, parts = max(list.Total, len(list.Items)), append(parts, p.declared(), p.notRunning(), p.behind())
 	}
-	t, above := table(s, p, "subscriptions", list, s.subscriptionRow), table(s, p, "", urgent, s.subscriptionRow).Rows
-	t.Rows = slices.DeleteFunc(t.Rows, func(row views.SubscriptionRow) bool {
-		return slices.ContainsFunc(above, func(other views.SubscriptionRow) bool { return other.ID == row.ID })
-	})
-	return views.SubscriptionsPart(t, above), err
+	t := table(p, "subscriptions", "Subscriptions", "Subscription|Status:state|Served by:fate+|Left by:owner+", list,
+		func(s *coordinator.Subscription) views.Row {
+			st, since := p.subscriptionStatus(s)
+			left := p.peerLinks(s.Group, s.OtherBy, s.Other)
+			if o := s.Orphan; o != nil {
+				left = all(p.peerLink(o.Group, o.InstanceID), dim(causeOf(o).Label), p.fate(o))
+			}
+			r := row(elementID("s", s.Group, s.Name), all(p.subscriptionLink(s.Group, s.Name), p.inGroup(s.Group)),
+				all(views.Badge(st), below(since)), p.servedBy(s), left)
+			r.Key, r.Urgent = st.Key, st.Key != green && st.Key != grey
+			return r
+		})
+	return append(parts, t.or(p.unmatched("No subscription matches.", "No peer reports a subscription.")))
 }
 
-// urgentSubscriptions are those with an unresolved orphan, those whose orphan was dismissed, and those served twice.
-func (s *site) urgentSubscriptions(v view) ([]coordinator.Subscription, error) {
-	var keys []model.SubscriptionKey
-	for _, q := range []coordinator.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unserved: true}} {
-		q.Limit, q.Group = urgentShown, v.group
-		orphans, err := s.Service.Orphans(q)
-		if err != nil {
-			return nil, err
-		}
-		for i := range orphans.Items {
-			o := &orphans.Items[i]
-			keys = append(keys, model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})
-		}
-	}
-	for _, c := range s.Service.Conflicts(v.group, urgentShown) {
-		keys = append(keys, model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
-	}
-	var list []coordinator.Subscription
+// urgentSubscriptions have an unresolved orphan or a dismissed one, or are served twice.
+func (p *screen) urgentSubscriptions() (list []coordinator.Subscription) {
 	seen := map[model.SubscriptionKey]bool{}
-	for _, k := range keys {
-		if seen[k] {
-			continue
+	add := func(group, name string) {
+		key := model.SubscriptionKey{Group: group, Subscription: name}
+		if s, err := p.Service.Subscription(key); err == nil && !seen[key] { // it may have gone meanwhile
+			list, seen[key] = append(list, s), true
 		}
-		seen[k] = true
-		// What went meanwhile is not listed.
-		if sub, err := s.Service.Subscription(k); err == nil {
-			list = append(list, sub)
+	}
+	for _, q := range []coordinator.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unserved: true}} {
+		q.Limit, q.Group = urgentShown, p.group()
+		orphans, err := p.Service.Orphans(q)
+		p.failed(err)
+		for i := range orphans.Items {
+			add(orphans.Items[i].Group, orphans.Items[i].Subscription)
 		}
+	}
+	for _, c := range p.Service.Conflicts(p.group(), urgentShown) {
+		add(c.Group, c.Subscription)
 	}
 	slices.SortStableFunc(list, byUrgency)
-	return list, nil
+	return list
 }
 
-// subscriptionUrgency orders a page: orphaned, served twice, served by nobody, being handed over, the rest.
-func subscriptionUrgency(sub *coordinator.Subscription) int {
+// The conditions of a subscription, the most urgent first.
+const (
+	isOrphaned = iota
+	isContested
+	isUnserved
+	isHandedOver
+	isServed
+)
+
+func conditionOf(s *coordinator.Subscription) int {
 	switch {
-	case sub.Serving == 0 && sub.Leaving != nil:
-		return 3
-	case sub.Orphan != nil:
-		return 0
-	case !sub.ConflictSince.IsZero():
-		return 1
-	case sub.Serving == 0:
-		return 2
+	case s.Orphan != nil && !s.Orphan.StoppedAt.IsZero():
+		return isOrphaned
+	case s.Serving == 0 && s.Leaving != nil:
+		return isHandedOver
+	case !s.ConflictSince.IsZero():
+		return isContested
 	}
-	return 4
+	return pick(s.Serving == 0, isUnserved, isServed)
 }
 
-func byUrgency(a, b coordinator.Subscription) int {
-	return subscriptionUrgency(&a) - subscriptionUrgency(&b)
+func byUrgency(a, b coordinator.Subscription) int { return conditionOf(&a) - conditionOf(&b) }
+
+func (p *screen) subscriptionStatus(s *coordinator.Subscription) (st views.Status, since node) {
+	if x := s.Placement; x != nil && s.Serving == 0 && (x.Pause != nil || conditionOf(s) == isUnserved) {
+		return p.placementStatus(x)
+	}
+	if s.Orphan != nil {
+		since = p.orphanAge(s.Orphan)
+	}
+	switch conditionOf(s) {
+	case isOrphaned:
+		return status(red, "Standing still"), since
+	case isContested:
+		return status("conflict", "Conflict"), p.age(s.ConflictSince)
+	case isUnserved:
+		return status(amber, "Unserved"), nil
+	case isHandedOver:
+		return peerStatus(s.Leaving), since
+	}
+	return status(green, "Served"), nil
 }
 
-func (s *site) subscriptionRow(v view, now time.Time, sub *coordinator.Subscription) views.SubscriptionRow {
-	row := views.SubscriptionRow{
-		ID: elementID("s", sub.Group, sub.Name), Name: sub.Name, Group: sub.Group,
-		ServedBy: s.owners(v, sub.Group, sub.ServedBy, sub.Serving),
-		OtherBy:  s.owners(v, sub.Group, sub.OtherBy, sub.Other),
+func (p *screen) servedBy(s *coordinator.Subscription) node {
+	if x := s.Leaving; x != nil && s.Serving == 0 {
+		return all(p.peerLink(s.Group, x.InstanceID), below(p.drainTime(x)))
 	}
-	switch subscriptionUrgency(sub) {
-	case 0:
-		row.Status = views.Status{Key: "orphan", Label: "Orphaned"}
-	case 1:
-		row.Status = views.Status{Key: "conflict", Label: "Conflict"}
-		row.Since = optional(ageOf(now, sub.ConflictSince), sub.ConflictSince)
-	case 2:
-		row.Status = views.Status{Key: "stale", Label: "Unserved"}
-	default:
-		row.Status = views.Status{Key: "healthy", Label: "Served"}
-	}
-	if p := sub.Leaving; p != nil && sub.Serving == 0 {
-		row.Status, row.Until = peerStatus(p), drain(now, p)
-		row.ServedBy = s.owners(v, sub.Group, []string{p.InstanceID}, 1)
-	}
-	if x := sub.Placement; x != nil && x.Pause != nil && sub.Serving == 0 {
-		row.Status = pausedStatus()
-	}
-	if sub.Orphan != nil {
-		o := s.orphanRow(v, now, sub.Orphan)
-		row.Orphan, row.Since = &o, &o.Opened
-	}
-	return row
-}
-
-// owners links peers of one group, a few of them.
-func (s *site) owners(v view, group string, ids []string, total int) views.Owners {
-	var o views.Owners
-	for _, id := range ids[:min(ownersNamed, len(ids))] {
-		o.Peers = append(o.Peers, views.Link{Label: id, Href: s.peerURL(v, group, id)})
-	}
-	if more := total - len(o.Peers); more > 0 {
-		o.More = "+" + strconv.Itoa(more)
-	}
-	return o
+	return cmp.Or(p.peerLinks(s.Group, s.ServedBy, s.Serving), dim("nobody"))
 }

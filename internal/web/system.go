@@ -1,65 +1,95 @@
 package web
 
 import (
+	"cmp"
+	"context"
 	"net/url"
 
-	"github.com/a-h/templ"
-
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// system is the page at /system: who leads, how the parts are, which build and settings run here.
-func (s *site) system(p *screen) (templ.Component, error) {
-	leader := p.fixed("system", views.SystemPart(s.systemState(p.v, p.sum)))
-	build := views.Build(filled(views.Fact{Name: "Version", Text: s.Version},
-		views.Fact{Name: "Revision", Text: s.Revision}, views.Fact{Name: "Built with", Text: s.GoVersion}))
-	events := s.events(p, eventsOf{types: "leader.* group.*", allGroups: true})
-	return views.Box("cols", views.Box("lead stack", leader, views.Settings(s.Settings)), build, events), nil
+// system shows who leads, how the parts are, and which build and settings run.
+func (p *screen) system() []node {
+	l := p.sum.Leader
+	leader := extract(
+		p,
+		"leader",
+		"Leader",
+		"Replica|Status:state|Parts, as it sees them:parts+|Version:count|Time:when",
+		listOf(p.sum.Replicas, len(p.sum.Replicas)),
+		p.replicaRow,
+	).or(
+		"No other replica is registered.",
+	)
+	leader.Title, leader.Count = cmp.Or(say("{} leads epoch {}", l.Identity, l.Epoch), say("Nobody leads")), ""
+	if l.IsLeader {
+		leader.links(p.action("Hand leadership over", "hand-over")...)
+	}
+	parts := extract(
+		p,
+		"parts",
+		"Parts",
+		"Part:part|Status:state|Reason+|Since:when",
+		listOf(p.sum.Parts, len(p.sum.Parts)),
+		func(h *model.PartHealth) views.Row {
+			return row(
+				"part-row-"+h.Name,
+				all(span("name", h.Name), below(h.Kind)),
+				views.Badge(
+					pick(h.Ready, status(green, "Ready"), status(warning, "Unavailable")),
+				),
+				name(h.Reason),
+				p.age(h.Since),
+			)
+		},
+	)
+	settings := extract(p, "settings", "Settings of the leader", "Setting:parts|Value+|From:parts+",
+		listOf(p.Settings, len(p.Settings)), func(s *model.Setting) views.Row {
+			r := row(elementID("t", s.Name), s.Name, name(s.Value), dim(name(s.Origin)))
+			r.Done = s.Origin == "default"
+			return r
+		})
+	return columns([]node{leader, parts, when(len(p.Settings) > 0, settings)},
+		block("panel detail", section("This build",
+			views.Facts(fact("Version", p.Version), fact("Revision", p.Revision), fact("Built with", p.GoVersion)))),
+		p.events(eventsOf{types: "leader.* group.* store.*", allGroups: true}))
 }
 
-func (s *site) systemState(v view, sum coordinator.Summary) views.SystemState {
-	h := s.header(sum)
-	m := views.SystemState{Part: s.partURL(v, "system"), Leader: h.Leader, Epoch: h.Epoch}
-	if sum.Leader.IsLeader {
-		m.Actions = s.link("Hand leadership over", "hand-over", v, nil, false)
-	}
-	for i := range sum.Parts {
-		m.Parts = append(m.Parts, partRow(sum, &sum.Parts[i]))
-	}
-	for i := range sum.Replicas {
-		m.Replicas = append(m.Replicas, replicaRow(sum, &sum.Replicas[i]))
-	}
-	return m
-}
-
-func partRow(sum coordinator.Summary, p *model.PartHealth) views.PartRow {
-	row := views.PartRow{
-		Part: *p, Status: views.Status{Key: "healthy", Label: "Ready"},
-		Since: optional(ageOf(sum.Now, p.Since), p.Since),
-	}
-	if !p.Ready {
-		row.Status = views.Status{Key: "overdue", Label: "Unavailable"}
-	}
-	return row
-}
-
-func replicaRow(sum coordinator.Summary, r *model.ReplicaView) views.ReplicaRow {
-	row := views.ReplicaRow{
-		ID: elementID("r", r.Identity), Identity: r.Identity, URL: r.URL, Linked: isWeb(r.URL), Version: r.Version,
-		Self: r.Self, Parts: r.Parts, Status: views.Status{Key: "follows", Label: "Follows"},
-		Started: optional(clockOf(sum.Now, r.StartedAt), r.StartedAt),
-		Seen:    optional(ageOf(sum.Now, r.SeenAt), r.SeenAt),
-	}
-	if r.Leading {
-		row.Status = views.Status{Key: "healthy", Label: "Leads"}
-	}
-	return row
+func (p *screen) replicaRow(r *model.ReplicaView) views.Row {
+	reasons := each(r.Parts, func(h model.PartHealth) node { return when(!h.Ready, below(name(h.Reason))) })
+	return row(elementID("r", r.Identity),
+		all(span("name", name(r.Identity)), span("flag", when(r.Self, "answered")),
+			below(pick(isWeb(r.URL), views.Away(r.URL), name(r.URL)))),
+		views.Badge(pick(r.Leading, status(green, "Leads"), status("follows", "Follows"))),
+		all(partsOf(r.Parts), join("", reasons)), span("ver", name(r.Version)),
+		all(say("heard {}", p.ago(r.SeenAt)), below(say("started {}", p.clock(r.StartedAt)))))
 }
 
 // isWeb keeps every other scheme from becoming a link.
 func isWeb(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
+}
+
+func (f *form) askHandOver() (*question, error) {
+	l := f.sum.Leader
+	q := asking(
+		"Hand over",
+		say("Hand leadership over from {}?", cmp.Or(l.Replica, f.Identity)),
+		l.Identity,
+		decimal(l.Epoch),
+	)
+	q.Facts = []views.Fact{fact("Epoch", l.Epoch), fact("Replicas", max(1, len(f.sum.Replicas)))}
+	q.Effects = pick(len(f.sum.Replicas) > 1,
+		nodes("Another replica takes over, usually within a second. Requests wait for it, and none is lost."),
+		nodes("No other replica is here: this one takes leadership again at once, with a new epoch."))
+	if l.Identity == "" {
+		q.Blocked = "Nobody leads now, so there is nothing to hand over."
+	}
+	q.do = func(ctx context.Context) (outcome, error) {
+		released, err := f.Service.Handoff(ctx)
+		return pick(released, done("Leadership is handed over"), unchanged("Another replica leads already")), err
+	}
+	return q, nil
 }

@@ -1,26 +1,13 @@
 package web
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/coordsvc/coordsvc/internal/web/views"
 )
-
-const rfc3339Milli = "2006-01-02T15:04:05.000Z07:00"
-
-func instant(t time.Time, text string) views.Instant {
-	return views.Instant{RFC3339: t.UTC().Format(rfc3339Milli), Text: text}
-}
-
-// ageOf is an instant whose text is its age, so coarse that it seldom changes while nothing else does.
-func ageOf(now, t time.Time) views.Instant { return instant(t, coarseAge(now.Sub(t))) }
 
 func coarseAge(d time.Duration) string {
 	switch {
@@ -34,20 +21,10 @@ func coarseAge(d time.Duration) string {
 	return strconv.Itoa(int(d/(24*time.Hour))) + " d"
 }
 
-// clockOf is an instant whose text is the time of day in UTC, with the date unless it is today's.
-func clockOf(now, t time.Time) views.Instant {
-	n, u := now.UTC(), t.UTC()
-	if n.YearDay() == u.YearDay() && n.Year() == u.Year() {
-		return instant(t, u.Format("15:04:05"))
-	}
-	return instant(t, u.Format("2 Jan 15:04"))
-}
-
-func optional(i views.Instant, t time.Time) *views.Instant {
-	if t.IsZero() {
-		return nil
-	}
-	return &i
+// clockText is the time of day in UTC, with the date unless it is today's.
+func clockText(now, t time.Time) string {
+	today := now.UTC().Format(time.DateOnly) == t.UTC().Format(time.DateOnly)
+	return t.UTC().Format(pick(today, time.TimeOnly, "2 Jan 15:04"))
 }
 
 // length is a duration for people: "850 ms", "5.2 s", "12 s", "3 min 20 s", "1 h 5 min".
@@ -74,10 +51,10 @@ func two(d, big time.Duration, bigName string, small time.Duration, smallName st
 }
 
 func signed(d time.Duration) string {
-	if d < 0 {
+	if d <= -time.Millisecond {
 		return "−" + length(-d)
 	}
-	return "+" + length(d)
+	return "+" + length(max(d, 0))
 }
 
 // grouped is a count with thousands separators.
@@ -113,24 +90,23 @@ func elementID(prefix string, parts ...string) string {
 	return prefix + "-" + hex.EncodeToString(sum[:6])
 }
 
-// badge shows the state of a record in the colour and with the icon of a peer's status.
-func badge[S ~string](of S, keys map[S]string) views.Status {
-	return views.Status{Key: cmp.Or(keys[of], "unknown"), Label: capital(string(of))}
-}
-
-// ageFact and clockFact show an instant as its age and as a time of day.
-func ageFact(name string, now, t time.Time) views.Fact {
-	return views.Fact{Name: name, At: optional(ageOf(now, t), t), Age: true}
-}
-
-func clockFact(name string, now, t time.Time) views.Fact {
-	return views.Fact{Name: name, At: optional(clockOf(now, t), t)}
-}
-
-// filled drops the facts that have no value.
-func filled(facts ...views.Fact) []views.Fact {
-	return slices.DeleteFunc(facts, func(f views.Fact) bool { return f.Text == "" && f.At == nil })
-}
-
 // spaced writes a value of an enumeration as words.
 func spaced[S ~string](value S) string { return strings.ReplaceAll(string(value), "_", " ") }
+
+func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
+
+func behindText(seconds float64) string {
+	return length(time.Duration(min(seconds, 9e9) * float64(time.Second)))
+}
+
+// The isolates keep a name's direction to itself, where no element can.
+const isolate, popIsolate = "\u2068", "\u2069"
+
+// short keeps a name in a sentence from filling a line.
+func short(name string) string {
+	const most = 60
+	if runes := []rune(name); len(runes) > most {
+		name = string(runes[:most-1]) + "…"
+	}
+	return isolate + name + popIsolate
+}

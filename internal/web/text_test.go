@@ -42,6 +42,7 @@ func TestLengths(t *testing.T) {
 	for _, test := range tests {
 		assert.Equal(t, test.want, length(test.d), test.d.String())
 	}
+	assert.Equal(t, "+0 ms", signed(-time.Microsecond))
 	assert.Equal(t, "+1 h", signed(time.Hour))
 	assert.Equal(t, "−2.5 s", signed(-2500*time.Millisecond))
 }
@@ -53,15 +54,14 @@ func TestCounts(t *testing.T) {
 	assert.Equal(t, "1 orphan", counted(1, "orphan", "orphans"))
 	assert.Equal(t, "0 orphans", counted(0, "orphan", "orphans"))
 	assert.Equal(t, "a, b and 2 more", some([]string{"a", "b", "c", "d"}, 2))
-	assert.Equal(t, "a · b", joined("", "a", "", "b"))
 }
 
 func TestClockShowsTheDateUnlessItIsTodays(t *testing.T) {
-	assert.Equal(t, "00:00:00", clockOf(now, now.Truncate(24*time.Hour)).Text)
-	assert.Equal(t, "13 Mar 23:59", clockOf(now, now.Truncate(24*time.Hour).Add(-1)).Text)
-	assert.Equal(t, "14 Mar 12:03", clockOf(now, now.AddDate(-1, 0, 0)).Text)
+	assert.Equal(t, "00:00:00", clockText(now, now.Truncate(24*time.Hour)))
+	assert.Equal(t, "13 Mar 23:59", clockText(now, now.Truncate(24*time.Hour).Add(-1)))
+	assert.Equal(t, "14 Mar 12:03", clockText(now, now.AddDate(-1, 0, 0)))
 	elsewhere := now.In(time.FixedZone("", 5*3600))
-	assert.Equal(t, "12:03:11", clockOf(now, elsewhere).Text)
+	assert.Equal(t, "12:03:11", clockText(now, elsewhere))
 }
 
 func TestSparkline(t *testing.T) {

@@ -2,200 +2,133 @@ package web
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// The names of the address's parameters.
+// The parameters of an address.
 const (
-	paramGroup   = "group"
-	paramStatus  = "status"
-	paramQ       = "q"
-	paramCursor  = "cursor"
-	paramOrphans = "orphans"
-	paramShow    = "show"
-	paramClaims  = "claims"
-	paramState   = "state"
-	paramTime    = "time"
-	paramRefresh = "refresh"
-	paramTheme   = "theme"
-	paramPart    = "part"
-
-	paramSort     = "sort"
-	paramBy       = "by"
-	paramLabel    = "label"
-	paramType     = "type"
-	paramInstance = "instance"
-	paramClaim    = "claim"
-	paramCause    = "cause"
-	paramFlag     = "flag"
+	paramGroup, paramQ, paramCursor, paramClaims  = "group", "q", "cursor", "claims"
+	paramStatus, paramFlag, paramSort, paramBy    = "status", "flag", "sort", "by"
+	paramLabel, paramType, paramInstance          = "label", "type", "instance"
+	paramState, paramClaim, paramCause, paramWork = "state", "claim", "cause", "work"
+	paramOrphans, paramShow                       = "orphans", "show"
+	paramTime, paramRefresh, paramTheme           = "time", "refresh", "theme"
 )
 
-// view is everything that an address says. Writing it back gives the same address.
+// view is what an address says.
 type view struct {
-	// route is the path below the base path, escaped.
-	route  string
-	group  string
-	status string
-	q      string
-	cursor string
-	// allOrphans shows resolved ones too.
-	allOrphans bool
-	// state narrows deliveries, or orphans.
-	state string
-	// sort is how peers are ordered; by is the label that they are compared by.
-	sort, by string
-	// label keeps peers with one label, as name=value.
-	label string
-	// types is a pattern of event types, instance the one peer that events are about.
-	types, instance string
-	// claim and cause narrow orphans.
-	claim, cause string
-	// flag keeps peers of which something is said beside their status.
-	flag string
-	// showAll shows what has ended too.
-	showAll bool
-	// claimsCursor is the page of the claims, which stand beside another list.
-	claimsCursor string
-	localTime    bool
-	// paused holds for this page only: no link carries it.
-	paused bool
-	// reader stands in no address.
-	reader reader
-	// more is what an action's page carries besides; nil elsewhere.
-	more url.Values
+	// route is the escaped path below the base path.
+	route string
+	// params has no empty or default values.
+	params url.Values
 }
 
-func statuses() []model.Status {
-	return []model.Status{
-		model.StatusHealthy, model.StatusDraining, model.StatusStale,
-		model.StatusTerminated,
+// narrowing are the parameters that leave records out.
+func narrowing() []string {
+	return []string{
+		paramGroup, paramQ, paramStatus, paramFlag, paramLabel, paramType, paramInstance, paramState, paramClaim,
+		paramCause, paramWork,
 	}
 }
 
-// texts are the parameters that the view keeps as they are written.
-func (v *view) texts() map[string]*string {
-	return map[string]*string{
-		paramGroup: &v.group, paramStatus: &v.status, paramQ: &v.q, paramCursor: &v.cursor, paramState: &v.state,
-		paramClaims: &v.claimsCursor, paramSort: &v.sort, paramBy: &v.by, paramLabel: &v.label, paramType: &v.types,
-		paramInstance: &v.instance, paramClaim: &v.claim, paramCause: &v.cause, paramFlag: &v.flag,
-	}
-}
-
+// parseView drops refresh, because no link may lead to a frozen page.
 func parseView(route string, q url.Values) (view, error) {
-	v := view{route: route}
-	for name, field := range v.texts() {
-		*field = q.Get(name)
-	}
-	wrong := v.wrongNarrowing()
-	choose := func(name, off, on string) bool {
-		switch q.Get(name) {
-		case "", off:
-			return false
-		case on:
-			return true
+	v, wrong := view{route, url.Values{}}, &model.InvalidError{}
+	check := func(name string, good bool, allowed string) {
+		if q.Get(name) != "" && !good {
+			wrong.Fields = append(wrong.Fields, model.FieldError{Pointer: "/" + name, Detail: "must be " + allowed})
 		}
-		wrong = append(wrong, model.FieldError{Pointer: "/" + name, Detail: "must be " + off + " or " + on})
-		return false
 	}
-	v.allOrphans = choose(paramOrphans, "open", "all")
-	v.showAll = choose(paramShow, "open", "all")
-	v.localTime = choose(paramTime, "utc", "local")
-	v.paused = choose(paramRefresh, "on", "off")
-	if v.status != "" && !slices.Contains(model.Statuses(), model.Status(v.status)) { // old links may ask for "unknown"
-		wrong = append(wrong, model.FieldError{
-			Pointer: "/status", Detail: "must be healthy, draining, stale or terminated",
-		})
+	for _, name := range slices.Concat(narrowing(), []string{paramCursor, paramClaims, paramSort, paramBy}) {
+		v = v.set(name, q.Get(name))
+		if values := v.allowed(name); values != nil {
+			last := len(values) - 1
+			good := slices.Contains(values, q.Get(name)) || name == paramStatus && q.Get(name) == "unknown" // old links
+			check(name, good, strings.Join(values[:last], ", ")+" or "+values[last])
+		}
 	}
-	if len(wrong) > 0 {
-		return v, &model.InvalidError{Fields: wrong}
+	check(paramLabel, strings.Contains(q.Get(paramLabel), "="), "name=value")
+	for _, s := range []struct{ name, usual, other string }{
+		{paramOrphans, "open", "all"},
+		{paramShow, "open", "all"},
+		{paramTime, "utc", "local"},
+		{paramRefresh, "on", "off"},
+	} {
+		check(s.name, q.Get(s.name) == s.usual || q.Get(s.name) == s.other, s.usual+" or "+s.other)
+		v = v.set(s.name, pick(q.Get(s.name) == s.other && s.name != paramRefresh, s.other, ""))
+	}
+	if wrong.Fields != nil {
+		return v, wrong
 	}
 	return v, nil
 }
 
-// values are the parameters that differ from the defaults.
-func (v view) values() url.Values {
-	q := url.Values{}
-	for name, values := range v.more {
-		q[name] = slices.Clone(values)
-	}
-	for name, field := range v.texts() {
-		if *field != "" {
-			q.Set(name, *field)
+func (v view) get(name string) string { return v.params.Get(name) }
+func (v view) group() string          { return v.get(paramGroup) }
+
+func (v view) has(names ...string) bool { return slices.ContainsFunc(names, v.params.Has) }
+
+// set returns a copy with pairs of names and values. An empty value removes its parameter.
+func (v view) set(pairs ...string) view {
+	params := url.Values{}
+	maps.Copy(params, v.params)
+	for pair := range slices.Chunk(pairs, 2) {
+		if params.Set(pair[0], pair[1]); pair[1] == "" {
+			params.Del(pair[0])
 		}
 	}
-	if v.allOrphans {
-		q.Set(paramOrphans, "all")
-	}
-	if v.showAll {
-		q.Set(paramShow, "all")
-	}
-	v.modes(q)
-	return q
+	return view{v.route, params}
 }
 
-// modes are the parameters that every address keeps: how to look, not what at.
-func (v view) modes(q url.Values) {
-	if v.localTime {
-		q.Set(paramTime, "local")
-	}
+// with is set, on the first page.
+func (v view) with(pairs ...string) view {
+	return v.set(paramCursor, "", paramClaims, "").set(pairs...)
 }
 
-func address(base, route string, q url.Values) string {
-	if enc := q.Encode(); enc != "" {
-		return base + route + "?" + enc
-	}
-	return base + route
+// at is another page in the same time zone.
+func (v view) at(route string, pairs ...string) view {
+	return view{route: route}.set(paramTime, v.get(paramTime)).set(pairs...)
 }
 
-func (s *site) url(v view) string { return address(s.BasePath, v.route, v.values()) }
-
-// partURL is where one part of the view is fetched from.
-func (s *site) partURL(v view, part string) string {
-	q := v.values()
-	q.Set(paramPart, part)
-	return address(s.BasePath, v.route, q)
+// beside is another page of the same group.
+func (v view) beside(route string, pairs ...string) view {
+	return v.at(route, paramGroup, v.group()).set(pairs...)
 }
 
-// pageURL is a page without filters.
-func (s *site) pageURL(v view, route string) string {
-	q := url.Values{}
-	v.modes(q)
-	return address(s.BasePath, route, q)
-}
-
-// homeURL is the overview without filters.
-func (s *site) homeURL(v view) string { return s.pageURL(v, "/") }
-
-// plainURL is the page of the view without filters.
-func (s *site) plainURL(v view) string { return s.pageURL(v, v.route) }
-
-// themeURL sets the theme and comes back to the view.
-func (s *site) themeURL(v view, theme string) string {
-	q := v.values()
-	q.Set(paramTheme, theme)
-	return address(s.BasePath, v.route, q)
-}
-
-// peerURL is a peer's page. An id of dots only would be taken for a relative path, by browsers and proxies alike,
-// whether escaped or not, so it is searched for instead.
-func (s *site) peerURL(v view, group, id string) string {
-	q := url.Values{}
-	v.modes(q)
-	if group != model.DefaultGroup {
-		q.Set(paramGroup, group)
-	}
+// record is the page of a peer or a subscription. Browsers take a name of dots for a relative path, so that is
+// searched.
+func (v view) record(list, group, id string) view {
 	if id == "." || id == ".." {
-		q.Set(paramQ, id)
-		return address(s.BasePath, "/", q)
+		return v.at(list, paramGroup, group, paramQ, id)
 	}
-	return address(s.BasePath, peerRoute(id), q)
+	return v.at(list+"/"+url.PathEscape(id), paramGroup, pick(group == model.DefaultGroup, "", group))
 }
 
-func peerRoute(id string) string { return "/peers/" + url.PathEscape(id) }
+// under reports whether the view is a page, or one of its records.
+func (v view) under(path string) bool { return v.route == path || strings.HasPrefix(v.route, path+"/") }
+
+func (v view) String() string {
+	return strings.TrimSuffix(v.route+"?"+v.params.Encode(), "?")
+}
+
+// hidden carries the parameters through a form.
+func (v view) hidden() (list []views.Hidden) {
+	for _, name := range slices.Sorted(maps.Keys(v.params)) {
+		for _, value := range v.params[name] {
+			list = append(list, views.Hidden{Name: name, Value: value})
+		}
+	}
+	return list
+}
+
+func (s *site) url(v view) string { return s.BasePath + v.String() }
 
 const themeCookie = "coordsvc_theme"
 

@@ -45,12 +45,9 @@ func TestShow_AFirstPaintWeighsLessThan150KiB(t *testing.T) {
 		}
 	})
 	assert.Less(t, total, 150<<10, "page %d, with its files %d", len(page), total)
-	for _, path := range []string{"/?part=peers", "/peers?part=peers"} {
-		assert.Less(t, get(t, h, path).Body.Len(), 100<<10, path)
-	}
 }
 
-func TestServe_PagesAreCompressedAndPartsAreNot(t *testing.T) {
+func TestServe_PagesAreCompressed(t *testing.T) {
 	h := site1(t, rollout())
 	plain, zipped := get(t, h, "/"), get(t, h, "/", "Accept-Encoding", "gzip")
 	require.Equal(t, "gzip", zipped.Header().Get("Content-Encoding"))
@@ -62,7 +59,6 @@ func TestServe_PagesAreCompressedAndPartsAreNot(t *testing.T) {
 	assert.Regexp(t, `^W/"`, zipped.Header().Get("ETag"), "a strong tag would name one encoding")
 	assert.Equal(t, http.StatusNotModified,
 		get(t, h, "/", "Accept-Encoding", "gzip", "If-None-Match", zipped.Header().Get("ETag")).Code)
-	assert.Empty(t, get(t, h, "/?part=peers", "Accept-Encoding", "gzip").Header().Get("Content-Encoding"))
 }
 
 func TestAssets_StaticFilesAreKeptByTheirHash(t *testing.T) {

@@ -1,12 +1,8 @@
 package web
 
 import (
+	"cmp"
 	"slices"
-	"strconv"
-	"strings"
-	"time"
-
-	"github.com/a-h/templ"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -16,156 +12,96 @@ import (
 
 const missingShown, lagsShown = 25, 10
 
-// workloads compares what should run with what does. It is empty while no group declares or reports anything.
-func (s *site) workloads(p *screen) (templ.Component, error) {
-	v, now := p.v, p.sum.Now
-	part := views.Workloads{Part: s.partURL(v, "workloads"), ShowGroup: v.group == "" && len(p.sum.Groups) > 1}
-	for _, g := range p.sum.Groups {
-		if c := g.Subscriptions; c.Declared > 0 && (v.group == "" || v.group == g.Group) {
-			part.Groups = append(part.Groups, views.WorkloadRow{
-				ID: elementID("w", g.Group), Group: g.Group, Declared: grouped(c.Declared), Served: grouped(c.Served),
-				Missing: unlessZero(c.Missing), Paused: unlessZero(c.Paused), Alarmed: c.Unserved > 0,
-				Href: s.url(view{route: v.route, group: g.Group, localTime: v.localTime}),
-			})
-		}
-	}
-	total := 0
+// declared compares what should run with what does.
+func (p *screen) declared() node {
+	groups := slices.DeleteFunc(
+		p.groups(),
+		func(g coordinator.GroupSummary) bool { return g.Subscriptions.Declared == 0 },
+	)
+	return when(len(groups) > 0, extract(p, "declared", "What should run",
+		"Group|Declared:count|Served:count|Missing:count|Paused:count", listOf(groups, len(groups)),
+		func(g *coordinator.GroupSummary) views.Row {
+			c := g.Subscriptions
+			return row(elementID("w", g.Group), p.linkTo(p.at(p.route, paramGroup, g.Group), name(g.Group)), c.Declared,
+				c.Served, tally(pick(c.Unserved > 0, red, blue), c.Missing), tally(grey, c.Paused))
+		}))
+}
+
+// notRunning shows the first ones of each condition, so that many of one kind hide no other.
+func (p *screen) notRunning() node {
+	var down model.List[coordinator.Placement]
 	for _, condition := range []state.Condition{state.Unserved, state.Missing, state.Paused} {
-		list, err := s.Service.Placements(v.group, model.Page{Limit: missingShown}, condition)
-		if err != nil {
-			return nil, err
-		}
-		for i := range list.Items[:min(len(list.Items), missingShown-len(part.Missing))] {
-			part.Missing = append(part.Missing, s.missingRow(v, now, &list.Items[i]))
-		}
-		total += list.Total
+		list, err := p.Service.Placements(p.group(), model.Page{Limit: missingShown}, condition)
+		p.failed(err)
+		down.Items, down.Total = append(down.Items, list.Items...), down.Total+list.Total
 	}
-	part.MissingShown = shown(len(part.Missing), total)
-	for _, lag := range s.Service.Lags(v.group, lagsShown) {
-		if lag.BehindSeconds > 0 {
-			part.Behind = append(part.Behind, s.lagRow(v, now, &lag))
-		}
-	}
-	return views.WorkloadsPart(part), nil
+	return when(
+		down.Total > 0,
+		extract(p, "missing", "Not running", "Subscription|Status:state|Why:owner+|Worker:fate+", down,
+			func(x *coordinator.Placement) views.Row {
+				st, since := p.placementStatus(&x.Placement)
+				workers := pick(x.Owned(), []string{x.Owner.ID}, x.ServedBy)
+				return row(
+					elementID("m", x.Group, x.Subscription),
+					all(
+						p.subscriptionLink(x.Group, x.Subscription),
+						p.inGroup(x.Group),
+					),
+					all(views.Badge(st), below(since)),
+					p.obstacle(x),
+					p.peerLinks(x.Group, workers, len(workers)),
+				)
+			}),
+	)
 }
 
-func obstacleText(x *coordinator.Placement) string {
-	switch x.Obstacle {
-	case "no_worker":
-		return "No healthy worker serves or offers it."
-	case "no_room":
-		return "Every worker that offers it is full, stuck or refuses it."
-	case "gathering":
-		return "The first workers have joined. Placement waits a few seconds for more."
-	case "starting":
-		return "It is starting."
-	case "stopping":
-		return "Its owner has yet to stop it."
-	case "failed":
-		return "It failed on " + x.FailedOn + ": " + x.Failure
-	case "resting":
-		return "Its owners crashed again and again." + pick(x.NotBefore.IsZero(), " It rests until it is resumed.", "")
-	case "awaiting_return":
-		return "It waits for " + x.Last + " to come back."
-	case "claimed":
-		return "A worker has claimed it, and has not started."
+func (p *screen) placementStatus(x *state.Placement) (st views.Status, since node) {
+	if x.Pause != nil {
+		return status(grey, "Paused"), p.age(x.Pause.Since)
 	}
-	return ""
+	return pick(x.Unserved, status(red, "Unserved"), status(blue, "Missing")), p.age(x.DownSince)
 }
 
-func (s *site) missingRow(v view, now time.Time, x *coordinator.Placement) views.MissingRow {
-	row := views.MissingRow{
-		ID: elementID("m", x.Group, x.Subscription), Name: x.Subscription, Group: x.Group, Why: obstacleText(x),
-		Status: views.Status{Key: "draining", Label: "Missing"}, Since: ageOf(now, x.DownSince),
-		Until: optional(clockOf(now, x.NotBefore), x.NotBefore),
+// obstacle says why a subscription does not run.
+func (p *screen) obstacle(x *coordinator.Placement) node {
+	if x.Pause != nil {
+		return all(name(x.Pause.Reason), below(say("until {}", p.clock(x.Pause.Until))))
 	}
-	if x.Unserved {
-		row.Status = views.Status{Key: "orphan", Label: "Unserved"}
-	}
-	if pause := x.Pause; pause != nil {
-		row.Status, row.Why, row.Since = pausedStatus(), pause.Reason, ageOf(now, pause.Since)
-		row.Until = optional(clockOf(now, pause.Until), pause.Until)
-	}
-	if x.Owned() {
-		row.Workers = s.owners(v, x.Group, []string{x.Owner.ID}, 1)
-	} else {
-		row.Workers = s.owners(v, x.Group, x.ServedBy, len(x.ServedBy))
-	}
-	return row
+	return all(map[string]node{
+		"no_worker": say("No healthy worker serves or offers it."),
+		"no_room":   say("Every worker that offers it is full, stuck or refuses it."),
+		"gathering": say("The first workers have joined. Placement waits a few seconds for more."),
+		"starting":  say("It is starting."),
+		"stopping":  say("Its owner has yet to stop it."),
+		"failed":    say("It failed on {}: {}", x.FailedOn, cmp.Or(x.Failure, "no reason given")),
+		"resting": pick(x.NotBefore.IsZero(), say("Its owners crashed repeatedly. It rests until it is resumed."),
+			say("Its owners crashed repeatedly.")),
+		"awaiting_return": say("It waits for {} to come back.", x.Last),
+		"claimed":         say("A worker has claimed it, and has not started."),
+	}[x.Obstacle], when(x.Obstacle != "", below(say("until {}", p.clock(x.NotBefore)))))
 }
 
-func pausedStatus() views.Status { return views.Status{Key: "terminated", Label: "Paused"} }
-
-func (s *site) lagRow(v view, now time.Time, lag *coordinator.Lag) views.LagRow {
-	row := views.LagRow{
-		ID: elementID("g", lag.Group, lag.InstanceID, lag.Subscription), Name: lag.Subscription, Group: lag.Group,
-		Worker: s.owners(v, lag.Group, []string{lag.InstanceID}, 1), Behind: behindText(lag.BehindSeconds),
-		Curve: curve(lag.Curve),
-	}
-	if lag.HasPosition {
-		row.Position = strconv.FormatInt(lag.Position, 10)
-	}
-	if lag.Stalled {
-		row.StalledSince = new(ageOf(now, lag.MovedAt))
-	}
-	return row
+func (p *screen) behind() node {
+	lags := slices.DeleteFunc(
+		slices.Clone(p.Service.Lags(p.group(), lagsShown)),
+		func(l coordinator.Lag) bool { return l.BehindSeconds <= 0 },
+	)
+	return when(len(lags) > 0, extract(p, "behind", "Furthest behind",
+		"Subscription|Behind:status|Trend:spark+|Position:when|Worker:fate+", listOf(lags, lagsShown),
+		func(l *coordinator.Lag) views.Row {
+			return row(
+				elementID("g", l.Group, l.InstanceID, l.Subscription),
+				all(p.subscriptionLink(l.Group, l.Subscription), p.inGroup(l.Group)),
+				behindText(l.BehindSeconds),
+				drawing(
+					curve(l.Curve),
+				),
+				when(l.HasPosition, l.Position, below(p.stalled(l))),
+				p.peerLink(l.Group, l.InstanceID),
+			)
+		}))
 }
 
-func behindText(seconds float64) string {
-	return length(time.Duration(min(seconds, 9e9) * float64(time.Second)))
-}
-
-// curve draws values from 0 to their largest, the newest at the right.
-func curve(values []float32) *views.Spark {
-	if len(values) < 2 {
-		return nil
-	}
-	top, path := max(slices.Max(values), 0.001), make([]string, len(values))
-	for i, value := range values {
-		x, y := sparkWidth*i/(len(values)-1), sparkHeight-1-int(value/top*(sparkHeight-2))
-		path[i] = strconv.Itoa(x) + " " + strconv.Itoa(y)
-	}
-	return &views.Spark{
-		Path: "M" + strings.Join(path, "L"), Width: strconv.Itoa(sparkWidth),
-		Label: "from " + behindText(float64(values[0])) + " to " + behindText(float64(values[len(values)-1])),
-	}
-}
-
-// workloadBanners say on every page that declared work stands still.
-func (s *site) workloadBanners(g *coordinator.GroupSummary) (list []views.Banner) {
-	if n := g.Subscriptions.Unserved; n > 0 {
-		first, _ := s.Service.Placements(g.Group, model.Page{Limit: conflictsNamed}, state.Unserved) // it cannot fail
-		var names []string
-		for i := range first.Items {
-			names = append(names, first.Items[i].Subscription)
-		}
-		list = append(list, views.Banner{
-			ID: elementID("b", "unserved", g.Group), Tone: views.ToneAlert,
-			Title: counted(n, "subscription is", "subscriptions are") + " not served in " + g.Group,
-			Text:  strings.Join(names, ", ") + pick(n > len(names), ", …", ""),
-		})
-	}
-	if g.Stalled > 0 {
-		list = append(list, views.Banner{
-			ID: elementID("b", "stalled", g.Group), Tone: views.ToneWarn,
-			Title: counted(g.Stalled, "subscription is", "subscriptions are") + " stalled in " + g.Group,
-			Text:  "Behind, at a position that does not move. See Subscriptions.",
-		})
-	}
-	return list
-}
-
-// successors says who would take over what from a worker that the service gives work to.
-func (s *site) successors(v view, p *coordinator.Peer) (list []views.Successor) {
-	at := map[string]int{}
-	for _, m := range s.Service.Successors(model.PeerKey{Group: p.Group, InstanceID: p.InstanceID}) {
-		if _, known := at[m.To]; !known {
-			at[m.To], list = len(list), append(list, views.Successor{})
-			if m.To != "" {
-				list[at[m.To]].Worker = s.owners(v, p.Group, []string{m.To}, 1)
-			}
-		}
-		list[at[m.To]].Subs = append(list[at[m.To]].Subs, m.Subscription)
-	}
-	return list
+func (p *screen) stalled(l *coordinator.Lag) node {
+	return when(l.Stalled, span("late", say("stalled for {}", p.age(l.MovedAt))))
 }

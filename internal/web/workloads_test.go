@@ -24,6 +24,47 @@ func (s *stage) Placements(
 	return l, nil
 }
 
+func (s *stage) Placement(k model.SubscriptionKey) (coordinator.Placement, error) {
+	for _, x := range s.placed {
+		if x.Group == k.Group && x.Subscription == k.Subscription {
+			return x, nil
+		}
+	}
+	return coordinator.Placement{}, model.ErrNotFound
+}
+
+func (s *stage) Lag(_ model.PeerKey, subscription string) *coordinator.Lag {
+	for i := range s.lags {
+		if s.lags[i].Subscription == subscription {
+			return &s.lags[i]
+		}
+	}
+	return nil
+}
+
+func (s *stage) Standing(group string) (st coordinator.Standing) {
+	list, _ := s.Orphans(coordinator.OrphanQuery{Group: group, State: unresolved()})
+	for _, o := range list.Items {
+		if o.StoppedAt.IsZero() {
+			st.Moving, st.LastDeadline = st.Moving+1, o.Deadline
+			continue
+		}
+		key := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
+		st.Still, st.Oldest = st.Still+1, append(st.Oldest, coordinator.Standstill{SubscriptionKey: key, Since: o.StoppedAt})
+	}
+	st.Stopped, st.Oldest = st.Still, st.Oldest[:min(st.Still, namesShown)]
+	return st
+}
+
+func (s *stage) Rollout(string) coordinator.Rollout { return coordinator.Rollout{} }
+
+func (h *hooks) Failing() (n int) {
+	for _, w := range h.endpoints {
+		n += pick(w.Enabled && !w.Counts.FailingSince.IsZero(), 1, 0)
+	}
+	return n
+}
+
 func (s *stage) Lags(string, int) []coordinator.Lag          { return s.lags }
 func (s *stage) Successors(model.PeerKey) []coordinator.Move { return s.moves }
 
@@ -69,7 +110,7 @@ func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
 			}))
 			<-time.After(4 * time.Second)
 		}
-		f.shows("/", "1 subscription is not served in default p2")
+		f.shows("/", "1 subscription stands still, for under a minute, in default. p2", "default 1 1 1 1 min 30 s p1")
 		f.shows("/subscriptions", "default 3 2 1", "p2 Unserved under a minute No healthy worker")
 		assert.Regexp(t, "Furthest behind .* p1 1 min 30 s a p0 3", f.reads("/subscriptions"))
 	})
@@ -84,6 +125,6 @@ func TestSuccessors_ThePageOfAWorkerSaysWhoWouldTakeOver(t *testing.T) {
 			}))
 		}
 		<-time.After(4 * time.Second)
-		f.shows("/peers/a", "If it leaves b takes s No worker has room for u")
+		f.shows("/peers/a", "If it leaves No worker has room for u b takes s")
 	})
 }

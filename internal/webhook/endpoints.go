@@ -113,6 +113,16 @@ func (e *Webhooks) Get(id string) (Webhook, error) {
 	return e.view(w), nil
 }
 
+// Failing counts the enabled endpoints whose newest attempt failed.
+func (e *Webhooks) Failing() (n int) {
+	for _, w := range e.ledger.View().Webhooks.All() {
+		if w.Enabled && !w.Deleted && !w.FailingSince.IsZero() {
+			n++
+		}
+	}
+	return n
+}
+
 // List pages through the endpoints in order of registration.
 func (e *Webhooks) List(page model.Page) (model.List[Webhook], error) {
 	var list model.List[Webhook]

@@ -26,28 +26,27 @@ func fleetOptions() app.Options {
 	return o
 }
 
-// BenchmarkFragment reports how long a fragment takes and how much it weighs while 10,000 peers beat.
-func BenchmarkFragment(b *testing.B) {
+// BenchmarkPage reports how long a page takes and how much it weighs while 10,000 peers beat.
+func BenchmarkPage(b *testing.B) {
 	address := serve(b, fleetOptions())
 	if err := crowd.Announce(b.Context(), address, fleet); err != nil {
 		b.Fatal(err)
 	}
 	beating(b, address)
 	for _, path := range []string{
-		"/?part=peers", "/?part=glance", "/peers?part=peers", "/peers?sort=load&part=peers",
-		"/peers?by=version&part=labels", "/subscriptions?part=subscriptions",
+		"/", "/peers", "/peers?sort=load", "/peers?by=version", "/subscriptions",
 	} {
 		b.Run(path, func(b *testing.B) {
 			var times []float64
 			heaviest := int64(0)
 			for b.Loop() {
 				for range 50 {
-					took, size, err := crowd.Fragment(b.Context(), address, path)
+					took, size, err := crowd.Page(b.Context(), address, path)
 					if err != nil {
 						b.Fatal(err)
 					}
 					times, heaviest = append(times, took.Seconds()*1000), max(heaviest, size)
-					<-time.After(30 * time.Millisecond) // nobody else asks, so nobody shares
+					<-time.After(30 * time.Millisecond)
 				}
 			}
 			b.ReportMetric(0, "ns/op")
@@ -104,7 +103,7 @@ func BenchmarkDashboards(b *testing.B) {
 		watched := beat()
 		during := time.Since(began).Seconds()
 		memory = append(memory, float64(inUse()-before)/(1<<20))
-		parts, _ := d.Fetched()
+		pages, _ := d.Fetched()
 		if err := d.Close(); err != nil {
 			b.Fatal(err)
 		}
@@ -112,7 +111,7 @@ func BenchmarkDashboards(b *testing.B) {
 		alone = beat() // the mean of before and after: the machine itself is faster at one time than at another
 		with, without = append(with, watched), append(without, alone)
 		ratios = append(ratios, 2*watched/(earlier+alone))
-		fetches = append(fetches, float64(parts)/during)
+		fetches = append(fetches, float64(pages)/during)
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(without), "heartbeats/s")

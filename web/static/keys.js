@@ -18,7 +18,6 @@
   function render() {
     document.getElementById("keys-state").textContent = off ? "They are switched off." : "";
     document.getElementById("toggle-keys").textContent = off ? "Switch on" : "Switch off";
-    document.getElementById("show-keys").hidden = false;
   }
 
   function toggle() {
@@ -76,8 +75,4 @@
     if (e.target.id === "show-keys") help();
     else if (e.target.id === "toggle-keys") toggle();
   });
-
-  // The footer is part of the page that is morphed.
-  document.addEventListener("htmx:afterSwap", render);
-  render();
 })();

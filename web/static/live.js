@@ -1,22 +1,28 @@
-// Keeps the page current: parts are fetched again with If-None-Match when the stream (stream.js) names their scope; times tick.
+// Keeps the page current: it is fetched whole from #page[data-src] when the stream (stream.js) reports a change, and
+// morphed in place. Times tick.
 //
-//   [data-live="scope scope"]  a part, fetched from its data-src when one of its scopes changes
 //   time[data-age]             shown as an age
-//   time[data-deadline]        shown as what is left, never below 0; with data-overdue as what it is over
+//   time[data-deadline]        shown as what is left, never below 0
+//   time[data-overdue]         shown as how long it has passed
 //   time[data-clock]           shown as a time of day, in UTC or the browser's zone
-//   time[data-recheck]         its part is fetched again once the time has passed
 //
 // Everything is read from the document at the moment of use, because the page is morphed in place.
 (() => {
   "use strict";
 
-  const THROTTLE = 1000; // between two fetches of one part
-  const POLL = 10000; // while there is no stream
+  const THROTTLE = 1000; // between two fetches
+  const POLL = 10000; // without a stream, and for what changes with time alone
   const SPOKEN = 10000; // between two summaries for screen readers
 
   const byId = (id) => document.getElementById(id);
   const page = () => byId("page");
-  const paused = () => page().dataset.refresh === "off";
+  const paused = () => !page().dataset.src;
+
+  // During an upgrade, a newer replica serves this script for an older leader's page, which it cannot update.
+  if (page().dataset.src === undefined) {
+    if (!document.querySelector(".confirm")) setTimeout(() => location.reload(), 15000);
+    return;
+  }
 
   // ---- the server's clock
 
@@ -82,8 +88,6 @@
         put(el, "+" + aged(Math.max(0, Math.floor((now - t) / 1000))));
       } else if (el.hasAttribute("data-deadline")) {
         put(el, span(Math.max(0, Math.ceil((t - now) / 1000))));
-      } else if (el.hasAttribute("data-recheck")) {
-        if (now > t) schedule(el.closest("[data-live]").id);
       } else if (el.hasAttribute("data-clock")) {
         put(el, day(at) === day(new Date(now)) ? clock(at) : day(at) + " " + clock(at).slice(0, 5));
       }
@@ -98,86 +102,73 @@
     el.title = page().dataset.time === "local" ? at.toString() : at.toUTCString();
   });
 
-  // ---- parts
+  // ---- updates
 
-  const parts = new Map(); // id → {at, wait, timer, busy, dirty, etag, src}
-  const changed = new Map(); // scope → when a change in it was last told, "*" for all
+  let fetchedAt = 0;
+  let wait = THROTTLE;
+  let timer = 0;
+  let busy = false;
+  let changedAt = 0; // when a change was last reported
+  let etag = "";
+  let visits = 0; // counts the pages that links and forms have brought
 
-  function state(id) {
-    if (!parts.has(id)) parts.set(id, { at: 0, wait: THROTTLE, timer: 0, busy: false, dirty: false, etag: "", src: "" });
-    return parts.get(id);
+  function invalidate() {
+    changedAt = Date.now();
+    if (!busy && !timer) timer = setTimeout(update, Math.max(0, fetchedAt + wait - Date.now()));
   }
 
-  const shows = (el, scope) => scope === "*" || el.dataset.live.split(" ").includes(scope);
-
-  function invalidate(scope) {
-    changed.set(scope, Date.now());
-    for (const el of document.querySelectorAll("[data-live]")) {
-      if (shows(el, scope)) schedule(el.id);
-    }
-  }
-
-  // A whole page may be older than what its parts showed before, and than what was told while it was on its way.
-  function takeIn(asked) {
-    for (const el of document.querySelectorAll("[data-live]")) {
-      state(el.id).etag = "";
-      if ([...changed].some(([scope, at]) => at >= asked && shows(el, scope))) schedule(el.id);
-    }
-  }
-
-  function schedule(id) {
-    const p = state(id);
-    if (p.busy) {
-      p.dirty = true;
-      return;
-    }
-    if (p.timer) return;
-    p.timer = setTimeout(() => {
-      p.timer = 0;
-      fetchPart(id, p);
-    }, Math.max(0, p.at + p.wait - Date.now()));
-  }
-
-  // Parts that were due when the tab was hidden: the stream, which resumes where it was, does not name them again.
-  const missedParts = new Set();
-
-  async function fetchPart(id, p) {
-    const el = byId(id);
-    if (!el || paused()) return;
-    if (document.hidden) {
-      missedParts.add(id);
-      return;
-    }
-    const src = el.dataset.src;
-    if (p.src !== src) {
-      p.src = src;
-      p.etag = "";
-    }
-    p.busy = true;
-    p.at = Date.now();
+  async function update() {
+    timer = 0;
+    if (paused() || document.hidden) return;
+    const visit = visits;
+    busy = true;
+    fetchedAt = Date.now();
     try {
-      // select "unset": the page's own hx-select is for whole pages.
-      await htmx.ajax("GET", src, {
-        source: el,
-        target: "#" + id,
-        swap: "morph:outerHTML",
-        select: "unset",
-        headers: p.etag ? { "If-None-Match": p.etag } : {},
-      });
+      const headers = { "X-Live": "1", Accept: "text/html", ...(etag && { "If-None-Match": etag }) };
+      const answer = await fetch(page().dataset.src, { headers, cache: "no-store", signal: AbortSignal.timeout(20000) });
+      const html = await answer.text();
+      if (visit === visits) take(answer, html);
     } catch {
-      // htmx:sendError has told already.
+      fail("Connection lost");
     }
-    p.busy = false;
-    if (p.dirty) {
-      p.dirty = false;
-      schedule(id);
-    }
+    busy = false;
+    if (changedAt >= fetchedAt) invalidate();
+  }
+
+  function take(answer, html) {
+    if (answer.status >= 500) return fail(answer.status === 500 ? "The service failed to render this page" : "No answer from a leader");
+    wait = THROTTLE;
+    unanswered = false;
+    heard(Number(answer.headers.get("X-Server-Now")), 1000);
+    if (answer.status === 304) return;
+    const next = new DOMParser().parseFromString(html, "text/html");
+    // The session has ended, or another version answers: this script may not fit its pages.
+    const script = (doc) => doc.querySelector('script[src*="/live.js"]')?.getAttribute("src");
+    if (answer.status === 401 || answer.status === 403 || (script(next) && script(next) !== script(document))) return location.reload();
+    if (!script(next)) return fail("The server answered " + answer.status + " without a page");
+    etag = answer.headers.get("ETag") || "";
+    // An update is the same for many readers, so it lacks what is this reader's own.
+    if (byId("result")) next.getElementById("headline")?.after(byId("result").cloneNode(true));
+    if (byId("account")) next.querySelector(".foot .controls").append(byId("account").cloneNode(true));
+    document.title = next.title;
+    Idiomorph.morph(page(), next.getElementById("page"));
+    htmx.process(page());
+    render();
+  }
+
+  // It is tried again, less and less often.
+  function fail(what) {
+    unanswered = true;
+    wait = Math.min(2 * wait, POLL);
+    changedAt = Date.now();
+    if (!paused()) lose(what, fetchedAt + offset);
   }
 
   // What somebody types, chooses or ticks is newer than the answer. Idiomorph's own ignoreActiveValue would leave out all that is
   // below the focus, which may be the whole page.
   Idiomorph.defaults.callbacks.beforeAttributeUpdated = (name, el) => {
     const focus = document.activeElement;
+    if (name === "title" && el.tagName === "TIME") return false;
     if (name === "value") return el !== focus;
     if (name === "selected") return el.closest("select") !== focus;
     return !(name === "checked" && el.classList.contains("pick"));
@@ -192,19 +183,12 @@
     }
   });
 
-  const isPart = (el) => el && el.dataset && el.dataset.live !== undefined;
-
-  // An answer to an address that the part has left behind is dropped; an error page is shown where a page was asked for.
+  // An error page is shown where a page was asked for.
   document.addEventListener("htmx:beforeSwap", (e) => {
-    const { target, xhr, pathInfo } = e.detail;
-    if (isPart(target)) {
-      if (pathInfo && pathInfo.requestPath !== target.dataset.src) e.detail.shouldSwap = false;
-      if (xhr.status === 404) location.reload();
-    } else if (target && target.id === "page") {
-      e.detail.shouldSwap = xhr.responseText.includes('id="page"');
-      e.detail.isError = false;
-      showRefusal(e.detail.shouldSwap ? "" : reason(xhr));
-    }
+    const { xhr } = e.detail;
+    e.detail.shouldSwap = xhr.responseText.includes('id="page"');
+    e.detail.isError = false;
+    showRefusal(e.detail.shouldSwap ? "" : reason(xhr));
   });
 
   // A replica without a leader, or a proxy, answers without a page. The old page stays then.
@@ -219,48 +203,34 @@
   }
 
   function showRefusal(text) {
-    if (!byId("refused")) return; // during an upgrade, the page can come from an older leader
     byId("refused").textContent = text;
     byId("refused").hidden = !text;
   }
 
-  byId("refused")?.addEventListener("click", () => showRefusal(""));
+  byId("refused").addEventListener("click", () => showRefusal(""));
 
-  document.addEventListener("htmx:afterOnLoad", (e) => {
-    const { target, xhr, pathInfo } = e.detail;
-    if (isPart(target)) {
-      const p = state(target.id);
-      if (xhr.status === 200 && pathInfo.requestPath === target.dataset.src) p.etag = xhr.getResponseHeader("ETag") || "";
-      // What the server could not answer is asked again, less and less often.
-      p.wait = xhr.status >= 500 ? Math.min(2 * p.wait, POLL) : THROTTLE;
-      if (xhr.status >= 500) {
-        unanswered.add(target.id);
-        lose(xhr.status === 500 ? "The service failed to render this page" : "No answer from a leader", p.at + offset);
-        schedule(target.id);
-      } else {
-        unanswered.delete(target.id);
-      }
-    }
-    if (xhr.status < 500) heard(Number(xhr.getResponseHeader("X-Server-Now")), 1000);
-  });
-
-  document.addEventListener("htmx:sendError", (e) => {
-    if (!isPart(e.detail.target)) showRefusal("The service cannot be reached. Reload to see whether anything was done.");
+  document.addEventListener("htmx:sendError", () => {
+    showRefusal("The service cannot be reached. Reload to see whether anything was done.");
     if (!paused()) lose("Connection lost", serverNow());
   });
 
-  // A morph puts the server's coarse texts in place; they are replaced before anything is painted.
   document.addEventListener("htmx:afterSwap", (e) => {
-    if (e.target.id === "page" || (e.detail.target && e.detail.target.id === "page")) {
-      unanswered.clear();
-      takeIn(e.detail.requestConfig?.asked ?? 0);
-      follow(e);
-    }
+    const { xhr, requestConfig } = e.detail;
+    visits++;
+    etag = "";
+    unanswered = false;
+    if (xhr.status < 500) heard(Number(xhr.getResponseHeader("X-Server-Now")), 1000);
+    if (changedAt >= (requestConfig?.asked ?? 0)) invalidate(); // the page may be older than that change
+    follow(e);
+    render();
+  });
+
+  // A morph puts the server's coarse times in place; they are replaced before anything is painted.
+  function render() {
     renderTimes();
     renderTab();
     renderConn();
-    revealCopy();
-  });
+  }
 
   // A link inside the page has led somewhere else: the mode may have changed, and on a phone the list is further down.
   function follow(e) {
@@ -279,17 +249,15 @@
   let spokenAt = 0;
 
   function renderTab() {
-    const glance = byId("part-glance");
-    if (!glance) return;
-    if (glance.dataset.title && document.title !== glance.dataset.title) document.title = glance.dataset.title;
     const icon = byId("icon");
-    const orphans = Number(glance.dataset.orphans);
-    const href = orphans > 0 ? icon.dataset.alert + orphans : icon.dataset.calm;
-    if (icon.getAttribute("href") !== href) icon.setAttribute("href", href);
-    speak(glance.dataset.summary || "");
+    if (icon.getAttribute("href") !== page().dataset.icon) icon.setAttribute("href", page().dataset.icon);
+    // Without its times, or it would be read out again and again.
+    const summary = byId("summary")?.cloneNode(true);
+    for (const time of summary?.querySelectorAll("time") ?? []) time.remove();
+    if (summary) speak(summary.textContent, byId("summary").textContent);
   }
 
-  function speak(text) {
+  function speak(text, inFull) {
     if (!spoken) {
       spoken = text; // what the page said when it was opened is on the page
       return;
@@ -297,14 +265,14 @@
     if (text === spoken || Date.now() - spokenAt < SPOKEN) return;
     spoken = text;
     spokenAt = Date.now();
-    byId("announce").textContent = text;
+    byId("announce").textContent = inFull;
   }
 
   // ---- the connection
 
   let lost = false;
-  // Parts whose last request got a 5xx. A former leader's stream stays open, so its pings prove nothing.
-  const unanswered = new Set();
+  // The last update failed. A former leader's stream stays open, so its pings prove nothing.
+  let unanswered = false;
 
   const CONN = {
     live: "Live",
@@ -312,25 +280,25 @@
     connecting: "Connecting",
     lost: "Disconnected",
     leaderless: "No leader",
-    paused: "Paused",
+    paused: "Frozen",
   };
 
   const stream = new SharedStream(page().dataset.stream, {
     hello({ now, trip, missed }) {
       heard(now, trip);
       renderTimes();
-      if (missed) invalidate("*");
+      if (missed) invalidate();
     },
     ping({ now }) {
       heard(now, 1000);
     },
-    invalidate({ scope }) {
+    invalidate() {
       lastGood = serverNow();
-      invalidate(scope);
+      invalidate();
     },
     // Asking tells at once whether the server is gone or only the stream.
     down(was) {
-      if (was) poll();
+      if (was) invalidate();
       renderConn();
     },
   });
@@ -338,7 +306,7 @@
   function connState() {
     if (paused()) return "paused";
     if (lost) return "lost";
-    if (byId("no-leader")) return "leaderless";
+    if (document.querySelector(".no-leader")) return "leaderless";
     if (stream.up) return "live";
     return stream.waiting ? "poll" : "connecting";
   }
@@ -354,11 +322,11 @@
   // The server answered, by whatever way.
   function heard(now, trip) {
     learnClock(now, trip);
-    if (lost && ![...unanswered].some(byId)) {
+    if (lost && !unanswered) {
       lost = false;
       byId("lost").hidden = true;
       if (stream.waiting) stream.seek(0); // its own next try may be 20 s away
-      invalidate("*");
+      invalidate();
     }
     renderConn();
   }
@@ -387,13 +355,7 @@
     renderConn();
   }
 
-  // Without a stream the parts are fetched anyhow.
-  function poll() {
-    if (paused() || document.hidden || stream.up) return;
-    invalidate("*");
-  }
-
-  setInterval(poll, POLL);
+  setInterval(invalidate, POLL);
 
   setInterval(() => {
     if (!document.hidden) renderTimes();
@@ -405,8 +367,7 @@
     else if (!paused()) {
       renderTimes();
       connect();
-      for (const id of missedParts) schedule(id);
-      missedParts.clear();
+      invalidate();
     }
   });
 
@@ -417,10 +378,6 @@
   });
 
   // ---- copying
-
-  function revealCopy() {
-    for (const b of document.querySelectorAll("button[data-copy][hidden]")) b.hidden = false;
-  }
 
   document.addEventListener("click", async (e) => {
     const b = e.target.closest && e.target.closest("button[data-copy]");
@@ -457,16 +414,15 @@
   // ---- start
 
   document.documentElement.classList.add("js");
-  revealCopy();
   renderTab();
   renderConn();
-  if (paused()) {
+  if (paused() && document.querySelector("time") && !byId("secret")) {
     // One question for the clock.
     fetch(location.href, { method: "HEAD" })
       .then((r) => learnClock(Number(r.headers.get("X-Server-Now")), 1000))
       .catch(() => {})
       .then(renderTimes);
-  } else {
+  } else if (!paused()) {
     renderTimes();
     connect();
   }

@@ -6,6 +6,7 @@
 # are each replica's own, so that they are added up.
 #
 # runbook_url is the path in this repository: put the address of your copy before it, here or in Alertmanager's template.
+# dashboard_path needs the address of your coordsvc before it.
 groups:
   - name: coordsvc-replicas
     rules:
@@ -174,6 +175,7 @@ groups:
           summary: Nobody does the work of {{ $value }} subscriptions of {{ $labels.group }}.
           description: "{{ $value }} subscriptions of the group {{ $labels.group }} are orphans, and no survivor took them over."
           runbook_url: docs/runbooks.md#coordsvcorphansopen
+          dashboard_path: /orphans?group={{ $labels.group | urlquery }}
 
       # Half a group at once: the network rather than the peers.
       - alert: CoordsvcMassStaleness
@@ -192,6 +194,7 @@ groups:
           summary: "{{ $value }} subscriptions of {{ $labels.group }} are not served."
           description: "No worker serves {{ $value }} declared subscriptions of the group {{ $labels.group }}. `coordsvc workload show` says why."
           runbook_url: docs/runbooks.md#coordsvcsubscriptionsunserved
+          dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
 
       - alert: CoordsvcSubscriptionsStalled
         expr: max by (job, namespace, group) (coordsvc_subscriptions_stalled) > 0
@@ -200,6 +203,17 @@ groups:
           summary: "{{ $value }} subscriptions of {{ $labels.group }} are stalled."
           description: "{{ $value }} subscriptions of the group {{ $labels.group }} are behind, and their positions do not move."
           runbook_url: docs/runbooks.md#coordsvcsubscriptionsstalled
+          dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
+
+      - alert: CoordsvcSubscriptionBehind
+        expr: max by (job, namespace, group, subscription) (coordsvc_subscription_behind_seconds) > 900
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.subscription }} of {{ $labels.group }} is over 15 minutes behind."
+          description: "Its worker reports that it is {{ $value | humanizeDuration }} behind."
+          runbook_url: docs/runbooks.md#coordsvcsubscriptionbehind
+          dashboard_path: '/subscriptions/{{ $labels.subscription | urlquery | reReplaceAll "[+]" "%20" }}?group={{ $labels.group | urlquery }}'
 
       - alert: CoordsvcPeersStuck
         expr: max by (job, namespace, group) (coordsvc_peers_stuck) > 0
@@ -236,6 +250,7 @@ groups:
           summary: Two peers do the same work, or go by the same id.
           description: "{{ $labels.job }} raised {{ $labels.type }} within the last ten minutes."
           runbook_url: docs/runbooks.md#coordsvcconflict
+          dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
 
       - alert: CoordsvcElectionExpired
         expr: max by (job, namespace) (coordsvc_elections{state="expired"}) > 0

@@ -496,6 +496,29 @@ tests:
           - { labels: '{alertname="CoordsvcSubscriptionsStalled"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
+  - name: A subscription is far behind.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_subscription_behind_seconds{job="coordsvc", instance="coordsvc-1:8080", group="orders", subscription="eu/new mail"}', values: '0x80 1200x120 0x120' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 34m, exp_samples: [] }
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 37m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcSubscriptionBehind"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
+    alert_rule_test:
+      - eval_time: 37m
+        alertname: CoordsvcSubscriptionBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, job: coordsvc, group: orders, subscription: eu/new mail }
+            exp_annotations:
+              summary: eu/new mail of orders is over 15 minutes behind.
+              description: Its worker reports that it is 20m 0s behind.
+              runbook_url: docs/runbooks.md#coordsvcsubscriptionbehind
+              dashboard_path: /subscriptions/eu%2Fnew%20mail?group=orders
+
   - name: A peer is stuck.
     interval: 15s
     input_series:

@@ -24,12 +24,12 @@ var errForm = errors.New("is not of the form postgres://user:password@host:5432/
 
 // ignored are parameters of other clients that PostgreSQL would refuse. unsupported are those that secure or direct a
 // connection, and so must not be dropped in silence.
-var (
-	ignored = strings.Fields(`keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout
+const (
+	ignored = `keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout
 		fallback_application_name gssencmode sslcompression load_balance_hosts
-		currentSchema tcpKeepAlive prepareThreshold schema pgbouncer connection_limit`)
-	unsupported = strings.Fields(`hostaddr sslcrl sslcrldir requirepeer ssl_min_protocol_version
-		ssl_max_protocol_version`)
+		currentSchema tcpKeepAlive prepareThreshold schema pgbouncer connection_limit`
+	unsupported = `hostaddr sslcrl sslcrldir requirepeer ssl_min_protocol_version
+		ssl_max_protocol_version`
 )
 
 // parse returns no error that quotes the URL, of which any part may be a password.
@@ -51,9 +51,9 @@ func parse(url string) (*pgxpool.Config, error) {
 	}
 	c := config.ConnConfig
 	for name, value := range c.RuntimeParams {
-		if slices.Contains(unsupported, name) || name == "gssencmode" && value == "require" {
+		if slices.Contains(strings.Fields(unsupported), name) || name == "gssencmode" && value == "require" {
 			return nil, fmt.Errorf("has the parameter %s, which is not supported; for TLS, use sslmode", name)
-		} else if slices.Contains(ignored, name) {
+		} else if slices.Contains(strings.Fields(ignored), name) {
 			delete(c.RuntimeParams, name)
 		}
 	}

@@ -318,6 +318,9 @@ func TestEverySecretIsInTheGuide(t *testing.T) {
 		if env["COORDSVC_CONSUL_TOKEN_FILE"] != "" {
 			want["coordsvc-consul"] = "token"
 		}
+		if env["COORDSVC_POSTGRES_URL_FILE"]+env["COORDSVC_POSTGRES_URL"] != "" {
+			want["coordsvc-postgres"] = "url"
+		}
 		if len(o.monitors) > 0 {
 			want["coordsvc-metrics"] = "token"
 		}

@@ -152,7 +152,7 @@ func TestTickedPeersAreAskedAndForgotten(t *testing.T) {
 		b.click("#bulk-peers-all")
 		b.click(`.bulk button[formaction="/actions/drain"]`)
 		b.confirm("Ask 3 peers to drain?")
-		b.says("#result", "1 peer asked to drain 2 asked already")
+		b.says("#result", "1 peer asked to drain 2 needed no change")
 
 		s.beat("silent", nil)
 		require.Eventually(t, func() bool { return s.peer("silent").Status == "stale" }, patience, 50*time.Millisecond)
@@ -294,7 +294,7 @@ func TestTheNextPageComesWhereverTheFocusIs(t *testing.T) {
 	s.keepAlive("worker-2", nil)
 	b.until(row("worker-2"))
 	b.follow("Events")
-	b.until(`document.querySelector(".event .type") && !document.querySelector("table.peers")`)
+	b.until(`document.querySelector(".event > .claim") && !document.querySelector("#part-peers")`)
 }
 
 func TestHostileNamesStayTextInConfirmations(t *testing.T) {

@@ -88,7 +88,7 @@ func TestACountdownTicksToZeroAndThenCountsWhatItIsOver(t *testing.T) {
 	eval[bool](b, `(() => {
 		window.shown = [];
 		const look = () => {
-			const el = document.querySelector("table.peers time[data-deadline]");
+			const el = document.querySelector("#part-peers :is([data-deadline], [data-overdue])");
 			const text = el ? el.textContent : "";
 			if (text && window.shown.at(-1) !== text) window.shown.push(text);
 			requestAnimationFrame(look);
@@ -122,19 +122,19 @@ func TestAnOrphanAppearsIsClaimedAndGoes(t *testing.T) {
 	b.open(s.url("/"))
 	s.beat("old-owner", map[string]any{"subscriptions": []string{"orders.eu"}})
 	s.keepAlive("survivor", map[string]any{"subscriptions": []string{"orders.us"}})
-	b.until(`[...document.querySelectorAll(".orphan")].some(o => o.textContent.includes("orders.eu") && o.textContent.includes("unclaimed"))`)
+	b.until(`[...document.querySelectorAll("#part-orphans li")].some(o => o.textContent.includes("orders.eu") && o.textContent.includes("unclaimed"))`)
 	b.until(`document.title.startsWith("(1) ")`)
-	b.until(`document.getElementById("icon").getAttribute("href") === document.getElementById("icon").dataset.alert + "1"`)
+	b.until(`document.getElementById("icon").getAttribute("href") === "/icon.svg?n=1"`)
 
 	s.post("/v1/claims", map[string]any{"subscription": "orders.eu", "instance_id": "survivor"})
-	b.until(`document.querySelector(".orphan").textContent.includes("survivor")`)
-	b.until(`document.querySelector(".orphan .ok")?.textContent === "ready"`)
-	b.until(`[...document.querySelectorAll(".event .type")].some(e => e.textContent === "orphan.claimed")`)
+	b.until(`document.querySelector("#part-orphans li").textContent.includes("survivor")`)
+	b.until(`document.querySelector('#part-orphans .claim[data-k="healthy"]')?.textContent === "ready"`)
+	b.until(`[...document.querySelectorAll(".event > .claim")].some(e => e.textContent === "orphan.claimed")`)
 
 	s.keepAlive("second", map[string]any{"subscriptions": []string{"orders.eu"}})
-	b.until(`document.querySelectorAll(".orphan").length === 0`)
+	b.until(`document.querySelectorAll("#part-orphans li").length === 0`)
 	b.until(`document.title === "coordsvc"`)
-	b.until(`document.getElementById("icon").getAttribute("href") === document.getElementById("icon").dataset.calm`)
+	b.until(`document.getElementById("icon").getAttribute("href").startsWith("/static/icon.svg")`)
 }
 
 func TestAnOutageIsToldAndAReturnFetchesEverything(t *testing.T) {
@@ -169,20 +169,19 @@ func TestWhatDidNotChangeIsNotSentAgain(t *testing.T) {
 	b.open(s.url("/"))
 	b.until(status("worker-1") + ` === "Healthy"`)
 	eval[bool](b, `(() => {
-		window.answers = [];
-		window.asked = [];
-		document.addEventListener("htmx:beforeRequest",
-			e => window.asked.push([e.detail.pathInfo.requestPath, performance.now()]));
-		document.addEventListener("htmx:afterRequest",
-			e => window.answers.push([e.detail.xhr.status, e.detail.pathInfo.requestPath]));
+		window.updates = [];
+		const real = fetch;
+		window.fetch = async (...args) => {
+			const at = performance.now(), answer = await real(...args);
+			window.updates.push({ at, status: answer.status });
+			return answer;
+		};
 		return true;
 	})()`)
-	b.until(`window.answers.filter(a => a[1].includes("part=glance") && a[0] === 304).length >= 2`)
-	b.until(`window.answers.filter(a => a[1].includes("part=peers") && a[0] === 200).length >= 3`)
-	gaps := eval[[]float64](b, `(() => {
-		const at = window.asked.filter(a => a[0].includes("part=peers")).map(a => a[1]);
-		return at.slice(1).map((t, i) => t - at[i]);
-	})()`)
+	b.until(`window.updates.filter(u => u.status === 200).length >= 3`)
+	gaps := eval[[]float64](b, `window.updates.slice(1).map((u, i) => u.at - window.updates[i].at)`)
+	b.do(chromedp.Click(chromedp.CSS(`.nav a[href="/elections"]`))) // heartbeats do not change this one
+	b.until(`window.updates.filter(u => u.status === 304).length >= 2`)
 	for _, gap := range gaps {
 		assert.Greater(t, gap, 700.0, "more often than once a second")
 	}
@@ -198,11 +197,11 @@ func TestFocusTypingAndScrollSurviveUpdates(t *testing.T) {
 	s.keepAllAlive(ids, nil)
 	b.open(s.url("/"))
 	b.until(`document.getElementById("conn").textContent === "Live"`)
-	b.do(chromedp.Focus(chromedp.CSS(`tbody tr:nth-child(20) a`)))
+	b.do(chromedp.Focus(chromedp.CSS(`#part-peers tbody tr:nth-child(20) a`)))
 	eval[bool](b, `(() => {
 		window.scrollTo(0, 500);
 		window.focused = document.activeElement;
-		getSelection().selectAllChildren(document.querySelector("tbody tr:nth-child(21) .who bdi"));
+		getSelection().selectAllChildren(document.querySelector("#part-peers tbody tr:nth-child(21) .who bdi"));
 		return true;
 	})()`)
 	s.keepAlive("worker-300", nil)
@@ -214,7 +213,7 @@ func TestFocusTypingAndScrollSurviveUpdates(t *testing.T) {
 
 	// A search filters while it is typed, and stands in the address.
 	b.do(chromedp.SendKeys(chromedp.CSS(`#q`), "r-12"))
-	b.until(`document.querySelectorAll("table.peers tbody tr").length === 10`)
+	b.until(`document.querySelectorAll("#part-peers tbody tr").length === 10`)
 	b.until(`location.search === "?q=r-12"`)
 	assert.Equal(t, "r-12", eval[string](b, `document.activeElement.value`))
 	s.keepAlive("worker-129-b", nil)
@@ -245,14 +244,14 @@ func TestFiltersAndHistory(t *testing.T) {
 	b.until(status("leaving-too") + ` === "Draining"`)
 	assert.True(t, eval[bool](b, `!`+row("steady")))
 
-	b.do(chromedp.Click(chromedp.CSS(`table.peers tbody tr a`)))
+	b.do(chromedp.Click(chromedp.CSS(`#part-peers tbody tr a`)))
 	b.until(`location.pathname.startsWith("/peers/") && document.getElementById("part-peer")`)
 	b.do(chromedp.NavigateBack())
 	b.until(`location.search === "?status=draining" && ` + row("leaving"))
 	// The address alone gives the same view.
 	b.open(s.url("/?group=billing&status=draining"))
 	b.until(row("leaving"))
-	assert.Equal(t, 1, eval[int](b, `document.querySelectorAll("table.peers tbody tr").length`))
+	assert.Equal(t, 1, eval[int](b, `document.querySelectorAll("#part-peers tbody tr").length`))
 }
 
 func TestAPausedPageStandsStillUntilItIsResumed(t *testing.T) {
@@ -260,28 +259,28 @@ func TestAPausedPageStandsStillUntilItIsResumed(t *testing.T) {
 	s, b := startService(t), openTab(t)
 	s.keepAlive("first", nil)
 	b.open(s.url("/?refresh=off"))
-	b.until(`document.getElementById("conn").textContent === "Paused"`)
+	b.until(`document.getElementById("conn").textContent === "Frozen"`)
 	eval[bool](b,
-		`(() => { window.requests = 0; document.addEventListener("htmx:beforeRequest", () => window.requests++); return true; })()`)
+		`(() => { window.requests = 0; window.fetch = (real => (...a) => (window.requests++, real(...a)))(fetch); return true; })()`)
 	s.keepAlive("second", nil)
 	text := eval[string](b, row("first")+`.querySelector("time").textContent`)
 	assert.Equal(t, 0, eval[int](b, `new Promise(r => setTimeout(() => r(window.requests), 2500))`),
 		"a paused page asked for something")
 	b.until(row("first") + `.querySelector("time").textContent !== ` + quoted(text))
-	assert.Contains(t, eval[string](b, `document.getElementById("b-paused").textContent`), "Paused at")
+	assert.Contains(t, eval[string](b, `document.getElementById("b-frozen").textContent`), "It shows the state at")
 	assert.Zero(t, eval[int](b, `document.querySelectorAll('[href*="refresh"]').length`))
 	b.do(chromedp.Click(chromedp.CSS(`#toggle-refresh`)))
 	b.until(status("second") + ` === "Healthy"`)
 	b.until(`document.getElementById("conn").textContent === "Live" && location.search === ""`)
 	b.do(chromedp.Click(chromedp.CSS(`#toggle-refresh`)))
-	b.until(`document.getElementById("conn").textContent === "Paused" && location.search === ""`)
+	b.until(`document.getElementById("conn").textContent === "Frozen" && location.search === ""`)
 }
 
 func TestThePolicyStandsOnEveryAnswer(t *testing.T) {
 	t.Parallel()
 	s := startService(t)
 	for _, path := range []string{
-		"/", "/?part=peers", "/peers/nobody", "/system", "/static/live.js", "/nowhere", "/docs", "/docs/style.css",
+		"/", "/peers/nobody", "/system", "/static/live.js", "/nowhere", "/docs", "/docs/style.css",
 		"/v1/peers", "/live?x",
 	} {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url(path), http.NoBody)

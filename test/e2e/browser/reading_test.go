@@ -95,11 +95,11 @@ func TestThemesAndTimeZonesAreKept(t *testing.T) {
 	assert.Equal(t, dark, ground(), "the choice was forgotten")
 
 	b.open(s.url("/"))
-	b.until(`document.querySelector(".event time")`)
-	utc := eval[string](b, `document.querySelector(".event:last-child time").textContent`)
+	b.until(`document.querySelector("#part-events time")`)
+	utc := eval[string](b, `document.querySelector("#part-events li:last-child time").textContent`)
 	b.do(chromedp.Click(chromedp.CSS(`.seg[aria-label^="Time zone"] a:nth-child(2)`)))
 	b.until(`location.search === "?time=local"`)
-	local := eval[string](b, `document.querySelector(".event:last-child time").textContent`)
+	local := eval[string](b, `document.querySelector("#part-events li:last-child time").textContent`)
 	assert.NotEqual(t, utc, local)
 	b.until(`document.getElementById("conn").textContent === "Live"`)
 }
@@ -122,11 +122,11 @@ func TestItWorksWithoutScript(t *testing.T) {
 
 	b.do(chromedp.SendKeys(chromedp.CSS(`#q`), "alp"), chromedp.Click(chromedp.CSS(`.filter button.go`)),
 		chromedp.WaitReady(chromedp.CSS(`a.clear`)))
-	rows, err := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS("table.peers tbody")))
+	rows, err := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS("#part-peers tbody")))
 	require.NoError(t, err)
 	assert.Contains(t, rows, "alpha")
 	assert.NotContains(t, rows, "beta")
-	b.do(chromedp.Click(chromedp.CSS(`.who a`)), chromedp.WaitReady(chromedp.CSS(`#part-peer`)))
+	b.do(chromedp.Click(chromedp.CSS(`#part-peers .who a`)), chromedp.WaitReady(chromedp.CSS(`#part-peer`)))
 	assert.Contains(t, b.text(), "Last heartbeat")
 	b.do(chromedp.Click(chromedp.CSS(`.seg[aria-label="Theme"] a:nth-child(3)`)),
 		chromedp.WaitReady(chromedp.CSS(`html[data-theme="dark"] #part-peer`)))

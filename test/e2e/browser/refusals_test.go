@@ -3,7 +3,9 @@
 package browser
 
 import (
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -25,6 +27,8 @@ func TestARefusedClickShowsItsReason(t *testing.T) {
 	s.delete("/v1/peers/forgotten")
 	b.open(s.url("/events"))
 	b.do(chromedp.Click(chromedp.CSS(`a[href="/peers/forgotten"]`)))
+	b.until(`document.body.innerText.includes("Gone")`)
+	eval[string](b, `(a => (a.href = "/peers/never", htmx.process(a), a.click(), ""))(document.querySelector(".crumb a"))`)
 	b.until(`document.body.innerText.includes("No such peer")`)
 }
 
@@ -36,19 +40,20 @@ func TestAFollowerWithoutALeaderIsNotLive(t *testing.T) {
 	leader := startService(t, args...)
 	follower := startService(t, append(args, "--identity", "replica-b")...)
 	leader.beat("a", nil)
-	former, b := openTab(t), openTab(t)
-	former.outage, b.outage = true, true
+	former, b, asking := openTab(t), openTab(t), openTab(t)
+	former.outage, b.outage, asking.outage = true, true, true
 	former.open(leader.url("/"))
-	b.open(follower.url("/actions/drain?peer=default/a"))
+	asking.open(follower.url("/actions/drain?peer=default/a"))
+	b.open(follower.url("/"))
 	b.until(connection + ` === "Live"`)
 
 	consul.Kill(1)
 	former.until(connection + ` === "No leader"`)
 	b.until(connection + ` === "Disconnected" && document.body.innerText.includes("No answer from a leader")`)
-	b.do(chromedp.Click(chromedp.CSS(`.asked .primary`)))
-	b.until(`document.getElementById("refused").textContent === "Nothing was done: there is no leader."`)
+	asking.do(chromedp.Click(chromedp.CSS(`.asked .primary`)))
+	asking.until(`document.getElementById("refused").textContent === "Nothing was done: there is no leader."`)
 	consul.Start(1)
-	b.until(connection + ` === "Live" && document.querySelector(".asked")`)
+	b.until(connection + ` === "Live"`)
 }
 
 func TestAnOverdueTimeAndALongNameFitTheirCells(t *testing.T) {
@@ -68,7 +73,7 @@ func TestAnOverdueTimeAndALongNameFitTheirCells(t *testing.T) {
 			return t.textContent === "+12 min" &&
 				t.getBoundingClientRect().right <= t.closest("td").getBoundingClientRect().right;
 		})(document.querySelector("td [data-overdue]"))`)
-		b.until(`(a => a.scrollHeight <= a.clientHeight)(document.querySelector(".who a"))`)
+		b.until(`(a => a.scrollHeight <= a.clientHeight)(document.querySelector("#part-peers .who a, #part-drains .who a"))`)
 	}
 }
 
@@ -82,15 +87,32 @@ func TestLocalTimeIsRemembered(t *testing.T) {
 	b.until(`location.href.endsWith("/drains?time=local")`)
 }
 
-// During an upgrade a new replica serves the script, and an older leader serves the page, which lacks #refused.
-func TestAFailedRenderIsNamedOnAnOlderLeadersPage(t *testing.T) {
+// During an upgrade a new replica serves the script, and an older leader serves the page, which has no source.
+func TestAnOlderLeadersPageReloadsItself(t *testing.T) {
+	t.Parallel()
+	s, b := startService(t), openTab(t)
+	g := openGate(t, s)
+	older := func(w http.ResponseWriter, r *http.Request, pass http.HandlerFunc) {
+		page := httptest.NewRecorder()
+		r.Header.Set("Accept-Encoding", "identity")
+		pass(page, r)
+		w.Header().Set("Content-Type", page.Header().Get("Content-Type"))
+		_, _ = io.WriteString(w, strings.Replace(page.Body.String(), `data-src="/elections"`, "", 1))
+	}
+	g.meet.Store(&older)
+	b.open(g.URL + "/elections")
+	b.until(connection + ` === "Every 15 s"`)
+	g.meet.Store(nil)
+	b.until(live)
+}
+
+func TestAFailedRenderIsNamed(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
 	b.outage, b.failing = true, true
 	g := openGate(t, s)
 	b.open(g.URL + "/elections")
 	b.until(live)
-	eval[bool](b, `!document.getElementById("refused").remove()`)
 	failing := func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) {
 		w.WriteHeader(http.StatusInternalServerError)
 	}

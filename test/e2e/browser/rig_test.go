@@ -337,7 +337,7 @@ func (b *tab) until(expression string) {
 
 // row is the expression of a peer's row.
 func row(id string) string {
-	return `[...document.querySelectorAll("table.peers tbody tr")].find(r => r.querySelector(".who bdi").textContent === ` + quoted(id) + `)`
+	return `[...document.querySelectorAll("#part-peers tbody tr")].find(r => r.querySelector(".who bdi").textContent === ` + quoted(id) + `)`
 }
 
 // status is the expression of a peer's status in words.

@@ -202,13 +202,15 @@ func TestEveryRealPageIsAccessible(t *testing.T) {
 	s.keepAlive("steady", map[string]any{
 		"subscriptions": []string{"orders"}, "labels": map[string]string{"version": "1"},
 	})
-	s.beat("leaving", map[string]any{"subscriptions": []string{"mail"}, "in_flight_count": 2})
+	s.beat("leaving", map[string]any{
+		"subscriptions": []string{"mail"}, "in_flight_count": 2, "labels": map[string]string{"version": "0"},
+	})
 	s.post("/v1/shutdowns", map[string]any{
 		"instance_id": "leaving", "intent": "graceful", "drain_timeout_seconds": 600, "in_flight_count": 2,
 	})
 	for _, path := range []string{
-		"/", "/peers", "/peers/leaving", "/peers?by=version", "/subscriptions", "/drains", "/orphans", "/assignments",
-		"/elections", "/events", "/webhooks", "/system", "/docs",
+		"/", "/peers", "/peers/leaving", "/peers?by=version", "/subscriptions", "/subscriptions/mail", "/drains",
+		"/orphans", "/assignments", "/elections", "/events", "/webhooks", "/system", "/docs",
 	} {
 		b.open(s.url(path))
 		// All calls of the reference are made alike, and so are all schemas: a few stand for them.

@@ -160,7 +160,7 @@ func elected(who string) string {
 	return `document.getElementById("part-elections")?.textContent.includes("` + who + `")`
 }
 
-func TestAPartThatCouldNotBeAnsweredIsAskedForAgain(t *testing.T) {
+func TestAnUpdateThatCouldNotBeAnsweredIsAskedForAgain(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
 	b.outage, b.failing = true, true
@@ -177,7 +177,7 @@ func TestAPartThatCouldNotBeAnsweredIsAskedForAgain(t *testing.T) {
 	}
 	g.meet.Store(&busy)
 	s.elects("second")
-	require.Eventually(t, func() bool { return len(refused) > 0 }, patience, time.Millisecond, "the part is asked for")
+	require.Eventually(t, func() bool { return len(refused) > 0 }, patience, time.Millisecond, "the update is asked for")
 	g.meet.Store(nil)
 	b.until(elected("second"))
 }
@@ -194,7 +194,7 @@ func TestAPageThatComesLateIsBroughtUpToDate(t *testing.T) {
 
 	rendered, release := make(chan bool, 1), make(chan bool)
 	late := func(w http.ResponseWriter, r *http.Request, pass http.HandlerFunc) {
-		if r.URL.Query().Has("part") {
+		if r.Header.Get("X-Live") != "" {
 			pass(w, r)
 			return
 		}
@@ -259,10 +259,11 @@ func TestScreenReadersAreToldAtMostEveryTenSeconds(t *testing.T) {
 		return true;
 	})()`)
 	for _, id := range []string{"two", "three", "four"} {
-		s.keepAlive(id, nil)
-		b.until(status(id) + ` === "Healthy"`)
+		s.keepAlive(id, map[string]any{"subscriptions": []string{id}, "in_flight_count": 1})
+		s.post("/v1/shutdowns", map[string]any{"instance_id": id, "intent": "graceful", "drain_timeout_seconds": 600})
+		b.until(status(id) + ` === "Draining"`)
 	}
 	b.until(`window.said.length === 1`)
-	b.until(`window.said.length === 2 && window.said[1][1].startsWith("4 peers: 4 healthy")`)
+	b.until(`window.said.length === 2 && window.said[1][1].includes("3 subscriptions are being handed over")`)
 	assert.GreaterOrEqual(t, eval[float64](b, `window.said[1][0] - window.said[0][0]`), 9500.0)
 }

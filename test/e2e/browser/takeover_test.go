@@ -44,7 +44,7 @@ func TestOrphansAreAssignedAndDismissed(t *testing.T) {
 		assert.ElementsMatch(t, []string{"orders.a", "orders.b", "orders.c"}, made.Items[0].Subscriptions)
 
 		b.open(s.url("/"))
-		b.click(`#part-orphans .orphan a[href*="/actions/dismiss"]`)
+		b.click(`#part-orphans li a[href*="/actions/dismiss"]`)
 		b.says("#h-confirm", "Dismiss orders.")
 		b.do(chromedp.SendKeys(chromedp.CSS("#f-reason"), "retired"))
 		b.confirm("Dismiss orders.")
@@ -73,8 +73,8 @@ func TestAPlanIsMadeLookedAtAndApplied(t *testing.T) {
 		b.confirm("Plan who takes over what nobody serves?")
 		b.says("#result", "Nothing is assigned yet")
 		b.says("#part-plan .state", "Proposed")
-		b.says("#part-plan tbody", "orders.a")
-		b.says("#part-plan tbody", "it serves 0 subscriptions, the next, busy, serves 3")
+		b.says("#part-choices tbody", "orders.a")
+		b.says("#part-choices tbody", "it serves 0 subscriptions, the next, busy, serves 3")
 		var made struct {
 			Total int `json:"total"`
 		}
@@ -82,7 +82,7 @@ func TestAPlanIsMadeLookedAtAndApplied(t *testing.T) {
 		require.Zero(t, made.Total)
 		b.click(`#part-plan a[href*="/actions/apply-plan"]`)
 		b.confirm("Assign 3 subscriptions to 1 peer?")
-		b.says("#result", "1 peer is asked to take 3 subscriptions")
+		b.says("#result", "The plan is applied")
 		b.says("#part-plan .state", "Applied")
 		s.get("/v1/assignments", &made)
 		require.Equal(t, 1, made.Total)
@@ -122,7 +122,7 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 		var before, after leader
 		s.get("/v1/leader", &before)
 		b.open(s.url("/system"))
-		b.click(`#part-system a[href*="/actions/hand-over"]`)
+		b.click(`#part-leader a[href*="/actions/hand-over"]`)
 		b.says(".consequences", "takes leadership again at once")
 		b.confirm("Hand leadership over from replica-a?")
 		b.says("#result", "Leadership is handed over")
@@ -155,7 +155,7 @@ func TestAWebhookIsTestedRotatedSwitchedAndRetried(t *testing.T) {
 		b.says("#secret", "whsec_")
 		assert.EqualValues(t, 1, calls.Load(), "one test for two clicks")
 		assert.NotContains(t, b.text(), secret)
-		b.click(".confirm .choices a")
+		b.click(".confirm .actions a")
 		b.says("#part-endpoint", "Old secret signs until")
 		assert.NotContains(t, b.text(), "whsec_", "shown once")
 
@@ -166,7 +166,7 @@ func TestAWebhookIsTestedRotatedSwitchedAndRetried(t *testing.T) {
 		b.confirm("Enable " + receiver.URL)
 		b.says("#result", "The webhook is enabled")
 
-		b.click(`.deliveries .who a`)
+		b.click(`#part-deliveries .who a`)
 		b.says("#part-delivery", "webhook.test")
 		before := calls.Load()
 		b.click(`#part-delivery a[href*="/actions/retry"]`)

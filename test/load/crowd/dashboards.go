@@ -24,14 +24,6 @@ type Dashboards struct {
 	fetched, unchanged atomic.Int64
 }
 
-// partsOf are the parts of the overview by the scopes that they depend on, as the page's data-live says.
-func partsOf() map[string][]string {
-	return map[string][]string{
-		"/?part=peers": {"peers", "orphans"}, "/?part=glance": {"peers", "orphans", "claims", "leader", "health"},
-		"/?part=orphans": {"orphans", "claims"}, "/?part=events": {"events"}, "/?part=header": {"leader", "health"},
-	}
-}
-
 // Open opens n dashboards and returns once all their streams are there.
 func Open(ctx context.Context, address string, n int) (*Dashboards, error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -64,8 +56,8 @@ func (d *Dashboards) Close() error {
 	}
 }
 
-// Fetched counts the parts that were fetched, and those of them that had not changed.
-func (d *Dashboards) Fetched() (parts, unchanged int64) { return d.fetched.Load(), d.unchanged.Load() }
+// Fetched counts the pages that were fetched, and those of them that had not changed.
+func (d *Dashboards) Fetched() (pages, unchanged int64) { return d.fetched.Load(), d.unchanged.Load() }
 
 // dial connects, and cuts the connection off when ctx ends.
 func dial(ctx context.Context, address string) (net.Conn, func(), error) {
@@ -77,7 +69,7 @@ func dial(ctx context.Context, address string) (net.Conn, func(), error) {
 	return conn, func() { stop(); _ = conn.Close() }, nil
 }
 
-// watch is one dashboard: a stream of invalidations, and a connection on which parts are fetched.
+// watch is one dashboard: a stream of invalidations, and a connection on which the page is fetched.
 func (d *Dashboards) watch(ctx context.Context, address string, ready chan<- error) error {
 	stream, closeStream, err := dial(ctx, address)
 	if err != nil {
@@ -90,10 +82,7 @@ func (d *Dashboards) watch(ctx context.Context, address string, ready chan<- err
 	if err != nil {
 		return err
 	}
-	tab := &tab{dashboards: d, address: address, due: map[string]bool{}, wake: make(chan struct{}, 1)}
-	for path, scopes := range partsOf() {
-		tab.parts = append(tab.parts, &part{path: path, scopes: scopes})
-	}
+	tab := &tab{dashboards: d, address: address, wake: make(chan struct{}, 1)}
 	var fetching sync.WaitGroup
 	var failed error
 	fetching.Go(func() { failed = tab.fetch(ctx) })
@@ -110,34 +99,20 @@ func (d *Dashboards) watch(ctx context.Context, address string, ready chan<- err
 type tab struct {
 	dashboards *Dashboards
 	address    string
-	parts      []*part
-
-	mu   sync.Mutex
-	due  map[string]bool // scopes
-	wake chan struct{}
+	etag       string
+	wake       chan struct{}
 }
 
-type part struct {
-	path, etag string
-	scopes     []string
-	at         time.Time
-}
-
-// listen notes which scopes changed.
+// listen notes that something changed.
 func (t *tab) listen(r *bufio.Reader) error {
 	for {
 		line, err := r.ReadSlice('\n')
 		if err != nil {
 			return err
 		}
-		_, rest, found := bytes.Cut(line, []byte(`{"scope":"`))
-		if !found {
+		if !bytes.Contains(line, []byte(`{"scope":"`)) {
 			continue
 		}
-		scope, _, _ := bytes.Cut(rest, []byte(`"`))
-		t.mu.Lock()
-		t.due[string(scope)] = true
-		t.mu.Unlock()
 		select {
 		case t.wake <- struct{}{}:
 		default:
@@ -145,10 +120,10 @@ func (t *tab) listen(r *bufio.Reader) error {
 	}
 }
 
-// throttle is what the page's script keeps between two fetches of a part.
+// throttle is what the page's script keeps between two fetches.
 const throttle = time.Second
 
-// fetch fetches the parts whose scopes changed, each at most once a second.
+// fetch fetches the page after a change, at most once a second.
 func (t *tab) fetch(ctx context.Context) error {
 	conn, closeConn, err := dial(ctx, t.address)
 	if err != nil {
@@ -156,51 +131,26 @@ func (t *tab) fetch(ctx context.Context) error {
 	}
 	defer closeConn()
 	answers := bufio.NewReaderSize(conn, 4096)
-	waiting := map[*part]bool{}
 	for {
-		next := time.Hour
-		for p := range waiting {
-			next = min(next, time.Until(p.at.Add(throttle)))
-		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-t.wake:
-			t.mark(waiting)
-		case <-time.After(max(next, 0)):
 		}
-		for p := range waiting {
-			if time.Since(p.at) < throttle {
-				continue
-			}
-			delete(waiting, p)
-			p.at = time.Now()
-			if err := t.get(conn, answers, p); err != nil {
-				return err
-			}
+		pause := time.After(throttle)
+		if err := t.get(conn, answers); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+		case <-pause:
 		}
 	}
 }
 
-func (t *tab) mark(waiting map[*part]bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, p := range t.parts {
-		for _, scope := range p.scopes {
-			if t.due[scope] || t.due["*"] {
-				waiting[p] = true
-			}
-		}
-	}
-	clear(t.due)
-}
-
-func (t *tab) get(conn net.Conn, answers *bufio.Reader, p *part) error {
-	known := ""
-	if p.etag != "" {
-		known = "If-None-Match: " + p.etag + "\r\n"
-	}
-	if _, err := fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", p.path, t.address, known); err != nil {
+func (t *tab) get(conn net.Conn, answers *bufio.Reader) error {
+	const request = "GET / HTTP/1.1\r\nHost: %s\r\nX-Live: 1\r\nAccept-Encoding: gzip\r\nIf-None-Match: %s\r\n\r\n"
+	if _, err := fmt.Fprintf(conn, request, t.address, t.etag); err != nil {
 		return err
 	}
 	status, etag, err := skipAnswer(answers)
@@ -212,9 +162,9 @@ func (t *tab) get(conn net.Conn, answers *bufio.Reader, p *part) error {
 	case http.StatusNotModified:
 		t.dashboards.unchanged.Add(1)
 	case http.StatusOK:
-		p.etag = etag
+		t.etag = etag
 	default:
-		return fmt.Errorf("GET %s: %d", p.path, status)
+		return fmt.Errorf("GET /: %d", status)
 	}
 	return nil
 }
@@ -256,12 +206,13 @@ func skipAnswer(r *bufio.Reader) (status int, etag string, err error) {
 	return status, etag, err
 }
 
-// Fragment fetches one part of a page, and says how long that took and how many bytes it was.
-func Fragment(ctx context.Context, address, path string) (took time.Duration, size int64, err error) {
+// Page fetches a page, and says how long that took and how many bytes were sent.
+func Page(ctx context.Context, address, path string) (took time.Duration, size int64, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, http.NoBody)
 	if err != nil {
 		return 0, 0, err
 	}
+	r.Header.Set("Accept-Encoding", "gzip")
 	began := time.Now()
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {

@@ -1,0 +1,141 @@
+package web
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// The flags by which peers are filtered.
+const flagOverdue, flagStuck, flagFlapping = "overdue", "stuck", "flapping"
+
+// The values of paramWork.
+const workStill, workMoving = "still", "moving"
+
+// field is a select, from pairs of values and labels. The first is the default.
+func field(name, label string, options ...string) views.Field {
+	f := views.Field{Name: name, Label: label}
+	for pair := range slices.Chunk(options, 2) {
+		f.Choices = append(f.Choices, views.Choice{Value: pair[0], Label: cmp.Or(pair[1], capital(pair[0]))})
+	}
+	return f
+}
+
+// control is the select of a parameter. It has no choices if the parameter is free text.
+func (v view) control(name string) views.Field {
+	f := func(label string, options ...string) views.Field { return field(name, label, options...) }
+	switch name {
+	case paramStatus:
+		return f("Status", "", "All statuses", "healthy", "", "draining", "", "stale", "", "terminated", "")
+	case paramFlag:
+		return f("Flag", "", "With any flag or none", flagOverdue, "", flagStuck, "", flagFlapping, "")
+	case paramSort:
+		return f("Order", "", "Most urgent first", "name", "By name", "heartbeat", "Longest silence first",
+			"load", "Highest load first", "version", "By version")
+	case paramBy:
+		return f("Grouping", "", "Not grouped", "version", "Grouped by version", "zone", "Grouped by zone")
+	case paramClaim:
+		return f("Claim", "", "Claimed or not", "no", "Unclaimed", "yes", "Claimed")
+	case paramCause:
+		return f("Cause", "", "Any cause", "draining", "", "terminated", "", "stale", "", "dropped", "")
+	case paramWork:
+		return f("Work", "", "Running or not", workStill, "Standing still", workMoving, "Being handed over")
+	case paramType:
+		return f("Type", typeOptions()...)
+	case paramState:
+		if v.route == "/orphans" {
+			return f("State", "", "Unresolved", "open", "", "held", "", "resolved", "", "all", "All states")
+		}
+		return f("State", "", "All", "pending", "", "delivered", "", "dead", "")
+	}
+	return views.Field{}
+}
+
+// typeOptions are the families of events, each followed by its types.
+func typeOptions() []string {
+	list, family := []string{"", "All events"}, ""
+	for _, t := range model.EventTypes() {
+		if name, _, _ := strings.Cut(string(t), "."); name != family {
+			family, list = name, append(list, name+".*", capital(name)+": all")
+		}
+		list = append(list, string(t), string(t))
+	}
+	return list
+}
+
+// allowed is nil for a parameter that takes any value.
+func (v view) allowed(name string) []string {
+	if choices := v.control(name).Choices; choices != nil && name != paramBy {
+		return each(choices[1:], func(c views.Choice) string { return c.Value })
+	}
+	return nil
+}
+
+// chosenIn keeps a value that the select does not offer.
+func chosenIn(f views.Field, value string) views.Field {
+	if f.Value = value; !slices.ContainsFunc(f.Choices, func(c views.Choice) bool { return c.Value == value }) {
+		f.Choices = append(f.Choices, views.Choice{Value: value, Label: value})
+	}
+	return f
+}
+
+const searchPeers = "Search peers, or name a subscription"
+
+// filter is the form above a list. A label or a peer in the address shows as a chip.
+func (p *screen) filter(placeholder string, controls ...string) node {
+	f := views.Filter{Action: p.BasePath + p.route, Q: p.get(paramQ), Placeholder: placeholder}
+	keep := p.with(paramQ, "")
+	for _, name := range controls {
+		f.Selects, keep = append(f.Selects, chosenIn(p.control(name), p.get(name))), keep.set(name, "")
+	}
+	f.Keep, f.Clear = keep.hidden(), pick(p.has(narrowing()...), p.url(p.at(p.route)), "")
+	chip := pick(p.has(paramLabel), paramLabel, paramInstance)
+	f.Chip, f.Without = say(pick(p.has(paramLabel), "Label {}", "Peer {}"), p.get(chip)), p.url(p.with(chip, ""))
+	return views.FilterForm(f)
+}
+
+// peerQuery folds the peers that have ended, unless the view looks for something.
+func (v view) peerQuery() coordinator.PeerQuery {
+	flag := v.get(paramFlag)
+	q := coordinator.PeerQuery{
+		Page: v.page(peersPerPage), Group: v.group(), Q: v.get(paramQ), Dashboard: true,
+		Overdue: flag == flagOverdue, Stuck: flag == flagStuck, Flapping: flag == flagFlapping,
+		HideEnded: !v.has(paramQ, paramStatus, paramLabel, paramFlag),
+		Order: map[string]coordinator.PeerOrder{
+			"": coordinator.OrderUrgency, "heartbeat": coordinator.OrderLastSeen, "load": coordinator.OrderLoad,
+		}[v.get(paramSort)],
+	}
+	if v.has(paramStatus) {
+		q.Status = []model.Status{model.Status(v.get(paramStatus))}
+	}
+	if name, value, found := strings.Cut(v.get(paramLabel), "="); found {
+		q.Labels = map[string]string{name: value}
+	}
+	if v.has(paramBy) || v.get(paramSort) == "version" {
+		q.Order, q.OrderLabel = coordinator.OrderLabel, cmp.Or(v.get(paramBy), "version")
+	}
+	return q
+}
+
+func (v view) orphanQuery() coordinator.OrphanQuery {
+	q := coordinator.OrphanQuery{
+		Page: v.page(orphansListed), Group: v.group(), Q: v.get(paramQ), InstanceID: v.get(paramInstance),
+		Cause: model.Status(v.get(paramCause)), MostUrgent: true,
+		Claimable: v.get(paramClaim) == "no", Claimed: v.get(paramClaim) == "yes",
+		Stopped: v.get(paramWork) == workStill, Running: v.get(paramWork) == workMoving,
+	}
+	switch wanted := v.get(paramState); wanted {
+	case "":
+		q.State = unresolved()
+	case "all":
+	default:
+		q.State = []model.OrphanState{model.OrphanState(wanted)}
+	}
+	return q
+}
+
+func (v view) page(limit int) model.Page { return model.Page{Limit: limit, Cursor: v.get(paramCursor)} }

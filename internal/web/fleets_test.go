@@ -1,0 +1,212 @@
+package web
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// pods are workers that keep beating while a story goes on.
+type pods struct {
+	*fleet
+
+	running map[string]model.Heartbeat
+}
+
+func withPods(t *testing.T, story func(t *testing.T, f *pods)) {
+	t.Helper()
+	withFleet(t, func(t *testing.T, f *fleet) { story(t, &pods{f, map[string]model.Heartbeat{}}) })
+}
+
+func (f *pods) start(group, id, version string, subs ...string) {
+	f.running[id] = model.Heartbeat{
+		Group: group, InstanceID: id, Incarnation: version, Subscriptions: subs, InFlightCount: 3, HasInFlight: true,
+		Labels: map[string]string{"version": version},
+	}
+	f.must(f.Heartbeat(f.t.Context(), f.running[id]))
+}
+
+// leave announces a shutdown; with 0, one that has finished.
+func (f *pods) leave(id string, within time.Duration) {
+	hb := f.running[id]
+	f.must(f.Shutdown(f.t.Context(), model.Shutdown{
+		Group: hb.Group, InstanceID: id, Incarnation: hb.Incarnation, Intent: model.IntentGraceful,
+		DrainTimeout: within, HasDrainTimeout: within > 0, Finished: within == 0,
+	}))
+	if within == 0 {
+		delete(f.running, id)
+	}
+}
+
+func (f *pods) live(d time.Duration) {
+	const every = 10 * time.Second
+	for ; d > 0; d -= every {
+		<-time.After(min(d, every))
+		for _, hb := range f.running {
+			f.must(f.Heartbeat(f.t.Context(), hb))
+		}
+	}
+}
+
+// red counts the red elements of a page.
+func (f *pods) red(path string) int {
+	return len(
+		regexp.MustCompile(
+			`<(span|tr|li|section)[^>]* data-k="orphan"`,
+		).FindAllString(
+			get(f.t, f.site, path).Body.String(),
+			-1,
+		),
+	)
+}
+
+func everyList() []string {
+	var paths []string
+	for _, page := range routes() {
+		if page.label != "" {
+			paths = append(paths, page.path)
+		}
+	}
+	return paths
+}
+
+func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
+	withPods(t, func(t *testing.T, f *pods) {
+		sizes := map[string]int{"orders": 90, "billing": 60, "search": 70, "mail": 50, "pay": 50, "old": 20}
+		for group, size := range sizes {
+			for i := range size {
+				var subs []string
+				for k := range 2 + i%2 {
+					subs = append(subs, fmt.Sprintf("%s.%d.%d", group, i, k))
+				}
+				f.start(group, fmt.Sprint(group, i), "1", subs...)
+			}
+		}
+		for i := range 6 {
+			delete(f.running, fmt.Sprint("billing", i))
+		}
+		f.live(80 * time.Second)
+		for i := range 84 {
+			f.leave(fmt.Sprint("orders", i), 5*time.Minute+time.Duration(i)*time.Second)
+		}
+		for _, path := range everyList() {
+			f.shows(path, "15 subscriptions stand still, the oldest for 1 min, in billing. "+
+				"210 subscriptions are being handed over, the last by 00:07:43. billing.", "12 more")
+			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
+		}
+		f.shows("/", "(15) coordsvc", "15 Standing still 210 Handing over 340 Peers 250 Healthy 84 Draining 6 Stale")
+		f.shows("/#fleet", "Last drain ends billing 60 1 15 orders 90 1 until 00:07:43 mail 50 1")
+		assert.Len(t, names(t, f.site, "/orphans?work=still"), 15)
+		f.shows("/orphans?work=moving", "Orphans 50 of 210")
+		f.shows("/actions/dismiss?all=1&work=still", "Dismiss 15 orphans ?")
+		f.shows("/?group=orders", "Nothing stands still. 210", "15 stand still in other groups")
+	})
+}
+
+func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
+	withPods(t, func(t *testing.T, f *pods) {
+		for i := range 12 {
+			f.start("orders", fmt.Sprint("old", i), "2.0", fmt.Sprint("p", i))
+		}
+		f.live(time.Minute)
+		assert.NotContains(t, f.reads("/"), "Rollouts")
+		for i := range 12 {
+			old, sub := fmt.Sprint("old", i), fmt.Sprint("p", i)
+			f.leave(old, time.Minute)
+			f.live(10 * time.Second)
+			for _, path := range everyList() {
+				assert.Zero(t, f.red(path), path)
+			}
+			if i == 9 { // the newer version is the one that began later, whatever its name
+				f.shows("/#rollouts", "orders 2.0 → 1.9 9 of 12 workers began 1 min ago 9 of 12 subscriptions "+
+					"longest gap 2.0 s 1 worker drains")
+			}
+			f.leave(old, 0)
+			f.live(pick(i == 3, 2*time.Second, time.Second))
+			f.start("orders", fmt.Sprint("new", i), "1.9", sub)
+		}
+		f.shows("/", "Nothing stands still.", "12 Peers +12 ended", "12 ended peers")
+		assert.NotContains(t, f.reads("/"), "Rollouts")
+		f.shows(
+			"/subscriptions/p3?group=orders",
+			"Served Runs on new3 Since 00:01:45",
+			"Who ran it 1",
+			"old3 Terminated Resolved",
+		)
+	})
+}
+
+func TestFleet_ARolloutThatDoesNotFinishNamesWhatItWaitsFor(t *testing.T) {
+	withPods(t, func(t *testing.T, f *pods) {
+		f.start("default", "a", "1", "s")
+		f.start("default", "b", "1", "u")
+		f.live(time.Second)
+		f.start("default", "b", "2", "u") // a StatefulSet keeps its names
+		f.live(3 * time.Minute)
+		f.shows("/#rollouts", "1 → 2 1 of 2 workers", "No new worker has started for 3 min.")
+		f.leave("a", 5*time.Second)
+		f.live(6 * time.Second)
+		f.shows("/", "Nothing stands still. 1 subscription waits for a worker that is past its deadline.",
+			"1 is past its deadline: a")
+		assert.Zero(t, f.red("/"))
+	})
+}
+
+func TestFormerPeer_IsToldFromItsEventsWithWhoForgotIt(t *testing.T) {
+	withPods(t, func(t *testing.T, f *pods) {
+		f.start("default", "a", "1", "s")
+		f.live(time.Second)
+		ann := auth.With(t.Context(), auth.Principal{Name: "ann"})
+		require.NoError(t, f.RemovePeer(ann, model.PeerKey{Group: "default", InstanceID: "a"}))
+		f.shows(
+			"/peers/a",
+			"a default Gone",
+			"Joined 00:00:00 Forgotten 00:00:01 Subscriptions s",
+			"peer.removed removed · by ann",
+		)
+		f.shows("/subscriptions/s", "Runs on nobody", "peer.joined a")
+		assert.Equal(t, http.StatusNotFound, get(t, f.site, "/peers/b").Code)
+		assert.Equal(
+			t,
+			http.StatusNotFound,
+			get(t, f.site, "/subscriptions/default").Code,
+			"a group is no subscription",
+		)
+	})
+}
+
+func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
+	withPods(t, func(t *testing.T, f *pods) {
+		for id, runs := range map[string][]string{"a": {"x/y"}, "b": nil} {
+			f.running[id] = model.Heartbeat{
+				InstanceID:    id,
+				Incarnation:   "1",
+				CanServe:      []string{"x/y"},
+				Subscriptions: runs,
+			}
+			f.must(f.Heartbeat(t.Context(), f.running[id]))
+		}
+		hb := f.running["a"]
+		hb.Work = map[string]model.Work{"x/y": {BehindSeconds: 90, Position: 7, HasPosition: true}}
+		f.running["a"] = hb
+		f.live(10 * time.Second)
+		const page, object = "/subscriptions/x%2Fy", "?subscription=default%2Fx%252Fy"
+		f.shows(page, "Served Pause Runs on a Since 00:00:0", "Behind 1 min 30 s at position 7", "b would get it.")
+		assert.Equal(
+			t,
+			"x/y is paused",
+			resultOf(t, f.site, do(t, f.site, "/actions/pause"+object, "reason", "new schema")),
+		)
+		f.shows(page, "new schema until 01:00:10 Resume", "subscription.paused")
+		assert.Equal(t, "x/y is resumed", resultOf(t, f.site, do(t, f.site, "/actions/resume"+object)))
+		f.shows("/actions/resume"+object, "is not paused")
+	})
+}

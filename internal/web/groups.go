@@ -1,0 +1,103 @@
+package web
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// groupFigure is what the overview says of a group.
+type groupFigure struct {
+	coordinator.GroupSummary
+	coordinator.Standing
+	coordinator.Rollout
+
+	workers int
+}
+
+// groupFigures are in the order of their trouble.
+func (p *screen) groupFigures() []groupFigure {
+	list := each(p.groups(), func(g coordinator.GroupSummary) groupFigure {
+		counts, total := p.counts(g.Group)
+		ended := counts.Peers[model.StatusTerminated]
+		return groupFigure{counts, p.Service.Standing(g.Group), p.Service.Rollout(g.Group), total - ended}
+	})
+	slices.SortStableFunc(list, func(a, b groupFigure) int {
+		return -cmp.Or(a.Still-b.Still, a.Overdue-b.Overdue, a.Stalled-b.Stalled, a.Moving-b.Moving)
+	})
+	return list
+}
+
+func (p *screen) groupTable(groups []groupFigure) node {
+	const columns = "Group|Workers:count|Versions:events+|Standing still:share|Missing:count|Furthest behind:events+|" +
+		"Last drain ends:state"
+	list := listOf(groups, pick(p.has(paramShow), len(groups), groupsShown))
+	t := extract(p, "fleet", "Groups", columns, list, func(g *groupFigure) views.Row {
+		var behind node
+		if lags := p.Service.Lags(g.Group, 1); len(lags) > 0 && lags[0].BehindSeconds > 0 {
+			behind = all(behindText(lags[0].BehindSeconds), dim(p.subscriptionLink(g.Group, lags[0].Subscription)))
+		}
+		versions := each(g.Versions, func(v coordinator.Version) string { return v.Name })
+		r := row(elementID("g", g.Group), p.linkTo(p.at("/", paramGroup, g.Group), name(g.Group)), g.workers,
+			few(versions, len(versions), namesShown, name),
+			p.linkTo(p.set(paramGroup, g.Group).stillList(g.Standing), tally(red, g.Still)),
+			tally(pick(g.Subscriptions.Unserved > 0, red, blue), g.Subscriptions.Missing), behind,
+			all(p.countdown(g.LastDeadline, false), below(mark(warning, plural(g.Overdue, "1 overdue", "{} overdue")))))
+		r.Key, r.Urgent = pick(g.Still > 0, red, ""), g.Still > 0
+		return r
+	})
+	if len(groups) > groupsShown {
+		t.links(p.toggle(paramShow, "all groups", "fewer groups"))
+	}
+	return when(len(groups) > 0, t)
+}
+
+// rolloutStalls is how long a rollout may go without a drain or a new worker.
+const rolloutStalls = 2 * time.Minute
+
+// rollouts lists the groups that run several versions.
+func (p *screen) rollouts(groups []groupFigure) node {
+	groups = slices.DeleteFunc(slices.Clone(groups), func(g groupFigure) bool { return len(g.Versions) < 2 })
+	t := extract(p, "rollouts", "Rollouts", "Group|Progress:events+|Moved:events+|Waiting for:fate+",
+		listOf(groups, groupsShown), func(g *groupFigure) views.Row {
+			newest, workers, subs := g.Versions[len(g.Versions)-1], 0, 0
+			for _, v := range g.Versions {
+				workers, subs = workers+v.Peers, subs+v.Subscriptions
+			}
+			older := each(g.Versions[:len(g.Versions)-1], func(v coordinator.Version) string { return v.Name })
+			return row(elementID("v", g.Group),
+				all(p.linkTo(p.at("/peers", paramGroup, g.Group, paramBy, "version"), name(g.Group)),
+					below(say("{} → {}", few(older, len(older), namesShown, name), newest.Name))),
+				all(say("{} of {} workers", newest.Peers, workers), bar(newest.Peers, workers, false),
+					below(say("began {}", p.ago(newest.Began)))),
+				all(say("{} of {} subscriptions", newest.Subscriptions, subs),
+					when(g.LongestGap > 0, below(say("longest gap {}", length(g.LongestGap))))),
+				p.rolloutWaits(g, newest.LastStart))
+		})
+	return when(len(groups) > 0, t)
+}
+
+func (p *screen) rolloutWaits(g *groupFigure, lastStart time.Time) node {
+	late, err := p.Service.Peers(
+		coordinator.PeerQuery{Page: model.Page{Limit: namesShown}, Group: g.Group, Overdue: true},
+	)
+	p.failed(err)
+	ids, draining := each(
+		late.Items,
+		func(x coordinator.Peer) string { return x.InstanceID },
+	), g.Peers[model.StatusDraining]
+	return all(
+		block(
+			"",
+			p.linkTo(p.at("/drains", paramGroup, g.Group), plural(draining, "1 worker drains", "{} workers drain")),
+		),
+		block("late", plural(late.Total, "1 is past its deadline: {}", "{} are past their deadline: {}",
+			p.peerLinks(g.Group, ids, late.Total))),
+		when(draining+late.Total == 0 && p.sum.Now.Sub(lastStart) > rolloutStalls,
+			mark(amber, say("No new worker has started for {}.", p.age(lastStart)))),
+	)
+}

@@ -1,0 +1,137 @@
+package web
+
+import (
+	"cmp"
+
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// headline says what stands still and what is being handed over. Below it are the oldest names, and other trouble.
+func (p *screen) headline() node {
+	s, key, still := p.standing, pick(p.standing.Moving > 0, blue, green), say("Nothing stands still.")
+	var oldest []node
+	for _, x := range s.Oldest {
+		oldest = append(oldest, p.subscriptionLink(x.Group, x.Subscription))
+	}
+	if oldest != nil {
+		key, still = red, plural(s.Still, "1 subscription stands still, for {}, in {}.",
+			"{} subscriptions stand still, the oldest for {}, in {}.", p.age(s.Oldest[0].Since), s.Oldest[0].Group)
+		oldest = append(oldest, p.linkTo(p.stillList(s), plural(s.Still-len(oldest), "1 more", "{} more")))
+	}
+	moving := plural(s.Moving, "1 subscription is being handed over, by {}.",
+		"{} subscriptions are being handed over, the last by {}.", p.clock(s.LastDeadline))
+	if s.LastDeadline.IsZero() {
+		moving = plural(s.Moving, "1 subscription waits for a worker that is past its deadline.",
+			"{} subscriptions wait for workers that are past their deadline.")
+	}
+	return views.Headline(
+		key,
+		all(mark(key, still), moving),
+		block("details", span("oldest", join(", ", oldest)), p.troubles()),
+	)
+}
+
+// stillList is the page that lists what stands still. Declared subscriptions may do so without an orphan.
+func (v view) stillList(s coordinator.Standing) view {
+	if s.Still > s.Stopped {
+		return v.beside("/subscriptions")
+	}
+	return v.beside("/orphans", paramWork, workStill)
+}
+
+// troubles link what needs attention on other pages.
+func (p *screen) troubles() node {
+	leaderless, _ := p.Service.Elections(coordinator.ElectionQuery{ // only a cursor can be refused
+		Page: model.Page{Limit: 1}, Group: p.group(), State: []model.ElectionState{model.ElectionExpired},
+	})
+	elsewhere, stalled := 0, 0
+	if p.has(paramGroup) {
+		elsewhere = max(p.Service.Standing("").Still-p.standing.Still, 0)
+	}
+	for _, g := range p.groups() {
+		stalled += g.Stalled
+	}
+	chip := func(key string, to view, n int, one, many string) node {
+		return span("trouble", p.linkTo(to, mark(key, plural(n, one, many))))
+	}
+	return all(
+		chip(red, p.at("/"), elsewhere, "1 stands still in another group", "{} stand still in other groups"),
+		chip(amber, p.beside("/subscriptions"), p.dismissed(""),
+			"1 dismissed, served by nobody", "{} dismissed, served by nobody"),
+		chip(amber, p.beside("/subscriptions"), stalled, "1 subscription is stalled", "{} subscriptions are stalled"),
+		chip(
+			amber,
+			p.beside("/elections"),
+			leaderless.Total,
+			"1 election has no leader",
+			"{} elections have no leader",
+		),
+		chip(amber, p.at("/webhooks"), p.Webhooks.Failing(), "1 webhook is failing", "{} webhooks are failing"),
+	)
+}
+
+func banner(id, tone string, title, text node) node { return views.Banner("b-"+id, tone, title, text) }
+
+// whileDown says what goes on and what waits while a part is unavailable.
+func whileDown(part string) string {
+	return map[string]string{
+		"bus":         "HTTP still works. Peers that send heartbeats over the bus do not turn stale until it is back.",
+		"store":       "Changes such as shutdowns and claims get 503 until it is back.",
+		"elector":     "No leader can be elected until it is back.",
+		"certificate": "The TLS certificate is invalid or has expired. The last valid one stays in use.",
+		"tokens":      "The token file is invalid. The last valid one stays in force, with the tokens removed since.",
+	}[part]
+}
+
+// banners are what a reader must know before the numbers.
+func (p *screen) banners() (list []node) {
+	add := func(id string, title, text node) { list = append(list, banner(id, views.ToneWarn, title, text)) }
+	if p.sum.Leader.Identity == "" {
+		add(
+			"leader",
+			say("Nobody leads"),
+			say("Workers keep working, and their requests wait. This is the state at {}.",
+				p.clock(cmp.Or(p.AsOf(), p.sum.Now))),
+		)
+	}
+	for _, part := range p.sum.Parts {
+		if !part.Ready {
+			add(part.Name, say("{} unavailable", capital(part.Name)), all(whileDown(part.Name), dim(name(part.Reason))))
+		}
+	}
+	for _, g := range p.groups() {
+		if !g.MassStaleUntil.IsZero() {
+			add(
+				elementID("mass", g.Group),
+				say("Mass staleness in {}", g.Group),
+				say(
+					"At least half of its peers fell silent together, so check the network. Orphan events wait until {}.",
+					p.clock(g.MassStaleUntil),
+				),
+			)
+		}
+		if g.Conflicts > 0 {
+			add(elementID("conflict", g.Group), plural(g.Conflicts, "1 subscription processed twice in {}",
+				"{} subscriptions processed twice in {}", g.Group),
+				join("; ", each(p.Service.Conflicts(g.Group, namesShown), func(c coordinator.Conflict) node {
+					return say("{} by {}", p.subscriptionLink(c.Group, c.Subscription),
+						p.peerLinks(c.Group, c.Peers, len(c.Peers)))
+				})))
+		}
+	}
+	silences := p.Webhooks.ActiveSilences()
+	for _, s := range silences[:min(len(silences), namesShown)] {
+		add(elementID("silence", s.ID), say("Deliveries are silenced"),
+			all(say("for {} until {}", silenceScope(&s), p.clock(s.Until)), dim(name(s.Reason))))
+	}
+	if more := len(silences) - namesShown; more > 0 {
+		add("silences", plural(more, "1 more silence", "{} more silences"), p.linkTo(p.at("/webhooks"), "Show all"))
+	}
+	if p.sum.GraceUntil.After(p.sum.Now) {
+		list = append(list, banner("grace", views.ToneInfo, say("The service was interrupted"),
+			say("Peers that could not reach it do not turn stale before {}.", p.clock(p.sum.GraceUntil))))
+	}
+	return list
+}

@@ -1,0 +1,204 @@
+package web
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/a-h/templ"
+
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// node is a piece of a page. The functions here return nil for nothing, and skip what is nil or empty.
+type node = views.Node
+
+func nodeOf(part any) node {
+	switch part := part.(type) {
+	case node:
+		return part
+	case int:
+		return nodeOf(grouped(part))
+	case nil:
+		return nil
+	}
+	if s := fmt.Sprint(part); s != "" {
+		return templ.Raw(templ.EscapeString(s))
+	}
+	return nil
+}
+
+// nodes converts texts and numbers.
+func nodes(parts ...any) (list []node) {
+	for _, part := range parts {
+		if n := nodeOf(part); n != nil {
+			list = append(list, n)
+		}
+	}
+	return list
+}
+
+func join(separator string, parts []node) node {
+	var list []node
+	for _, part := range parts {
+		if part != nil {
+			list = append(list, templ.Raw(separator), part)
+		}
+	}
+	if list == nil {
+		return nil
+	}
+	return templ.Join(list[1:]...)
+}
+
+func all(parts ...any) node { return join(" ", nodes(parts...)) }
+
+// say puts values in the places marked {}, strings as names. It is nil if a value is missing.
+func say(sentence string, values ...any) node {
+	var parts []any
+	for _, value := range values {
+		if s, is := value.(string); is {
+			value = name(s)
+		}
+		if nodeOf(value) == nil {
+			return nil
+		}
+		before, after, _ := strings.Cut(sentence, "{}")
+		parts, sentence = append(parts, before, value), after
+	}
+	return join("", nodes(append(parts, sentence)...))
+}
+
+// plural says one of two sentences, or nothing for 0. The first place of many takes n.
+func plural(n int, one, many string, values ...any) node {
+	switch n {
+	case 0:
+		return nil
+	case 1:
+		return say(one, values...)
+	}
+	return say(many, append([]any{n}, values...)...)
+}
+
+func when(condition bool, parts ...any) node { return pick(condition, all(parts...), nil) }
+
+func wrap(in func(string, node) node, attribute string, parts []any) node {
+	if content := all(parts...); content != nil {
+		return in(attribute, content)
+	}
+	return nil
+}
+
+func span(class string, parts ...any) node { return wrap(views.Span, class, parts) }
+
+// mark colours words like the status with that key.
+func mark(key string, parts ...any) node  { return wrap(views.Mark, key, parts) }
+func link(href string, parts ...any) node { return wrap(views.A, href, parts) }
+func dim(parts ...any) node               { return span("dim", parts...) }
+
+// below is a small line of its own.
+func below(parts ...any) node { return span("in", parts...) }
+
+func block(class string, parts ...any) node {
+	if list := nodes(parts...); list != nil {
+		return views.Block(class, list...)
+	}
+	return nil
+}
+
+func section(title string, parts ...any) node {
+	if list := nodes(parts...); list != nil {
+		return views.Section(title, list...)
+	}
+	return nil
+}
+
+func items(class string, list []node) node { return pick(len(list) > 0, views.Items(class, list), nil) }
+
+func name(s string) node { return pick(s != "", views.Name(s), nil) }
+
+// podName cuts a long name in the middle, because the pods of a Deployment differ only at the end.
+func podName(id string) node {
+	const longest, head, tail = 34, 14, 16
+	if len(id) <= longest || strings.ContainsFunc(id, func(r rune) bool { return r > '~' }) {
+		return name(id)
+	}
+	return views.Cut(id[:head], id[head:len(id)-tail], id[len(id)-tail:])
+}
+
+func each[T, R any](list []T, convert func(T) R) (out []R) {
+	for _, item := range list {
+		out = append(out, convert(item))
+	}
+	return out
+}
+
+// few shows the first names of a list that has total in all.
+func few(list []string, total, most int, show func(string) node) node {
+	list = list[:min(len(list), most)]
+	return all(join(", ", each(list, show)), dim(plural(max(total-len(list), 0), "+1", "+{}")))
+}
+
+func fact(title string, parts ...any) views.Fact {
+	return views.Fact{Name: title, Value: all(parts...)}
+}
+
+// pairs lists a map by key.
+func pairs(values map[string]string) node {
+	facts := each(slices.Sorted(maps.Keys(values)), func(k string) views.Fact { return fact(k, views.Name(values[k])) })
+	return pick(facts != nil, views.Facts(facts...), nil)
+}
+
+// code shows JSON indented, and other text as it is.
+func code(raw []byte) node {
+	var b bytes.Buffer
+	if raw = bytes.TrimSpace(raw); json.Indent(&b, raw, "", "  ") == nil {
+		raw = b.Bytes()
+	}
+	return pick(len(raw) > 0 && string(raw) != "{}", views.Code(string(raw)), nil)
+}
+
+// The keys of a status choose its icon and colour. Only red is red.
+const (
+	green, blue, amber, grey = "healthy", "draining", "stale", "terminated"
+	red, warning             = "orphan", "overdue"
+)
+
+func status(key, label string) views.Status { return views.Status{Key: key, Label: label} }
+
+// badge shows a value of an enumeration.
+func badge[S ~string](of S, keys map[S]string) node {
+	return views.Badge(status(cmp.Or(keys[of], "unknown"), capital(string(of))))
+}
+
+// tally is a count in colour, and nothing for 0.
+func tally(key string, n int) node { return when(n > 0, mark(key, n)) }
+
+func timeOf(kind string, t time.Time, text string) node {
+	return pick(t.IsZero(), nil, views.Time(kind, t.UTC().Format("2006-01-02T15:04:05.000Z"), text))
+}
+
+// age is so coarse without script that it seldom changes the page.
+func (p *screen) age(t time.Time) node   { return timeOf("age", t, coarseAge(p.sum.Now.Sub(t))) }
+func (p *screen) ago(t time.Time) node   { return say("{} ago", p.age(t)) }
+func (p *screen) clock(t time.Time) node { return timeOf("clock", t, clockText(p.sum.Now, t)) }
+
+// countdown runs in the browser: down to a deadline, or up from a missed one.
+func (p *screen) countdown(t time.Time, overdue bool) node {
+	if overdue {
+		return span("late", timeOf("overdue", t, "since "+clockText(p.sum.Now, t)))
+	}
+	return timeOf("deadline", t, "until "+clockText(p.sum.Now, t))
+}
+
+func pick[T any](first bool, a, b T) T {
+	if first {
+		return a
+	}
+	return b
+}

@@ -1,0 +1,43 @@
+package web
+
+import (
+	"html"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func htmlOf(t *testing.T, n node) string {
+	t.Helper()
+	var b strings.Builder
+	if n != nil {
+		require.NoError(t, n.Render(t.Context(), &b))
+	}
+	return b.String()
+}
+
+func textOf(t *testing.T, n node) string {
+	t.Helper()
+	return html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(htmlOf(t, n), ""))
+}
+
+func TestSay(t *testing.T) {
+	assert.Equal(t, "<bdi>&lt;b&gt;{}</bdi> has 1,200.", htmlOf(t, say("{} has {}.", "<b>{}", 1200)))
+	assert.Nil(t, say("by {}", ""))
+	assert.Nil(t, say("ended {}", say("{} ago", nil)))
+	for n, want := range []string{"", "1 runs in g", "2 run in g"} {
+		assert.Equal(t, want, textOf(t, plural(n, "1 runs in {}", "{} run in {}", "g")))
+	}
+}
+
+func TestPodName_KeepsBothEndsAndTheWholeText(t *testing.T) {
+	const pod = "payments-reconciliation-worker-eu-central-1-7d9f4c6b8-x2kqp"
+	assert.Equal(t, pod, textOf(t, podName(pod)))
+	assert.Regexp(t, `>payments-recon<span class="mid">[^<]+</span>-7d9f4c6b8-x2kqp<`, htmlOf(t, podName(pod)))
+	for _, whole := range []string{"worker-1", strings.Repeat("ü", 40)} {
+		assert.Equal(t, "<bdi>"+whole+"</bdi>", htmlOf(t, podName(whole)))
+	}
+}
