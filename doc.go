@@ -1,5 +1,5 @@
 // Package coordsvc is the root of the coordination service: who is alive, who is leaving and how many
-// seconds are left, which subscriptions nobody serves any more, exactly one survivor to take each over,
+// seconds are left, which subscriptions are orphaned, exactly one survivor to take each over,
 // and a call to your own automation when it matters.
 //
 // # What to read, in this order

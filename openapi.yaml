@@ -4,7 +4,7 @@ info:
   version: 1.0.0
   description: |
     coordsvc coordinates the processes of one subscription workload: who is alive, who is leaving and how many
-    seconds are left, which subscriptions nobody serves any more, exactly one survivor to take each over, and a call
+    seconds are left, which subscriptions are orphaned, exactly one survivor to take each over, and a call
     to your own automation when it matters.
 
     **Bodies** are JSON in snake_case. Unknown fields are ignored, so that a newer worker keeps working with an older
@@ -53,9 +53,9 @@ tags:
   - name: claims
     description: One peer's exclusive right to take over one subscription.
   - name: assignments
-    description: Work that somebody asked a particular peer to take.
+    description: Requests to a particular peer to take work.
   - name: plans
-    description: Who could take over what nobody serves; a proposal until somebody applies it.
+    description: Proposals of which peer takes which orphan. Nothing happens until one is applied.
   - name: elections
     description: Leader election for workers, with a lease and an epoch that only grows.
   - name: integrations
@@ -358,9 +358,9 @@ paths:
         | `REBALANCE_RECOMMENDATION` | nothing is done | |
 
         A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-        one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+        a past one is the time of the notice, and the window counts from there, with a second left at least.
 
-        One call announces at most 250 peers; `more` tells whether there may be others.
+        One call announces at most 250 peers; `more` reports whether there may be others.
         Calling again does the rest of more than 250; `group` narrows the search.
       requestBody:
         required: true
@@ -528,8 +528,8 @@ paths:
       x-coordsvc-repeatable: true
       summary: Pause a subscription
       description: |
-        Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
-        `can_serve` is not told. Pausing again replaces the reason and the end.
+        Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
+        `can_serve` is not notified. Pausing again replaces the reason and the end.
       requestBody:
         required: true
         content:
@@ -788,7 +788,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Forget a peer
-      description: The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat makes it known anew.
+      description: The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
       responses:
         '204':
           description: The peer is forgotten.
@@ -862,7 +862,7 @@ paths:
       description: |
         Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
         the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-        minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+        minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
         answers 200 with that one.
       requestBody:
         required: true
@@ -933,7 +933,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Withdraw what a peer was asked to do
-      description: A worker that has heard of it already may follow it all the same. 404 when nothing is open.
+      description: A worker that has received it may still drain. 404 when nothing is open.
       responses:
         '204':
           description: The directive is withdrawn.
@@ -955,12 +955,12 @@ paths:
       summary: The original protocol's view of orphans
       description: |
         Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-        whether another peer covers them or not. `GET /v1/orphans` tells more.
+        whether another peer covers them or not. `GET /v1/orphans` has the details.
       parameters:
         - {$ref: '#/components/parameters/GroupOfPath'}
       responses:
         '200':
-          description: The map; empty when nobody is leaving or gone.
+          description: The map; empty if no peer is leaving or gone.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OrphanedSubscriptions'}
@@ -1006,14 +1006,14 @@ paths:
           example: worker-3
         - name: claimable
           in: query
-          description: Only open records that nobody claims. `false` is the same as leaving it out.
+          description: Only open, unclaimed records. `false` is the same as leaving it out.
           schema: {type: boolean}
           example: true
         - name: wait
           in: query
           description: |
             With `claimable=true`: while nothing matches, hold the answer back this long, and answer as soon as something
-            does. When the time is over the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+            does. At the timeout, the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
           schema: {type: string, default: '0'}
           example: 30s
         - {$ref: '#/components/parameters/Limit'}
@@ -1124,7 +1124,7 @@ paths:
       x-coordsvc-binding: {covers: instance, record: orphan}
       summary: Dismiss an orphan
       description: |
-        Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+        Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
         ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
         left out.
       requestBody:
@@ -1187,11 +1187,11 @@ paths:
         `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 
         A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-        turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+        turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
 
         409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
         with Retry-After during mass staleness, or if the former owner flaps.
-        A subscription that nobody ever served can be claimed.
+        A subscription that no peer ever served can be claimed.
       requestBody:
         required: true
         content:
@@ -1508,9 +1508,9 @@ paths:
       operationId: createPlan
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: body.group, default: default}
-      summary: Propose who takes over what nobody serves
+      summary: Propose a peer for each open orphan
       description: |
-        Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+        Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
         healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
         for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
         subscriptions; `omitted` counts the others.
@@ -1729,10 +1729,10 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, record: silence}
       summary: End a silence before its time
-      description: It stays listed for a day, as ended. Ending one that is over already changes nothing.
+      description: It stays listed for a day, as ended. Ending it again changes nothing.
       responses:
         '204':
-          description: The silence is over.
+          description: The silence has ended.
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1853,12 +1853,12 @@ paths:
       x-coordsvc-repeatable: true
       summary: Try to become the leader, once
       description: |
-        Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
-        earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+        Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
+        earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
         held, was released, or its lease ran out.
 
         **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-        renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+        renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
         whatever you write to, and let that refuse smaller ones.
 
         An answer of 503, or none, leaves open whether it happened: ask again.
@@ -1911,7 +1911,7 @@ paths:
       x-coordsvc-repeatable: true
       summary: Extend one's lease
       description: |
-        The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+        The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
         else leads: stop at once.
       requestBody:
         required: true
@@ -1952,8 +1952,8 @@ paths:
       x-coordsvc-repeatable: true
       summary: Give the leadership up
       description: |
-        Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-        this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+        The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+        this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
       requestBody:
         required: true
         content:
@@ -2243,7 +2243,7 @@ paths:
                   url: https://automation.example/hooks/coordsvc
                   event_types: ['orphan.*']
                   groups: [orders]
-                  description: Restarts what nobody took over
+                  description: Restarts orphaned work
       responses:
         '201':
           description: The webhook is registered.
@@ -2260,7 +2260,7 @@ paths:
                     event_types: ['orphan.*']
                     groups: [orders]
                     headers: {}
-                    description: Restarts what nobody took over
+                    description: Restarts orphaned work
                     enabled: true
                     disabled_reason: null
                     disabled_at: null
@@ -2435,7 +2435,7 @@ paths:
       summary: Send a test event
       description: |
         Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-        other. `GET /v1/deliveries/{id}` tells what became of it. Takes no body.
+        other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
       responses:
         '202':
           description: The delivery as queued.
@@ -2487,7 +2487,7 @@ paths:
                     event_types: ['orphan.*']
                     groups: [orders]
                     headers: {}
-                    description: Restarts what nobody took over
+                    description: Restarts orphaned work
                     enabled: true
                     disabled_reason: null
                     disabled_at: null
@@ -3021,7 +3021,7 @@ components:
                 status: 500
                 detail: The cause is in the service's log.
     Unavailable:
-      description: A part is away, so that the request cannot be made durable or answered now.
+      description: A part is unavailable, so the request cannot be made durable or answered now.
       headers:
         Retry-After: {$ref: '#/components/headers/Retry-After'}
       content:
@@ -3067,9 +3067,9 @@ components:
     PeerStatus:
       type: string
       description: |
-        `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-        `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-        restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+        `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+        `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+        restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
         shutdown notification from the past, about a peer that is not held.
       enum: [healthy, stale, draining, terminated, unknown]
     Intent:
@@ -3145,7 +3145,7 @@ components:
           nullable: true
           minLength: 1
           maxLength: 255
-          description: New for every process start (a UUID, a start time); tells a restart under the same id.
+          description: New for every process start (a UUID, a start time); reveals a restart under the same id.
         labels:
           type: object
           nullable: true
@@ -3223,7 +3223,7 @@ components:
           type: number
           format: double
           description: When to send the next one; about a third of the timeout, jittered.
-        leader: {type: string, nullable: true, description: 'The identity of the replica that leads; null if nobody.'}
+        leader: {type: string, nullable: true, description: 'The identity of the replica that leads; null if there is no leader.'}
         claims:
           type: array
           description: This peer's active claims.
@@ -3302,7 +3302,7 @@ components:
           description: How long work waits for the same `instance_id` to come back. Default - 0.
         place:
           type: boolean
-          description: Whether the service tells senders of `can_serve` what to serve. With false it only watches. Default - true.
+          description: Whether the service gives work to senders of `can_serve`. With false it only watches. Default - true.
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
     Workload:
       type: object
@@ -3442,7 +3442,7 @@ components:
       required: [type]
       properties:
         type: {$ref: '#/components/schemas/DirectiveType'}
-        reason: {type: string, nullable: true, maxLength: 1024, description: 'Why; the worker is told.'}
+        reason: {type: string, nullable: true, maxLength: 1024, description: 'Why; the worker receives it.'}
     Directive:
       type: object
       required: [type]
@@ -3545,7 +3545,7 @@ components:
           type: boolean
           nullable: true
           description: |
-            The process has stopped all its work. The drain ends, everything that it served and nobody else serves is an
+            The process has stopped all its work. The drain ends, everything that it served and no other peer serves is an
             orphan, and claims on that are ready. No earlier notification is needed. Default - false.
     ShutdownReply:
       type: object
@@ -3677,7 +3677,7 @@ components:
         flapping: {type: boolean, description: 'Three times within ten minutes it turned stale and came back. What it leaves behind is held for a while then.'}
         flapping_until: {type: string, format: date-time, nullable: true, description: 'When it ceases to count as flapping, unless it turns stale and comes back again.'}
         incarnation: {type: string, nullable: true}
-        first_seen: {type: string, format: date-time, nullable: true, description: 'When the service first heard of it.'}
+        first_seen: {type: string, format: date-time, nullable: true, description: 'When its first message arrived.'}
         last_seen: {type: string, format: date-time, nullable: true, description: 'When the service received the last heartbeat; null before the first.'}
         last_heartbeat:
           nullable: true
@@ -3690,7 +3690,7 @@ components:
           format: double
           minimum: 0
           nullable: true
-          description: Of the drain window; 0 once it is over, null without one.
+          description: Of the drain window; 0 after its end, null without one.
         subscriptions:
           type: array
           description: The shutdown notification's when it has any say, else the last heartbeat's.
@@ -3725,7 +3725,7 @@ components:
     OrphanState:
       type: string
       description: |
-        `open` waits for somebody; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
+        `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
         is over.
       enum: [open, held, resolved]
     OrphanCause:
@@ -3737,7 +3737,7 @@ components:
     OrphanResolution:
       type: string
       description: |
-        `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
+        `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
         `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
       enum: [recovered, taken_over, dismissed, removed, retired, paused]
     Orphan:
@@ -3761,7 +3761,7 @@ components:
         opened_at: {type: string, format: date-time, description: 'When its peer left.'}
         resolved_at: {type: string, format: date-time, nullable: true, description: 'When it was over.'}
         deadline: {type: string, format: date-time, nullable: true, description: 'The end of the drain window.'}
-        last_seen: {type: string, format: date-time, nullable: true, description: 'When the peer was last heard.'}
+        last_seen: {type: string, format: date-time, nullable: true, description: 'When the last heartbeat arrived.'}
         covered_by:
           type: array
           description: The healthy peers of the group that report the subscription.
@@ -3773,7 +3773,7 @@ components:
     DismissRequest:
       type: object
       properties:
-        reason: {type: string, nullable: true, maxLength: 1024, description: 'Why nobody needs to take it over; kept with the record.'}
+        reason: {type: string, nullable: true, maxLength: 1024, description: 'Why it needs no takeover; kept with the record.'}
     OrphanList:
       type: object
       required: [items, next_cursor, total]
@@ -3802,7 +3802,7 @@ components:
       type: string
       description: |
         `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-        turned stale or was never heard; `revoked` the orphan ended otherwise.
+        turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
       enum: [active, done, released, expired, revoked]
     Claim:
       type: object
@@ -3828,7 +3828,7 @@ components:
             the old owner works on past its deadline.
         claimed_at: {type: string, format: date-time, description: 'When it was made.'}
         ended_at: {type: string, format: date-time, nullable: true, description: 'When it was over; null while active.'}
-        orphan_id: {type: string, nullable: true, description: 'The orphan it answers; null for a subscription that nobody left.'}
+        orphan_id: {type: string, nullable: true, description: 'The orphan it answers; null if there is none.'}
     ClaimList:
       type: object
       required: [items, next_cursor, total]
@@ -3945,7 +3945,7 @@ components:
         strategy: {$ref: '#/components/schemas/PlanStrategy'}
         choices:
           type: array
-          description: By subscription; empty where nothing is to be given away, or nobody could take it.
+          description: By subscription; empty where nothing is to be given away, or no peer could take it.
           items: {$ref: '#/components/schemas/PlanChoice'}
         omitted: {type: integer, minimum: 0, description: 'Subscriptions beyond what one plan takes. Above 500 it may include some that are assigned already.'}
         created_at: {type: string, format: date-time}
@@ -4034,7 +4034,7 @@ components:
           description: The election's group, unless the query names one.
     ElectionState:
       type: string
-      description: '`held` somebody leads; `released` its holder gave it up; `expired` the lease ran out.'
+      description: '`held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.'
       enum: [held, released, expired]
     Election:
       type: object
@@ -4043,7 +4043,7 @@ components:
         group: {type: string, description: 'The group that the election belongs to.'}
         name: {type: string, description: 'Names the election within its group.'}
         state: {$ref: '#/components/schemas/ElectionState'}
-        current_leader: {type: string, nullable: true, description: 'Who holds it; null when nobody does.'}
+        current_leader: {type: string, nullable: true, description: 'The holder; null if there is none.'}
         epoch: {type: integer, format: int64, minimum: 1, description: 'The number of the newest term; the next is larger.'}
         ttl_seconds: {type: number, format: double, description: 'The length of the lease.'}
         lease_remaining_seconds:
@@ -4051,7 +4051,7 @@ components:
           format: double
           minimum: 0
           description: |
-            At most so long until somebody else can acquire it, by this replica's clock. Not for the holder: that
+            At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
             counts from when it sent its last request.
         acquired_at: {type: string, format: date-time, description: 'When the newest term began.'}
         renewed_at: {type: string, format: date-time, description: 'When its lease was last extended.'}
@@ -4073,7 +4073,7 @@ components:
           format: double
           minimum: 0
           description: |
-            At most so long until somebody else can acquire it, by this replica's clock. Not for the holder: that
+            At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
             counts from when it sent its request.
         version: {type: string, description: 'For the parameter of the same name.'}
     GroupList:
@@ -4100,7 +4100,7 @@ components:
       type: object
       required: [identity, is_leader, epoch, replica]
       properties:
-        identity: {type: string, nullable: true, description: 'Who leads; null if nobody.'}
+        identity: {type: string, nullable: true, description: 'Who leads; null if there is no leader.'}
         is_leader: {type: boolean, description: 'Whether this replica leads.'}
         epoch: {type: integer, format: int64, minimum: 0, description: 'The fencing token of the term; it only grows. 0 before the first.'}
         replica: {type: string, description: 'The identity of the replica that answers.'}
@@ -4108,12 +4108,12 @@ components:
       type: object
       required: [released]
       properties:
-        released: {type: boolean, description: 'false if nobody led.'}
+        released: {type: boolean, description: 'false if there was no leader.'}
     PeerCounts:
       type: object
       required: [healthy, stale, draining, terminated, unknown, total, overdue, stuck, flapping]
       properties:
-        healthy: {type: integer, minimum: 0, description: 'Peers that beat.'}
+        healthy: {type: integer, minimum: 0, description: 'Peers that send heartbeats.'}
         stale: {type: integer, minimum: 0, description: 'Peers silent for longer than the timeout.'}
         draining: {type: integer, minimum: 0, description: 'Peers that announced that they leave.'}
         terminated: {type: integer, minimum: 0, description: 'Peers past their drain deadline or finished early.'}
@@ -4155,7 +4155,7 @@ components:
         url: {type: string, nullable: true, description: 'Where it is found; null when it does not say.'}
         version: {type: string, nullable: true, description: 'Which build it runs.'}
         started_at: {type: string, format: date-time, description: 'When it started, by its own clock.'}
-        seen_at: {type: string, format: date-time, description: 'When the replica that answers last heard of it.'}
+        seen_at: {type: string, format: date-time, description: 'When the answering replica last saw it.'}
         leading: {type: boolean, description: 'It leads, as far as the replica that answers knows.'}
         self: {type: boolean, description: 'It is the one that answers.'}
         parts:
@@ -4192,7 +4192,7 @@ components:
           items: {$ref: '#/components/schemas/Replica'}
         crash_detection_suspended:
           type: boolean
-          description: The bus is away. Peers that are heard over it do not turn stale until it is back; those that are heard over HTTP do.
+          description: The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
     Event:
       type: object
       description: One object, the same wherever it shows - here, in the stream, on the dashboard, in a webhook's body, in the log.
@@ -4225,7 +4225,7 @@ components:
       required: [epoch]
       properties:
         group: {type: string}
-        instance_id: {type: string, nullable: true, description: 'The peer it is about; for `orphan.*` the peer that left, null when nobody did.'}
+        instance_id: {type: string, nullable: true, description: 'The peer it is about; for `orphan.*` the peer that left, null if none did.'}
         epoch: {type: integer, format: int64, minimum: 0, description: 'The term of the leader that raised it.'}
         status: {$ref: '#/components/schemas/PeerStatus'}
         previous_status: {$ref: '#/components/schemas/PeerStatus'}
@@ -4268,7 +4268,7 @@ components:
         subscription: {type: string, description: 'In `subscription.conflict`, `subscription.stalled` and their ends.'}
         peers:
           type: array
-          description: Everybody who reports the subscription.
+          description: All peers that report the subscription.
           items: {type: string}
         incarnations:
           type: array
@@ -4642,7 +4642,7 @@ components:
         event_types: ['orphan.*']
         groups: [orders]
         headers: {}
-        description: Restarts what nobody took over
+        description: Restarts orphaned work
         enabled: true
         disabled_reason: null
         disabled_at: null

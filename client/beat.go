@@ -74,7 +74,7 @@ func (w *Worker) beatOnce(life context.Context, retry *backoff.ExponentialBackOf
 // obey does what an answer asks of the worker itself.
 func (w *Worker) obey(reply *answer) {
 	if reply.Outcome == rest.HeartbeatReplyOutcomeIgnoredStale {
-		w.opts.Logger.Warn("another process beats under this id", "group", w.opts.Group,
+		w.opts.Logger.Warn("another process sends heartbeats under this id", "group", w.opts.Group,
 			"instance_id", w.opts.InstanceID)
 	}
 	if asked := slices.ContainsFunc(reply.Directives, func(d Directive) bool { return d.Type == "drain" }); asked {

@@ -141,7 +141,7 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.CAFile != "" && o.HTTPClient != nil {
 		return o, errors.New(
-			"client: Options.CAFile and Options.HTTPClient are both set; tell the client's transport what it trusts")
+			"client: Options.CAFile and Options.HTTPClient are both set; set the CA in the client's transport instead")
 	}
 	for name, d := range map[string]*time.Duration{
 		"RequestTimeout": &o.RequestTimeout, "DrainTimeout": &o.DrainTimeout, "FarewellTimeout": &o.FarewellTimeout,

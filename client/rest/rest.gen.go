@@ -524,14 +524,14 @@ type Claim struct {
 	// NotBefore An estimate of when it will be ready (the old owner's drain deadline); null when it may start now, and while the old owner works on past its deadline.
 	NotBefore *time.Time `json:"not_before"`
 
-	// OrphanID The orphan it answers; null for a subscription that nobody left.
+	// OrphanID The orphan it answers; null if there is none.
 	OrphanID *string `json:"orphan_id"`
 
 	// Ready Whether the holder may start now.
 	Ready bool `json:"ready"`
 
 	// State `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-	// turned stale or was never heard; `revoked` the orphan ended otherwise.
+	// turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
 	State        ClaimState `json:"state"`
 	Subscription string     `json:"subscription"`
 }
@@ -561,7 +561,7 @@ type ClaimRequest struct {
 }
 
 // ClaimState `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-// turned stale or was never heard; `revoked` the orphan ended otherwise.
+// turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
 type ClaimState string
 
 // Delivery defines model for Delivery.
@@ -657,7 +657,7 @@ type Directive struct {
 
 // DirectiveRequest defines model for DirectiveRequest.
 type DirectiveRequest struct {
-	// Reason Why; the worker is told.
+	// Reason Why; the worker receives it.
 	Reason *string `json:"reason,omitempty"`
 
 	// Type `drain` - announce a shutdown and leave. More may be added; ignore what you do not know.
@@ -669,7 +669,7 @@ type DirectiveType string
 
 // DismissRequest defines model for DismissRequest.
 type DismissRequest struct {
-	// Reason Why nobody needs to take it over; kept with the record.
+	// Reason Why it needs no takeover; kept with the record.
 	Reason *string `json:"reason,omitempty"`
 }
 
@@ -685,7 +685,7 @@ type Election struct {
 	// AcquiredAt When the newest term began.
 	AcquiredAt time.Time `json:"acquired_at"`
 
-	// CurrentLeader Who holds it; null when nobody does.
+	// CurrentLeader The holder; null if there is none.
 	CurrentLeader *string `json:"current_leader"`
 
 	// EndedAt When it ended; null while it is held.
@@ -697,7 +697,7 @@ type Election struct {
 	// Group The group that the election belongs to.
 	Group string `json:"group"`
 
-	// LeaseRemainingSeconds At most so long until somebody else can acquire it, by this replica's clock. Not for the holder: that
+	// LeaseRemainingSeconds At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
 	// counts from when it sent its last request.
 	LeaseRemainingSeconds float64 `json:"lease_remaining_seconds"`
 
@@ -707,7 +707,7 @@ type Election struct {
 	// RenewedAt When its lease was last extended.
 	RenewedAt time.Time `json:"renewed_at"`
 
-	// State `held` somebody leads; `released` its holder gave it up; `expired` the lease ran out.
+	// State `held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.
 	State ElectionState `json:"state"`
 
 	// TTLSeconds The length of the lease.
@@ -734,7 +734,7 @@ type ElectionAttempt struct {
 	// IsLeader Whether that is the leader now.
 	IsLeader bool `json:"is_leader"`
 
-	// LeaseRemainingSeconds At most so long until somebody else can acquire it, by this replica's clock. Not for the holder: that
+	// LeaseRemainingSeconds At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
 	// counts from when it sent its request.
 	LeaseRemainingSeconds float64 `json:"lease_remaining_seconds"`
 
@@ -760,7 +760,7 @@ type ElectionList struct {
 	Total int `json:"total"`
 }
 
-// ElectionState `held` somebody leads; `released` its holder gave it up; `expired` the lease ran out.
+// ElectionState `held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.
 type ElectionState string
 
 // Event One object, the same wherever it shows - here, in the stream, on the dashboard, in a webhook's body, in the log.
@@ -804,7 +804,7 @@ type EventData struct {
 	// Incarnations In `peer.id_conflict`.
 	Incarnations *[]string `json:"incarnations,omitempty"`
 
-	// InstanceID The peer it is about; for `orphan.*` the peer that left, null when nobody did.
+	// InstanceID The peer it is about; for `orphan.*` the peer that left, null if none did.
 	InstanceID *string `json:"instance_id,omitempty"`
 
 	// Intent Null in `orphan.*` of a peer that announced nothing.
@@ -827,7 +827,7 @@ type EventData struct {
 	// PeerCount Peers of the group, in `group.mass_staleness`.
 	PeerCount *int `json:"peer_count,omitempty"`
 
-	// Peers Everybody who reports the subscription.
+	// Peers All peers that report the subscription.
 	Peers *[]string `json:"peers,omitempty"`
 
 	// Position In `subscription.stalled`.
@@ -836,9 +836,9 @@ type EventData struct {
 	// PreviousIdentity Who led before, in `leader.changed`.
 	PreviousIdentity *string `json:"previous_identity,omitempty"`
 
-	// PreviousStatus `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// PreviousStatus `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	PreviousStatus *PeerStatus `json:"previous_status,omitempty"`
 	Priority       *int64      `json:"priority,omitempty"`
@@ -850,7 +850,7 @@ type EventData struct {
 	ProgressAt *time.Time `json:"progress_at,omitempty"`
 	Reason     *string    `json:"reason,omitempty"`
 
-	// Resolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
+	// Resolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
 	// `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
 	Resolution       *OrphanResolution `json:"resolution,omitempty"`
 	SourceInstanceID *string           `json:"source_instance_id,omitempty"`
@@ -858,9 +858,9 @@ type EventData struct {
 	// StaleCount In `group.mass_staleness`.
 	StaleCount *int `json:"stale_count,omitempty"`
 
-	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status *PeerStatus `json:"status,omitempty"`
 
@@ -959,7 +959,7 @@ type GroupSummary struct {
 
 // HandoffReply defines model for HandoffReply.
 type HandoffReply struct {
-	// Released false if nobody led.
+	// Released false if there was no leader.
 	Released bool `json:"released"`
 }
 
@@ -1014,7 +1014,7 @@ type HeartbeatReply struct {
 	// HeartbeatTimeoutSeconds Silence for longer than this makes the peer stale.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
-	// Leader The identity of the replica that leads; null if nobody.
+	// Leader The identity of the replica that leads; null if there is no leader.
 	Leader *string `json:"leader"`
 
 	// Lost What this heartbeat reported although another process has taken it over. Stop that work, and stop reporting
@@ -1038,9 +1038,9 @@ type HeartbeatReply struct {
 	// what runs under another token. If the key is absent, go on as before.
 	Serve *[]Grant `json:"serve,omitempty"`
 
-	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
 
@@ -1075,7 +1075,7 @@ type HeartbeatRequest struct {
 	// InFlightCount Units of work that the peer is busy with. Leave it out if unknown, because 0 can end a drain.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
-	// Incarnation New for every process start (a UUID, a start time); tells a restart under the same id.
+	// Incarnation New for every process start (a UUID, a start time); reveals a restart under the same id.
 	Incarnation *string `json:"incarnation,omitempty"`
 
 	// InstanceID The peer's id, unique within its group.
@@ -1117,7 +1117,7 @@ type Leader struct {
 	// Epoch The fencing token of the term; it only grows. 0 before the first.
 	Epoch int64 `json:"epoch"`
 
-	// Identity Who leads; null if nobody.
+	// Identity Who leads; null if there is no leader.
 	Identity *string `json:"identity"`
 
 	// IsLeader Whether this replica leads.
@@ -1221,7 +1221,7 @@ type Orphan struct {
 	InstanceID string  `json:"instance_id"`
 	Intent     *Intent `json:"intent"`
 
-	// LastSeen When the peer was last heard.
+	// LastSeen When the last heartbeat arrived.
 	LastSeen *time.Time `json:"last_seen"`
 
 	// OpenedAt When its peer left.
@@ -1231,7 +1231,7 @@ type Orphan struct {
 	// ResolvedAt When it was over.
 	ResolvedAt *time.Time `json:"resolved_at"`
 
-	// State `open` waits for somebody; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
+	// State `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
 	// is over.
 	State        OrphanState `json:"state"`
 	Subscription string      `json:"subscription"`
@@ -1256,11 +1256,11 @@ type OrphanList struct {
 	Version *string `json:"version,omitempty"`
 }
 
-// OrphanResolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
+// OrphanResolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
 // `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
 type OrphanResolution string
 
-// OrphanState `open` waits for somebody; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
+// OrphanState `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
 // is over.
 type OrphanState string
 
@@ -1309,7 +1309,7 @@ type Peer struct {
 	// Directives What an operator asks of this peer.
 	Directives []Directive `json:"directives"`
 
-	// FirstSeen When the service first heard of it.
+	// FirstSeen When its first message arrived.
 	FirstSeen *time.Time `json:"first_seen"`
 
 	// Flapping Three times within ten minutes it turned stale and came back. What it leaves behind is held for a while then.
@@ -1333,9 +1333,9 @@ type Peer struct {
 	ProgressAt *time.Time            `json:"progress_at"`
 	Shutdown   *ShutdownNotification `json:"shutdown"`
 
-	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
 
@@ -1345,7 +1345,7 @@ type Peer struct {
 	// Subscriptions The shutdown notification's when it has any say, else the last heartbeat's.
 	Subscriptions []string `json:"subscriptions"`
 
-	// TimeRemainingSeconds Of the drain window; 0 once it is over, null without one.
+	// TimeRemainingSeconds Of the drain window; 0 after its end, null without one.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
 }
 
@@ -1357,7 +1357,7 @@ type PeerCounts struct {
 	// Flapping Those that turned stale and came back again and again.
 	Flapping int `json:"flapping"`
 
-	// Healthy Peers that beat.
+	// Healthy Peers that send heartbeats.
 	Healthy int `json:"healthy"`
 
 	// Overdue The terminated ones that still report work.
@@ -1391,9 +1391,9 @@ type PeerList struct {
 	Total int `json:"total"`
 }
 
-// PeerStatus `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+// PeerStatus `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 // shutdown notification from the past, about a peer that is not held.
 type PeerStatus string
 
@@ -1463,7 +1463,7 @@ type Plan struct {
 	// AssignmentIds What it was turned into.
 	AssignmentIds []string `json:"assignment_ids"`
 
-	// Choices By subscription; empty where nothing is to be given away, or nobody could take it.
+	// Choices By subscription; empty where nothing is to be given away, or no peer could take it.
 	Choices   []PlanChoice `json:"choices"`
 	CreatedAt time.Time    `json:"created_at"`
 
@@ -1584,7 +1584,7 @@ type Replica struct {
 	// Parts The parts as that replica sees them.
 	Parts []Part `json:"parts"`
 
-	// SeenAt When the replica that answers last heard of it.
+	// SeenAt When the answering replica last saw it.
 	SeenAt time.Time `json:"seen_at"`
 
 	// Self It is the one that answers.
@@ -1639,9 +1639,9 @@ type ShutdownReply struct {
 	// Outcome `accepted` opened a drain; `merged` joined a live one; `ignored_stale` belongs to the past, recorded only.
 	Outcome ShutdownReplyOutcome `json:"outcome"`
 
-	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
 
@@ -1661,7 +1661,7 @@ type ShutdownRequest struct {
 	// ExpectedCompletionAt When the peer will be gone, in its own clock, with an offset. Not together with `drain_timeout_seconds`.
 	ExpectedCompletionAt *string `json:"expected_completion_at,omitempty"`
 
-	// Finished The process has stopped all its work. The drain ends, everything that it served and nobody else serves is an
+	// Finished The process has stopped all its work. The drain ends, everything that it served and no other peer serves is an
 	// orphan, and claims on that are ready. No earlier notification is needed. Default - false.
 	Finished *bool `json:"finished,omitempty"`
 
@@ -1754,7 +1754,7 @@ type SilenceRequest struct {
 
 // Summary defines model for Summary.
 type Summary struct {
-	// CrashDetectionSuspended The bus is away. Peers that are heard over it do not turn stale until it is back; those that are heard over HTTP do.
+	// CrashDetectionSuspended The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
 	CrashDetectionSuspended bool `json:"crash_detection_suspended"`
 
 	// GraceUntil After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
@@ -1985,7 +1985,7 @@ type WorkloadRequest struct {
 	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. Default - 30.
 	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
 
-	// Place Whether the service tells senders of `can_serve` what to serve. With false it only watches. Default - true.
+	// Place Whether the service gives work to senders of `can_serve`. With false it only watches. Default - true.
 	Place *bool `json:"place,omitempty"`
 
 	// ReturnWithinSeconds How long work waits for the same `instance_id` to come back. Default - 0.
@@ -2299,11 +2299,11 @@ type ListOrphansParams struct {
 	// InstanceID Only records of this peer, the one that left.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
-	// Claimable Only open records that nobody claims. `false` is the same as leaving it out.
+	// Claimable Only open, unclaimed records. `false` is the same as leaving it out.
 	Claimable *bool `form:"claimable,omitempty" json:"claimable,omitempty"`
 
 	// Wait With `claimable=true`: while nothing matches, hold the answer back this long, and answer as soon as something
-	// does. When the time is over the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+	// does. At the timeout, the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
 	// Limit Records a page.
@@ -2657,11 +2657,11 @@ type ClientInterface interface {
 	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 	//
 	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-	// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+	// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
 	//
 	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
 	// with Retry-After during mass staleness, or if the former owner flaps.
-	// A subscription that nobody ever served can be claimed.
+	// A subscription that no peer ever served can be claimed.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2676,11 +2676,11 @@ type ClientInterface interface {
 	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 	//
 	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-	// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+	// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
 	//
 	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
 	// with Retry-After during mass staleness, or if the former owner flaps.
-	// A subscription that nobody ever served can be claimed.
+	// A subscription that no peer ever served can be claimed.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2732,12 +2732,12 @@ type ClientInterface interface {
 
 	// AcquireElectionWithBody Try to become the leader, once
 	//
-	// Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
-	// earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+	// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
+	// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
 	// held, was released, or its lease ran out.
 	//
 	// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-	// renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+	// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
 	// whatever you write to, and let that refuse smaller ones.
 	//
 	// An answer of 503, or none, leaves open whether it happened: ask again.
@@ -2749,12 +2749,12 @@ type ClientInterface interface {
 
 	// AcquireElection Try to become the leader, once
 	//
-	// Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
-	// earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+	// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
+	// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
 	// held, was released, or its lease ran out.
 	//
 	// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-	// renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+	// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
 	// whatever you write to, and let that refuse smaller ones.
 	//
 	// An answer of 503, or none, leaves open whether it happened: ask again.
@@ -2766,8 +2766,8 @@ type ClientInterface interface {
 
 	// ReleaseElectionWithBody Give the leadership up
 	//
-	// Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+	// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2776,8 +2776,8 @@ type ClientInterface interface {
 
 	// ReleaseElection Give the leadership up
 	//
-	// Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+	// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2786,7 +2786,7 @@ type ClientInterface interface {
 
 	// RenewElectionWithBody Extend one's lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
 	// else leads: stop at once.
 	//
 	// Takes any type of body and a specified content type.
@@ -2796,7 +2796,7 @@ type ClientInterface interface {
 
 	// RenewElection Extend one's lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
 	// else leads: stop at once.
 	//
 	// Takes a body of the `application/json` content type.
@@ -2920,9 +2920,9 @@ type ClientInterface interface {
 	// | `REBALANCE_RECOMMENDATION` | nothing is done | |
 	//
 	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-	// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+	// a past one is the time of the notice, and the window counts from there, with a second left at least.
 	//
-	// One call announces at most 250 peers; `more` tells whether there may be others.
+	// One call announces at most 250 peers; `more` reports whether there may be others.
 	// Calling again does the rest of more than 250; `group` narrows the search.
 	//
 	// Takes any type of body and a specified content type.
@@ -2945,9 +2945,9 @@ type ClientInterface interface {
 	// | `REBALANCE_RECOMMENDATION` | nothing is done | |
 	//
 	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-	// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+	// a past one is the time of the notice, and the window counts from there, with a second left at least.
 	//
-	// One call announces at most 250 peers; `more` tells whether there may be others.
+	// One call announces at most 250 peers; `more` reports whether there may be others.
 	// Calling again does the rest of more than 250; `group` narrows the search.
 	//
 	// Takes a body of the `application/json` content type.
@@ -2971,7 +2971,7 @@ type ClientInterface interface {
 	// GetOrphanedSubscriptions The original protocol's view of orphans
 	//
 	// Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-	// whether another peer covers them or not. `GET /v1/orphans` tells more.
+	// whether another peer covers them or not. `GET /v1/orphans` has the details.
 	//
 	// Corresponds with GET /v1/orphaned-subscriptions (the `GetOrphanedSubscriptions` operationId).
 	GetOrphanedSubscriptions(ctx context.Context, params *GetOrphanedSubscriptionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2990,7 +2990,7 @@ type ClientInterface interface {
 
 	// DismissOrphanWithBody Dismiss an orphan
 	//
-	// Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
 	// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
 	// left out.
 	//
@@ -3001,7 +3001,7 @@ type ClientInterface interface {
 
 	// DismissOrphan Dismiss an orphan
 	//
-	// Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
 	// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
 	// left out.
 	//
@@ -3019,7 +3019,7 @@ type ClientInterface interface {
 
 	// DeletePeer Forget a peer
 	//
-	// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat makes it known anew.
+	// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id} (the `DeletePeer` operationId).
 	DeletePeer(ctx context.Context, instanceID InstanceIDPath, params *DeletePeerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3033,7 +3033,7 @@ type ClientInterface interface {
 	//
 	// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
 	// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-	// minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+	// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
 	// answers 200 with that one.
 	//
 	// Takes any type of body and a specified content type.
@@ -3045,7 +3045,7 @@ type ClientInterface interface {
 	//
 	// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
 	// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-	// minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+	// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
 	// answers 200 with that one.
 	//
 	// Takes a body of the `application/json` content type.
@@ -3055,7 +3055,7 @@ type ClientInterface interface {
 
 	// WithdrawDirective Withdraw what a peer was asked to do
 	//
-	// A worker that has heard of it already may follow it all the same. 404 when nothing is open.
+	// A worker that has received it may still drain. 404 when nothing is open.
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id}/directives/{type} (the `WithdrawDirective` operationId).
 	WithdrawDirective(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *WithdrawDirectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3080,9 +3080,9 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/plans (the `ListPlans` operationId).
 	ListPlans(ctx context.Context, params *ListPlansParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreatePlanWithBody Propose who takes over what nobody serves
+	// CreatePlanWithBody Propose a peer for each open orphan
 	//
-	// Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+	// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
 	// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
 	// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
 	// subscriptions; `omitted` counts the others.
@@ -3092,9 +3092,9 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/plans (the `CreatePlan` operationId).
 	CreatePlanWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreatePlan Propose who takes over what nobody serves
+	// CreatePlan Propose a peer for each open orphan
 	//
-	// Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+	// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
 	// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
 	// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
 	// subscriptions; `omitted` counts the others.
@@ -3189,7 +3189,7 @@ type ClientInterface interface {
 
 	// EndSilence End a silence before its time
 	//
-	// It stays listed for a day, as ended. Ending one that is over already changes nothing.
+	// It stays listed for a day, as ended. Ending it again changes nothing.
 	//
 	// Corresponds with DELETE /v1/silences/{id} (the `EndSilence` operationId).
 	EndSilence(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3291,7 +3291,7 @@ type ClientInterface interface {
 	// TestWebhook Send a test event
 	//
 	// Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-	// other. `GET /v1/deliveries/{id}` tells what became of it. Takes no body.
+	// other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
 	//
 	// Corresponds with POST /v1/webhooks/{id}/test (the `TestWebhook` operationId).
 	TestWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3347,8 +3347,8 @@ type ClientInterface interface {
 
 	// PauseSubscriptionWithBody Pause a subscription
 	//
-	// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
-	// `can_serve` is not told. Pausing again replaces the reason and the end.
+	// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
+	// `can_serve` is not notified. Pausing again replaces the reason and the end.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3357,8 +3357,8 @@ type ClientInterface interface {
 
 	// PauseSubscription Pause a subscription
 	//
-	// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
-	// `can_serve` is not told. Pausing again replaces the reason and the end.
+	// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
+	// `can_serve` is not notified. Pausing again replaces the reason and the end.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3540,11 +3540,11 @@ func (c *Client) ListClaims(ctx context.Context, params *ListClaimsParams, reqEd
 // `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 //
 // A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
 //
 // 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
 // with Retry-After during mass staleness, or if the former owner flaps.
-// A subscription that nobody ever served can be claimed.
+// A subscription that no peer ever served can be claimed.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3569,11 +3569,11 @@ func (c *Client) CreateClaimWithBody(ctx context.Context, contentType string, bo
 // `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 //
 // A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
 //
 // 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
 // with Retry-After during mass staleness, or if the former owner flaps.
-// A subscription that nobody ever served can be claimed.
+// A subscription that no peer ever served can be claimed.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3695,12 +3695,12 @@ func (c *Client) GetElection(ctx context.Context, name ElectionPath, params *Get
 
 // AcquireElectionWithBody Try to become the leader, once
 //
-// Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
-// earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
+// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
 // held, was released, or its lease ran out.
 //
 // **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-// renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
 // whatever you write to, and let that refuse smaller ones.
 //
 // An answer of 503, or none, leaves open whether it happened: ask again.
@@ -3722,12 +3722,12 @@ func (c *Client) AcquireElectionWithBody(ctx context.Context, name ElectionPath,
 
 // AcquireElection Try to become the leader, once
 //
-// Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
-// earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
+// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
 // held, was released, or its lease ran out.
 //
 // **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-// renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
 // whatever you write to, and let that refuse smaller ones.
 //
 // An answer of 503, or none, leaves open whether it happened: ask again.
@@ -3749,8 +3749,8 @@ func (c *Client) AcquireElection(ctx context.Context, name ElectionPath, params 
 
 // ReleaseElectionWithBody Give the leadership up
 //
-// Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3769,8 +3769,8 @@ func (c *Client) ReleaseElectionWithBody(ctx context.Context, name ElectionPath,
 
 // ReleaseElection Give the leadership up
 //
-// Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3789,7 +3789,7 @@ func (c *Client) ReleaseElection(ctx context.Context, name ElectionPath, params 
 
 // RenewElectionWithBody Extend one's lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
 // else leads: stop at once.
 //
 // Takes any type of body and a specified content type.
@@ -3809,7 +3809,7 @@ func (c *Client) RenewElectionWithBody(ctx context.Context, name ElectionPath, p
 
 // RenewElection Extend one's lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
 // else leads: stop at once.
 //
 // Takes a body of the `application/json` content type.
@@ -4023,9 +4023,9 @@ func (c *Client) PostHeldHeartbeat(ctx context.Context, params *PostHeldHeartbea
 // | `REBALANCE_RECOMMENDATION` | nothing is done | |
 //
 // A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+// a past one is the time of the notice, and the window counts from there, with a second left at least.
 //
-// One call announces at most 250 peers; `more` tells whether there may be others.
+// One call announces at most 250 peers; `more` reports whether there may be others.
 // Calling again does the rest of more than 250; `group` narrows the search.
 //
 // Takes any type of body and a specified content type.
@@ -4058,9 +4058,9 @@ func (c *Client) PostNodeTerminationWithBody(ctx context.Context, contentType st
 // | `REBALANCE_RECOMMENDATION` | nothing is done | |
 //
 // A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+// a past one is the time of the notice, and the window counts from there, with a second left at least.
 //
-// One call announces at most 250 peers; `more` tells whether there may be others.
+// One call announces at most 250 peers; `more` reports whether there may be others.
 // Calling again does the rest of more than 250; `group` narrows the search.
 //
 // Takes a body of the `application/json` content type.
@@ -4114,7 +4114,7 @@ func (c *Client) HandOffLeadership(ctx context.Context, reqEditors ...RequestEdi
 // GetOrphanedSubscriptions The original protocol's view of orphans
 //
 // Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-// whether another peer covers them or not. `GET /v1/orphans` tells more.
+// whether another peer covers them or not. `GET /v1/orphans` has the details.
 //
 // Corresponds with GET /v1/orphaned-subscriptions (the `GetOrphanedSubscriptions` operationId).
 func (c *Client) GetOrphanedSubscriptions(ctx context.Context, params *GetOrphanedSubscriptionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4163,7 +4163,7 @@ func (c *Client) GetOrphan(ctx context.Context, id IDPath, reqEditors ...Request
 
 // DismissOrphanWithBody Dismiss an orphan
 //
-// Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
 // ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
 // left out.
 //
@@ -4184,7 +4184,7 @@ func (c *Client) DismissOrphanWithBody(ctx context.Context, id IDPath, contentTy
 
 // DismissOrphan Dismiss an orphan
 //
-// Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
 // ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
 // left out.
 //
@@ -4222,7 +4222,7 @@ func (c *Client) ListPeers(ctx context.Context, params *ListPeersParams, reqEdit
 
 // DeletePeer Forget a peer
 //
-// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat makes it known anew.
+// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
 //
 // Corresponds with DELETE /v1/peers/{instance_id} (the `DeletePeer` operationId).
 func (c *Client) DeletePeer(ctx context.Context, instanceID InstanceIDPath, params *DeletePeerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4256,7 +4256,7 @@ func (c *Client) GetPeer(ctx context.Context, instanceID InstanceIDPath, params 
 //
 // Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
 // the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-// minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
 // answers 200 with that one.
 //
 // Takes any type of body and a specified content type.
@@ -4278,7 +4278,7 @@ func (c *Client) CreateDirectiveWithBody(ctx context.Context, instanceID Instanc
 //
 // Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
 // the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-// minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
 // answers 200 with that one.
 //
 // Takes a body of the `application/json` content type.
@@ -4298,7 +4298,7 @@ func (c *Client) CreateDirective(ctx context.Context, instanceID InstanceIDPath,
 
 // WithdrawDirective Withdraw what a peer was asked to do
 //
-// A worker that has heard of it already may follow it all the same. 404 when nothing is open.
+// A worker that has received it may still drain. 404 when nothing is open.
 //
 // Corresponds with DELETE /v1/peers/{instance_id}/directives/{type} (the `WithdrawDirective` operationId).
 func (c *Client) WithdrawDirective(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *WithdrawDirectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4363,9 +4363,9 @@ func (c *Client) ListPlans(ctx context.Context, params *ListPlansParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// CreatePlanWithBody Propose who takes over what nobody serves
+// CreatePlanWithBody Propose a peer for each open orphan
 //
-// Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
 // healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
 // for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
 // subscriptions; `omitted` counts the others.
@@ -4385,9 +4385,9 @@ func (c *Client) CreatePlanWithBody(ctx context.Context, contentType string, bod
 	return c.Client.Do(req)
 }
 
-// CreatePlan Propose who takes over what nobody serves
+// CreatePlan Propose a peer for each open orphan
 //
-// Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
 // healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
 // for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
 // subscriptions; `omitted` counts the others.
@@ -4562,7 +4562,7 @@ func (c *Client) CreateSilence(ctx context.Context, body CreateSilenceJSONReques
 
 // EndSilence End a silence before its time
 //
-// It stays listed for a day, as ended. Ending one that is over already changes nothing.
+// It stays listed for a day, as ended. Ending it again changes nothing.
 //
 // Corresponds with DELETE /v1/silences/{id} (the `EndSilence` operationId).
 func (c *Client) EndSilence(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4794,7 +4794,7 @@ func (c *Client) RotateWebhookSecret(ctx context.Context, id IDPath, body Rotate
 // TestWebhook Send a test event
 //
 // Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-// other. `GET /v1/deliveries/{id}` tells what became of it. Takes no body.
+// other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
 //
 // Corresponds with POST /v1/webhooks/{id}/test (the `TestWebhook` operationId).
 func (c *Client) TestWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4920,8 +4920,8 @@ func (c *Client) ForceHandover(ctx context.Context, group GroupPath, name Subscr
 
 // PauseSubscriptionWithBody Pause a subscription
 //
-// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
-// `can_serve` is not told. Pausing again replaces the reason and the end.
+// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
+// `can_serve` is not notified. Pausing again replaces the reason and the end.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4940,8 +4940,8 @@ func (c *Client) PauseSubscriptionWithBody(ctx context.Context, group GroupPath,
 
 // PauseSubscription Pause a subscription
 //
-// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
-// `can_serve` is not told. Pausing again replaces the reason and the end.
+// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
+// `can_serve` is not notified. Pausing again replaces the reason and the end.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -8553,11 +8553,11 @@ type ClientWithResponsesInterface interface {
 	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 	//
 	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-	// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+	// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
 	//
 	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
 	// with Retry-After during mass staleness, or if the former owner flaps.
-	// A subscription that nobody ever served can be claimed.
+	// A subscription that no peer ever served can be claimed.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8572,11 +8572,11 @@ type ClientWithResponsesInterface interface {
 	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 	//
 	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-	// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+	// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
 	//
 	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
 	// with Retry-After during mass staleness, or if the former owner flaps.
-	// A subscription that nobody ever served can be claimed.
+	// A subscription that no peer ever served can be claimed.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8640,12 +8640,12 @@ type ClientWithResponsesInterface interface {
 
 	// AcquireElectionWithBodyWithResponse Try to become the leader, once
 	//
-	// Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
-	// earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+	// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
+	// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
 	// held, was released, or its lease ran out.
 	//
 	// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-	// renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+	// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
 	// whatever you write to, and let that refuse smaller ones.
 	//
 	// An answer of 503, or none, leaves open whether it happened: ask again.
@@ -8657,12 +8657,12 @@ type ClientWithResponsesInterface interface {
 
 	// AcquireElectionWithResponse Try to become the leader, once
 	//
-	// Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
-	// earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+	// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
+	// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
 	// held, was released, or its lease ran out.
 	//
 	// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-	// renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+	// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
 	// whatever you write to, and let that refuse smaller ones.
 	//
 	// An answer of 503, or none, leaves open whether it happened: ask again.
@@ -8674,8 +8674,8 @@ type ClientWithResponsesInterface interface {
 
 	// ReleaseElectionWithBodyWithResponse Give the leadership up
 	//
-	// Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+	// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8684,8 +8684,8 @@ type ClientWithResponsesInterface interface {
 
 	// ReleaseElectionWithResponse Give the leadership up
 	//
-	// Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+	// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8694,7 +8694,7 @@ type ClientWithResponsesInterface interface {
 
 	// RenewElectionWithBodyWithResponse Extend one's lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
 	// else leads: stop at once.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -8704,7 +8704,7 @@ type ClientWithResponsesInterface interface {
 
 	// RenewElectionWithResponse Extend one's lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
 	// else leads: stop at once.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -8832,9 +8832,9 @@ type ClientWithResponsesInterface interface {
 	// | `REBALANCE_RECOMMENDATION` | nothing is done | |
 	//
 	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-	// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+	// a past one is the time of the notice, and the window counts from there, with a second left at least.
 	//
-	// One call announces at most 250 peers; `more` tells whether there may be others.
+	// One call announces at most 250 peers; `more` reports whether there may be others.
 	// Calling again does the rest of more than 250; `group` narrows the search.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -8857,9 +8857,9 @@ type ClientWithResponsesInterface interface {
 	// | `REBALANCE_RECOMMENDATION` | nothing is done | |
 	//
 	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-	// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+	// a past one is the time of the notice, and the window counts from there, with a second left at least.
 	//
-	// One call announces at most 250 peers; `more` tells whether there may be others.
+	// One call announces at most 250 peers; `more` reports whether there may be others.
 	// Calling again does the rest of more than 250; `group` narrows the search.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -8887,7 +8887,7 @@ type ClientWithResponsesInterface interface {
 	// GetOrphanedSubscriptionsWithResponse The original protocol's view of orphans
 	//
 	// Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-	// whether another peer covers them or not. `GET /v1/orphans` tells more.
+	// whether another peer covers them or not. `GET /v1/orphans` has the details.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8912,7 +8912,7 @@ type ClientWithResponsesInterface interface {
 
 	// DismissOrphanWithBodyWithResponse Dismiss an orphan
 	//
-	// Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
 	// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
 	// left out.
 	//
@@ -8923,7 +8923,7 @@ type ClientWithResponsesInterface interface {
 
 	// DismissOrphanWithResponse Dismiss an orphan
 	//
-	// Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
 	// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
 	// left out.
 	//
@@ -8943,7 +8943,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeletePeerWithResponse Forget a peer
 	//
-	// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat makes it known anew.
+	// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8961,7 +8961,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
 	// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-	// minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+	// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
 	// answers 200 with that one.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -8973,7 +8973,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
 	// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-	// minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+	// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
 	// answers 200 with that one.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -8983,7 +8983,7 @@ type ClientWithResponsesInterface interface {
 
 	// WithdrawDirectiveWithResponse Withdraw what a peer was asked to do
 	//
-	// A worker that has heard of it already may follow it all the same. 404 when nothing is open.
+	// A worker that has received it may still drain. 404 when nothing is open.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9016,9 +9016,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/plans (the `ListPlans` operationId).
 	ListPlansWithResponse(ctx context.Context, params *ListPlansParams, reqEditors ...RequestEditorFn) (*ListPlansResponse, error)
 
-	// CreatePlanWithBodyWithResponse Propose who takes over what nobody serves
+	// CreatePlanWithBodyWithResponse Propose a peer for each open orphan
 	//
-	// Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+	// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
 	// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
 	// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
 	// subscriptions; `omitted` counts the others.
@@ -9028,9 +9028,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/plans (the `CreatePlan` operationId).
 	CreatePlanWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreatePlanResponse, error)
 
-	// CreatePlanWithResponse Propose who takes over what nobody serves
+	// CreatePlanWithResponse Propose a peer for each open orphan
 	//
-	// Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+	// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
 	// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
 	// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
 	// subscriptions; `omitted` counts the others.
@@ -9131,7 +9131,7 @@ type ClientWithResponsesInterface interface {
 
 	// EndSilenceWithResponse End a silence before its time
 	//
-	// It stays listed for a day, as ended. Ending one that is over already changes nothing.
+	// It stays listed for a day, as ended. Ending it again changes nothing.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9247,7 +9247,7 @@ type ClientWithResponsesInterface interface {
 	// TestWebhookWithResponse Send a test event
 	//
 	// Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-	// other. `GET /v1/deliveries/{id}` tells what became of it. Takes no body.
+	// other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9313,8 +9313,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionWithBodyWithResponse Pause a subscription
 	//
-	// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
-	// `can_serve` is not told. Pausing again replaces the reason and the end.
+	// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
+	// `can_serve` is not notified. Pausing again replaces the reason and the end.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9323,8 +9323,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionWithResponse Pause a subscription
 	//
-	// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
-	// `can_serve` is not told. Pausing again replaces the reason and the end.
+	// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
+	// `can_serve` is not notified. Pausing again replaces the reason and the end.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -16795,11 +16795,11 @@ func (c *ClientWithResponses) ListClaimsWithResponse(ctx context.Context, params
 // `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 //
 // A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
 //
 // 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
 // with Retry-After during mass staleness, or if the former owner flaps.
-// A subscription that nobody ever served can be claimed.
+// A subscription that no peer ever served can be claimed.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16820,11 +16820,11 @@ func (c *ClientWithResponses) CreateClaimWithBodyWithResponse(ctx context.Contex
 // `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
 //
 // A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-// turns stale or was never heard (`expired`), or when the orphan ends otherwise (`revoked`).
+// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
 //
 // 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
 // with Retry-After during mass staleness, or if the former owner flaps.
-// A subscription that nobody ever served can be claimed.
+// A subscription that no peer ever served can be claimed.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16930,12 +16930,12 @@ func (c *ClientWithResponses) GetElectionWithResponse(ctx context.Context, name 
 
 // AcquireElectionWithBodyWithResponse Try to become the leader, once
 //
-// Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
-// earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
+// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
 // held, was released, or its lease ran out.
 //
 // **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-// renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
 // whatever you write to, and let that refuse smaller ones.
 //
 // An answer of 503, or none, leaves open whether it happened: ask again.
@@ -16953,12 +16953,12 @@ func (c *ClientWithResponses) AcquireElectionWithBodyWithResponse(ctx context.Co
 
 // AcquireElectionWithResponse Try to become the leader, once
 //
-// Answers 200 at once, won or not: `is_leader` says which. Whoever wins leads under a new `epoch`, larger than every
-// earlier one of this election; whoever holds it already renews, under the same epoch. It is free when it was never
+// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
+// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
 // held, was released, or its lease ran out.
 //
 // **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-// renew that succeeded, by your own monotonic clock. The service lets nobody else in before that. Hand the epoch to
+// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
 // whatever you write to, and let that refuse smaller ones.
 //
 // An answer of 503, or none, leaves open whether it happened: ask again.
@@ -16976,8 +16976,8 @@ func (c *ClientWithResponses) AcquireElectionWithResponse(ctx context.Context, n
 
 // ReleaseElectionWithBodyWithResponse Give the leadership up
 //
-// Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16992,8 +16992,8 @@ func (c *ClientWithResponses) ReleaseElectionWithBodyWithResponse(ctx context.Co
 
 // ReleaseElectionWithResponse Give the leadership up
 //
-// Whoever asks next leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or somebody else leads.
+// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
+// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17008,7 +17008,7 @@ func (c *ClientWithResponses) ReleaseElectionWithResponse(ctx context.Context, n
 
 // RenewElectionWithBodyWithResponse Extend one's lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
 // else leads: stop at once.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -17024,7 +17024,7 @@ func (c *ClientWithResponses) RenewElectionWithBodyWithResponse(ctx context.Cont
 
 // RenewElectionWithResponse Extend one's lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or somebody
+// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
 // else leads: stop at once.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -17206,9 +17206,9 @@ func (c *ClientWithResponses) PostHeldHeartbeatWithResponse(ctx context.Context,
 // | `REBALANCE_RECOMMENDATION` | nothing is done | |
 //
 // A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+// a past one is the time of the notice, and the window counts from there, with a second left at least.
 //
-// One call announces at most 250 peers; `more` tells whether there may be others.
+// One call announces at most 250 peers; `more` reports whether there may be others.
 // Calling again does the rest of more than 250; `group` narrows the search.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -17237,9 +17237,9 @@ func (c *ClientWithResponses) PostNodeTerminationWithBodyWithResponse(ctx contex
 // | `REBALANCE_RECOMMENDATION` | nothing is done | |
 //
 // A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-// one that is over is taken for when the notice was given, and counts from there, with a second left at least.
+// a past one is the time of the notice, and the window counts from there, with a second left at least.
 //
-// One call announces at most 250 peers; `more` tells whether there may be others.
+// One call announces at most 250 peers; `more` reports whether there may be others.
 // Calling again does the rest of more than 250; `group` narrows the search.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -17285,7 +17285,7 @@ func (c *ClientWithResponses) HandOffLeadershipWithResponse(ctx context.Context,
 // GetOrphanedSubscriptionsWithResponse The original protocol's view of orphans
 //
 // Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-// whether another peer covers them or not. `GET /v1/orphans` tells more.
+// whether another peer covers them or not. `GET /v1/orphans` has the details.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17328,7 +17328,7 @@ func (c *ClientWithResponses) GetOrphanWithResponse(ctx context.Context, id IDPa
 
 // DismissOrphanWithBodyWithResponse Dismiss an orphan
 //
-// Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
 // ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
 // left out.
 //
@@ -17345,7 +17345,7 @@ func (c *ClientWithResponses) DismissOrphanWithBodyWithResponse(ctx context.Cont
 
 // DismissOrphanWithResponse Dismiss an orphan
 //
-// Says that nobody needs to take this subscription over. The record resolves as `dismissed`, an active claim on it
+// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
 // ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
 // left out.
 //
@@ -17377,7 +17377,7 @@ func (c *ClientWithResponses) ListPeersWithResponse(ctx context.Context, params 
 
 // DeletePeerWithResponse Forget a peer
 //
-// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat makes it known anew.
+// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17407,7 +17407,7 @@ func (c *ClientWithResponses) GetPeerWithResponse(ctx context.Context, instanceI
 //
 // Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
 // the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-// minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
 // answers 200 with that one.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -17425,7 +17425,7 @@ func (c *ClientWithResponses) CreateDirectiveWithBodyWithResponse(ctx context.Co
 //
 // Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
 // the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-// minutes, unless the service is told otherwise with `--directive-ttl`). It is a request: what the worker does with it is its own affair. Asking again while one is open
+// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
 // answers 200 with that one.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -17441,7 +17441,7 @@ func (c *ClientWithResponses) CreateDirectiveWithResponse(ctx context.Context, i
 
 // WithdrawDirectiveWithResponse Withdraw what a peer was asked to do
 //
-// A worker that has heard of it already may follow it all the same. 404 when nothing is open.
+// A worker that has received it may still drain. 404 when nothing is open.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17498,9 +17498,9 @@ func (c *ClientWithResponses) ListPlansWithResponse(ctx context.Context, params 
 	return ParseListPlansResponse(rsp)
 }
 
-// CreatePlanWithBodyWithResponse Propose who takes over what nobody serves
+// CreatePlanWithBodyWithResponse Propose a peer for each open orphan
 //
-// Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
 // healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
 // for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
 // subscriptions; `omitted` counts the others.
@@ -17516,9 +17516,9 @@ func (c *ClientWithResponses) CreatePlanWithBodyWithResponse(ctx context.Context
 	return ParseCreatePlanResponse(rsp)
 }
 
-// CreatePlanWithResponse Propose who takes over what nobody serves
+// CreatePlanWithResponse Propose a peer for each open orphan
 //
-// Distributes the open orphans of a group that nobody claims, serves or was assigned over the peers that could take them:
+// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
 // healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
 // for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
 // subscriptions; `omitted` counts the others.
@@ -17667,7 +17667,7 @@ func (c *ClientWithResponses) CreateSilenceWithResponse(ctx context.Context, bod
 
 // EndSilenceWithResponse End a silence before its time
 //
-// It stays listed for a day, as ended. Ending one that is over already changes nothing.
+// It stays listed for a day, as ended. Ending it again changes nothing.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17861,7 +17861,7 @@ func (c *ClientWithResponses) RotateWebhookSecretWithResponse(ctx context.Contex
 // TestWebhookWithResponse Send a test event
 //
 // Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-// other. `GET /v1/deliveries/{id}` tells what became of it. Takes no body.
+// other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17969,8 +17969,8 @@ func (c *ClientWithResponses) ForceHandoverWithResponse(ctx context.Context, gro
 
 // PauseSubscriptionWithBodyWithResponse Pause a subscription
 //
-// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
-// `can_serve` is not told. Pausing again replaces the reason and the end.
+// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
+// `can_serve` is not notified. Pausing again replaces the reason and the end.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17985,8 +17985,8 @@ func (c *ClientWithResponses) PauseSubscriptionWithBodyWithResponse(ctx context.
 
 // PauseSubscriptionWithResponse Pause a subscription
 //
-// Its owner is told to stop it, claims on it are refused, and its alarm is off. A worker that does not send
-// `can_serve` is not told. Pausing again replaces the reason and the end.
+// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
+// `can_serve` is not notified. Pausing again replaces the reason and the end.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

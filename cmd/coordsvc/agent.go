@@ -46,7 +46,7 @@ func agentCommand(s *streams) *cobra.Command {
 	f := &agentFlags{options: agent.DefaultOptions()}
 	cmd := &cobra.Command{
 		Use:   "agent [flags] -- COMMAND [ARGUMENT...]",
-		Short: "Run a program as a worker: beat while it lives, drain before it is stopped",
+		Short: "Run a program as a worker: send its heartbeats, and drain before it stops",
 		Long: `Run a program as a worker. It is heard while it lives. SIGTERM or SIGINT is announced to the service first and
 then handed to the program, which has the drain window to finish; the drain ends as soon as the program does. A program
 that ends by itself with another exit code than 0 is reported as failed. All other signals are handed on.
@@ -93,7 +93,7 @@ signal that ended it; 2 for wrong flags, 126 and 127 for a program that cannot b
 	flags.DurationVar(&o.Lease, "lease", o.Lease, "with --elect, how long after a crash no agent leads")
 	flags.BoolVar(&o.Once, "once", false, "with --elect, exit with 0 at once if another agent leads; for cron")
 	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
-		"new for every start, such as the pod's UID (default made up)")
+		"a string that is new for every start (default random)")
 	flags.StringSliceVar(&o.Worker.Subscriptions, "subscriptions", nil, "what the program serves, by commas")
 	flags.StringArrayVar(&f.labels, "label", nil, "KEY=VALUE to find the worker by; repeat for more")
 	flags.StringVar(&o.Worker.TokenFile, "token-file", "",

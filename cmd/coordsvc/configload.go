@@ -175,14 +175,14 @@ func groupSettings() map[string]groupSetting {
 		},
 		"auto_assign": {
 			"<strategy>|off",
-			"Strategy by which what nobody takes over is assigned: least_loaded, rendezvous or sticky.",
+			"Strategy for assigning unclaimed orphans: least_loaded, rendezvous or sticky.",
 			func(g *app.GroupOptions, s string) error {
 				g.AutoAssign = offWord(s)
 				return nil
 			},
 		},
 		"auto_assign_after": {
-			"<duration>", "How long that is left to whoever claims it; 30s unless set.",
+			"<duration>", "How long an orphan may stay unclaimed before that; 30s unless set.",
 			func(g *app.GroupOptions, s string) error {
 				d, err := parseDuration(s)
 				g.AutoAssignAfter = d

@@ -96,7 +96,7 @@ func TestTokenError_WhatIsWrongWithATokenHasItsExitCode(t *testing.T) {
 		"no name": {
 			[]string{"new", "--auth-file", path, "--scope", "admin"},
 			exitUsage,
-			"name: is empty; name whoever uses the token",
+			"name: is empty; name the token's user",
 		},
 		"no scope": {
 			[]string{"new", "--auth-file", path, "--name", "a"},

@@ -87,7 +87,7 @@ func (o *Options) Validate() error {
 	if o.Endpoint != "" {
 		host, _, err := net.SplitHostPort(o.Endpoint)
 		if ip := net.ParseIP(host); err != nil || host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-			return fmt.Errorf("--endpoint: %q is not a loopback address with a port such as 127.0.0.1:8090; whoever reaches it speaks for the worker",
+			return fmt.Errorf("--endpoint: %q is not a loopback address with a port such as 127.0.0.1:8090; any client that reaches it can act as the worker",
 				o.Endpoint)
 		}
 	}

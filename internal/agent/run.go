@@ -156,7 +156,7 @@ func (a *agent) supervise(ctx context.Context) {
 		case <-a.due.C:
 			a.send()
 		case <-a.killed.C:
-			a.opts.Logger.Warn("the drain window is over, the child is killed", "pid", a.child.cmd.Process.Pid)
+			a.opts.Logger.Warn("the drain window has ended; killing the child", "pid", a.child.cmd.Process.Pid)
 			a.child.signal(syscall.SIGKILL)
 		}
 	}
@@ -179,7 +179,7 @@ func preempted(o *Options, n preemption.Notice) client.Departure {
 	if n.Within > 0 {
 		window = min(window, n.Within)
 	}
-	o.Logger.Warn("the machine will be taken away, the child is told to stop", "cloud", n.Cloud, "notice", n.What,
+	o.Logger.Warn("the machine is being preempted; stopping the child", "cloud", n.Cloud, "notice", n.What,
 		"left", n.Within.String(), "window", window.String())
 	return client.Departure{
 		Intent: client.Preemption, Within: window, Metadata: map[string]any{"cloud": n.Cloud, "notice": n.What},

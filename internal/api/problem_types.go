@@ -72,7 +72,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"not-stopping", http.StatusConflict, "The subscription is not stopping",
-			"You forced a handover, but the owner of the subscription was not told to stop it.",
+			"You forced a handover, but the owner of the subscription was not asked to stop it.",
 			"No.",
 		},
 		{

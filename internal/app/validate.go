@@ -96,10 +96,10 @@ func (v *validator) serving(o *Options) {
 	}
 	switch {
 	case o.AuthFile != "" && o.InsecureNoAuth:
-		v.fault("insecure-no-auth", "contradicts --auth-file: either callers are asked for a token, or nobody is")
+		v.fault("insecure-no-auth", "contradicts --auth-file: set one of them")
 	case !isLoopback(host) && o.AuthFile == "" && !o.InsecureNoAuth:
 		v.fault("listen",
-			"%s can be reached from other machines and nobody is asked for credentials: anyone who connects could drain peers "+
+			"%s can be reached from other machines without authentication: anyone who connects could drain peers "+
 				"and read webhooks. Name a file of tokens with --auth-file (`coordsvc token new` makes one), or add --insecure-no-auth if the "+
 				"network keeps strangers out", o.Listen)
 	}

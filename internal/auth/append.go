@@ -189,7 +189,7 @@ func create(path string) (*os.File, error) {
 		<-time.After(pause)
 	}
 	return nil, fmt.Errorf(
-		"token file: %s is there: somebody is adding a token, or was killed while at it; take it away when nobody is",
+		"token file: %s exists: another command is adding a token, or was killed; delete it if none runs",
 		path)
 }
 

@@ -133,7 +133,7 @@ func TestAppend_WhatIsWrongWithATokenIsNamedAndNothingIsWritten(t *testing.T) {
 		want              string
 	}{
 		"no name": {
-			"", Admin, nil, nil, "name: is empty; name whoever uses the token, such as orders-worker",
+			"", Admin, nil, nil, "name: is empty; name the token's user, such as orders-worker",
 		},
 		"no UTF-8":            {"a\xff", Admin, nil, nil, "name: is not UTF-8"},
 		"no scope":            {"a", "", nil, nil, `scope: "" is none; it is worker, viewer, operator or admin`},
@@ -185,7 +185,7 @@ func TestAppend_WhoeverWasKilledWhileAddingIsWaitedForAndThenNamed(t *testing.T)
 		began := time.Now()
 		_, err := Append(path, "alice", Admin, nil, nil, created)
 		require.ErrorContains(t, err,
-			lock+" is there: somebody is adding a token, or was killed while at it; take it away when nobody is")
+			lock+" exists: another command is adding a token, or was killed; delete it if none runs")
 		assert.Equal(t, turns*pause, time.Since(began))
 		assert.NoFileExists(t, path)
 		assert.FileExists(t, lock, "it is not ours")

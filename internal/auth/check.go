@@ -25,7 +25,7 @@ func (p Principal) flaws() []flaw {
 			all = append(all, flaw{key, detail})
 		}
 	}
-	add("name", checkText(p.Name, "name whoever uses the token, such as orders-worker"))
+	add("name", checkText(p.Name, "name the token's user, such as orders-worker"))
 	if !p.Scope.Valid() {
 		add("scope", quoted(string(p.Scope))+" is none; it is worker, viewer, operator or admin")
 	}

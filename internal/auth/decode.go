@@ -266,7 +266,7 @@ func disagreements(entries []entry) []fault {
 		if j, found := byID[e.id]; found {
 			faults = append(faults, fault{
 				e.line,
-				fmt.Sprintf("%s and %s have the same id %q; take one out, or add one anew with `coordsvc token new`",
+				fmt.Sprintf("%s and %s have the same id %q; take one out, or replace one with `coordsvc token new`",
 					entries[j].place(j), e.place(i), e.id),
 			})
 		}

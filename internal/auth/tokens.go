@@ -69,7 +69,7 @@ func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 	if len(faults) == 0 && len(doc.entries) == 0 {
 		faults = []fault{
 			{
-				detail: "holds no token, so that nobody could get in; add one with `coordsvc token new --auth-file " +
+				detail: "holds no token, so every caller would be refused; add one with `coordsvc token new --auth-file " +
 					path + "`",
 			},
 		}

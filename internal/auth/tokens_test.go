@@ -123,7 +123,7 @@ func TestLoad_WhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testin
 			[]string{"token 1: name is missing; `coordsvc token new` writes whole entries"},
 		},
 		"an empty name": {
-			list([2]string{"orders-worker", `""`}), []string{"name: is empty; name whoever uses the token"},
+			list([2]string{"orders-worker", `""`}), []string{"name: is empty; name the token's user"},
 		},
 		"a name of spaces": {
 			list([2]string{"orders-worker", `" x"`}), []string{`name: " x" begins or ends with a space`},

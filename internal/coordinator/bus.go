@@ -31,7 +31,7 @@ func (c *Coordinator) ReceiveShutdown(ctx context.Context, n model.Shutdown) err
 
 // ReceiveAssignment hears of one that somebody else published: it is between its sender and its target.
 func (c *Coordinator) ReceiveAssignment(_ context.Context, a model.Assignment) error {
-	c.opts.Logger.Debug("assignment heard", "group", a.Group, "target_instance_id", a.TargetInstanceID,
+	c.opts.Logger.Debug("assignment received", "group", a.Group, "target_instance_id", a.TargetInstanceID,
 		"source_instance_id", a.SourceInstanceID)
 	return nil
 }

@@ -20,7 +20,7 @@ const (
 	ClaimActive   ClaimState = "active"
 	ClaimDone     ClaimState = "done"
 	ClaimReleased ClaimState = "released"
-	// ClaimExpired: its holder left, turned stale or was never heard for one timeout.
+	// ClaimExpired: its holder left, turned stale or never sent a heartbeat for one timeout.
 	ClaimExpired ClaimState = "expired"
 	// ClaimRevoked: the orphan recovered, was dismissed or removed, or somebody else serves the subscription.
 	ClaimRevoked ClaimState = "revoked"
@@ -109,9 +109,9 @@ func (e *NotHolderError) Error() string {
 	case holder != "":
 		return fmt.Sprintf("%s: %s holds it with epoch %d", asked, holder, e.CurrentEpoch)
 	case e.Last == e.Identity && e.CurrentEpoch == e.Epoch:
-		return fmt.Sprintf("%s any more: its term is %s; acquire it anew", asked, e.State)
+		return fmt.Sprintf("%s any more: its term is %s; acquire it again", asked, e.State)
 	}
-	return fmt.Sprintf("%s: nobody is, epoch %d was the last", asked, e.CurrentEpoch)
+	return fmt.Sprintf("%s: there is no holder, epoch %d was the last", asked, e.CurrentEpoch)
 }
 
 // Unwrap makes errors.Is(err, ErrNotHolder) hold.

@@ -208,7 +208,7 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 func (r *Rules) obstacle(d *state.Draft, group string, c *model.Choice) string {
 	switch {
 	case !r.vacant(&d.State, d.Now, group, &c.Vacancy):
-		return fmt.Sprintf("subscription %q is served, claimed, assigned or orphaned anew", c.Subscription)
+		return fmt.Sprintf("subscription %q is served, claimed, assigned or orphaned again", c.Subscription)
 	case !canTakeOver(&d.State, d.Peers.Get(state.Name(group, c.TargetInstanceID))):
 		return fmt.Sprintf("peer %q cannot take work over any more", c.TargetInstanceID)
 	}

@@ -53,7 +53,7 @@ func TestAlertsFireAboutARealServiceInARealPrometheus(t *testing.T) {
 	orphans := p.alert("CoordsvcOrphansOpen")
 	assert.Equal(t, "orders", orphans.Labels["group"])
 	assert.Equal(t, "critical", orphans.Labels["severity"])
-	assert.Equal(t, "Nobody does the work of 1 subscriptions of orders.", orphans.Annotations["summary"])
+	assert.Equal(t, "1 subscriptions of orders are orphans.", orphans.Annotations["summary"])
 	assert.Equal(t, "docs/runbooks.md#coordsvcorphansopen", orphans.Annotations["runbook_url"])
 	s.keepBeating("worker-survivor", always(object{"group": "orders", "subscriptions": []string{"invoices"}}))
 	p.awaitOnly()

@@ -10,14 +10,14 @@
 groups:
   - name: coordsvc-replicas
     rules:
-      # Nobody answers: workers beat in vain, and nobody learns of a crash.
+      # No replica answers, so crashes go undetected.
       - alert: CoordsvcDown
         expr: sum by (job, namespace) (up{job=~"coordsvc.*|.*coordsvc.*-replicas"}) == 0 or absent(up{job=~"coordsvc.*|.*coordsvc.*-replicas"})
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: No replica of coordsvc can be scraped.
-          description: Prometheus reaches no replica of {{ or $labels.job "any job called coordsvc…" }}. While that is so, nobody learns of a crash and nothing is handed over.
+          description: Prometheus reaches no replica of {{ or $labels.job "any job called coordsvc…" }}. Crashes go undetected, and nothing is handed over.
           runbook_url: docs/runbooks.md#coordsvcdown
 
       # One of several is gone. The others go on, with nothing left to lose.
@@ -40,7 +40,7 @@ groups:
           description: A replica of {{ $labels.job }} knows of {{ $value }} replicas, itself included; more than that answer Prometheus.
           runbook_url: docs/runbooks.md#coordsvcreplicamissing
 
-      # Nobody concludes: no events, no webhooks, no claims.
+      # Without a leader: no events, no webhooks, no claims.
       - alert: CoordsvcNoLeader
         expr: max by (job, namespace) (coordsvc_leader) == 0
         for: 30s
@@ -75,7 +75,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Replica {{ $labels.instance }} of coordsvc stands still again and again.
-          description: "{{ $labels.instance }} made up for {{ printf \"%.0f\" $value }} interruptions within 15 minutes. After each, crashes are noticed later."
+          description: "{{ $labels.instance }} was paused {{ printf \"%.0f\" $value }} times within 15 minutes. After each, crashes are noticed later."
           runbook_url: docs/runbooks.md#coordsvcpauses
 
       - alert: CoordsvcFileDescriptors
@@ -113,7 +113,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The bus of {{ $labels.instance }} cannot be used.
-          description: Workers on RabbitMQ are not heard by {{ $labels.instance }}, which leads.
+          description: The leader {{ $labels.instance }} receives nothing from RabbitMQ.
           runbook_url: docs/runbooks.md#coordsvcbusnotready
 
       - alert: CoordsvcElectorNotReady
@@ -135,17 +135,17 @@ groups:
           description: The version before stays in force at {{ $labels.instance }}, and what was changed since does not count.
           runbook_url: docs/runbooks.md#coordsvctokenfilenotready
 
-      # The service is careful rather than wrong: nobody is called dead, whoever dies.
+      # The service is careful rather than wrong: no worker on the bus turns stale.
       - alert: CoordsvcCrashDetectionSuspended
         expr: max by (job, namespace) (coordsvc_crash_detection_suspended) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: coordsvc notices no crashes of workers on RabbitMQ.
-          description: "{{ $labels.job }} does not reach RabbitMQ, so that it takes nobody for dead who beats there. Work of those that crash now is handed over once it hears them again."
+          description: "{{ $labels.job }} does not reach RabbitMQ, so its workers do not turn stale. Work of those that crash now is handed over once it hears them again."
           runbook_url: docs/runbooks.md#coordsvccrashdetectionsuspended
 
-      # What cannot be read on RabbitMQ, by a worker's mistake or by somebody else's messages.
+      # What cannot be read on RabbitMQ, by a worker's mistake or by foreign messages.
       - alert: CoordsvcPoison
         expr: sum by (job, namespace, result) (increase(coordsvc_bus_messages_total{result=~"poison|poison_lost"}[10m])) > 0
         labels: { severity: warning }
@@ -166,13 +166,13 @@ groups:
 
   - name: coordsvc-peers
     rules:
-      # Work that nobody does, for longer than survivors should need.
+      # Orphans, for longer than survivors should need.
       - alert: CoordsvcOrphansOpen
         expr: max by (job, namespace, group) (coordsvc_orphans_open) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: Nobody does the work of {{ $value }} subscriptions of {{ $labels.group }}.
+          summary: "{{ $value }} subscriptions of {{ $labels.group }} are orphans."
           description: "{{ $value }} subscriptions of the group {{ $labels.group }} are orphans, and no survivor took them over."
           runbook_url: docs/runbooks.md#coordsvcorphansopen
           dashboard_path: /orphans?group={{ $labels.group | urlquery }}
@@ -221,7 +221,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} peers of {{ $labels.group }} are stuck."
-          description: "{{ $value }} peers of the group {{ $labels.group }} beat, have work in flight and make no progress. Nobody takes it over: they are alive."
+          description: "{{ $value }} peers of the group {{ $labels.group }} have work in flight and make no progress. No other peer takes it over: they are alive."
           runbook_url: docs/runbooks.md#coordsvcpeersstuck
 
       - alert: CoordsvcPeersFlapping
@@ -315,7 +315,7 @@ groups:
 
   - name: coordsvc-webhooks
     rules:
-      # Longer and longer: a receiver is away, or slower than events come.
+      # Longer and longer: a receiver is down, or slower than events come.
       - alert: CoordsvcWebhookQueueGrowing
         expr: max by (job, namespace) (coordsvc_webhook_queue_depth) > 20 and max by (job, namespace) (deriv(coordsvc_webhook_queue_depth[10m])) > 0
         for: 10m
@@ -336,7 +336,7 @@ groups:
           description: "{{ $value | humanizePercentage }} of the attempts of {{ $labels.job }} failed within ten minutes. They are repeated for some three days."
           runbook_url: docs/runbooks.md#coordsvcwebhooksfailing
 
-      # Somebody's automation was not told, and will not be unless by hand.
+      # These deliveries are sent only if retried by hand.
       - alert: CoordsvcWebhookDeliveriesDead
         expr: sum by (job, namespace, reason) (increase(coordsvc_dropped_total{reason=~"webhook_.*"}[10m])) > 0
         labels: { severity: critical }

@@ -750,7 +750,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: coordsvc, group: orders }
             exp_annotations:
-              summary: Nobody does the work of 2 subscriptions of orders.
+              summary: 2 subscriptions of orders are orphans.
               description: 2 subscriptions of the group orders are orphans, and no survivor took them over.
               runbook_url: docs/runbooks.md#coordsvcorphansopen
       - alertname: CoordsvcDropped
@@ -767,7 +767,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: No replica of coordsvc can be scraped.
-              description: Prometheus reaches no replica of any job called coordsvc…. While that is so, nobody learns of a crash and nothing is handed over.
+              description: Prometheus reaches no replica of any job called coordsvc…. Crashes go undetected, and nothing is handed over.
               runbook_url: docs/runbooks.md#coordsvcdown
 
   - name: the operator names the job after the Service, in every namespace

@@ -524,14 +524,14 @@ type Claim struct {
 	// NotBefore An estimate of when it will be ready (the old owner's drain deadline); null when it may start now, and while the old owner works on past its deadline.
 	NotBefore *time.Time `json:"not_before"`
 
-	// OrphanID The orphan it answers; null for a subscription that nobody left.
+	// OrphanID The orphan it answers; null if there is none.
 	OrphanID *string `json:"orphan_id"`
 
 	// Ready Whether the holder may start now.
 	Ready bool `json:"ready"`
 
 	// State `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-	// turned stale or was never heard; `revoked` the orphan ended otherwise.
+	// turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
 	State        ClaimState `json:"state"`
 	Subscription string     `json:"subscription"`
 }
@@ -561,7 +561,7 @@ type ClaimRequest struct {
 }
 
 // ClaimState `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-// turned stale or was never heard; `revoked` the orphan ended otherwise.
+// turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
 type ClaimState string
 
 // Delivery defines model for Delivery.
@@ -657,7 +657,7 @@ type Directive struct {
 
 // DirectiveRequest defines model for DirectiveRequest.
 type DirectiveRequest struct {
-	// Reason Why; the worker is told.
+	// Reason Why; the worker receives it.
 	Reason *string `json:"reason,omitempty"`
 
 	// Type `drain` - announce a shutdown and leave. More may be added; ignore what you do not know.
@@ -669,7 +669,7 @@ type DirectiveType string
 
 // DismissRequest defines model for DismissRequest.
 type DismissRequest struct {
-	// Reason Why nobody needs to take it over; kept with the record.
+	// Reason Why it needs no takeover; kept with the record.
 	Reason *string `json:"reason,omitempty"`
 }
 
@@ -685,7 +685,7 @@ type Election struct {
 	// AcquiredAt When the newest term began.
 	AcquiredAt time.Time `json:"acquired_at"`
 
-	// CurrentLeader Who holds it; null when nobody does.
+	// CurrentLeader The holder; null if there is none.
 	CurrentLeader *string `json:"current_leader"`
 
 	// EndedAt When it ended; null while it is held.
@@ -697,7 +697,7 @@ type Election struct {
 	// Group The group that the election belongs to.
 	Group string `json:"group"`
 
-	// LeaseRemainingSeconds At most so long until somebody else can acquire it, by this replica's clock. Not for the holder: that
+	// LeaseRemainingSeconds At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
 	// counts from when it sent its last request.
 	LeaseRemainingSeconds float64 `json:"lease_remaining_seconds"`
 
@@ -707,7 +707,7 @@ type Election struct {
 	// RenewedAt When its lease was last extended.
 	RenewedAt time.Time `json:"renewed_at"`
 
-	// State `held` somebody leads; `released` its holder gave it up; `expired` the lease ran out.
+	// State `held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.
 	State ElectionState `json:"state"`
 
 	// TTLSeconds The length of the lease.
@@ -734,7 +734,7 @@ type ElectionAttempt struct {
 	// IsLeader Whether that is the leader now.
 	IsLeader bool `json:"is_leader"`
 
-	// LeaseRemainingSeconds At most so long until somebody else can acquire it, by this replica's clock. Not for the holder: that
+	// LeaseRemainingSeconds At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
 	// counts from when it sent its request.
 	LeaseRemainingSeconds float64 `json:"lease_remaining_seconds"`
 
@@ -760,7 +760,7 @@ type ElectionList struct {
 	Total int `json:"total"`
 }
 
-// ElectionState `held` somebody leads; `released` its holder gave it up; `expired` the lease ran out.
+// ElectionState `held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.
 type ElectionState string
 
 // Event One object, the same wherever it shows - here, in the stream, on the dashboard, in a webhook's body, in the log.
@@ -804,7 +804,7 @@ type EventData struct {
 	// Incarnations In `peer.id_conflict`.
 	Incarnations *[]string `json:"incarnations,omitempty"`
 
-	// InstanceID The peer it is about; for `orphan.*` the peer that left, null when nobody did.
+	// InstanceID The peer it is about; for `orphan.*` the peer that left, null if none did.
 	InstanceID *string `json:"instance_id,omitempty"`
 
 	// Intent Null in `orphan.*` of a peer that announced nothing.
@@ -827,7 +827,7 @@ type EventData struct {
 	// PeerCount Peers of the group, in `group.mass_staleness`.
 	PeerCount *int `json:"peer_count,omitempty"`
 
-	// Peers Everybody who reports the subscription.
+	// Peers All peers that report the subscription.
 	Peers *[]string `json:"peers,omitempty"`
 
 	// Position In `subscription.stalled`.
@@ -836,9 +836,9 @@ type EventData struct {
 	// PreviousIdentity Who led before, in `leader.changed`.
 	PreviousIdentity *string `json:"previous_identity,omitempty"`
 
-	// PreviousStatus `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// PreviousStatus `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	PreviousStatus *PeerStatus `json:"previous_status,omitempty"`
 	Priority       *int64      `json:"priority,omitempty"`
@@ -850,7 +850,7 @@ type EventData struct {
 	ProgressAt *time.Time `json:"progress_at,omitempty"`
 	Reason     *string    `json:"reason,omitempty"`
 
-	// Resolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
+	// Resolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
 	// `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
 	Resolution       *OrphanResolution `json:"resolution,omitempty"`
 	SourceInstanceID *string           `json:"source_instance_id,omitempty"`
@@ -858,9 +858,9 @@ type EventData struct {
 	// StaleCount In `group.mass_staleness`.
 	StaleCount *int `json:"stale_count,omitempty"`
 
-	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status *PeerStatus `json:"status,omitempty"`
 
@@ -959,7 +959,7 @@ type GroupSummary struct {
 
 // HandoffReply defines model for HandoffReply.
 type HandoffReply struct {
-	// Released false if nobody led.
+	// Released false if there was no leader.
 	Released bool `json:"released"`
 }
 
@@ -1014,7 +1014,7 @@ type HeartbeatReply struct {
 	// HeartbeatTimeoutSeconds Silence for longer than this makes the peer stale.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
-	// Leader The identity of the replica that leads; null if nobody.
+	// Leader The identity of the replica that leads; null if there is no leader.
 	Leader *string `json:"leader"`
 
 	// Lost What this heartbeat reported although another process has taken it over. Stop that work, and stop reporting
@@ -1038,9 +1038,9 @@ type HeartbeatReply struct {
 	// what runs under another token. If the key is absent, go on as before.
 	Serve *[]Grant `json:"serve,omitempty"`
 
-	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
 
@@ -1075,7 +1075,7 @@ type HeartbeatRequest struct {
 	// InFlightCount Units of work that the peer is busy with. Leave it out if unknown, because 0 can end a drain.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
-	// Incarnation New for every process start (a UUID, a start time); tells a restart under the same id.
+	// Incarnation New for every process start (a UUID, a start time); reveals a restart under the same id.
 	Incarnation *string `json:"incarnation,omitempty"`
 
 	// InstanceID The peer's id, unique within its group.
@@ -1117,7 +1117,7 @@ type Leader struct {
 	// Epoch The fencing token of the term; it only grows. 0 before the first.
 	Epoch int64 `json:"epoch"`
 
-	// Identity Who leads; null if nobody.
+	// Identity Who leads; null if there is no leader.
 	Identity *string `json:"identity"`
 
 	// IsLeader Whether this replica leads.
@@ -1221,7 +1221,7 @@ type Orphan struct {
 	InstanceID string  `json:"instance_id"`
 	Intent     *Intent `json:"intent"`
 
-	// LastSeen When the peer was last heard.
+	// LastSeen When the last heartbeat arrived.
 	LastSeen *time.Time `json:"last_seen"`
 
 	// OpenedAt When its peer left.
@@ -1231,7 +1231,7 @@ type Orphan struct {
 	// ResolvedAt When it was over.
 	ResolvedAt *time.Time `json:"resolved_at"`
 
-	// State `open` waits for somebody; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
+	// State `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
 	// is over.
 	State        OrphanState `json:"state"`
 	Subscription string      `json:"subscription"`
@@ -1256,11 +1256,11 @@ type OrphanList struct {
 	Version *string `json:"version,omitempty"`
 }
 
-// OrphanResolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` somebody said that nobody need;
+// OrphanResolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
 // `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
 type OrphanResolution string
 
-// OrphanState `open` waits for somebody; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
+// OrphanState `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
 // is over.
 type OrphanState string
 
@@ -1309,7 +1309,7 @@ type Peer struct {
 	// Directives What an operator asks of this peer.
 	Directives []Directive `json:"directives"`
 
-	// FirstSeen When the service first heard of it.
+	// FirstSeen When its first message arrived.
 	FirstSeen *time.Time `json:"first_seen"`
 
 	// Flapping Three times within ten minutes it turned stale and came back. What it leaves behind is held for a while then.
@@ -1333,9 +1333,9 @@ type Peer struct {
 	ProgressAt *time.Time            `json:"progress_at"`
 	Shutdown   *ShutdownNotification `json:"shutdown"`
 
-	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
 
@@ -1345,7 +1345,7 @@ type Peer struct {
 	// Subscriptions The shutdown notification's when it has any say, else the last heartbeat's.
 	Subscriptions []string `json:"subscriptions"`
 
-	// TimeRemainingSeconds Of the drain window; 0 once it is over, null without one.
+	// TimeRemainingSeconds Of the drain window; 0 after its end, null without one.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
 }
 
@@ -1357,7 +1357,7 @@ type PeerCounts struct {
 	// Flapping Those that turned stale and came back again and again.
 	Flapping int `json:"flapping"`
 
-	// Healthy Peers that beat.
+	// Healthy Peers that send heartbeats.
 	Healthy int `json:"healthy"`
 
 	// Overdue The terminated ones that still report work.
@@ -1391,9 +1391,9 @@ type PeerList struct {
 	Total int `json:"total"`
 }
 
-// PeerStatus `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+// PeerStatus `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 // shutdown notification from the past, about a peer that is not held.
 type PeerStatus string
 
@@ -1463,7 +1463,7 @@ type Plan struct {
 	// AssignmentIds What it was turned into.
 	AssignmentIds []string `json:"assignment_ids"`
 
-	// Choices By subscription; empty where nothing is to be given away, or nobody could take it.
+	// Choices By subscription; empty where nothing is to be given away, or no peer could take it.
 	Choices   []PlanChoice `json:"choices"`
 	CreatedAt time.Time    `json:"created_at"`
 
@@ -1584,7 +1584,7 @@ type Replica struct {
 	// Parts The parts as that replica sees them.
 	Parts []Part `json:"parts"`
 
-	// SeenAt When the replica that answers last heard of it.
+	// SeenAt When the answering replica last saw it.
 	SeenAt time.Time `json:"seen_at"`
 
 	// Self It is the one that answers.
@@ -1639,9 +1639,9 @@ type ShutdownReply struct {
 	// Outcome `accepted` opened a drain; `merged` joined a live one; `ignored_stale` belongs to the past, recorded only.
 	Outcome ShutdownReplyOutcome `json:"outcome"`
 
-	// Status `healthy` beats; `stale` has not beaten for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and fell silent in its drain. Over a
-	// restart of the service peers stay what they were, and have a full timeout to be heard. `unknown` is only in the answer to a
+	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
+	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
+	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
 	// shutdown notification from the past, about a peer that is not held.
 	Status PeerStatus `json:"status"`
 
@@ -1661,7 +1661,7 @@ type ShutdownRequest struct {
 	// ExpectedCompletionAt When the peer will be gone, in its own clock, with an offset. Not together with `drain_timeout_seconds`.
 	ExpectedCompletionAt *string `json:"expected_completion_at,omitempty"`
 
-	// Finished The process has stopped all its work. The drain ends, everything that it served and nobody else serves is an
+	// Finished The process has stopped all its work. The drain ends, everything that it served and no other peer serves is an
 	// orphan, and claims on that are ready. No earlier notification is needed. Default - false.
 	Finished *bool `json:"finished,omitempty"`
 
@@ -1754,7 +1754,7 @@ type SilenceRequest struct {
 
 // Summary defines model for Summary.
 type Summary struct {
-	// CrashDetectionSuspended The bus is away. Peers that are heard over it do not turn stale until it is back; those that are heard over HTTP do.
+	// CrashDetectionSuspended The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
 	CrashDetectionSuspended bool `json:"crash_detection_suspended"`
 
 	// GraceUntil After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
@@ -1985,7 +1985,7 @@ type WorkloadRequest struct {
 	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. Default - 30.
 	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
 
-	// Place Whether the service tells senders of `can_serve` what to serve. With false it only watches. Default - true.
+	// Place Whether the service gives work to senders of `can_serve`. With false it only watches. Default - true.
 	Place *bool `json:"place,omitempty"`
 
 	// ReturnWithinSeconds How long work waits for the same `instance_id` to come back. Default - 0.
@@ -2299,11 +2299,11 @@ type ListOrphansParams struct {
 	// InstanceID Only records of this peer, the one that left.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
-	// Claimable Only open records that nobody claims. `false` is the same as leaving it out.
+	// Claimable Only open, unclaimed records. `false` is the same as leaving it out.
 	Claimable *bool `form:"claimable,omitempty" json:"claimable,omitempty"`
 
 	// Wait With `claimable=true`: while nothing matches, hold the answer back this long, and answer as soon as something
-	// does. When the time is over the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+	// does. At the timeout, the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
 	// Limit Records a page.
@@ -2634,7 +2634,7 @@ type ServerInterface interface {
 	// ListPlans List plans
 	// (GET /v1/plans)
 	ListPlans(ctx echo.Context, params ListPlansParams) error
-	// CreatePlan Propose who takes over what nobody serves
+	// CreatePlan Propose a peer for each open orphan
 	// (POST /v1/plans)
 	CreatePlan(ctx echo.Context) error
 	// GetPlan Read one plan
@@ -14579,7 +14579,7 @@ type StrictServerInterface interface {
 	// ListPlans List plans
 	// (GET /v1/plans)
 	ListPlans(ctx context.Context, request ListPlansRequestObject) (ListPlansResponseObject, error)
-	// CreatePlan Propose who takes over what nobody serves
+	// CreatePlan Propose a peer for each open orphan
 	// (POST /v1/plans)
 	CreatePlan(ctx context.Context, request CreatePlanRequestObject) (CreatePlanResponseObject, error)
 	// GetPlan Read one plan

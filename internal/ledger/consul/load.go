@@ -71,7 +71,7 @@ func (s *Store) list(ctx context.Context, session string) (stored uint64, keys [
 	for _, key := range keys {
 		if !strings.HasPrefix(key, s.opts.Prefix+records) {
 			return 0, nil, fmt.Errorf(
-				"%w: Consul's key %s is none of this format, but of an earlier one or somebody else's; delete %s to start empty",
+				"%w: Consul's key %s has an earlier or foreign format; delete %s to start empty",
 				ledger.ErrCorrupt, key, s.opts.Prefix)
 		}
 	}
