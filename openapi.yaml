@@ -3,9 +3,8 @@ info:
   title: coordsvc
   version: 1.0.0
   description: |
-    coordsvc coordinates the processes of one subscription workload: who is alive, who is leaving and how many
-    seconds are left, which subscriptions are orphaned, exactly one survivor to take each over, and a call
-    to your own automation when it matters.
+    coordsvc tracks worker processes that share subscriptions. It detects workers that crash or shut down, lets
+    exactly one survivor take over each of their subscriptions, and calls your webhooks.
 
     **Bodies** are JSON in snake_case. Unknown fields are ignored, so that a newer worker keeps working with an older
     service. `null` in an optional field means that the field is absent. `3.0` counts as an integer.
@@ -1911,8 +1910,8 @@ paths:
       x-coordsvc-repeatable: true
       summary: Extend one's lease
       description: |
-        The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
-        else leads: stop at once.
+        The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
+        identity leads: stop at once.
       requestBody:
         required: true
         content:
@@ -2952,7 +2951,7 @@ components:
             terminated:
               value:
                 type: urn:coordsvc:problem:peer-terminated
-                title: The drain is over and cannot be cancelled
+                title: The drain has ended and cannot be cancelled
                 status: 409
                 detail: peer is terminated
     TooLarge:
@@ -3139,7 +3138,7 @@ components:
           maximum: 9007199254740991
           description: |
             What the process has done so far, as a number that changes whenever work moves on, such as messages handled. Default -
-            none. Shown, not used.
+            none. It decides `stuck`.
         incarnation:
           type: string
           nullable: true
@@ -3726,7 +3725,7 @@ components:
       type: string
       description: |
         `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-        is over.
+        has ended.
       enum: [open, held, resolved]
     OrphanCause:
       type: string
@@ -4006,7 +4005,7 @@ components:
           minLength: 1
           maxLength: 255
           description: |
-            Who would lead. New for every start of a process (a pod's UID, a name with a start time): two that share one are
+            Who would lead. New for every start of a process (a UUID, a name with a start time): two that share one are
             taken for the same.
         ttl_seconds:
           type: number

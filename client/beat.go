@@ -61,7 +61,7 @@ func (w *Worker) beatOnce(life context.Context, retry *backoff.ExponentialBackOf
 		retry.MaxInterval = w.interval
 		wait := min(max(retry.NextBackOff(), retryAfter(err)), w.interval)
 		if ctx.Err() == nil {
-			w.opts.Logger.Warn("no server took the heartbeat", "instance_id", w.opts.InstanceID,
+			w.opts.Logger.Warn("heartbeat not accepted", "instance_id", w.opts.InstanceID,
 				"retry_in", wait.String(), "error", err)
 		}
 		return wait

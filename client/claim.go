@@ -62,7 +62,7 @@ func (w *Worker) takeOver(ctx context.Context) {
 			won, err = w.claimOrphans(ctx, list.Items)
 		}
 		if err != nil && ctx.Err() == nil {
-			w.opts.Logger.Warn("no server knows what can be taken over", "instance_id", w.opts.InstanceID, "error", err)
+			w.opts.Logger.Warn("cannot list orphans", "instance_id", w.opts.InstanceID, "error", err)
 		}
 		pause := spacing
 		if err == nil && (won || list.Version != nil) {

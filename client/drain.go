@@ -103,7 +103,7 @@ func (w *Worker) announce(ctx context.Context, began time.Time) {
 			return
 		}
 		if ctx.Err() == nil {
-			w.opts.Logger.Warn("no server took the shutdown notification", "instance_id", w.opts.InstanceID,
+			w.opts.Logger.Warn("shutdown notification not accepted", "instance_id", w.opts.InstanceID,
 				"error", err)
 		}
 		if !wait(ctx, max(retry.NextBackOff(), retryAfter(err))) {
@@ -178,7 +178,7 @@ func (w *Worker) farewell(life context.Context) {
 	w.mu.Unlock()
 	switch {
 	case acknowledged == nil:
-		w.opts.Logger.Warn("left without a word: no server answered", "instance_id", w.opts.InstanceID)
+		w.opts.Logger.Warn("final notification not sent: no server answered", "instance_id", w.opts.InstanceID)
 		return
 	case acknowledged.ended:
 		return
@@ -193,7 +193,7 @@ func (w *Worker) farewell(life context.Context) {
 			return
 		}
 		if !wait(ctx, retry.NextBackOff()) {
-			w.opts.Logger.Warn("the last message was not taken", "instance_id", w.opts.InstanceID, "error", err)
+			w.opts.Logger.Warn("final notification rejected", "instance_id", w.opts.InstanceID, "error", err)
 			return
 		}
 	}

@@ -18,7 +18,7 @@ type Candidacy struct {
 	// TTL is the lease, 1 s to 1 h: how long after a crash nobody leads. 0: 15 s.
 	TTL time.Duration
 	// Lead is called when this worker leads, with the epoch for whatever it writes. It stops when its context ends,
-	// which is before anybody else can lead. When it returns by itself, the term is given up.
+	// which is before another worker can lead. When it returns by itself, the term is given up.
 	Lead func(ctx context.Context, epoch int64)
 	// Once makes one attempt, for a job that cron starts on several machines. The candidacy ends if another process
 	// leads, if no server answers, or after one term. That term is not given up but runs out, so that a machine whose
@@ -223,6 +223,6 @@ func (e *Election) step(leading *leadRun) {
 			rest.ReleaseElectionJSONRequestBody{Identity: e.identity, Epoch: leading.epoch})
 	})
 	if err != nil {
-		e.w.opts.Logger.Warn("a term was not given up, and ends with its lease", "election", e.c.Name, "error", err)
+		e.w.opts.Logger.Warn("election not released; it ends with its lease", "election", e.c.Name, "error", err)
 	}
 }

@@ -57,7 +57,7 @@ func (w *Worker) beatHeld(life context.Context) {
 			switch w.noteHeld(x); {
 			case !x.sent.Equal(w.lastSent): // a newer one is open, as always if a server hangs at a short timeout
 				if x.err != nil && time.Since(w.Snapshot().AnsweredAt) > 3*w.hold() {
-					w.opts.Logger.Warn("no server took the heartbeat", "instance_id", w.opts.InstanceID, "error", x.err)
+					w.opts.Logger.Warn("heartbeat not accepted", "instance_id", w.opts.InstanceID, "error", x.err)
 				}
 			case x.err != nil:
 				retry.MaxInterval = w.interval
@@ -66,7 +66,7 @@ func (w *Worker) beatHeld(life context.Context) {
 					continue
 				}
 				wait := min(max(retry.NextBackOff(), retryAfter(x.err)), w.interval)
-				w.opts.Logger.Warn("no server took the heartbeat", "instance_id", w.opts.InstanceID,
+				w.opts.Logger.Warn("heartbeat not accepted", "instance_id", w.opts.InstanceID,
 					"retry_in", wait.String(), "error", x.err)
 				timer.Reset(wait)
 			case x.reply.Etag == nil: // version 4dae72d of the service holds nothing

@@ -170,7 +170,7 @@ func TestRun_LogsAServerThatHangsThoughEachHeartbeatIsOvertaken(t *testing.T) {
 		p.hang("a", false)
 		cancel()
 		running.Wait()
-		assert.Contains(t, log.String(), "no server took the heartbeat")
+		assert.Contains(t, log.String(), "heartbeat not accepted")
 	})
 }
 

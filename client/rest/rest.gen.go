@@ -430,7 +430,7 @@ type AcquireRequest struct {
 	// Group The election's group, unless the query names one.
 	Group *string `json:"group,omitempty"`
 
-	// Identity Who would lead. New for every start of a process (a pod's UID, a name with a start time): two that share one are
+	// Identity Who would lead. New for every start of a process (a UUID, a name with a start time): two that share one are
 	// taken for the same.
 	Identity string `json:"identity"`
 
@@ -1096,7 +1096,7 @@ type HeartbeatRequest struct {
 	Pending *[]string `json:"pending,omitempty"`
 
 	// Progress What the process has done so far, as a number that changes whenever work moves on, such as messages handled. Default -
-	// none. Shown, not used.
+	// none. It decides `stuck`.
 	Progress *int64 `json:"progress,omitempty"`
 
 	// Subscriptions What the peer serves now. Duplicates fold, first order kept. Default - none. Together at most 56 KiB.
@@ -1232,7 +1232,7 @@ type Orphan struct {
 	ResolvedAt *time.Time `json:"resolved_at"`
 
 	// State `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-	// is over.
+	// has ended.
 	State        OrphanState `json:"state"`
 	Subscription string      `json:"subscription"`
 }
@@ -1261,7 +1261,7 @@ type OrphanList struct {
 type OrphanResolution string
 
 // OrphanState `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-// is over.
+// has ended.
 type OrphanState string
 
 // OrphanedSubscriptions defines model for OrphanedSubscriptions.
@@ -2786,8 +2786,8 @@ type ClientInterface interface {
 
 	// RenewElectionWithBody Extend one's lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
-	// else leads: stop at once.
+	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
+	// identity leads: stop at once.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2796,8 +2796,8 @@ type ClientInterface interface {
 
 	// RenewElection Extend one's lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
-	// else leads: stop at once.
+	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
+	// identity leads: stop at once.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3789,8 +3789,8 @@ func (c *Client) ReleaseElection(ctx context.Context, name ElectionPath, params 
 
 // RenewElectionWithBody Extend one's lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
-// else leads: stop at once.
+// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
+// identity leads: stop at once.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3809,8 +3809,8 @@ func (c *Client) RenewElectionWithBody(ctx context.Context, name ElectionPath, p
 
 // RenewElection Extend one's lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
-// else leads: stop at once.
+// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
+// identity leads: stop at once.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -8694,8 +8694,8 @@ type ClientWithResponsesInterface interface {
 
 	// RenewElectionWithBodyWithResponse Extend one's lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
-	// else leads: stop at once.
+	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
+	// identity leads: stop at once.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8704,8 +8704,8 @@ type ClientWithResponsesInterface interface {
 
 	// RenewElectionWithResponse Extend one's lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
-	// else leads: stop at once.
+	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
+	// identity leads: stop at once.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -17008,8 +17008,8 @@ func (c *ClientWithResponses) ReleaseElectionWithResponse(ctx context.Context, n
 
 // RenewElectionWithBodyWithResponse Extend one's lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
-// else leads: stop at once.
+// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
+// identity leads: stop at once.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17024,8 +17024,8 @@ func (c *ClientWithResponses) RenewElectionWithBodyWithResponse(ctx context.Cont
 
 // RenewElectionWithResponse Extend one's lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or someone
-// else leads: stop at once.
+// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
+// identity leads: stop at once.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

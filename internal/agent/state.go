@@ -38,7 +38,7 @@ func (a *agent) watchState(ctx context.Context) {
 		}
 		if err != nil && err.Error() != trouble && ctx.Err() == nil {
 			trouble = err.Error() // once, not with every look
-			a.opts.Logger.Warn("the child's state cannot be read, what was said before stays", "error", err)
+			a.opts.Logger.Warn("cannot read the child's state; keeping the last one", "error", err)
 		}
 		select {
 		case <-ctx.Done():

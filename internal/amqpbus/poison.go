@@ -96,6 +96,6 @@ func keptHeaders(all amqp.Table) amqp.Table {
 // losePoison counts a message that could neither be taken nor put into the dead-letter queue.
 func (b *Bus) losePoison(d *amqp.Delivery, reason, why error) {
 	b.counts.poisonLost.Add(1)
-	b.options.Logger.Warn("a message that cannot be taken is lost", "exchange", d.Exchange, "routing_key", d.RoutingKey,
+	b.options.Logger.Warn("an unreadable message is lost: the dead-letter queue refused it", "exchange", d.Exchange, "routing_key", d.RoutingKey,
 		"reason", reason, "not_kept_because", why)
 }

@@ -101,7 +101,7 @@ func (f *File) poll() {
 	now := f.current.Load()
 	switch {
 	case err != nil && err.Error() != now.problem:
-		f.options.Logger.Error("token file cannot be used, the version before stays in force", "path", f.options.Path,
+		f.options.Logger.Error("token file is invalid; keeping the last valid version", "path", f.options.Path,
 			"error", err)
 		f.current.Store(&state{tokens: now.tokens, problem: err.Error(), since: f.options.Now()})
 	case err != nil:
@@ -133,7 +133,7 @@ func (f *File) load() ([]byte, *Tokens, error) {
 func (f *File) adopt(content []byte, tokens *Tokens) {
 	for _, warning := range tokens.warnings {
 		if !slices.Contains(f.current.Load().tokens.warnings, warning) {
-			f.options.Logger.Warn("token file should be mended", "path", f.options.Path, "warning", warning)
+			f.options.Logger.Warn("token file has warnings", "path", f.options.Path, "warning", warning)
 		}
 	}
 	f.digest = sha256.Sum256(content)

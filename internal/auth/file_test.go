@@ -53,8 +53,8 @@ func (j *journal) take(t *testing.T) []string {
 
 const (
 	inForce = "INFO token file is in force"
-	broken  = "ERROR token file cannot be used, the version before stays in force"
-	mended  = "WARN token file should be mended"
+	broken  = "ERROR token file is invalid; keeping the last valid version"
+	mended  = "WARN token file has warnings"
 )
 
 func open(t *testing.T, path string) (*File, *journal) {

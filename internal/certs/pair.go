@@ -70,7 +70,7 @@ func (p *Pair) current() *tls.Certificate {
 	if problem != p.problem {
 		p.problem, p.since = problem, time.Now()
 		if problem != "" {
-			p.logger.Warn("the TLS certificate cannot be read again; the last one goes on", "error", problem)
+			p.logger.Warn("cannot reload the TLS certificate; keeping the last one", "error", problem)
 		}
 	}
 	return p.certificate

@@ -205,7 +205,7 @@ func (l *lock) sessionWithCheck(ctx context.Context) (string, error) {
 	if ctx.Err() != nil {
 		return "", err
 	}
-	l.options.Logger.Warn("this session is bound to no check: should this replica be killed, the next leads only after the session's TTL",
+	l.options.Logger.Warn("the session has no health check, so failover after a crash waits for its TTL",
 		"session_ttl", l.options.SessionTTL, "error", err)
 	return l.createSession(ctx)
 }

@@ -79,7 +79,7 @@ func (c *Coordinator) DrainNode(ctx context.Context, n NodeNotice) (NodeDrain, e
 			out.Drained = append(out.Drained, replies[i].Notification)
 		}
 	}
-	c.opts.Logger.Info("a node will be taken away", "node", n.Node, "kind", n.Kind, "intent", n.Intent,
+	c.opts.Logger.Info("node termination announced", "node", n.Node, "kind", n.Kind, "intent", n.Intent,
 		"window", n.Window.String(),
 		"drained", len(out.Drained), "total", out.Total, "more", out.More)
 	return out, nil

@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -17,10 +16,11 @@ type Rollout struct {
 	LongestGap time.Duration
 }
 
-// Version counts the peers with one value of the label version that may still work.
+// Version counts the peers with one value of the label version.
 type Version struct {
-	Name  string
-	Peers int
+	Name string
+	// Peers may still work. Only the newest version is listed for its Stale peers alone: it is a failed rollout.
+	Peers, Stale int
 	// Subscriptions, Began and LastStart are set only in a rollout. They cover a sample of a large group.
 	Subscriptions    int
 	Began, LastStart time.Time
@@ -30,15 +30,17 @@ const versionLabel, maxVersions = "version", 20
 
 // Rollout reads a group.
 func (c *Coordinator) Rollout(group string) (r Rollout) {
-	v, members := c.View(), map[string][]state.List[*state.Peer]{}
+	v := c.View()
 	for _, name := range take(v.Peers.LabelValues(versionLabel), sampled) {
 		version := Version{Name: name}
 		for like, class := range v.Peers.Classes(group, versionLabel, name) {
 			if like.Status == model.StatusHealthy || like.Leaving() {
-				version.Peers, members[name] = version.Peers+class.Len, append(members[name], class)
+				version.Peers += class.Len
+			} else if like.Status == model.StatusStale {
+				version.Stale += class.Len
 			}
 		}
-		if version.Peers > 0 && len(r.Versions) < maxVersions {
+		if version.Peers+version.Stale > 0 && len(r.Versions) < maxVersions {
 			r.Versions = append(r.Versions, version)
 		}
 	}
@@ -46,9 +48,11 @@ func (c *Coordinator) Rollout(group string) (r Rollout) {
 		return r
 	}
 	for i := range r.Versions {
-		r.Versions[i].read(state.Union(members[r.Versions[i].Name]...))
+		r.Versions[i].read(v, group)
 	}
 	slices.SortStableFunc(r.Versions, func(a, b Version) int { return a.Began.Compare(b.Began) })
+	newest := r.Versions[len(r.Versions)-1].Name
+	r.Versions = slices.DeleteFunc(r.Versions, func(x Version) bool { return x.Peers == 0 && x.Name != newest })
 	began := r.Versions[len(r.Versions)-1].Began
 	resolved := v.Orphans(group, func(o state.Left) bool {
 		return o.State == model.OrphanResolved && o.Episode.CauseOf(o.Orphan) != model.StatusDraining
@@ -61,15 +65,35 @@ func (c *Coordinator) Rollout(group string) (r Rollout) {
 	return r
 }
 
-func (version *Version) read(peers state.List[*state.Peer]) {
-	sample := first(peers, sampled)
-	for _, p := range sample {
-		started := latest(p.FirstSeen, p.StartedAt)
-		if version.Began = cmp.Or(version.Began, started); started.Before(version.Began) {
-			version.Began = started
+// read follows the version back through peers whose lives overlap, so that replacing its oldest peer does not
+// make it new.
+func (version *Version) read(v *state.State, group string) {
+	var ended []*state.Peer
+	started := func(p *state.Peer) time.Time { return latest(p.FirstSeen, p.StartedAt) }
+	for like, class := range v.Peers.Classes(group, versionLabel, version.Name) {
+		sample, works, subscriptions := first(class, sampled), like.Status == model.StatusHealthy || like.Leaving(), 0
+		if !works && like.Status != model.StatusStale {
+			ended = append(ended, sample...)
+			continue
 		}
-		version.LastStart = latest(version.LastStart, started)
-		version.Subscriptions += len(p.Reported)
+		for _, p := range sample {
+			version.beganBy(started(p))
+			version.LastStart, subscriptions = latest(version.LastStart, started(p)), subscriptions+len(p.Reported)
+		}
+		if works && len(sample) > 0 {
+			version.Subscriptions += subscriptions * class.Len / len(sample)
+		}
 	}
-	version.Subscriptions = version.Subscriptions * peers.Len / len(sample)
+	slices.SortFunc(ended, func(a, b *state.Peer) int { return b.Since.Compare(a.Since) })
+	for _, p := range ended {
+		if !p.Since.Before(version.Began) {
+			version.beganBy(started(p))
+		}
+	}
+}
+
+func (version *Version) beganBy(t time.Time) {
+	if version.Began.IsZero() || t.Before(version.Began) {
+		version.Began = t
+	}
 }

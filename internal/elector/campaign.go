@@ -169,7 +169,7 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	cleanup, cancel := Outliving(ctx)
 	defer cancel()
 	if freeErr := e.free(cleanup, fence); err == nil && freeErr != nil {
-		e.options.Logger.Warn("a session was left to its TTL", "session", session, "error", freeErr)
+		e.options.Logger.Warn("session not destroyed; it ends by its TTL", "session", session, "error", freeErr)
 	}
 	return false, err
 }

@@ -43,8 +43,11 @@ func withFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
 				return f.Begin(ctx, session)
 			}, slog.New(slog.DiscardHandler))
 		f.Coordinator = coordinator.New(coordinator.Options{
-			Store: store, Elector: elector, Rules: rules.Rules{Config: model.DefaultConfig()},
-			Limits: model.DefaultLimits(), Actor: func(ctx context.Context) string { p, _ := auth.From(ctx); return p.Name },
+			Store:   store,
+			Elector: elector,
+			Rules:   rules.Rules{Config: model.DefaultConfig()},
+			Limits:  model.DefaultLimits(),
+			Actor:   func(ctx context.Context) string { p, _ := auth.From(ctx); return p.Name },
 		})
 		f.must(elector.TryAcquire(t.Context()))
 		go func() { _ = f.Lead(t.Context()); _ = store.Close() }()

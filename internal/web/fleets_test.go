@@ -155,8 +155,27 @@ func TestFleet_ARolloutThatDoesNotFinishNamesWhatItWaitsFor(t *testing.T) {
 		f.leave("a", 5*time.Second)
 		f.live(6 * time.Second)
 		f.shows("/", "Nothing stands still. 1 subscription waits for a worker that is past its deadline.",
-			"1 is past its deadline: a")
+			"1 is past its deadline: a", "1 worker is overdue")
 		assert.Zero(t, f.red("/"))
+	})
+}
+
+func TestFleet_ARolloutKeepsItsDirectionAndShowsAFailedCanary(t *testing.T) {
+	withPods(t, func(t *testing.T, f *pods) {
+		for _, pod := range [][2]string{{"o1", "1"}, {"n1", "2"}, {"o2", "1"}} {
+			f.start("default", pod[0], pod[1])
+			f.live(time.Second)
+		}
+		f.leave("o1", 0)
+		f.beat("plain")
+		f.shows("/#rollouts", "1 → 2 1 of 2 workers", "1 more has no version")
+		delete(f.running, "n1")
+		f.live(20 * time.Second)
+		f.shows("/#rollouts", "1 → 2 0 of 1 workers", "1 new worker is stale")
+		f.start("default", "n2", "2")
+		delete(f.running, "o2")
+		f.live(20 * time.Second)
+		assert.NotContains(t, f.reads("/"), "Rollouts", "a crashed worker of the old version does not prolong it")
 	})
 }
 
@@ -205,7 +224,7 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 			"x/y is paused",
 			resultOf(t, f.site, do(t, f.site, "/actions/pause"+object, "reason", "new schema")),
 		)
-		f.shows(page, "new schema until 01:00:10 Resume", "subscription.paused")
+		f.shows(page, "new schema until 01:00:10 Resume", "subscription.paused", "paused, but still running")
 		assert.Equal(t, "x/y is resumed", resultOf(t, f.site, do(t, f.site, "/actions/resume"+object)))
 		f.shows("/actions/resume"+object, "is not paused")
 	})

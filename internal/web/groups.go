@@ -68,20 +68,22 @@ func (p *screen) rollouts(groups []groupFigure) node {
 			for _, v := range g.Versions {
 				workers, subs = workers+v.Peers, subs+v.Subscriptions
 			}
+			unlabelled := max(g.workers-g.Peers[model.StatusStale]-workers, 0)
 			older := each(g.Versions[:len(g.Versions)-1], func(v coordinator.Version) string { return v.Name })
 			return row(elementID("v", g.Group),
 				all(p.linkTo(p.at("/peers", paramGroup, g.Group, paramBy, "version"), name(g.Group)),
 					below(say("{} → {}", few(older, len(older), namesShown, name), newest.Name))),
 				all(say("{} of {} workers", newest.Peers, workers), bar(newest.Peers, workers, false),
-					below(say("began {}", p.ago(newest.Began)))),
+					below(say("began {}", p.ago(newest.Began))),
+					below(plural(unlabelled, "1 more has no version", "{} more have no version"))),
 				all(say("{} of {} subscriptions", newest.Subscriptions, subs),
 					when(g.LongestGap > 0, below(say("longest gap {}", length(g.LongestGap))))),
-				p.rolloutWaits(g, newest.LastStart))
+				p.rolloutWaits(g, newest))
 		})
 	return when(len(groups) > 0, t)
 }
 
-func (p *screen) rolloutWaits(g *groupFigure, lastStart time.Time) node {
+func (p *screen) rolloutWaits(g *groupFigure, newest coordinator.Version) node {
 	late, err := p.Service.Peers(
 		coordinator.PeerQuery{Page: model.Page{Limit: namesShown}, Group: g.Group, Overdue: true},
 	)
@@ -97,7 +99,8 @@ func (p *screen) rolloutWaits(g *groupFigure, lastStart time.Time) node {
 		),
 		block("late", plural(late.Total, "1 is past its deadline: {}", "{} are past their deadline: {}",
 			p.peerLinks(g.Group, ids, late.Total))),
-		when(draining+late.Total == 0 && p.sum.Now.Sub(lastStart) > rolloutStalls,
-			mark(amber, say("No new worker has started for {}.", p.age(lastStart)))),
+		block("late", plural(newest.Stale, "1 new worker is stale", "{} new workers are stale")),
+		when(draining+late.Total == 0 && p.sum.Now.Sub(newest.LastStart) > rolloutStalls,
+			mark(amber, say("No new worker has started for {}.", p.age(newest.LastStart)))),
 	)
 }

@@ -53,6 +53,7 @@ func (p *screen) troubles() node {
 	for _, g := range p.groups() {
 		stalled += g.Stalled
 	}
+	counts, _ := p.counts(p.group())
 	chip := func(key string, to view, n int, one, many string) node {
 		return span("trouble", p.linkTo(to, mark(key, plural(n, one, many))))
 	}
@@ -68,6 +69,8 @@ func (p *screen) troubles() node {
 			"1 election has no leader",
 			"{} elections have no leader",
 		),
+		chip(amber, p.beside("/peers", paramFlag, flagOverdue), counts.Overdue,
+			"1 worker is overdue", "{} workers are overdue"),
 		chip(amber, p.at("/webhooks"), p.Webhooks.Failing(), "1 webhook is failing", "{} webhooks are failing"),
 	)
 }

@@ -133,7 +133,7 @@ func (p *screen) fate(o *coordinator.Orphan) node {
 	var fate node
 	switch c, a := o.Claim, o.Assignment; {
 	case o.State == model.OrphanResolved:
-		fate = all(mark(green, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("by {}", covered))
+		fate = all(mark(green, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("now served by {}", covered))
 	case o.State == model.OrphanHeld:
 		fate = mark(amber, cmp.Or(say("claims wait until {}", p.clock(o.HeldUntil)), say("claims wait")))
 	case c != nil:

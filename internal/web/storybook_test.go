@@ -84,7 +84,7 @@ func TestShow_AnUpdateIsThePageThatAskedForIt(t *testing.T) {
 		if m := source.FindStringSubmatch(page); m != nil {
 			assert.Equal(t, page, get(t, h, html.UnescapeString(m[1]), "X-Live", "1").Body.String(), st.name)
 		} else {
-			assert.Regexp(t, "/actions/|refresh=off|=asleep", st.path, "only forms, frozen pages and mistakes stand still")
+			assert.Regexp(t, "/actions/|refresh=off|=asleep", st.path, "it does not update")
 		}
 	}
 }

@@ -32,6 +32,9 @@ func (p *screen) subscription() []node {
 	}
 	s.Group, s.Name, s.Placement = key.Group, p.id, pick(unplaced == nil, &x.Placement, nil)
 	st, since := p.subscriptionStatus(&s)
+	if st.Key == amber && len(former.Items) > 0 && former.Items[0].Resolution == model.ResolvedRetired {
+		st = status(grey, "Retired")
+	}
 	owner := ownerOf(&s)
 	detail := views.Detail(
 		"subscription",
@@ -39,6 +42,7 @@ func (p *screen) subscription() []node {
 		block(
 			"state",
 			views.Badge(st),
+			when(x.Pause != nil && s.Serving > 0, span("flag late", "paused, but still running")),
 			span("", say("for {}", since)),
 			when(s.Serving == 0 || x.Pause != nil, span("", p.obstacle(&x))),
 		),
@@ -63,7 +67,10 @@ func (p *screen) subscription() []node {
 					views.Badge(orphanStatus(o)), p.clock(o.OpenedAt), all(p.fate(o), p.orphanActions(o))),
 			)
 		})
-	return columns([]node{detail, owners.or("No earlier owner is on record.")}, p.events(eventsOf{subscription: p.id}))
+	return columns(
+		[]node{detail, owners.or("No worker has left it as an orphan. Its events show other changes.")},
+		p.events(eventsOf{subscription: p.id}),
+	)
 }
 
 // ownerOf is the peer that runs a subscription, the first of several, or "".
@@ -84,6 +91,9 @@ func ownedSince(s *coordinator.Subscription, events []coordinator.JournalEntry) 
 		e := &events[i].Event
 		joined := e.Data.InstanceID == owner && (e.Type == model.EventPeerJoined || e.Type == model.EventPeerRejoined)
 		tookOver := e.Type == model.EventOrphanResolved && e.Data.Resolution == model.ResolvedTakenOver
+		if tookOver && e.Data.Claimant != "" && e.Data.Claimant != owner {
+			break
+		}
 		if owner != "" && (joined || tookOver) {
 			return e.Timestamp
 		}
@@ -116,6 +126,9 @@ func (p *screen) standIns(s *coordinator.Subscription, owner string) node {
 				span("late", "No other worker has room for it."),
 			)
 		}
+	}
+	if x := s.Placement; x != nil && x.Last+x.Owner.ID != "" {
+		return dim("The service chooses a worker that offers it and has room.")
 	}
 	peers, err := p.candidates(s.Group, candidatesOffered)
 	p.failed(err)
@@ -172,7 +185,7 @@ func (f *form) askResume() (*question, error) {
 	key, x, err := f.chosenPlacement()
 	q := asking("Resume", say("Resume {}?", x.Subscription), x.Group, x.Subscription)
 	q.Group, q.Effects = x.Group, nodes("It goes to a worker with room, and raises its alarm if none serves it.")
-	if q.Facts = []views.Fact{fact("Stopped because", f.obstacle(&x))}; x.Pause == nil && !x.Resting {
+	if q.Facts = []views.Fact{fact("Reason", f.obstacle(&x))}; x.Pause == nil && !x.Resting {
 		q.already = sayOf("%s is not paused", x.Subscription)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {

@@ -50,7 +50,10 @@ func (s *stage) Standing(group string) (st coordinator.Standing) {
 			continue
 		}
 		key := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
-		st.Still, st.Oldest = st.Still+1, append(st.Oldest, coordinator.Standstill{SubscriptionKey: key, Since: o.StoppedAt})
+		st.Still, st.Oldest = st.Still+1, append(
+			st.Oldest,
+			coordinator.Standstill{SubscriptionKey: key, Since: o.StoppedAt},
+		)
 	}
 	st.Stopped, st.Oldest = st.Still, st.Oldest[:min(st.Still, namesShown)]
 	return st

@@ -18,9 +18,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/load/crowd"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // BenchmarkHeartbeats lets the service and a bare server take turns, and reports the medians and their ratio: to a
@@ -205,13 +208,15 @@ func benchmarkStart(b *testing.B, peers int, labels ...string) {
 	b.Helper()
 	onEachStore(b, func(b *testing.B, o app.Options) {
 		args := []string{"--data-dir", b.TempDir(), "--consul-addr", o.Consul.Addr, "--postgres-url", o.Postgres.URL}
-		first := spawn(b, args...)
+		path, err := program.Coordsvc() // outside the measured time
+		require.NoError(b, err)
+		first := spawnProgram(b, path, args...)
 		beat(b, first.address, peers, labels...)
 		first.stop()
 		var took, peak []float64
 		for b.Loop() {
 			began := time.Now()
-			p := spawn(b, args...)
+			p := spawnProgram(b, path, args...)
 			post(b, p.address, "/v1/plans", `{"strategy":"sticky"}`)
 			await(b, p.address, "/v1/peers?status=healthy&limit=1", peers)
 			took, peak = append(took, time.Since(began).Seconds()), append(peak, p.mebibytes(b, "VmHWM"))

@@ -430,7 +430,7 @@ type AcquireRequest struct {
 	// Group The election's group, unless the query names one.
 	Group *string `json:"group,omitempty"`
 
-	// Identity Who would lead. New for every start of a process (a pod's UID, a name with a start time): two that share one are
+	// Identity Who would lead. New for every start of a process (a UUID, a name with a start time): two that share one are
 	// taken for the same.
 	Identity string `json:"identity"`
 
@@ -1096,7 +1096,7 @@ type HeartbeatRequest struct {
 	Pending *[]string `json:"pending,omitempty"`
 
 	// Progress What the process has done so far, as a number that changes whenever work moves on, such as messages handled. Default -
-	// none. Shown, not used.
+	// none. It decides `stuck`.
 	Progress *int64 `json:"progress,omitempty"`
 
 	// Subscriptions What the peer serves now. Duplicates fold, first order kept. Default - none. Together at most 56 KiB.
@@ -1232,7 +1232,7 @@ type Orphan struct {
 	ResolvedAt *time.Time `json:"resolved_at"`
 
 	// State `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-	// is over.
+	// has ended.
 	State        OrphanState `json:"state"`
 	Subscription string      `json:"subscription"`
 }
@@ -1261,7 +1261,7 @@ type OrphanList struct {
 type OrphanResolution string
 
 // OrphanState `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-// is over.
+// has ended.
 type OrphanState string
 
 // OrphanedSubscriptions defines model for OrphanedSubscriptions.

@@ -177,7 +177,7 @@ func TestAnUpdateThatCouldNotBeAnsweredIsAskedForAgain(t *testing.T) {
 	}
 	g.meet.Store(&busy)
 	s.elects("second")
-	require.Eventually(t, func() bool { return len(refused) > 0 }, patience, time.Millisecond, "the update is asked for")
+	require.Eventually(t, func() bool { return len(refused) > 0 }, patience, time.Millisecond, "no update")
 	g.meet.Store(nil)
 	b.until(elected("second"))
 }

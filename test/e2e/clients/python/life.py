@@ -19,7 +19,7 @@ from coordsvc_client.models.shutdown_request import ShutdownRequest
 from coordsvc_client.models.term_request import TermRequest
 from worker import Replicas, Worker
 
-servers = ["http://127.0.0.1:1", sys.argv[1]]  # the first one is away, the second is asked
+servers = ["http://127.0.0.1:1", sys.argv[1]]  # the first one is down, the second is asked
 api = Replicas(servers)
 
 

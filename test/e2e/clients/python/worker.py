@@ -55,7 +55,7 @@ class Worker:
     def __init__(self, servers, group, instance_id, subscriptions, begin=None, take=None, leave=None, lose=None, wants=None):
         self.replicas = Replicas(servers)
         self.who = {"group": group, "instance_id": instance_id}
-        self.incarnation = str(uuid.uuid4())  # new for every start: a restart is told from it
+        self.incarnation = str(uuid.uuid4())  # new for every start: it reveals a restart
         self.serves = list(subscriptions)
         self.begin, self.take, self.leave, self.lose, self.wants = begin, take, leave, lose, wants
         self.in_flight = None
@@ -69,7 +69,7 @@ class Worker:
             threading.Thread(target=self._take_over, daemon=True).start()
 
     def serve(self, *subscriptions):
-        """Adds to what is served, and tells at once."""
+        """Adds to what is served, and reports it at once."""
         self.serves = self.serves + [s for s in subscriptions if s not in self.serves]
         self.wake.set()
 
@@ -83,7 +83,7 @@ class Worker:
         """Announces that the worker leaves, lets it finish, and says so. Call it on SIGTERM, not within the handler itself."""
         self.leaving = True
         self._announce(seconds)
-        finish()  # the beats go on meanwhile
+        finish()  # heartbeats continue meanwhile
         self.stopped = True
         self.wake.set()
         self.thread.join()

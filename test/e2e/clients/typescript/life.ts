@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker, connect } from "./worker.js";
 
-const servers = ["http://127.0.0.1:1", process.argv[2]!]; // the first one is away, the second is asked
+const servers = ["http://127.0.0.1:1", process.argv[2]!]; // the first one is down, the second is asked
 const api = connect(servers);
 
 async function eventually(what: string, holds: () => Promise<boolean>) {
