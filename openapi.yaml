@@ -2951,7 +2951,7 @@ components:
             terminated:
               value:
                 type: urn:coordsvc:problem:peer-terminated
-                title: The drain has ended and cannot be cancelled
+                title: The drain is over and cannot be cancelled
                 status: 409
                 detail: peer is terminated
     TooLarge:

@@ -93,7 +93,7 @@ signal that ended it; 2 for wrong flags, 126 and 127 for a program that cannot b
 	flags.DurationVar(&o.Lease, "lease", o.Lease, "with --elect, how long after a crash no agent leads")
 	flags.BoolVar(&o.Once, "once", false, "with --elect, exit with 0 at once if another agent leads; for cron")
 	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
-		"a string that is new for every start (default random)")
+		"a string that is new for every start (default made up)")
 	flags.StringSliceVar(&o.Worker.Subscriptions, "subscriptions", nil, "what the program serves, by commas")
 	flags.StringArrayVar(&f.labels, "label", nil, "KEY=VALUE to find the worker by; repeat for more")
 	flags.StringVar(&o.Worker.TokenFile, "token-file", "",

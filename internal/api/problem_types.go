@@ -61,7 +61,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 			"No.",
 		},
 		{
-			"peer-terminated", http.StatusConflict, "The drain has ended and cannot be cancelled",
+			"peer-terminated", http.StatusConflict, "The drain is over and cannot be cancelled",
 			"The drain ended before the request to cancel it.",
 			"No. The worker can [rejoin](handover.md#when-a-worker-comes-back).",
 		},

@@ -222,7 +222,7 @@ func TestRun_LimitsReachTheParts(t *testing.T) {
 	assert.Equal(t, http.StatusUnprocessableEntity,
 		shutdown(map[string]any{"metadata": map[string]string{"key": strings.Repeat("x", 20)}}))
 	assert.Equal(t, http.StatusUnprocessableEntity, shutdown(map[string]any{"drain_timeout_seconds": 61}))
-	assert.Contains(t, s.text("/actions/drain?peer=default%2Fw1"), "after 1 min 30 s it is not asked any more")
+	assert.Contains(t, s.text("/actions/drain?peer=default%2Fw1"), "expires after <bdi>1 min 30 s")
 	_, asked := s.call(http.MethodPost, "/v1/peers/w1/directives", map[string]any{"type": "drain"})
 	assert.Equal(t, 90*time.Second, instantOf(t, asked["expires_at"]).Sub(instantOf(t, asked["requested_at"])))
 	assert.Equal(t, http.StatusAccepted, shutdown(map[string]any{"drain_timeout_seconds": 60}))

@@ -77,7 +77,7 @@ func TestOpen_AFileThatCannotBeUsedIsNotOpened(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrNotExist)
 	write(t, path, "tokens: []\n")
 	_, err = Open(Options{Path: path})
-	require.ErrorContains(t, err, "nobody could get in")
+	require.ErrorContains(t, err, "every caller would be refused")
 	token := add(t, filepath.Join(t.TempDir(), "tokens.yaml"), "a", Admin)
 	write(t, path, list([2]string{}))
 	f, err := Open(Options{Path: path})

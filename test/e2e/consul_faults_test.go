@@ -194,7 +194,7 @@ func TestConsulAwayNobodyIsBlamedAndItRecoversByItself(t *testing.T) {
 	for _, r := range c.replicas {
 		eventually(t, "nobody leads", func() bool { return !leads(r) && r.get("/v1/leader")["identity"] == nil })
 	}
-	assert.Contains(t, s.page(), "This is what was known at")
+	assert.Contains(t, s.page(), "This is the state at")
 	assert.Contains(t, s.page(), "w1")
 	assert.Contains(t, c.replicas[1].page(), "Nothing was done: there is no leader")
 	restarted := make(chan *service, 1)

@@ -753,6 +753,7 @@ tests:
               summary: 2 subscriptions of orders are orphans.
               description: 2 subscriptions of the group orders are orphans, and no survivor took them over.
               runbook_url: docs/runbooks.md#coordsvcorphansopen
+              dashboard_path: /orphans?group=orders
       - alertname: CoordsvcDropped
         eval_time: 15m
         exp_alerts:
