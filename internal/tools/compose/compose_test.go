@@ -22,7 +22,7 @@ const (
 var pinned = regexp.MustCompile(`:\d+\.\d+\.\d+(-[a-z]+)?$`)
 
 // onPostgres replaces Consul.
-var onPostgres = filepath.Join(root, "deploy/compose/postgres.yml")
+var onPostgres = filepath.Join(root, "deploy", "compose", "postgres.yml")
 
 func project(t *testing.T, overrides ...string) *types.Project {
 	t.Helper()
