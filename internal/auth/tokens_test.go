@@ -75,7 +75,8 @@ func TestLoad_WhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testin
 		want []string
 	}{
 		"empty": {
-			"", []string{"tokens.yaml: holds no token", "every caller would be refused", "coordsvc token new --auth-file"},
+			"",
+			[]string{"tokens.yaml: holds no token", "every caller would be refused", "coordsvc token new --auth-file"},
 		},
 		"only a comment":    {"# nothing\n", []string{"holds no token"}},
 		"only the key":      {"tokens:\n", []string{"holds no token"}},
