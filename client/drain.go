@@ -193,7 +193,7 @@ func (w *Worker) farewell(life context.Context) {
 			return
 		}
 		if !wait(ctx, retry.NextBackOff()) {
-			w.opts.Logger.Warn("final notification rejected", "instance_id", w.opts.InstanceID, "error", err)
+			w.opts.Logger.Warn("final notification not accepted", "instance_id", w.opts.InstanceID, "error", err)
 			return
 		}
 	}

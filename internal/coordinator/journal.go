@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"iter"
@@ -106,7 +105,10 @@ func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
 		}
 	}
 	selected := c.View().Events.Select(q.Group, q.InstanceID, q.MatchesType)
-	searches, found := q.Q+q.Subscription != "", eventSearch(q.Q, q.Subscription)
+	searches, found := q.Q+q.Subscription != "", eventSearch(q.Q)
+	if q.Subscription != "" {
+		found = subscriptionSearch(q.Subscription)
+	}
 	list.Partial = searches && selected.Len > maxExamined
 	if q.Q = ""; !searches {
 		list.Total = selected.Len
@@ -154,15 +156,17 @@ func matchingEvents(
 }
 
 // eventSearch matches a part of the instance id, or a whole value of the payload, such as a subscription's name.
-func eventSearch(text, subscription string) func(*state.Event) bool {
-	quoted, _ := json.Marshal(cmp.Or(subscription, text)) //nolint:errchkjson // a string
+func eventSearch(text string) func(*state.Event) bool {
+	quoted, _ := json.Marshal(text) //nolint:errchkjson // a string
 	key := slices.Concat(quoted, []byte(":"))
-	// A subscription is often named like its group, so it counts only under its own keys.
-	ofSubscription := regexp.MustCompile(`"subscriptions?":(\[("(\\.|[^"\\])*",)*)?` + regexp.QuoteMeta(string(quoted)))
 	return func(e *state.Event) bool {
-		if subscription != "" {
-			return bytes.Contains(e.JSON, quoted) && ofSubscription.Match(e.JSON)
-		}
 		return containsFold(e.InstanceID, text) || bytes.Count(e.JSON, quoted) > bytes.Count(e.JSON, key)
 	}
+}
+
+// subscriptionSearch matches a name only under its own keys, because a subscription is often named like its group.
+func subscriptionSearch(name string) func(*state.Event) bool {
+	quoted, _ := json.Marshal(name) //nolint:errchkjson // a string
+	named := regexp.MustCompile(`"subscriptions?":(\[("(\\.|[^"\\])*",)*)?` + regexp.QuoteMeta(string(quoted)))
+	return func(e *state.Event) bool { return bytes.Contains(e.JSON, quoted) && named.Match(e.JSON) }
 }

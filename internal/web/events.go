@@ -32,22 +32,27 @@ type eventsOf struct {
 	allGroups bool
 }
 
+func (p *screen) groupOf(only eventsOf) string { return pick(only.allGroups, "", p.group()) }
+
 func (p *screen) events(only eventsOf) node {
-	group := pick(only.allGroups, "", p.group())
+	return p.eventPanel(only, p.newestEvents(only, eventsPerPage))
+}
+
+func (p *screen) newestEvents(only eventsOf, most int) []coordinator.JournalEntry {
 	list, err := p.Service.Events(coordinator.EventQuery{
-		Page: model.Page{Limit: eventsPerPage}, Group: group, InstanceID: only.instance,
+		Page: model.Page{Limit: most}, Group: p.groupOf(only), InstanceID: only.instance,
 		Subscription: only.subscription, Types: strings.Fields(only.types),
 	})
 	p.failed(err)
-	list.Partial = false
-	t := extract(p, "events", cmp.Or(only.title, "Recent events"), "", list, p.eventRow)
-	if t.Count = ""; len(list.Items) > 0 {
-		t.links(
-			p.to(
-				"journal",
-				p.at("/events", paramGroup, group, paramInstance, only.instance, paramQ, only.subscription),
-			),
-		)
+	return list.Items
+}
+
+// eventPanel shows the first of the events.
+func (p *screen) eventPanel(only eventsOf, events []coordinator.JournalEntry) node {
+	t := extract(p, "events", cmp.Or(only.title, "Recent events"), "", listOf(events, eventsPerPage), p.eventRow)
+	if t.Count = ""; len(events) > 0 {
+		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance, paramQ, only.subscription)
+		t.links(p.to("journal", journal))
 	}
 	return t.or(cmp.Or(only.none, "No events in the journal."))
 }

@@ -99,16 +99,15 @@ func (p *screen) peerActions(x *coordinator.Peer) (list []views.Link) {
 
 // formerPeer tells what the journal still knows of a peer that was forgotten.
 func (p *screen) formerPeer(key model.PeerKey) []node {
-	list, err := p.Service.Events(coordinator.EventQuery{
-		Page: model.Page{Limit: journalPerPage}, Group: key.Group, InstanceID: key.InstanceID,
-	})
-	if p.failed(err) || len(list.Items) == 0 {
+	only := eventsOf{instance: key.InstanceID}
+	events := p.newestEvents(only, journalPerPage)
+	if len(events) == 0 {
 		p.failed(noSuch("peer"))
 		return nil
 	}
 	var subs []string
 	last := map[model.EventType]time.Time{}
-	for _, entry := range slices.Backward(list.Items) {
+	for _, entry := range slices.Backward(events) {
 		last[entry.Event.Type], subs = entry.Event.Timestamp, append(subs, entry.Event.Data.Subscriptions...)
 	}
 	slices.Sort(subs)
@@ -123,6 +122,6 @@ func (p *screen) formerPeer(key model.PeerKey) []node {
 			section("Subscriptions", items("tags", each(slices.Compact(subs), func(s string) node {
 				return p.subscriptionLink(key.Group, s)
 			})))),
-		p.events(eventsOf{instance: p.id}),
+		p.eventPanel(only, events),
 	}, p.orphans())
 }

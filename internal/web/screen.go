@@ -34,13 +34,18 @@ type screen struct {
 }
 
 func (s *site) screen(r *http.Request, v view) *screen {
-	p := &screen{site: s, r: r, reader: s.readerOf(r)}
-	p.look(v)
-	return p
+	return &screen{
+		site: s, view: v, r: r, reader: s.readerOf(r),
+		sum: s.Service.Glance(v.group()), standing: s.Service.Standing(v.group()),
+	}
 }
 
+// look changes the view, and reads the counts again only for another group.
 func (p *screen) look(v view) {
-	p.view, p.sum, p.standing = v, p.Service.Glance(v.group()), p.Service.Standing(v.group())
+	if v.group() != p.group() {
+		p.sum, p.standing = p.Service.Glance(v.group()), p.Service.Standing(v.group())
+	}
+	p.view = v
 }
 
 // failed keeps the first error.

@@ -20,13 +20,11 @@ func (p *screen) subscription() []node {
 		Page: model.Page{Limit: orphansPerPage}, Group: key.Group, Subscription: p.id,
 	})
 	p.failed(err)
-	events, err := p.Service.Events(coordinator.EventQuery{
-		Page: model.Page{Limit: journalPerPage}, Group: key.Group, Subscription: p.id,
-	})
-	p.failed(err)
+	only := eventsOf{subscription: p.id}
+	events := p.newestEvents(only, journalPerPage)
 	x, unplaced := p.Service.Placement(key)
 	s, err := p.Service.Subscription(key)
-	if err != nil && unplaced != nil && former.Total+len(events.Items) == 0 {
+	if err != nil && unplaced != nil && former.Total+len(events) == 0 {
 		p.failed(missing(err, "subscription"))
 		return nil
 	}
@@ -49,7 +47,7 @@ func (p *screen) subscription() []node {
 		views.Buttons(p.pauseActions(&s)),
 		views.Facts(
 			fact("Runs on", p.servedBy(&s)),
-			fact("Since", p.clock(ownedSince(&s, events.Items))),
+			fact("Since", p.clock(ownedSince(&s, events))),
 			fact(
 				"Last owner",
 				when(owner == "", p.peerLink(s.Group, x.Last)),
@@ -69,7 +67,7 @@ func (p *screen) subscription() []node {
 		})
 	return columns(
 		[]node{detail, owners.or("No worker has left it as an orphan. Its events show other changes.")},
-		p.events(eventsOf{subscription: p.id}),
+		p.eventPanel(only, events),
 	)
 }
 
