@@ -73,11 +73,22 @@ func (p *Proxy) Refuse() {
 	if listener == nil {
 		return
 	}
-	_ = listener.Close() // it is closed either way
+	stopListening(listener)
 	<-accepting
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.resetAll()
+}
+
+// stopListening refuses connections at once. Close alone does not: a child process that is starting holds a copy of
+// the socket until its exec.
+func stopListening(listener net.Listener) {
+	if tcp, ok := listener.(*net.TCPListener); ok {
+		if raw, err := tcp.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(int(fd), syscall.SHUT_RDWR) })
+		}
+	}
+	_ = listener.Close() // it is closed either way
 }
 
 // Restore lets everything pass again. After Cut, what was held arrives late, as it would by retransmission.

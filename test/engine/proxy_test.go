@@ -7,11 +7,13 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
@@ -187,4 +189,29 @@ func TestATargetThatIsAwayIsABrokenConnection(t *testing.T) {
 		_, err = hear(conn, soon)
 	}
 	require.ErrorIs(t, err, syscall.ECONNRESET)
+}
+
+// Between fork and exec, a child of this process holds a copy of every socket.
+func TestRefuseRefusesWhileAChildProcessIsStarting(t *testing.T) {
+	t.Parallel()
+	proxy := engine.NewProxy(t, echo(t))
+	started := make(chan struct{})
+	go func() {
+		defer close(started)
+		for range 200 {
+			assert.NoError(t, exec.CommandContext(t.Context(), "true").Run())
+		}
+	}()
+	defer func() { <-started }()
+	for {
+		proxy.Refuse()
+		_, err := (&net.Dialer{Timeout: soon}).DialContext(t.Context(), "tcp", proxy.Addr())
+		require.ErrorIs(t, err, syscall.ECONNREFUSED)
+		proxy.Restore()
+		select {
+		case <-started:
+			return
+		default:
+		}
+	}
 }
