@@ -58,20 +58,20 @@ dist: ## Archives for linux and darwin and the Python package in dist/, with che
 ##@ Test
 
 .PHONY: test
-test: ## All that protects a merge, compat included; a real-engine test that fails is repeated once and listed as unsteady
+test: ## The tests that CI runs, including lint and compat
 	@# One build begins beside the packages, and leaves the standard library to the others.
 	$(MAKE) --no-print-directory -j2 test-packages $(BIN)/suite tools test-consul compat-deps
 	$(BIN)/suite -beside '$(MAKE) --no-print-directory -j2 --output-sync lint verify' unit sim tools integration e2e clients
 
 .PHONY: test-all
-test-all: test kubernetes-check dist-test compose-check postgres-versions fuzz-short ## That, and what only releases and manifests need
+test-all: test kubernetes-check dist-test compose-check postgres-versions fuzz-short ## Those, and the tests of releases and manifests
 
 .PHONY: unit
 unit: $(BIN)/suite ## Unit tests, with the race detector, in random order
 	$(BIN)/suite unit tools
 
 .PHONY: integration
-integration: test-deps $(BIN)/suite ## What needs more than Go: a real PostgreSQL, Consul and RabbitMQ, promtool, the webhook guide's receivers in Python and Node
+integration: test-deps $(BIN)/suite ## Tests on a real PostgreSQL, Consul, RabbitMQ and promtool
 	$(BIN)/suite integration
 
 .PHONY: e2e
@@ -92,7 +92,7 @@ postgres-versions: test-deps ## The tests of PostgreSQL on conda-forge's oldest 
 	done
 
 .PHONY: stress
-stress: test-deps $(BIN)/suite ## The tests on real engines and in the browser again and again for STRESS_TIME, every core kept busy; prints what failed how often
+stress: test-deps $(BIN)/suite ## Repeat the tests on engines and in the browser for STRESS_TIME under CPU load, and count the failures
 	$(BIN)/suite -stress $(STRESS_TIME) -timeout 10m integration e2e
 
 .PHONY: pictures
@@ -100,22 +100,22 @@ pictures: test-deps ## A picture of every state of every page, wide and light, n
 	COORDSVC_PICTURES=$(CURDIR)/artefacts/pictures $(GO) test -tags e2e -count=1 -run EveryState ./test/e2e/browser
 
 .PHONY: compose-check
-compose-check: test-deps $(BIN)/golangci-lint ## Slow at first, for it builds BuildKit: docker-compose.yml, the balancer's configuration and the Dockerfile, by schema, linter and hand
+compose-check: test-deps $(BIN)/golangci-lint ## Check docker-compose.yml, the balancer's configuration and the Dockerfile; the first run builds BuildKit
 	cd $(TOOLS)/compose && $(CURDIR)/$(BIN)/golangci-lint run ./...
 	$(GO) -C $(TOOLS)/compose test -shuffle=on -timeout 20m ./...
 
 .PHONY: kubernetes-check
-kubernetes-check: $(BIN)/golangci-lint ## What is in deploy for Kubernetes: Kustomize and Helm in process, strict decoding, relations, the examples run
+kubernetes-check: $(BIN)/golangci-lint ## Render and check the Kustomize and Helm manifests, and run their examples
 	cd $(TOOLS)/kubernetes && $(CURDIR)/$(BIN)/golangci-lint run ./...
 	$(GO) -C $(TOOLS)/kubernetes test -shuffle=on -timeout 20m ./...
 
 .PHONY: dist-test
-dist-test: $(BIN)/golangci-lint ## What `make dist` makes: built twice for one platform, looked into and run; the systemd unit
+dist-test: $(BIN)/golangci-lint ## Build one platform's archive twice, compare and run it, and check the systemd unit
 	cd $(TOOLS)/dist && $(CURDIR)/$(BIN)/golangci-lint run ./...
 	$(GO) -C $(TOOLS)/dist test -shuffle=on -count=1 -timeout 15m ./...
 
 .PHONY: dist-check
-dist-check: ## The same in full: every platform, the second build without anything that the first compiled
+dist-check: ## The same for every platform, without a shared build cache
 	COORDSVC_FULL=1 $(GO) -C $(TOOLS)/dist test -shuffle=on -count=1 -timeout 60m ./...
 
 .PHONY: fuzz-short
@@ -131,7 +131,7 @@ sim: ## Replicas, store and workers in virtual time with faults, from 10,000 see
 	SIM_SEEDS=$${SIM_SEEDS:-10000} $(GO) test -count=1 -timeout 60m ./test/sim
 
 .PHONY: mistakes
-mistakes: ## Plants the mistakes of docs/testing.md one after the other; the simulation must catch each
+mistakes: ## Plant known bugs one at a time; the simulation must catch each
 	$(GO) test -tags mistakes -run MistakesAreCaught -count=1 -v -timeout 30m ./test/sim
 
 .PHONY: crash
@@ -139,7 +139,7 @@ crash: test-deps ## kill -9 at 200 random instants under load, and of 100 leader
 	COORDSVC_KILLS=200 $(GO) test -timeout 30m -count=1 -v -run Kill -tags e2e ./test/e2e/...
 
 .PHONY: chaos
-chaos: test-deps ## End to end in full, one test after the other: twenty stops, ten kills, a minute of outage; times are held against their promises
+chaos: test-deps ## End to end in full, one test after the other: twenty stops, ten kills, a minute of outage; fails if a time misses its target
 	COORDSVC_FULL=1 $(GO) test -timeout 60m -count=1 -v -parallel 1 -tags e2e ./test/e2e
 	COORDSVC_FULL=1 $(GO) test -count=1 -run LossOfAQueuesNode -tags integration ./internal/amqpbus
 
@@ -152,11 +152,11 @@ bench: test-deps ## Heartbeats/s against a bare net/http server and through anot
 	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 60m ./test/load
 
 .PHONY: bench-dashboard
-bench-dashboard: ## The dashboard with 10,000 peers at 2,000 heartbeats/s: pages, and what 200 open dashboards cost; fails where a promise is missed
+bench-dashboard: ## The dashboard with 10,000 peers at 2,000 heartbeats/s: pages, and what 200 open dashboards cost; fails if a target is missed
 	$(GO) test -tags load -run '^$$' -bench 'Page$$|Dashboards' -benchtime $(BENCH_TURNS) -timeout 15m ./test/load
 
 .PHONY: bench-parts
-bench-parts: ## The parts alone: the coordinator, the store, the entrance
+bench-parts: ## Benchmark the coordinator, the store and the API separately
 	$(GO) test -run '^$$' -bench . -benchtime $(BENCH_TIME) -benchmem ./internal/...
 
 ##@ Keep clean
@@ -195,7 +195,7 @@ clean: ## Remove what was built (tools included) and the test cache
 tools: $(BIN)/golangci-lint $(BIN)/oapi-codegen $(BIN)/templ $(BIN)/openapilint ## Build the pinned tools into bin/
 
 .PHONY: test-deps
-test-deps: test-packages test-consul compat-deps ## Install what the tests need (a browser, Prometheus, RabbitMQ, …) and build Consul; quick when it is there
+test-deps: test-packages test-consul compat-deps ## Install what the tests need (a browser, Prometheus, RabbitMQ, …) and build Consul; quick if already done
 
 .PHONY: test-packages
 test-packages:

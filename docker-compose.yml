@@ -5,8 +5,8 @@
 #
 # deploy/compose/postgres.yml puts PostgreSQL in the place of Consul.
 #
-# For a look and for development: one Consul server and one RabbitMQ node survive no machine's death, and nobody is asked for
-# credentials. Set RABBITMQ_PASSWORD to something else than its default where others reach this network.
+# This is for development. Consul and RabbitMQ have one node each, and there is no authentication. If others can reach
+# this network, set RABBITMQ_PASSWORD.
 name: coordsvc
 
 x-hardened: &hardened
@@ -93,7 +93,7 @@ services:
     # Open source (MPL 2.0), and what the tests run on; since 1.17 Consul is under the Business Source License.
     image: hashicorp/consul:1.14.11
     user: "100:1000"
-    # The image's own entry point wants to change the user, which somebody without capabilities cannot.
+    # The image's own entry point wants to change the user, which needs capabilities.
     entrypoint: [/bin/consul]
     # Servers talk to one another on -bind; there is one, and on loopback its address outlives the container.
     command:

@@ -3,70 +3,69 @@ info:
   title: coordsvc
   version: 1.0.0
   description: |
-    coordsvc tracks worker processes that share subscriptions. It detects workers that crash or shut down, lets
+    coordsvc tracks worker processes that share subscriptions. It detects workers that crash or shut down. It lets
     exactly one survivor take over each of their subscriptions, and calls your webhooks.
 
-    **Bodies** are JSON in snake_case. Unknown fields are ignored, so that a newer worker keeps working with an older
-    service. `null` in an optional field means that the field is absent. `3.0` counts as an integer.
-    Wrong types are refused with 400, wrong values with 422, each naming the field by JSON pointer. A body is at most 1 MiB (a batch of heartbeats 8 MiB) and 32
-    levels deep by default.
+    **Bodies** are JSON in snake_case. The service ignores unknown fields, so a newer worker works with an older
+    service. `null` in an optional field counts as absent. `3.0` counts as an integer. A wrong type gets 400, and a
+    wrong value 422. Both name the field by JSON pointer. By default, a body has at most 1 MiB and 32 levels. A batch of
+    heartbeats may have 8 MiB.
 
-    **Errors** are `application/problem+json` (RFC 9457). `type` is one of the `urn:coordsvc:problem:` names listed at
-    the Problem schema and is what programs should branch on.
+    **Errors** are `application/problem+json` (RFC 9457). Match on `type`. The Problem schema lists its values.
 
-    **Names** (groups, peers, subscriptions, incarnations) are 1 to 255 bytes of UTF-8 without control characters. In a
-    path they are percent-encoded, a slash as `%2F`.
+    **Names** of groups, peers, subscriptions and incarnations are 1 to 255 bytes of UTF-8 without control characters.
+    Percent-encode them in a path, and write a slash as `%2F`.
 
-    **Times** are RFC 3339 with an offset. What Python's `isoformat()` prints for an aware datetime is accepted; a time
-    without a zone is refused. Answers are in UTC with at most microseconds. Durations are seconds.
+    **Times** are RFC 3339 with an offset, as Python's `isoformat()` prints them for an aware datetime. The service
+    refuses a time without an offset. It returns UTC, with microseconds at most. Durations are seconds.
 
-    **Lists** answer `{items, next_cursor, total}` and cover all groups unless `group` narrows them. Pass `next_cursor`
-    as `cursor` to read on; it is null on the last page. `total` counts everything that the filters match. A cursor is
-    opaque and stays valid while records come and go.
+    **Lists** return `{items, next_cursor, total}`. They cover all groups unless you set `group`. For the next page,
+    pass `next_cursor` as `cursor`. It is null on the last page. `total` counts all records that match the filters. A
+    cursor is opaque, and stays valid when records are added or removed.
 
-    **Durability.** A 2xx on a shutdown notification, claim, assignment, webhook or dismissal, and on a change of an
-    election, means that it is durable.
-    A 2xx on a heartbeat promises memory only.
+    **Durability.** After a 2xx, a shutdown notification, claim, assignment, webhook, dismissal or change of an election
+    is durable. A 2xx on a heartbeat does not promise that.
 
-    **Credentials.** A service with a token file (`--auth-file`) asks for a bearer token: `Authorization: Bearer coordsvc_…`. Its
-    scope is worker, viewer, operator or admin, and it may be bound to groups and instances. Without a valid one the answer is
-    401, with one that does not allow the call 403. Only `/livez`, `/healthz` and `/readyz` without `verbose` need none.
+    **Credentials.** With a token file (`--auth-file`), the service requires `Authorization: Bearer coordsvc_…`. A token
+    has the scope worker, viewer, operator or admin, and may be bound to groups and instances. A missing or invalid
+    token gets 401. A token that does not allow the call gets 403. Only `/livez`, `/healthz` and `/readyz` without
+    `verbose` need no token.
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0
 servers:
   - url: /
-    description: This replica; whichever is asked, the one that leads answers.
+    description: Any replica. It forwards requests to the leader.
 security:
   - {}
   - token: []
 tags:
   - name: workers
-    description: What a worker sends - heartbeats and shutdown notifications.
+    description: Heartbeats and shutdown notifications from workers.
   - name: workloads
-    description: What should run in a group, and which worker runs it.
+    description: The subscriptions that should run in a group, and their owners.
   - name: peers
-    description: Who is alive, who is leaving, who has gone.
+    description: Worker processes and their status.
   - name: orphans
-    description: Subscriptions that their peer will not serve, or no longer serves.
+    description: Subscriptions that need a new owner.
   - name: claims
     description: One peer's exclusive right to take over one subscription.
   - name: assignments
-    description: Requests to a particular peer to take work.
+    description: Requests to one peer to serve subscriptions.
   - name: plans
-    description: Proposals of which peer takes which orphan. Nothing happens until one is applied.
+    description: Proposed owners for orphans. Nothing happens until you apply a plan.
   - name: elections
     description: Leader election for workers, with a lease and an epoch that only grows.
   - name: integrations
-    description: What other systems say of workers, in their own words.
+    description: Notices about workers from other systems, in those systems' formats.
   - name: leader
-    description: Which replica does the once-only duties.
+    description: The replica that handles all requests.
   - name: events
-    description: What happened, in order, as pages or as a stream.
+    description: Ordered events, as pages or as a stream.
   - name: webhooks
-    description: Calls to your own automation, signed as the Standard Webhooks specification says.
+    description: Calls to your automation, signed according to Standard Webhooks.
   - name: silences
-    description: Times in which deliveries are not made, for planned maintenance.
+    description: Periods without webhook deliveries, for planned maintenance.
   - name: operations
     description: Probes, metrics and this contract.
 paths:
@@ -79,12 +78,12 @@ paths:
       x-coordsvc-repeatable: true
       summary: Report that a peer is alive
       description: |
-        Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
-        heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
-        `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
-        `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+        The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
+        heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
+        third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
+        together with `"subscriptions": []` ends its drain early.
 
-        The answer carries what the worker should know: its claims, its pending assignments, and directives.
+        The answer has the worker's claims, pending assignments and directives.
       requestBody:
         required: true
         content:
@@ -92,7 +91,7 @@ paths:
             schema: {$ref: '#/components/schemas/HeartbeatRequest'}
             examples:
               smallest:
-                summary: The least a worker can send
+                summary: The smallest heartbeat
                 value: {instance_id: worker-1}
               full:
                 summary: Every field
@@ -108,7 +107,7 @@ paths:
                   labels: {version: 1.4.2, zone: eu-1a}
       responses:
         '200':
-          description: The heartbeat counts.
+          description: The service received the heartbeat.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/HeartbeatReply'}
@@ -151,18 +150,18 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
       x-coordsvc-repeatable: true
-      summary: Report that a peer is alive, and wait for news
+      summary: Report that a peer is alive, and wait for changes
       description: |
         The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
         `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 
-        When something changes on the worker, send another one and leave the first open: the service then answers it.
-        If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+        To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
+        connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
         After an error, retry at once without `seen`.
       parameters:
         - name: seen
           in: query
-          description: The `etag` of the newest answer. Without it, the answer comes at once.
+          description: The `etag` of the newest answer. Without it, the service answers at once.
           schema: {type: string}
           example: 1x9k2m0q7c3ab
       requestBody:
@@ -172,7 +171,7 @@ paths:
             schema: {$ref: '#/components/schemas/HeartbeatRequest'}
             examples:
               placed:
-                summary: A worker that takes its work from the service
+                summary: A worker that gets its work from the service
                 value:
                   instance_id: worker-1
                   group: orders
@@ -183,7 +182,7 @@ paths:
                   work: {stock: {position: 1042, behind_seconds: 3.2}}
       responses:
         '200':
-          description: The heartbeat counts.
+          description: The service received the heartbeat.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/HeartbeatReply'}
@@ -221,9 +220,9 @@ paths:
       x-coordsvc-repeatable: true
       summary: Report many heartbeats at once
       description: |
-        For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
-        `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
-        10,000 heartbeats and 8 MiB by default.
+        Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
+        `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
+        most 10,000 heartbeats and 8 MiB.
       requestBody:
         required: true
         content:
@@ -237,7 +236,7 @@ paths:
                     - {instance_id: worker-2, group: orders, labels: {zone: "eu\u0007"}}
       responses:
         '200':
-          description: The batch was read; see which heartbeats were refused.
+          description: The service read the batch. `rejected` lists the refused heartbeats.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/HeartbeatBatchReply'}
@@ -272,13 +271,14 @@ paths:
       x-coordsvc-repeatable: true
       summary: Announce that a peer is leaving
       description: |
-        Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
-        work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
-        when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
-        `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
-        A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
-        newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
-        empty, replaces what the heartbeats reported.
+        After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+        the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+        again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+
+        Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+        once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+        window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+        the list from the heartbeats.
       requestBody:
         required: true
         content:
@@ -292,7 +292,7 @@ paths:
                 summary: The last call of a worker
                 value: {instance_id: worker-3, incarnation: 2f6c1d0e, intent: graceful, finished: true}
               spot:
-                summary: A spot termination with everything said
+                summary: A spot termination with every field
                 value:
                   instance_id: worker-3
                   group: orders
@@ -305,7 +305,7 @@ paths:
                   incarnation: 2f6c1d0e
       responses:
         '202':
-          description: The notification is durable; `outcome` says what became of it.
+          description: The notification is durable. `outcome` has its effect.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ShutdownReply'}
@@ -342,25 +342,13 @@ paths:
       operationId: postNodeTermination
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: body.group}
-      summary: Drain the peers of a node that AWS takes away
+      summary: Drain the peers of a node that AWS terminates
       description: |
-        For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
-        peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
-        when answered with 2xx.
+        The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+        window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
+        Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 
-        | kind | intent | window |
-        | --- | --- | --- |
-        | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
-        | `STATE_CHANGE` | `preemption` | 30 s |
-        | `SCHEDULED_EVENT` | `maintenance` | 120 s |
-        | `ASG_LIFECYCLE` | `graceful` | 120 s |
-        | `REBALANCE_RECOMMENDATION` | nothing is done | |
-
-        A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-        a past one is the time of the notice, and the window counts from there, with a second left at least.
-
-        One call announces at most 250 peers; `more` reports whether there may be others.
-        Calling again does the rest of more than 250; `group` narrows the search.
+        One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
       requestBody:
         required: true
         content:
@@ -376,7 +364,7 @@ paths:
                   start_time: '2026-07-27T12:02:00Z'
       responses:
         '202':
-          description: Every announcement that is listed is durable.
+          description: The listed announcements are durable.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/NodeTerminationReply'}
@@ -407,8 +395,8 @@ paths:
       x-coordsvc-repeatable: true
       summary: Declare what should run
       description: |
-        Replaces the group's declaration. A setting that is left out gets its default. The service emits
-        `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+        Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+        subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
       parameters:
         - name: dry_run
           in: query
@@ -425,7 +413,7 @@ paths:
                 value: {subscriptions: ['invoices-{0..15}', stock], alert_after_seconds: 60}
       responses:
         '200':
-          description: The workload, with `changes`. Its counts may take a moment to follow.
+          description: The workload, with `changes`. Its counts can lag briefly.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Workload'}
@@ -468,10 +456,10 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       summary: Delete a workload
-      description: What workers offer in `can_serve` goes on, with the default settings.
+      description: Subscriptions that workers offer in `can_serve` keep running, with the default settings.
       responses:
         '204':
-          description: The declaration is gone.
+          description: The declaration is deleted.
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -487,12 +475,12 @@ paths:
       operationId: listPlacements
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
-      summary: List what should run, with its owners
+      summary: List a workload's subscriptions, with their owners
       description: Declared and offered subscriptions, by name.
       parameters:
         - name: condition
           in: query
-          description: Only those in one of these conditions.
+          description: Only subscriptions in one of these conditions.
           schema:
             type: array
             items: {$ref: '#/components/schemas/PlacementCondition'}
@@ -527,8 +515,8 @@ paths:
       x-coordsvc-repeatable: true
       summary: Pause a subscription
       description: |
-        Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
-        `can_serve` is not notified. Pausing again replaces the reason and the end.
+        The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
+        notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
       requestBody:
         required: true
         content:
@@ -594,8 +582,8 @@ paths:
       x-coordsvc-binding: {covers: group, group: path.group}
       summary: Stop waiting for an owner that does not stop
       description: |
-        The next worker starts although the old one may still run. Only the fencing token then protects the data.
-        The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+        The next worker starts, although the old one may still run. Only the fencing token then protects the data. If
+        the subscription is not `stopping`, the request gets 409 `not-stopping`.
       responses:
         '200':
           description: The subscription.
@@ -640,9 +628,9 @@ paths:
         - name: q
           in: query
           description: |
-            Only peers whose instance id contains this text, case-insensitively. One request looks at 20,000 peers at most:
-            over more, a page may hold fewer than `limit`, and `total` counts what this page's look found.
-            A peer with exactly this id is on the first page.
+            Only peers whose instance id contains this text, in any case. One request reads at most 20,000 peers. In a
+            larger fleet, a page may have fewer records than `limit`, and `total` counts only the peers that it read. A
+            peer with exactly this id is on the first page.
           schema: {type: string}
           example: worker-
         - name: label
@@ -666,7 +654,7 @@ paths:
           example: false
         - name: flapping
           in: query
-          description: Only peers that turned stale and came back again and again.
+          description: Only peers that repeatedly turned stale and recovered.
           schema: {type: boolean}
           example: false
         - {$ref: '#/components/parameters/Limit'}
@@ -787,7 +775,8 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Forget a peer
-      description: The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
+      description: >-
+        The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
       responses:
         '204':
           description: The peer is forgotten.
@@ -810,8 +799,8 @@ paths:
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Cancel a drain
       description: |
-        The notification is withdrawn and the peer's status is again what its heartbeats say. Too late once the peer is
-        terminated (409 `peer-terminated`); 409 `not-draining` when there is nothing to cancel.
+        The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
+        gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
       responses:
         '200':
           description: The drain is cancelled.
@@ -859,10 +848,10 @@ paths:
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       summary: Ask a peer to drain
       description: |
-        Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
-        the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-        minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
-        answers 200 with that one.
+        After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
+        peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+        `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
+        with 200.
       requestBody:
         required: true
         content:
@@ -873,14 +862,14 @@ paths:
                 value: {type: drain, reason: node pool is replaced}
       responses:
         '200':
-          description: The peer is asked already.
+          description: The peer already has an open directive.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Directive'}
               examples:
                 open: {$ref: '#/components/examples/Directive'}
         '201':
-          description: The peer is asked.
+          description: The directive is created.
           headers:
             Location: {$ref: '#/components/headers/Location'}
           content:
@@ -909,10 +898,10 @@ paths:
       operationId: getDirective
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
-      summary: Read what a peer is asked to do
+      summary: Read a peer's directive
       responses:
         '200':
-          description: The directive, which is open.
+          description: The open directive.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Directive'}
@@ -931,8 +920,8 @@ paths:
       operationId: withdrawDirective
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
-      summary: Withdraw what a peer was asked to do
-      description: A worker that has received it may still drain. 404 when nothing is open.
+      summary: Withdraw a peer's directive
+      description: A worker that has received it may still drain. If no directive is open, the request gets 404.
       responses:
         '204':
           description: The directive is withdrawn.
@@ -951,15 +940,15 @@ paths:
       operationId: getOrphanedSubscriptions
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: query.group, default: default}
-      summary: The original protocol's view of orphans
+      summary: List orphans in the original protocol's format
       description: |
-        Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-        whether another peer covers them or not. `GET /v1/orphans` has the details.
+        Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
+        subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
       parameters:
         - {$ref: '#/components/parameters/GroupOfPath'}
       responses:
         '200':
-          description: The map; empty if no peer is leaving or gone.
+          description: The map. It is empty if all peers are healthy.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OrphanedSubscriptions'}
@@ -1000,7 +989,7 @@ paths:
         - {$ref: '#/components/parameters/SubscriptionFilter'}
         - name: instance_id
           in: query
-          description: Only records of this peer, the one that left.
+          description: Only records that this peer left.
           schema: {type: string}
           example: worker-3
         - name: claimable
@@ -1011,8 +1000,8 @@ paths:
         - name: wait
           in: query
           description: |
-            With `claimable=true`: while nothing matches, hold the answer back this long, and answer as soon as something
-            does. At the timeout, the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+            With `claimable=true`, wait up to this long for a match. At the timeout, the list is empty. Write seconds
+            (`30`) or a unit (`30s`, `1m`), at most a minute.
           schema: {type: string, default: '0'}
           example: 30s
         - {$ref: '#/components/parameters/Limit'}
@@ -1123,9 +1112,9 @@ paths:
       x-coordsvc-binding: {covers: instance, record: orphan}
       summary: Dismiss an orphan
       description: |
-        Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
-        ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
-        left out.
+        Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
+        ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
+        409 `ended`. The body is optional.
       requestBody:
         required: false
         content:
@@ -1180,17 +1169,18 @@ paths:
       x-coordsvc-repeatable: true
       summary: Claim a subscription
       description: |
-        Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
-        every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-        work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
-        `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+        If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+        for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
+        peer has ever served.
 
-        A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-        turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
+        Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
+        heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
 
-        409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-        with Retry-After during mass staleness, or if the former owner flaps.
-        A subscription that no peer ever served can be claimed.
+        A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
+        never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
+
+        With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+        former owner flaps, the request gets 409 `held` with Retry-After.
       requestBody:
         required: true
         content:
@@ -1201,14 +1191,14 @@ paths:
                 value: {subscription: order-projection, instance_id: worker-1, group: orders}
       responses:
         '200':
-          description: The claim was this peer's already.
+          description: The peer already held the claim.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Claim'}
               examples:
                 again: {$ref: '#/components/examples/Claim'}
         '201':
-          description: The claim is this peer's now.
+          description: The peer now holds the claim.
           headers:
             Location: {$ref: '#/components/headers/Location'}
           content:
@@ -1255,8 +1245,8 @@ paths:
         - name: wait
           in: query
           description: |
-            Hold the answer back until a matching active claim is ready or ends, at most this long. The answer is the list
-            as it is then. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+            Wait up to this long until a matching active claim is ready or ends. The service then returns the current
+            list. Write seconds (`30`) or a unit (`30s`, `1m`), at most a minute.
           schema: {type: string, default: '0'}
           example: 30s
       responses:
@@ -1321,8 +1311,8 @@ paths:
       x-coordsvc-repeatable: true
       summary: Release a claim
       description: |
-        The orphan, if it is still open, can be claimed again, with a larger token. Releasing again answers the same; 409
-        `ended` when the claim has ended otherwise.
+        If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+        If the claim has ended in another way, the request gets 409 `ended`.
       responses:
         '200':
           description: The claim, released.
@@ -1359,9 +1349,9 @@ paths:
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.target_instance_id}
       summary: Assign subscriptions to a peer
       description: |
-        Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
-        heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
-        request, not a lock: claim for exclusiveness.
+        After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
+        target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+        expires. An assignment is only a request. For exclusive ownership, the target must claim.
       requestBody:
         required: true
         content:
@@ -1377,7 +1367,7 @@ paths:
                   priority: 7
       responses:
         '201':
-          description: The assignment is made.
+          description: The assignment is created.
           headers:
             Location: {$ref: '#/components/headers/Location'}
           content:
@@ -1470,8 +1460,8 @@ paths:
       x-coordsvc-binding: {covers: instance, record: assignment}
       summary: Acknowledge an assignment
       description: |
-        The target says that it took the work; the assignment is no longer handed out. Acknowledging twice answers the
-        same. 409 `ended` when it has expired. Takes no body.
+        The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
+        same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
       responses:
         '200':
           description: The assignment, acknowledged.
@@ -1509,10 +1499,12 @@ paths:
       x-coordsvc-binding: {covers: group, group: body.group, default: default}
       summary: Propose a peer for each open orphan
       description: |
-        Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
-        healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
-        for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
-        subscriptions; `omitted` counts the others.
+        The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+        that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+        served subscription. The same state gives the same choices.
+
+        A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
+        fifteen minutes.
       requestBody:
         required: true
         content:
@@ -1547,7 +1539,7 @@ paths:
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, group: query.group}
       summary: List plans
-      description: Newest first, all that are kept, in one page.
+      description: All stored plans in one page, newest first.
       parameters:
         - {$ref: '#/components/parameters/GroupFilter'}
       responses:
@@ -1599,9 +1591,9 @@ paths:
       x-coordsvc-binding: {covers: group, record: plan}
       summary: Turn a plan into assignments
       description: |
-        One assignment for each peer that it chose. 409 `plan-changed`, naming what changed, when what the plan rests on is not
-        so any more: then make another one. Applying a plan once more answers the same. A claim still decides who may start.
-        Takes no body.
+        Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
+        `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+        claim before it starts. Takes no body.
       responses:
         '200':
           description: The plan, applied.
@@ -1640,14 +1632,14 @@ paths:
       x-coordsvc-binding: {covers: group, group: body.group}
       summary: Silence deliveries for planned maintenance
       description: |
-        While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
-        webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
-        and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
-        silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
-        about any peer.
+        A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
+        can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+        a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
+        `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
+        about a peer.
 
-        When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
-        every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+        At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
+        the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
       requestBody:
         required: true
         content:
@@ -1658,7 +1650,7 @@ paths:
                 value: {group: orders, instance_id: worker-eu-*, duration_seconds: 3600, reason: new kernel}
       responses:
         '201':
-          description: The silence, in effect for every event committed from now on.
+          description: The silence. It applies to events that are committed from now on.
           headers:
             Location: {$ref: '#/components/headers/Location'}
           content:
@@ -1682,7 +1674,7 @@ paths:
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: all}
       summary: List silences
-      description: Newest first, all that are kept, in one page.
+      description: All stored plans in one page, newest first.
       responses:
         '200':
           description: The silences.
@@ -1727,7 +1719,7 @@ paths:
       operationId: endSilence
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, record: silence}
-      summary: End a silence before its time
+      summary: End a silence early
       description: It stays listed for a day, as ended. Ending it again changes nothing.
       responses:
         '204':
@@ -1748,8 +1740,8 @@ paths:
       x-coordsvc-binding: {covers: peers, group: query.group}
       summary: List elections
       description: |
-        One record an election, by group and name. An election is there from its first `acquire` on, for ever: its epochs
-        must only grow.
+        One record for each election, ordered by group and name. The service keeps an election for ever after its first
+        `acquire`, so that its epochs only grow.
       parameters:
         - {$ref: '#/components/parameters/GroupFilter'}
         - name: identity
@@ -1809,9 +1801,9 @@ paths:
       x-coordsvc-binding: {covers: peers, group: query.group, default: default}
       summary: Read an election, or wait for its next change
       description: |
-        With `wait`, the answer is held back until the election has another holder, or its term ends, or the time is
-        over; renewals are no change. Pass the `version` of the answer before, so that nothing in between is missed: when
-        it is another one by now, the answer comes at once.
+        With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
+        change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+        once.
       parameters:
         - name: wait
           in: query
@@ -1821,12 +1813,12 @@ paths:
           example: 30s
         - name: version
           in: query
-          description: The `version` that the caller knows; the one at the beginning of the request when absent.
+          description: The `version` of the previous answer. The default is the version at the start of the request.
           schema: {type: string}
           example: 7-held
       responses:
         '200':
-          description: The election as this replica knows it.
+          description: The election.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Election'}
@@ -1852,15 +1844,15 @@ paths:
       x-coordsvc-repeatable: true
       summary: Try to become the leader, once
       description: |
-        Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
-        earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
-        held, was released, or its lease ran out.
+        Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
+        its lease ran out. The winner gets a new `epoch`, larger than every earlier one of this election. A call by the
+        current holder renews its lease, under the same epoch.
 
-        **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-        renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
-        whatever you write to, and let that refuse smaller ones.
+        **Holder's rule:** stop leading `ttl_seconds` after you *sent* the last acquire or renew that succeeded. Use
+        your own monotonic clock. The service admits no other holder before that. Send the epoch with every write, and
+        let your database refuse smaller ones.
 
-        An answer of 503, or none, leaves open whether it happened: ask again.
+        After a 503 or a timeout, the result is unknown. Retry the call.
       requestBody:
         required: true
         content:
@@ -1871,7 +1863,7 @@ paths:
                 value: {identity: worker-1/2f6c1d0e, ttl_seconds: 15}
       responses:
         '200':
-          description: The attempt was made.
+          description: The result of the attempt.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ElectionAttempt'}
@@ -1908,10 +1900,10 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: candidate, record: election}
       x-coordsvc-repeatable: true
-      summary: Extend one's lease
+      summary: Extend a lease
       description: |
-        The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
-        identity leads: stop at once.
+        The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
+        identity leads, the request gets 409 `not-holder`. Stop at once then.
       requestBody:
         required: true
         content:
@@ -1949,10 +1941,10 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: candidate, record: election}
       x-coordsvc-repeatable: true
-      summary: Give the leadership up
+      summary: Release an election
       description: |
-        The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-        this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
+        Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+        If the lease ran out or another identity leads, the request gets 409 `not-holder`.
       requestBody:
         required: true
         content:
@@ -1999,10 +1991,10 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-local: true
-      summary: Who leads
+      summary: Read which replica leads
       responses:
         '200':
-          description: The leader as far as this replica knows.
+          description: The leader that this replica knows.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Leader'}
@@ -2022,10 +2014,10 @@ paths:
       operationId: handOffLeadership
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: all}
-      summary: Give leadership up
+      summary: Hand leadership over
       description: |
-        The replica that leads, whichever is asked, releases leadership, so that another can take it at once. One that is alone
-        leads again a moment later, with a larger epoch. Takes no body.
+        The leader releases leadership, so that another replica can take it at once. You can call any replica. A single
+        replica leads again a moment later, with a larger epoch. Takes no body.
       responses:
         '200':
           description: Whether leadership was released.
@@ -2083,8 +2075,8 @@ paths:
       operationId: getSummary
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: all}
-      summary: Counts at a glance
-      description: Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
+      summary: Read the counts of all groups
+      description: Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
       responses:
         '200':
           description: Counts by group and status, open orphans, and the health of the parts.
@@ -2129,16 +2121,18 @@ paths:
       x-coordsvc-binding: {covers: group, group: query.group}
       summary: Read events as a page or as a stream
       description: |
-        With `Accept: application/json` (or none) a page of the journal, newest first unless `order` says otherwise. With
-        `Accept: text/event-stream` the events that match, as they happen, until the client leaves. To miss nothing
-        between the two, pass the page's `head` as `last_event_id` to the stream.
+        With `Accept: application/json` or no such header, the service returns a page of the journal. With `Accept:
+        text/event-stream`, it streams matching events until the client disconnects. To miss nothing between the two,
+        pass the page's `head` as the stream's `last_event_id`.
 
-        In the stream each event has `event:` its type, `id:` its position (`<revision>-<position>`), and `data:` the
-        event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
-        event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
-        position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-        15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
-        gives up after any status but 200, such as 503 during a change of leader: create a new one then.
+        In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
+        one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
+        after that position, on any replica. If the journal no longer has that position, the stream sends `event: gap`
+        and continues with its oldest event.
+
+        A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
+        slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
+        change of leader. Create a new one then.
       parameters:
         - name: type
           in: query
@@ -2157,19 +2151,19 @@ paths:
           example: worker-3
         - name: limit
           in: query
-          description: Events a page. Without meaning for the stream.
+          description: The most events in a page. The stream ignores it.
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
           example: 100
         - {$ref: '#/components/parameters/Cursor'}
         - name: order
           in: query
-          description: Which events come first. Without meaning for the stream, which is oldest first.
+          description: The order of a page; newest first by default. The stream is always oldest first.
           schema: {type: string, enum: [newest, oldest], default: newest}
           example: newest
         - name: Last-Event-ID
           in: header
           x-go-name: LastEventIDHeader
-          description: The stream's position to resume after; browsers send it by themselves.
+          description: The position after which the stream resumes. Browsers send it automatically.
           schema: {type: string}
           example: 1042-3
         - name: last_event_id
@@ -2229,8 +2223,8 @@ paths:
       x-coordsvc-binding: {covers: all}
       summary: Register a webhook
       description: |
-        Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
-        `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+        After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
+        by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
       requestBody:
         required: true
         content:
@@ -2282,30 +2276,30 @@ paths:
           '{$request.body#/url}':
             post:
               operationId: deliverEvent
-              summary: What your endpoint receives
+              summary: The request that your endpoint receives
               description: |
-                The body is the event. Answer 2xx within 15 s. A redirect is a failure. 410 disables the webhook; 429 and
-                502 to 504 may carry Retry-After; anything else is tried again at 1 s, 5 s, 15 s, 30 s, 1 min, 5 min, 30 min,
-                2 h, 5 h, 10 h, 14 h, 20 h and 24 h, with jitter, unless configured otherwise.
+                The body is the event. Return 2xx within 15 s. 410 disables the webhook. The service retries after any
+                other answer, including a redirect. By default it waits 1 s, 5 s, 15 s, 30 s, 1 min, 5 min, 30 min, 2 h,
+                5 h, 10 h, 14 h, 20 h and 24 h, with jitter. 429 and 502 to 504 may carry Retry-After.
               parameters:
                 - name: webhook-id
                   in: header
                   required: true
-                  description: The event's and endpoint's, the same on every attempt. Deduplicate by it.
+                  description: Identifies one event for one endpoint. It is the same on every attempt, so deduplicate by it.
                   schema: {type: string}
                   example: evt_5d1c.whk_01J3T12QFZ
                 - name: webhook-timestamp
                   in: header
                   required: true
-                  description: Of this attempt, in seconds since 1970-01-01 UTC.
+                  description: The time of this attempt, in seconds since 1970-01-01 UTC.
                   schema: {type: integer, format: int64}
                   example: 1785153600
                 - name: webhook-signature
                   in: header
                   required: true
                   description: |
-                    `v1,` and the base64 HMAC-SHA256 over `id.timestamp.body`; two, separated by a space, while a secret
-                    is being rotated out.
+                    `v1,` and the base64 HMAC-SHA256 over `id.timestamp.body`. During a rotation there are two,
+                    separated by a space.
                   schema: {type: string}
                   example: v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN/H/pI4=
               requestBody:
@@ -2321,7 +2315,7 @@ paths:
                 '410':
                   description: The webhook is disabled.
                 default:
-                  description: Tried again later.
+                  description: The service retries later.
     get:
       tags: [webhooks]
       operationId: listWebhooks
@@ -2390,7 +2384,7 @@ paths:
                 value: {event_types: ['orphan.*', peer.stale]}
       responses:
         '200':
-          description: The webhook as it is now.
+          description: The changed webhook.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Webhook'}
@@ -2412,7 +2406,7 @@ paths:
       x-coordsvc-scopes: [admin]
       x-coordsvc-binding: {covers: all}
       summary: Delete a webhook
-      description: Its delivery log goes with it; deliveries that are due are not made any more.
+      description: The service also deletes its delivery log and its pending deliveries.
       responses:
         '204':
           description: The webhook is deleted.
@@ -2433,8 +2427,8 @@ paths:
       x-coordsvc-binding: {covers: all}
       summary: Send a test event
       description: |
-        Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-        other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+        Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
+        records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
       responses:
         '202':
           description: The delivery as queued.
@@ -2462,8 +2456,8 @@ paths:
       x-coordsvc-binding: {covers: all}
       summary: Replace a webhook's secret
       description: |
-        The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
-        left out.
+        Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
+        The body is optional.
       requestBody:
         required: false
         content:
@@ -2572,10 +2566,10 @@ paths:
       operationId: retryDelivery
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: all}
-      summary: Try a delivery again now
+      summary: Retry a delivery now
       description: |
-        The delivery becomes due at once, with a fresh retry schedule under the same `webhook-id`. 409 `webhook-disabled`
-        while its webhook is disabled. Takes no body.
+        The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
+        the request gets 409 `webhook-disabled`. Takes no body.
       responses:
         '202':
           description: The delivery, due now.
@@ -2599,8 +2593,8 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-local: true
-      summary: Is the process alive
-      description: Says nothing about the parts. Restart the process when it fails.
+      summary: Check that the process is alive
+      description: Does not check the parts. If it fails, restart the process.
       responses:
         '200':
           description: Alive.
@@ -2634,15 +2628,15 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-local: true
-      summary: Should this replica get traffic
+      summary: Check that this replica can take traffic
       description: |
-        200 while the replica can serve. A part that is missing shows in `reasons` and, with `?verbose`, in `parts`. 503
-        while it starts or stops, and when it has not reached the leader for 15 s.
+        Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
+        without reaching the leader. `reasons` lists unavailable parts.
       parameters:
         - name: verbose
           in: query
           allowEmptyValue: true
-          description: Present, with any value but `false` or `0` - list every part with its state.
+          description: List every part with its state in `parts`. Any value but `false` or `0` turns this on.
           schema: {type: string}
           example: ''
       responses:
@@ -2665,7 +2659,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '503':
-          description: Not ready, and why.
+          description: Not ready. `reasons` has the cause.
           headers:
             Retry-After: {$ref: '#/components/headers/Retry-After'}
           content:
@@ -2753,7 +2747,7 @@ components:
     token:
       type: http
       scheme: bearer
-      description: A token from the service's token file; none where the service has no such file.
+      description: A token from the service's token file. Without such a file, no token is needed.
   parameters:
     GroupFilter:
       name: group
@@ -2818,19 +2812,19 @@ components:
     Limit:
       name: limit
       in: query
-      description: Records a page.
+      description: The most records in a page.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
       example: 100
     Cursor:
       name: cursor
       in: query
-      description: '`next_cursor` of the page before.'
+      description: '`next_cursor` of the previous page.'
       schema: {type: string}
       example: b3JkZXJzAHdvcmtlci0x
   headers:
     Location:
       required: true
-      description: The path of what was created.
+      description: The path of the new record.
       schema: {type: string}
       example: /v1/claims/clm_01J3T0V6M2
     Retry-After:
@@ -2839,7 +2833,7 @@ components:
       example: 5
     Allow:
       required: true
-      description: The methods that the path knows.
+      description: The methods that the path allows.
       schema: {type: string}
       example: GET, HEAD, OPTIONS
   responses:
@@ -2866,10 +2860,10 @@ components:
                 errors:
                   - {pointer: /in_flight_count, detail: 'must be an integer, not a string'}
     Unauthorized:
-      description: The service asks for credentials, and the request has none that are known.
+      description: The bearer token is missing or invalid.
       headers:
         WWW-Authenticate:
-          description: How to send them.
+          description: The authentication scheme.
           schema: {type: string}
           example: Bearer realm="coordsvc"
       content:
@@ -2883,7 +2877,7 @@ components:
                 status: 401
                 detail: 'Send a token that is in the service''s token file: Authorization: Bearer coordsvc_…'
     Forbidden:
-      description: The token does not allow it, by its scope or by what it is bound to; or a browser sent this from another site.
+      description: The token's scope or bindings do not allow the call, or a browser sent it from another site.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -2913,7 +2907,7 @@ components:
                 status: 404
                 detail: 'peer "orders/worker-9": not found'
     MethodNotAllowed:
-      description: The path does not know the method. Any path may answer this.
+      description: The path does not allow the method. Any path may return this.
       headers:
         Allow: {$ref: '#/components/headers/Allow'}
       content:
@@ -2927,7 +2921,7 @@ components:
                 status: 405
                 detail: PUT is not among GET, HEAD, OPTIONS.
     Conflict:
-      description: The state of things forbids it; `type` says which rule, `holder` who stands in the way.
+      description: The request conflicts with the current state. `type` names the rule, and `holder` the other peer.
       headers:
         Retry-After: {$ref: '#/components/headers/Retry-After'}
       content:
@@ -3008,7 +3002,7 @@ components:
                 status: 429
                 detail: 'group orders: 1000000 peers: limit reached'
     Internal:
-      description: The service failed. It logged why.
+      description: The service failed. Its log has the cause.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -3020,7 +3014,7 @@ components:
                 status: 500
                 detail: The cause is in the service's log.
     Unavailable:
-      description: A part is unavailable, so the request cannot be made durable or answered now.
+      description: A part is unavailable, so the service cannot store or answer the request now.
       headers:
         Retry-After: {$ref: '#/components/headers/Retry-After'}
       content:
@@ -3046,34 +3040,34 @@ components:
         `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
       required: [type, title, status]
       properties:
-        type: {type: string, description: 'Names the kind of problem; stable.'}
+        type: {type: string, description: 'The kind of problem. It is stable.'}
         title: {type: string, description: 'The kind of problem in words; the same for one `type`.'}
         status: {type: integer, minimum: 400, maximum: 599, description: 'The HTTP status.'}
-        detail: {type: string, description: 'What is wrong this time.'}
+        detail: {type: string, description: 'The cause in this request.'}
         errors:
           type: array
           description: The fields that are wrong.
           items: {$ref: '#/components/schemas/FieldError'}
-        holder: {type: string, description: 'At 409 the peer that holds the claim or serves the subscription, or the identity that holds the election.'}
+        holder: {type: string, description: 'With 409, the peer that holds the claim or serves the subscription, or the identity that holds the election.'}
     FieldError:
       type: object
       required: [pointer, detail]
       properties:
         pointer:
           type: string
-          description: JSON pointer (RFC 6901) into the body; for a parameter, a slash and its name.
-        detail: {type: string, description: 'What is wrong with it.'}
+          description: A JSON pointer (RFC 6901) into the body. For a parameter, it is a slash and the parameter's name.
+        detail: {type: string, description: 'The fault in this field.'}
     PeerStatus:
       type: string
       description: |
-        `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-        `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-        restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-        shutdown notification from the past, about a peer that is not held.
+        A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+        announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+        timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+        `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
       enum: [healthy, stale, draining, terminated, unknown]
     Intent:
       type: string
-      description: Why a peer leaves, from least to most urgent.
+      description: The reason for a shutdown, from least to most urgent.
       enum: [graceful, maintenance, preemption, health_failure]
     HeartbeatRequest:
       type: object
@@ -3090,27 +3084,29 @@ components:
           minLength: 1
           maxLength: 255
           default: default
-          description: The workload; its peers share subscriptions.
+          description: The group of peers that share subscriptions.
         timestamp:
           type: string
           format: date-time
           nullable: true
           x-go-type: string
-          description: The sender's clock, with an offset. Default - when the service received it.
+          description: The sender's clock, with an offset. The default is the time of arrival.
         subscriptions:
           type: array
           nullable: true
           maxItems: 1000
-          description: What the peer serves now. Duplicates fold, first order kept. Default - none. Together at most 56 KiB.
+          description: >-
+            The subscriptions that the peer serves now, at most 56 KiB together. The service keeps the first of any
+            duplicates. The default is none.
           items: {type: string, minLength: 1, maxLength: 255}
         pending:
           type: array
           nullable: true
           maxItems: 1000
           description: |
-            What the peer is starting or still stopping. If a draining peer sends both lists, even empty ones, claims on
-            what is in neither become ready. Without `pending` they wait for the end of the drain. The two lists share
-            the limits of `subscriptions`.
+            The subscriptions that the peer is starting or stopping. If a draining peer sends both lists, even empty
+            ones, claims on all other subscriptions become ready. Without `pending`, they wait for the end of the drain.
+            The two lists share the limits of `subscriptions`.
           items: {type: string, minLength: 1, maxLength: 255}
         in_flight_count:
           type: integer
@@ -3122,14 +3118,14 @@ components:
           type: boolean
           nullable: true
           default: false
-          description: Whether the worker leads its own workload; shown, not used.
+          description: Whether the worker leads its own group. The service only shows it.
         load_factor:
           type: number
           format: double
           nullable: true
           minimum: 0
           default: 0
-          description: How loaded the peer is; 1 is full. Finite. Shown, not used.
+          description: The peer's load, as a finite number where 1 is full. The service only shows it.
         progress:
           type: integer
           format: int64
@@ -3137,27 +3133,28 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: |
-            What the process has done so far, as a number that changes whenever work moves on, such as messages handled. Default -
-            none. It decides `stuck`.
+            A number that changes whenever the process makes progress, such as the count of handled messages. Without
+            it, a peer is never `stuck`.
         incarnation:
           type: string
           nullable: true
           minLength: 1
           maxLength: 255
-          description: New for every process start (a UUID, a start time); reveals a restart under the same id.
+          description: A value that is new at each start of the process, such as a UUID. It reveals a restart under the same id.
         labels:
           type: object
           nullable: true
           maxProperties: 64
           additionalProperties: {type: string, maxLength: 255}
-          description: Anything worth filtering by, such as version or zone.
+          description: Values to filter by, such as version or zone.
         can_serve:
           type: array
           nullable: true
           maxItems: 1000
           description: |
-            Asks the service for work: the answer then has `serve`. Names, or ranges such as `invoices-{0..15}`, for up
-            to 10,000 names in 32 KiB. It needs `incarnation`. `subscriptions` and `pending` must list all that runs.
+            The subscriptions that the worker could run. With it, the answer has `serve`. Send names, or ranges such as
+            `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It requires `incarnation`. `subscriptions` and
+            `pending` must list everything that runs.
           items: {type: string, minLength: 1, maxLength: 255}
         capacity:
           type: integer
@@ -3184,7 +3181,7 @@ components:
           nullable: true
           maxProperties: 1000
           additionalProperties: {$ref: '#/components/schemas/Work'}
-          description: How far the worker is, by subscription. Names that are not in `subscriptions` are ignored.
+          description: The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
     Work:
       type: object
       properties:
@@ -3192,15 +3189,15 @@ components:
           type: integer
           format: int64
           nullable: true
-          description: A number that changes whenever the subscription moves on, such as an offset.
+          description: A number that changes whenever the subscription makes progress, such as an offset.
         behind_seconds:
           type: number
           format: double
           nullable: true
           maximum: 10000000000
           description: |
-            The age of the oldest message that is not handled; 0 if there is none. Behind at one `position` for the
-            group's `stuck_after`, the subscription is stalled.
+            The age of the oldest unhandled message, or 0. If a subscription is behind at one `position` for the group's
+            `stuck_after`, it is stalled.
         in_flight: {type: integer, format: int64, nullable: true, minimum: 0, description: 'Messages being handled.'}
     HeartbeatReply:
       type: object
@@ -3210,18 +3207,19 @@ components:
         outcome:
           type: string
           description: |
-            `accepted` in full; `ignored_older` refreshed liveness but older than the content held; `ignored_stale` of a
-            superseded incarnation, changed nothing; `rejoined` closed a shutdown notification.
+            With `accepted`, the service applied the whole heartbeat. With `ignored_older`, it refreshed liveness but
+            kept the newer content. With `ignored_stale`, the incarnation is superseded, and nothing changed. With
+            `rejoined`, the heartbeat ended a shutdown notification.
           enum: [accepted, ignored_older, ignored_stale, rejoined]
         received_at: {type: string, format: date-time, description: 'The service''s clock.'}
         heartbeat_timeout_seconds:
           type: number
           format: double
-          description: Silence for longer than this makes the peer stale.
+          description: A peer turns stale after this time without a heartbeat.
         next_heartbeat_seconds:
           type: number
           format: double
-          description: When to send the next one; about a third of the timeout, jittered.
+          description: The time until the next heartbeat is due. It is about a third of the timeout, with jitter.
         leader: {type: string, nullable: true, description: 'The identity of the replica that leads; null if there is no leader.'}
         claims:
           type: array
@@ -3229,30 +3227,30 @@ components:
           items: {$ref: '#/components/schemas/Claim'}
         assignments:
           type: array
-          description: What this peer was asked to take and has neither acknowledged nor reported.
+          description: This peer's assignments that it has neither acknowledged nor reported.
           items: {$ref: '#/components/schemas/Assignment'}
         directives:
           type: array
-          description: What an operator asks of this peer.
+          description: Operators' requests to this peer.
           items: {$ref: '#/components/schemas/Directive'}
         lost:
           type: array
           x-go-type-skip-optional-pointer: true
           description: |
-            What this heartbeat reported although another process has taken it over. Stop that work, and stop reporting
-            it. Absent if there is none.
+            Subscriptions of this heartbeat that another process has taken over. Stop that work, and stop reporting it.
+            Absent if there are none.
           items: {$ref: '#/components/schemas/Loss'}
         serve:
           type: array
           description: |
-            For a sender of `can_serve`, all that it is to run. Start what is missing and stop what is not listed. Restart
-            what runs under another token. If the key is absent, go on as before.
+            For a sender of `can_serve`, the whole list that it should run. Start missing subscriptions, and stop
+            unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
           items: {$ref: '#/components/schemas/Grant'}
         revision:
           type: integer
           format: int64
           minimum: 0
-          description: Comes with `serve`. Ignore a list with a lower one than you follow.
+          description: Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
         etag: {type: string, description: 'In the answer to a held heartbeat. Send it as `seen` with the next one.'}
     Grant:
@@ -3268,8 +3266,9 @@ components:
     WhenCutOff:
       type: string
       description: |
-        What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
-        With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+        A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+        the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
+        last heartbeat that was answered.
       enum: [continue, stop]
       x-enum-varnames: [CutOffContinue, CutOffStop]
     WorkloadRequest:
@@ -3286,22 +3285,24 @@ components:
           format: double
           minimum: 1
           maximum: 86400
-          description: How long a subscription may be free or stopping before `subscription.unserved`. Default - 30.
+          description: How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
         start_within_seconds:
           type: number
           format: double
           minimum: 1
           maximum: 86400
-          description: How long a start may take before another worker is tried, and the alarm is raised. Default - 300.
+          description: >-
+            How long a start may take. The service then tries another worker, and raises the alarm. The default is 300.
         return_within_seconds:
           type: number
           format: double
           minimum: 0
           maximum: 86400
-          description: How long work waits for the same `instance_id` to come back. Default - 0.
+          description: How long work waits for the same `instance_id` to return. The default is 0.
         place:
           type: boolean
-          description: Whether the service gives work to senders of `can_serve`. With false it only watches. Default - true.
+          description: >-
+            Whether the service gives work to senders of `can_serve`. With false, it only watches. The default is true.
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
     Workload:
       type: object
@@ -3324,10 +3325,10 @@ components:
       required: [declared, served, missing, unserved, paused]
       properties:
         declared: {type: integer, minimum: 0, description: 'Subscriptions that the workload names or a healthy worker offers.'}
-        served: {type: integer, minimum: 0, description: 'Those that a worker runs.'}
-        missing: {type: integer, minimum: 0, description: 'Those that are neither served nor paused.'}
-        unserved: {type: integer, minimum: 0, description: 'The missing ones for which `subscription.unserved` was emitted.'}
-        paused: {type: integer, minimum: 0, description: 'Those that an operator has paused.'}
+        served: {type: integer, minimum: 0, description: 'Declared subscriptions that a worker runs.'}
+        missing: {type: integer, minimum: 0, description: 'Declared subscriptions that are neither served nor paused.'}
+        unserved: {type: integer, minimum: 0, description: 'Missing subscriptions for which the service emitted `subscription.unserved`.'}
+        paused: {type: integer, minimum: 0, description: 'Subscriptions that an operator has paused.'}
     WorkloadChanges:
       type: object
       required: [added, removed, moves]
@@ -3338,7 +3339,7 @@ components:
           items: {type: string}
         removed:
           type: array
-          description: Names that are no longer declared. They go on while a worker offers them.
+          description: Names that are no longer declared. They keep running while a worker offers them.
           items: {type: string}
         moves:
           type: array
@@ -3365,10 +3366,12 @@ components:
         condition: {$ref: '#/components/schemas/PlacementCondition'}
         phase:
           type: string
-          description: One of `free`, `starting`, `serving` and `stopping`. What a worker without `can_serve` serves is `free`.
+          description: >-
+            One of `free`, `starting`, `serving` and `stopping`. If a worker without `can_serve` serves the
+            subscription, it is `free`.
         since: {type: string, format: date-time, description: 'When the phase began.'}
         owner: {type: string, nullable: true, description: 'The worker that the service gave it to.'}
-        fencing_token: {type: integer, format: int64, minimum: 0, description: 'That of the newest owner; 0 before the first.'}
+        fencing_token: {type: integer, format: int64, minimum: 0, description: 'The token of the newest owner; 0 before the first.'}
         next_owner: {type: string, nullable: true, description: 'The worker that gets it after the stop.'}
         served_by:
           type: array
@@ -3391,7 +3394,7 @@ components:
         work:
           type: object
           nullable: true
-          description: What the newest heartbeat said; null for nothing.
+          description: The progress in the newest heartbeat; null if it has none.
           allOf: [{$ref: '#/components/schemas/Work'}]
         stalled: {type: boolean, description: 'It is behind, and its position does not move.'}
     PlacementList:
@@ -3413,7 +3416,7 @@ components:
           format: double
           minimum: 1
           maximum: 31536000
-          description: After this it resumes by itself. Default - never.
+          description: The service resumes the subscription after this time. The default is never.
     Pause:
       type: object
       required: [reason, since, until]
@@ -3434,24 +3437,24 @@ components:
           description: The token of the holder's claim; 0 if the service knows of no such claim.
     DirectiveType:
       type: string
-      description: '`drain` - announce a shutdown and leave. More may be added; ignore what you do not know.'
+      description: '`drain` asks the worker to announce a shutdown and leave. Ignore types that you do not know.'
       enum: [drain]
     DirectiveRequest:
       type: object
       required: [type]
       properties:
         type: {$ref: '#/components/schemas/DirectiveType'}
-        reason: {type: string, nullable: true, maxLength: 1024, description: 'Why; the worker receives it.'}
+        reason: {type: string, nullable: true, maxLength: 1024, description: 'The reason, which the worker receives.'}
     Directive:
       type: object
       required: [type]
       properties:
         type:
           type: string
-          description: '`drain` - announce a shutdown and leave. More may be added; ignore what you do not know.'
-        reason: {type: string, description: 'The operator''s words.'}
+          description: '`drain` asks the worker to announce a shutdown and leave. Ignore types that you do not know.'
+        reason: {type: string, description: 'The operator''s reason.'}
         requested_at: {type: string, format: date-time, description: 'When the operator asked.'}
-        expires_at: {type: string, format: date-time, description: 'Until when it is handed out.'}
+        expires_at: {type: string, format: date-time, description: 'When the directive expires.'}
     HeartbeatBatchRequest:
       type: object
       required: [heartbeats]
@@ -3459,22 +3462,22 @@ components:
         heartbeats:
           type: array
           maxItems: 10000
-          description: In the order in which they are applied.
+          description: The service applies them in this order.
           items: {$ref: '#/components/schemas/HeartbeatRequest'}
     HeartbeatBatchReply:
       type: object
       required: [accepted, rejected]
       properties:
-        accepted: {type: integer, minimum: 0, description: 'How many heartbeats count.'}
+        accepted: {type: integer, minimum: 0, description: 'The number of accepted heartbeats.'}
         rejected:
           type: array
-          description: Which heartbeats were refused, and why.
+          description: The refused heartbeats, with the reasons.
           items: {$ref: '#/components/schemas/RejectedHeartbeat'}
     RejectedHeartbeat:
       type: object
       required: [index, problem]
       properties:
-        index: {type: integer, minimum: 0, description: 'The place in `heartbeats`, from 0.'}
+        index: {type: integer, minimum: 0, description: 'The position in `heartbeats`, from 0.'}
         problem: {$ref: '#/components/schemas/Problem'}
     ShutdownRequest:
       type: object
@@ -3491,7 +3494,7 @@ components:
           format: date-time
           nullable: true
           x-go-type: string
-          description: When the peer will be gone, in its own clock, with an offset. Not together with `drain_timeout_seconds`.
+          description: The end of the drain, by the peer's clock, with an offset. Do not send it with `drain_timeout_seconds`.
         drain_timeout_seconds:
           type: number
           format: double
@@ -3506,25 +3509,25 @@ components:
           format: date-time
           nullable: true
           x-go-type: string
-          description: When the peer began to leave, in its own clock. Default - on arrival.
+          description: The start of the drain, by the peer's clock. The default is the time of arrival.
         subscriptions:
           type: array
           nullable: true
           maxItems: 1000
-          description: What it leaves behind. Default - what its last heartbeat reported.
+          description: The subscriptions that the peer leaves. The default is the list in its last heartbeat.
           items: {type: string, minLength: 1, maxLength: 255}
         in_flight_count:
           type: integer
           format: int64
           nullable: true
           minimum: 0
-          description: Units of work still to finish. Default - what its last heartbeat reported.
+          description: Units of work still to finish. The default is the count in its last heartbeat.
         metadata:
           type: object
           nullable: true
           additionalProperties: true
           x-go-type: json.RawMessage
-          description: Anything else; kept and shown as it came. At most 16 KiB.
+          description: Any other data, at most 16 KiB. The service stores and shows it unchanged.
         group:
           type: string
           nullable: true
@@ -3538,14 +3541,14 @@ components:
           minLength: 1
           maxLength: 255
           description: |
-            Which process leaves. Default - the last heartbeat's, unless that process sent its first heartbeat after
-            `initiated_at`; the outcome is then `ignored_stale`.
+            The process that leaves. The default is the last heartbeat's incarnation. If that process sent its first
+            heartbeat after `initiated_at`, the outcome is `ignored_stale` instead.
         finished:
           type: boolean
           nullable: true
           description: |
-            The process has stopped all its work. The drain ends, everything that it served and no other peer serves is an
-            orphan, and claims on that are ready. No earlier notification is needed. Default - false.
+            The process has stopped all its work, so the drain ends. Its subscriptions become orphans, unless another
+            peer serves them. Claims on them become ready. No earlier notification is needed. The default is false.
     ShutdownReply:
       type: object
       required: [notification, status, outcome, time_remaining_seconds]
@@ -3555,7 +3558,8 @@ components:
         outcome:
           type: string
           description: |
-            `accepted` opened a drain; `merged` joined a live one; `ignored_stale` belongs to the past, recorded only.
+            `accepted` began a drain. `merged` updated a running one. `ignored_stale` is outdated, and was only
+            recorded.
           enum: [accepted, merged, ignored_stale]
         time_remaining_seconds:
           type: number
@@ -3565,7 +3569,7 @@ components:
           description: Until the deadline, in the service's clock; null when there is no drain.
     NodeTermination:
       type: object
-      description: What the guide's template makes of the handler's event.
+      description: The handler's event, in the form of the template in docs/guides/aws.md.
       required: [kind, node_name]
       properties:
         kind:
@@ -3592,7 +3596,9 @@ components:
           format: date-time
           nullable: true
           x-go-type: string
-          description: When the instance will be interrupted or, from the handler's queue mode, when the notice was given. 0001-01-01T00:00:00Z is none.
+          description: >-
+            The time of the interruption. In the handler's queue mode, it is the time of the notice.
+            0001-01-01T00:00:00Z counts as absent.
         group:
           type: string
           nullable: true
@@ -3610,8 +3616,8 @@ components:
         total:
           type: integer
           minimum: 0
-          description: Peers of the node that were found and not leaving.
-        more: {type: boolean, description: 'There may be peers of the node that were not reached.'}
+          description: The number of the node's peers that were found, and were not already leaving.
+        more: {type: boolean, description: 'The node may have further peers.'}
     DrainedPeer:
       type: object
       required: [group, instance_id, deadline]
@@ -3634,7 +3640,7 @@ components:
         in_flight_count: {type: integer, format: int64, minimum: 0}
         is_leader: {type: boolean}
         load_factor: {type: number, format: double, minimum: 0}
-        progress: {type: integer, format: int64, minimum: 0, nullable: true, description: Null of a peer that sends none.}
+        progress: {type: integer, format: int64, minimum: 0, nullable: true, description: 'Null if the peer sends none.'}
     ShutdownNotification:
       type: object
       description: The original protocol's message, with its defaults filled in.
@@ -3648,7 +3654,9 @@ components:
         deadline:
           type: string
           format: date-time
-          description: The end of the drain window in the service's clock - corrected where the sender's was off by more than 2 s.
+          description: >-
+            The end of the drain window, by the service's clock. It is corrected if the sender's clock was off by more
+            than 2 s.
         received_at: {type: string, format: date-time, description: 'When the service received it.'}
         subscriptions:
           type: array
@@ -3666,15 +3674,15 @@ components:
         group: {type: string}
         instance_id: {type: string}
         status: {$ref: '#/components/schemas/PeerStatus'}
-        overdue: {type: boolean, description: 'Past its drain deadline and still reporting work: some in flight, or subscriptions and no count.'}
-        stuck: {type: boolean, description: 'Work is in flight, but for the group''s `stuck_after` its count of progress did not move.'}
+        overdue: {type: boolean, description: 'The peer is past its drain deadline and still reports work. That is work in flight, or subscriptions without a count.'}
+        stuck: {type: boolean, description: 'The peer has work in flight, and its `progress` has not changed for the group''s `stuck_after`.'}
         progress_at:
           type: string
           format: date-time
           nullable: true
-          description: When the count of progress last moved, or its work began; null without work in flight or without a count.
-        flapping: {type: boolean, description: 'Three times within ten minutes it turned stale and came back. What it leaves behind is held for a while then.'}
-        flapping_until: {type: string, format: date-time, nullable: true, description: 'When it ceases to count as flapping, unless it turns stale and comes back again.'}
+          description: When `progress` last changed, or the work began. Null without work in flight, or without `progress`.
+        flapping: {type: boolean, description: 'The peer turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.'}
+        flapping_until: {type: string, format: date-time, nullable: true, description: 'When the flag ends, unless the peer turns stale and recovers again.'}
         incarnation: {type: string, nullable: true}
         first_seen: {type: string, format: date-time, nullable: true, description: 'When its first message arrived.'}
         last_seen: {type: string, format: date-time, nullable: true, description: 'When the service received the last heartbeat; null before the first.'}
@@ -3689,10 +3697,10 @@ components:
           format: double
           minimum: 0
           nullable: true
-          description: Of the drain window; 0 after its end, null without one.
+          description: The rest of the drain window. It is 0 after the deadline, and null without a drain.
         subscriptions:
           type: array
-          description: The shutdown notification's when it has any say, else the last heartbeat's.
+          description: The list from the shutdown notification if that applies, otherwise from the last heartbeat.
           items: {type: string}
         clock_skew_seconds:
           type: number
@@ -3704,7 +3712,7 @@ components:
           additionalProperties: {type: string}
         directives:
           type: array
-          description: What an operator asks of this peer.
+          description: Operators' requests to this peer.
           items: {$ref: '#/components/schemas/Directive'}
     PeerList:
       type: object
@@ -3724,30 +3732,31 @@ components:
     OrphanState:
       type: string
       description: |
-        `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-        has ended.
+        An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
+        staleness or a flapping peer. A `resolved` one has ended.
       enum: [open, held, resolved]
     OrphanCause:
       type: string
       description: |
-        What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
-        claimed it and never began.
+        The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+        and never started.
       enum: [draining, terminated, stale, dropped]
     OrphanResolution:
       type: string
       description: |
-        `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
-        `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
+        With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
+        an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+        offered.
       enum: [recovered, taken_over, dismissed, removed, retired, paused]
     Orphan:
       type: object
       required: [id, group, subscription, instance_id, episode, cause, intent, state, resolution, dismiss_reason, opened_at, resolved_at, deadline, last_seen, covered_by, held_until, claim]
       properties:
-        id: {type: string, description: 'Names the record.'}
+        id: {type: string, description: 'The record''s id.'}
         group: {type: string}
         subscription: {type: string}
         instance_id: {type: string, description: 'The peer that left.'}
-        episode: {type: integer, format: int64, minimum: 0, description: 'Numbers this leaving of the peer; shared by all orphans of it.'}
+        episode: {type: integer, format: int64, minimum: 0, description: 'The number of this absence of the peer. All its orphans share it.'}
         cause: {$ref: '#/components/schemas/OrphanCause'}
         intent:
           nullable: true
@@ -3756,9 +3765,9 @@ components:
         resolution:
           nullable: true
           allOf: [{$ref: '#/components/schemas/OrphanResolution'}]
-        dismiss_reason: {type: string, nullable: true, description: 'What the one who dismissed it wrote.'}
+        dismiss_reason: {type: string, nullable: true, description: 'The reason that the operator gave.'}
         opened_at: {type: string, format: date-time, description: 'When its peer left.'}
-        resolved_at: {type: string, format: date-time, nullable: true, description: 'When it was over.'}
+        resolved_at: {type: string, format: date-time, nullable: true, description: 'When it was resolved.'}
         deadline: {type: string, format: date-time, nullable: true, description: 'The end of the drain window.'}
         last_seen: {type: string, format: date-time, nullable: true, description: 'When the last heartbeat arrived.'}
         covered_by:
@@ -3772,7 +3781,7 @@ components:
     DismissRequest:
       type: object
       properties:
-        reason: {type: string, nullable: true, maxLength: 1024, description: 'Why it needs no takeover; kept with the record.'}
+        reason: {type: string, nullable: true, maxLength: 1024, description: 'The reason, which the service stores with the record.'}
     OrphanList:
       type: object
       required: [items, next_cursor, total]
@@ -3788,7 +3797,7 @@ components:
       type: object
       required: [subscription, instance_id]
       properties:
-        subscription: {type: string, minLength: 1, maxLength: 255, description: 'What to take over.'}
+        subscription: {type: string, minLength: 1, maxLength: 255, description: 'The subscription to take over.'}
         instance_id: {type: string, minLength: 1, maxLength: 255, description: 'The peer that takes it over.'}
         group:
           type: string
@@ -3796,18 +3805,19 @@ components:
           minLength: 1
           maxLength: 255
           default: default
-          description: The group of both.
+          description: The group of the peer and the subscription.
     ClaimState:
       type: string
       description: |
-        `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-        turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
+        An `active` claim is held. It is `done` when its holder reports the subscription, or `released` by its holder.
+        It is `expired` if its holder left, turned stale or never sent a heartbeat. It is `revoked` if the orphan ended
+        in another way.
       enum: [active, done, released, expired, revoked]
     Claim:
       type: object
       required: [id, group, subscription, instance_id, fencing_token, state, ready, not_before, claimed_at, ended_at, orphan_id]
       properties:
-        id: {type: string, description: 'Names the claim.'}
+        id: {type: string, description: 'The claim''s id.'}
         group: {type: string}
         subscription: {type: string}
         instance_id: {type: string, description: 'The holder.'}
@@ -3823,11 +3833,11 @@ components:
           format: date-time
           nullable: true
           description: >-
-            An estimate of when it will be ready (the old owner's drain deadline); null when it may start now, and while
-            the old owner works on past its deadline.
+            An estimate of when the claim will be ready, from the old owner's drain deadline. Null if it is ready, or if
+            the old owner is past that deadline.
         claimed_at: {type: string, format: date-time, description: 'When it was made.'}
-        ended_at: {type: string, format: date-time, nullable: true, description: 'When it was over; null while active.'}
-        orphan_id: {type: string, nullable: true, description: 'The orphan it answers; null if there is none.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'When it ended; null while active.'}
+        orphan_id: {type: string, nullable: true, description: 'The claimed orphan; null if there is none.'}
     ClaimList:
       type: object
       required: [items, next_cursor, total]
@@ -3842,30 +3852,30 @@ components:
       type: object
       required: [target_instance_id, subscriptions]
       properties:
-        target_instance_id: {type: string, minLength: 1, maxLength: 255, description: 'Who should take the work.'}
+        target_instance_id: {type: string, minLength: 1, maxLength: 255, description: 'The peer that should take the work.'}
         subscriptions:
           type: array
           maxItems: 1000
-          description: What to take. Duplicates fold.
+          description: The subscriptions to take. The service removes duplicates.
           items: {type: string, minLength: 1, maxLength: 255}
         source_instance_id:
           type: string
           nullable: true
           minLength: 1
           maxLength: 255
-          description: Who asks, or whom it is taken from.
+          description: The sender of the request, or the previous owner.
         assigned_at:
           type: string
           format: date-time
           nullable: true
           x-go-type: string
-          description: The sender's clock. Default - on arrival.
+          description: The sender's clock. The default is the time of arrival.
         priority:
           type: integer
           format: int64
           nullable: true
           default: 0
-          description: Larger is more urgent; handed on, not used.
+          description: Larger is more urgent. The service only forwards it.
         group:
           type: string
           nullable: true
@@ -3876,14 +3886,15 @@ components:
     AssignmentState:
       type: string
       description: |
-        `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-        the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
+        A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+        as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
+        target left.
       enum: [pending, delivered, acknowledged, expired, covered]
     Assignment:
       type: object
       required: [id, group, target_instance_id, subscriptions, source_instance_id, assigned_at, priority, state, expires_at, delivered_at, acknowledged_at, ended_at]
       properties:
-        id: {type: string, description: 'Names the assignment.'}
+        id: {type: string, description: 'The assignment''s id.'}
         group: {type: string}
         target_instance_id: {type: string}
         subscriptions:
@@ -3893,8 +3904,8 @@ components:
         assigned_at: {type: string, format: date-time}
         priority: {type: integer, format: int64}
         state: {$ref: '#/components/schemas/AssignmentState'}
-        expires_at: {type: string, format: date-time, nullable: true, description: 'When it is no longer handed out.'}
-        delivered_at: {type: string, format: date-time, nullable: true, description: 'When it was first handed out.'}
+        expires_at: {type: string, format: date-time, nullable: true, description: 'When it expires.'}
+        delivered_at: {type: string, format: date-time, nullable: true, description: 'When it was first delivered.'}
         acknowledged_at: {type: string, format: date-time, nullable: true, description: 'When the target acknowledged it.'}
         ended_at: {type: string, format: date-time, nullable: true, description: 'When it was acknowledged, covered or expired.'}
     AssignmentList:
@@ -3911,9 +3922,9 @@ components:
       type: string
       enum: [least_loaded, rendezvous, sticky]
       description: |
-        `least_loaded`: the peer that serves the fewest subscriptions, counting those that the plan gives it. `rendezvous`: the
-        peer whose hash with the subscription is the highest, so that who joins or leaves moves little. `sticky`: the peer that last
-        claimed the subscription, else as `least_loaded`.
+        `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
+        `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
+        `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
     PlanRequest:
       type: object
       properties:
@@ -3933,26 +3944,26 @@ components:
       properties:
         subscription: {type: string}
         orphan_id: {type: string, description: 'The newest open orphan of the subscription.'}
-        target_instance_id: {type: string, description: 'Who is to take it over.'}
-        reason: {type: string, description: 'Why that peer, for people.'}
+        target_instance_id: {type: string, description: 'The chosen peer.'}
+        reason: {type: string, description: 'The reason for the choice, as text for people.'}
     Plan:
       type: object
       required: [id, group, strategy, choices, omitted, created_at, expires_at, applied_at, assignment_ids]
       properties:
-        id: {type: string, description: 'Names the plan.'}
+        id: {type: string, description: 'The plan''s id.'}
         group: {type: string}
         strategy: {$ref: '#/components/schemas/PlanStrategy'}
         choices:
           type: array
-          description: By subscription; empty where nothing is to be given away, or no peer could take it.
+          description: Ordered by subscription. Empty if there is no orphan to assign, or no peer to take one.
           items: {$ref: '#/components/schemas/PlanChoice'}
         omitted: {type: integer, minimum: 0, description: 'Subscriptions beyond what one plan takes. Above 500 it may include some that are assigned already.'}
         created_at: {type: string, format: date-time}
-        expires_at: {type: string, format: date-time, description: 'Until when it can be applied.'}
+        expires_at: {type: string, format: date-time, description: 'When the plan expires.'}
         applied_at: {type: string, format: date-time, nullable: true, description: 'When it was turned into assignments.'}
         assignment_ids:
           type: array
-          description: What it was turned into.
+          description: The assignments that it created.
           items: {type: string}
     PlanList:
       type: object
@@ -3967,25 +3978,25 @@ components:
       type: object
       required: [reason]
       properties:
-        group: {type: string, nullable: true, minLength: 1, maxLength: 255, description: 'Left out: every group.'}
-        instance_id: {type: string, nullable: true, minLength: 1, maxLength: 255, description: 'A pattern of instance ids. Left out: any.'}
-        subscription: {type: string, nullable: true, minLength: 1, maxLength: 512, description: 'A pattern of subscriptions. Left out: any.'}
+        group: {type: string, nullable: true, minLength: 1, maxLength: 255, description: 'The default is every group.'}
+        instance_id: {type: string, nullable: true, minLength: 1, maxLength: 255, description: 'A pattern of instance ids. The default is any.'}
+        subscription: {type: string, nullable: true, minLength: 1, maxLength: 512, description: 'A pattern of subscriptions. The default is any.'}
         until: {type: string, format: date-time, nullable: true, x-go-type: string, description: 'When it ends, at most 30 days ahead. Either this or `duration_seconds`.'}
         duration_seconds: {type: number, format: double, nullable: true, maximum: 2592000, description: 'How long it lasts, above 0. Either this or `until`.'}
-        reason: {type: string, minLength: 1, maxLength: 1024, description: 'Why, for people.'}
+        reason: {type: string, minLength: 1, maxLength: 1024, description: 'The reason, as text for people.'}
     Silence:
       type: object
       required: [id, group, instance_id, subscription, reason, created_at, until, ended_at, active, silenced_deliveries]
       properties:
-        id: {type: string, description: 'Names the silence.'}
-        group: {type: string, nullable: true, description: 'Null: every group.'}
-        instance_id: {type: string, nullable: true, description: 'A pattern. Null: any.'}
-        subscription: {type: string, nullable: true, description: 'A pattern. Null: any.'}
+        id: {type: string, description: 'The silence''s id.'}
+        group: {type: string, nullable: true, description: 'Null means every group.'}
+        instance_id: {type: string, nullable: true, description: 'A pattern. Null means any.'}
+        subscription: {type: string, nullable: true, description: 'A pattern. Null means any.'}
         reason: {type: string}
         created_at: {type: string, format: date-time}
-        until: {type: string, format: date-time, description: 'When it ends by itself.'}
-        ended_at: {type: string, format: date-time, nullable: true, description: 'When it was ended before its time.'}
-        active: {type: boolean, description: 'It silences now.'}
+        until: {type: string, format: date-time, description: 'Its planned end.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'When it was ended early.'}
+        active: {type: boolean, description: 'Whether the silence applies now.'}
         silenced_deliveries: {type: integer, minimum: 0, description: 'Deliveries that were not made because of it.'}
     SilenceList:
       type: object
@@ -4005,8 +4016,8 @@ components:
           minLength: 1
           maxLength: 255
           description: |
-            Who would lead. New for every start of a process (a UUID, a name with a start time): two that share one are
-            taken for the same.
+            The candidate. Use a new value at each start of a process, such as a UUID. Two processes with one identity
+            count as one candidate.
         ttl_seconds:
           type: number
           format: double
@@ -4023,8 +4034,8 @@ components:
       type: object
       required: [identity, epoch]
       properties:
-        identity: {type: string, minLength: 1, maxLength: 255, description: 'The holder, as it acquired.'}
-        epoch: {type: integer, format: int64, minimum: 0, description: 'What acquire answered. In a release, 0 means any term of the identity.'}
+        identity: {type: string, minLength: 1, maxLength: 255, description: 'The identity that acquired the election.'}
+        epoch: {type: integer, format: int64, minimum: 0, description: 'The epoch that acquire returned. In a release, 0 means any term of the identity.'}
         group:
           type: string
           nullable: true
@@ -4033,14 +4044,16 @@ components:
           description: The election's group, unless the query names one.
     ElectionState:
       type: string
-      description: '`held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.'
+      description: >-
+        A `held` election has a leader. A `released` one was given up by its holder. The lease of an `expired` one ran
+        out.
       enum: [held, released, expired]
     Election:
       type: object
       required: [group, name, state, current_leader, epoch, ttl_seconds, lease_remaining_seconds, acquired_at, renewed_at, ended_at, version]
       properties:
         group: {type: string, description: 'The group that the election belongs to.'}
-        name: {type: string, description: 'Names the election within its group.'}
+        name: {type: string, description: 'The election''s name within its group.'}
         state: {$ref: '#/components/schemas/ElectionState'}
         current_leader: {type: string, nullable: true, description: 'The holder; null if there is none.'}
         epoch: {type: integer, format: int64, minimum: 1, description: 'The number of the newest term; the next is larger.'}
@@ -4050,8 +4063,8 @@ components:
           format: double
           minimum: 0
           description: |
-            At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
-            counts from when it sent its last request.
+            The longest time until another identity can acquire the election. The holder must not use it, and must count
+            from when it sent its request.
         acquired_at: {type: string, format: date-time, description: 'When the newest term began.'}
         renewed_at: {type: string, format: date-time, description: 'When its lease was last extended.'}
         ended_at: {type: string, format: date-time, nullable: true, description: 'When it ended; null while it is held.'}
@@ -4061,20 +4074,20 @@ components:
       required: [group, name, identity, is_leader, current_leader, epoch, ttl_seconds, lease_remaining_seconds, version]
       properties:
         group: {type: string, description: 'The group that the election belongs to.'}
-        name: {type: string, description: 'Names the election within its group.'}
-        identity: {type: string, description: 'Who asked.'}
-        is_leader: {type: boolean, description: 'Whether that is the leader now.'}
-        current_leader: {type: string, nullable: true, description: 'Who is.'}
-        epoch: {type: integer, format: int64, minimum: 1, description: 'The number of the term of the current leader; its fencing token.'}
+        name: {type: string, description: 'The election''s name within its group.'}
+        identity: {type: string, description: 'The caller''s identity.'}
+        is_leader: {type: boolean, description: 'Whether the caller leads now.'}
+        current_leader: {type: string, nullable: true, description: 'The identity that leads.'}
+        epoch: {type: integer, format: int64, minimum: 1, description: 'The number of the current term. Use it as a fencing token.'}
         ttl_seconds: {type: number, format: double, description: 'The length of the current lease.'}
         lease_remaining_seconds:
           type: number
           format: double
           minimum: 0
           description: |
-            At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
-            counts from when it sent its request.
-        version: {type: string, description: 'For the parameter of the same name.'}
+            The longest time until another identity can acquire the election. The holder must not use it, and must count
+            from when it sent its request.
+        version: {type: string, description: 'Pass it as `version` to wait for a change.'}
     GroupList:
       type: object
       required: [items, next_cursor, total]
@@ -4099,7 +4112,7 @@ components:
       type: object
       required: [identity, is_leader, epoch, replica]
       properties:
-        identity: {type: string, nullable: true, description: 'Who leads; null if there is no leader.'}
+        identity: {type: string, nullable: true, description: 'The leader''s identity; null if there is no leader.'}
         is_leader: {type: boolean, description: 'Whether this replica leads.'}
         epoch: {type: integer, format: int64, minimum: 0, description: 'The fencing token of the term; it only grows. 0 before the first.'}
         replica: {type: string, description: 'The identity of the replica that answers.'}
@@ -4113,28 +4126,30 @@ components:
       required: [healthy, stale, draining, terminated, unknown, total, overdue, stuck, flapping]
       properties:
         healthy: {type: integer, minimum: 0, description: 'Peers that send heartbeats.'}
-        stale: {type: integer, minimum: 0, description: 'Peers silent for longer than the timeout.'}
-        draining: {type: integer, minimum: 0, description: 'Peers that announced that they leave.'}
+        stale: {type: integer, minimum: 0, description: 'Peers without a heartbeat for longer than the timeout.'}
+        draining: {type: integer, minimum: 0, description: 'Peers that announced their shutdown.'}
         terminated: {type: integer, minimum: 0, description: 'Peers past their drain deadline or finished early.'}
-        unknown: {type: integer, minimum: 0, description: 'Not used any more: 0.'}
+        unknown: {type: integer, minimum: 0, description: 'Always 0.'}
         total: {type: integer, minimum: 0, description: 'All of these.'}
-        overdue: {type: integer, minimum: 0, description: 'The terminated ones that still report work.'}
-        stuck: {type: integer, minimum: 0, description: 'Those whose work in flight makes no progress.'}
-        flapping: {type: integer, minimum: 0, description: 'Those that turned stale and came back again and again.'}
+        overdue: {type: integer, minimum: 0, description: 'Terminated peers that still report work.'}
+        stuck: {type: integer, minimum: 0, description: 'Peers whose work in flight makes no progress.'}
+        flapping: {type: integer, minimum: 0, description: 'Peers that repeatedly turned stale and recovered.'}
     GroupSummary:
       type: object
       required: [group, peers, open_orphans, conflicts, heartbeat_timeout_seconds, mass_staleness_until, shared_subscriptions]
       properties:
         group: {type: string, description: 'The group''s name.'}
         peers: {$ref: '#/components/schemas/PeerCounts'}
-        open_orphans: {type: integer, minimum: 0, description: 'Open and held ones.'}
+        open_orphans: {type: integer, minimum: 0, description: 'Open and held orphans.'}
         conflicts: {type: integer, minimum: 0, description: 'Subscriptions that more than one healthy peer reports.'}
-        heartbeat_timeout_seconds: {type: number, format: double, description: 'Silence for longer than this makes a peer stale.'}
+        heartbeat_timeout_seconds: {type: number, format: double, description: 'A peer turns stale after this time without a heartbeat.'}
         mass_staleness_until:
           type: string
           format: date-time
           nullable: true
-          description: At least half of four or more healthy peers turned stale at once. Further orphans are held until then. Else null.
+          description: >-
+            The service holds further orphans until then, because at least half of four or more healthy peers turned
+            stale together. Otherwise null.
         shared_subscriptions: {type: boolean, description: 'Whether several peers may report one subscription without a conflict.'}
         subscriptions: {$ref: '#/components/schemas/WorkloadCounts'}
     Part:
@@ -4144,19 +4159,19 @@ components:
         name: {type: string, description: '`store`, `bus`, `elector`, and if configured `tokens` and `certificate`.'}
         kind: {type: string, description: 'The engine behind it, such as `bbolt`.'}
         ready: {type: boolean}
-        reason: {type: string, nullable: true, description: 'What is wrong and what would help; null while ready.'}
-        since: {type: string, format: date-time, nullable: true, description: 'When it became so.'}
+        reason: {type: string, nullable: true, description: 'The cause and a remedy; null while ready.'}
+        since: {type: string, format: date-time, nullable: true, description: 'When its state last changed.'}
     Replica:
       type: object
       required: [identity, url, version, started_at, seen_at, leading, self, parts]
       properties:
         identity: {type: string, description: 'Its stable, unique name.'}
-        url: {type: string, nullable: true, description: 'Where it is found; null when it does not say.'}
-        version: {type: string, nullable: true, description: 'Which build it runs.'}
+        url: {type: string, nullable: true, description: 'The replica''s URL; null if it reports none.'}
+        version: {type: string, nullable: true, description: 'Its build.'}
         started_at: {type: string, format: date-time, description: 'When it started, by its own clock.'}
         seen_at: {type: string, format: date-time, description: 'When the answering replica last saw it.'}
-        leading: {type: boolean, description: 'It leads, as far as the replica that answers knows.'}
-        self: {type: boolean, description: 'It is the one that answers.'}
+        leading: {type: boolean, description: 'Whether it leads, as far as the answering replica knows.'}
+        self: {type: boolean, description: 'Whether it is the answering replica.'}
         parts:
           type: array
           description: The parts as that replica sees them.
@@ -4167,7 +4182,7 @@ components:
       properties:
         now: {type: string, format: date-time, description: 'The service''s clock.'}
         peers: {$ref: '#/components/schemas/PeerCounts'}
-        open_orphans: {type: integer, minimum: 0, description: 'Open and held ones of all groups.'}
+        open_orphans: {type: integer, minimum: 0, description: 'Open and held orphans of all groups.'}
         open_claims: {type: integer, minimum: 0, description: 'Active claims of all groups.'}
         groups:
           type: array
@@ -4187,14 +4202,14 @@ components:
           items: {$ref: '#/components/schemas/Part'}
         replicas:
           type: array
-          description: Those that are registered, ordered by identity; empty with the embedded store, which has one.
+          description: The registered replicas, ordered by identity. Empty with the embedded store.
           items: {$ref: '#/components/schemas/Replica'}
         crash_detection_suspended:
           type: boolean
           description: The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
     Event:
       type: object
-      description: One object, the same wherever it shows - here, in the stream, on the dashboard, in a webhook's body, in the log.
+      description: An event has the same form in pages, streams, webhooks and the log.
       x-go-type: json.RawMessage
       required: [id, type, timestamp, data]
       properties:
@@ -4204,7 +4219,7 @@ components:
         data: {$ref: '#/components/schemas/EventData'}
         traceparent:
           type: string
-          description: The trace of the request or message that led to the event (W3C Trace Context); only where one is recorded.
+          description: The W3C Trace Context of the request or message that caused the event. Absent if no trace is recorded.
     EventType:
       type: string
       description: |
@@ -4218,14 +4233,15 @@ components:
         `webhook.test`. More may be added.
     EventData:
       type: object
-      description: What the type carries; absent keys do not apply. Every `orphan.*` event has `instance_id`, `cause`, `intent`,
-        `subscriptions`, `uncovered`, `covered_by`, `deadline`, `last_seen` and `orphan_ids`, null or empty where they do not apply.
-        Keys are only ever added.
+      description: >-
+        The payload. Keys that do not apply to the type are absent. Every `orphan.*` event has `instance_id`, `cause`,
+        `intent`, `subscriptions`, `uncovered`, `covered_by`, `deadline`, `last_seen` and `orphan_ids`. These are null
+        or empty if they do not apply. Later versions only add keys.
       required: [epoch]
       properties:
         group: {type: string}
-        instance_id: {type: string, nullable: true, description: 'The peer it is about; for `orphan.*` the peer that left, null if none did.'}
-        epoch: {type: integer, format: int64, minimum: 0, description: 'The term of the leader that raised it.'}
+        instance_id: {type: string, nullable: true, description: 'The event''s peer. In `orphan.*`, it is the peer that left, or null.'}
+        epoch: {type: integer, format: int64, minimum: 0, description: 'The term of the leader that emitted the event.'}
         status: {$ref: '#/components/schemas/PeerStatus'}
         previous_status: {$ref: '#/components/schemas/PeerStatus'}
         incarnation: {type: string}
@@ -4238,15 +4254,17 @@ components:
           allOf: [{$ref: '#/components/schemas/Intent'}]
         subscriptions:
           type: array
-          description: All of this event.
+          description: All subscriptions of this event.
           items: {type: string}
         uncovered:
           type: array
-          description: Those without a healthy co-owner.
+          description: The subscriptions that no healthy peer serves.
           items: {type: string}
         covered_by:
           type: object
-          description: Subscription → the healthy peers that report it; at most 20, and fewer where there are many subscriptions.
+          description: >-
+            Maps a subscription to the healthy peers that report it. It names at most 20, and fewer if there are many
+            subscriptions.
           additionalProperties:
             type: array
             items: {type: string}
@@ -4283,9 +4301,9 @@ components:
         progress_at: {type: string, format: date-time, description: 'When that count last moved or the work began, in `peer.stuck`.'}
         behind_seconds: {type: number, format: double, description: 'In `subscription.stalled`.'}
         position: {type: integer, format: int64, description: 'In `subscription.stalled`.'}
-        swings: {type: integer, minimum: 0, description: 'Returns from staleness that led to it, in `peer.flapping`.'}
+        swings: {type: integer, minimum: 0, description: 'The number of recoveries from staleness, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}
-        previous_identity: {type: string, description: 'Who led before, in `leader.changed`.'}
+        previous_identity: {type: string, description: 'The previous leader, in `leader.changed`.'}
         by: {type: string, description: 'The name of the operator''s or admin''s token whose request emitted the event.'}
         lost_since: {type: string, format: date-time, description: 'Changes after this time are lost, in `store.rolled_back`.'}
         last_kept: {type: integer, format: int64, minimum: 0, description: 'The newest entry that is left, in `store.rolled_back`.'}
@@ -4303,7 +4321,7 @@ components:
           items: {$ref: '#/components/schemas/Event'}
         next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
         total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
-        head: {type: string, description: 'The position of the newest event, to go on with as a stream (`last_event_id`).'}
+        head: {type: string, description: 'The position of the newest event. Pass it to the stream as `last_event_id`.'}
     WebhookRequest:
       type: object
       required: [url]
@@ -4314,20 +4332,20 @@ components:
           nullable: true
           maxItems: 100
           minItems: 1
-          description: Patterns such as `orphan.*`; `*` is every type. Default - `orphan.*`.
+          description: Patterns such as `orphan.*` (the default). `*` matches every type.
           items: {type: string, minLength: 1, maxLength: 255}
         groups:
           type: array
           nullable: true
           maxItems: 1000
-          description: Only events of these groups; those without a group always match. Default - all.
+          description: Only events of these groups. Events without a group always match. The default is all groups.
           items: {type: string, minLength: 1, maxLength: 255}
         enabled: {type: boolean, nullable: true, default: true, description: 'false registers it without delivering yet.'}
         secret:
           type: string
           nullable: true
           maxLength: 128
-          description: '`whsec_` and 24 to 64 bytes in base64. Default - made by the service.'
+          description: '`whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.'
         headers:
           type: object
           nullable: true
@@ -4336,7 +4354,7 @@ components:
         description: {type: string, nullable: true, maxLength: 1024, description: 'A note for people.'}
     WebhookPatch:
       type: object
-      description: A url or header value sent back as it was shown stays as it is.
+      description: If you send a URL or header value back as it was shown, the stored value stays.
       properties:
         url: {type: string, nullable: true, minLength: 1, maxLength: 2048, description: 'http or https.'}
         event_types:
@@ -4358,15 +4376,15 @@ components:
           description: Replaces all of them.
           additionalProperties: {type: string, maxLength: 4096}
         description: {type: string, nullable: true, maxLength: 1024, description: 'A note for people.'}
-        enabled: {type: boolean, nullable: true, description: 'true also clears what had disabled it.'}
+        enabled: {type: boolean, nullable: true, description: 'true also clears the failure state.'}
     WebhookCounts:
       type: object
       description: Sums up the delivery log. Finished deliveries leave the log by age.
       required: [pending, delivered, dead, failing_since, next_attempt_at]
       properties:
-        pending: {type: integer, minimum: 0, description: 'Deliveries still to be made.'}
-        delivered: {type: integer, minimum: 0, description: 'Deliveries made that the log still holds.'}
-        dead: {type: integer, minimum: 0, description: 'Deliveries given up that the log still holds; they can be retried by hand.'}
+        pending: {type: integer, minimum: 0, description: 'Pending deliveries.'}
+        delivered: {type: integer, minimum: 0, description: 'Successful deliveries that the log still holds.'}
+        dead: {type: integer, minimum: 0, description: 'Dead deliveries that the log still holds. You can retry them.'}
         failing_since:
           type: string
           format: date-time
@@ -4377,15 +4395,15 @@ components:
       type: object
       required: [id, url, event_types, groups, headers, description, enabled, disabled_reason, disabled_at, created_at, updated_at, old_secret_expires_at, counts]
       properties:
-        id: {type: string, description: 'Names the webhook.'}
-        url: {type: string, description: 'Where events go; a password in it is not shown.'}
+        id: {type: string, description: 'The webhook''s id.'}
+        url: {type: string, description: 'The endpoint''s URL. A password in it is not shown.'}
         event_types:
           type: array
-          description: Which types it gets; patterns such as `orphan.*`.
+          description: The event types that it receives, as patterns such as `orphan.*`.
           items: {type: string}
         groups:
           type: array
-          description: Whose events it gets; empty for every group's.
+          description: The groups whose events it receives; empty for all.
           items: {type: string}
         headers:
           type: object
@@ -4403,7 +4421,7 @@ components:
           nullable: true
           description: Until then each attempt is signed with the old secret too; null with one secret.
         counts: {$ref: '#/components/schemas/WebhookCounts'}
-        secret: {type: string, description: 'Present in the answers of registration and rotation only: store it.'}
+        secret: {type: string, description: 'Only the answers to a registration and a rotation have it, so store it.'}
     WebhookList:
       type: object
       required: [items, next_cursor, total]
@@ -4421,7 +4439,7 @@ components:
           type: string
           nullable: true
           maxLength: 128
-          description: '`whsec_` and 24 to 64 bytes in base64. Default - made by the service.'
+          description: '`whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.'
         overlap_seconds:
           type: number
           format: double
@@ -4429,10 +4447,12 @@ components:
           minimum: 0
           maximum: 604800
           default: 86400
-          description: How long the old secret goes on signing beside the new one; 0 is not at all.
+          description: How long the service signs with the old secret too. 0 revokes it at once.
     DeliveryStatus:
       type: string
-      description: '`pending` due at `next_attempt_at`, held while the webhook is disabled; `delivered` got a 2xx; `dead` given up, can be retried by hand.'
+      description: >-
+        A `pending` delivery is due at `next_attempt_at`, and waits while the webhook is disabled. A `delivered` one got
+        a 2xx. A `dead` one was given up, and you can retry it.
       enum: [pending, delivered, dead]
     DeliveryAttempt:
       type: object
@@ -4443,7 +4463,7 @@ components:
         duration_seconds: {type: number, format: double, minimum: 0, description: 'How long it took.'}
         error: {type: string, nullable: true, description: 'Why no answer came.'}
         response: {type: string, nullable: true, description: 'The first kilobyte of the answer''s body.'}
-        retry_after_seconds: {type: number, format: double, minimum: 0, nullable: true, description: 'What the receiver asked for.'}
+        retry_after_seconds: {type: number, format: double, minimum: 0, nullable: true, description: 'The wait that the receiver asked for.'}
     Delivery:
       type: object
       required: [id, webhook_id, event_id, event_type, status, cause, test, created_at, next_attempt_at, finished_at, attempt_count, attempts, event]
@@ -4458,7 +4478,9 @@ components:
           nullable: true
           enum: [attempts_exhausted, queue_full, gone, null]
           x-go-type: string
-          description: Why it is dead - the retry schedule ran out, the queue was full when the event came, or the endpoint answered 410.
+          description: >-
+            The reason for a dead delivery. The retry schedule ran out, the queue was full, or the endpoint returned
+            410.
         test: {type: boolean, description: 'Whether it is a test send.'}
         created_at: {type: string, format: date-time, description: 'When the event was queued.'}
         next_attempt_at: {type: string, format: date-time, nullable: true, description: 'While pending.'}
@@ -4494,7 +4516,7 @@ components:
         ready: {type: boolean}
         reasons:
           type: array
-          description: What is missing, ready or not.
+          description: The unavailable parts. A ready replica can have some too.
           items: {type: string}
         parts:
           type: array

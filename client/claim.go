@@ -13,9 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// Claim asks for the exclusive right to take a subscription over. Who has it already gets it again, with the same
-// token; a *RefusedError with status 409 names another holder. Start only what OnClaim is called for: the old owner may
-// still be at work.
+// Claim asks for the exclusive right to take a subscription over. A repeat returns the same token. A *RefusedError
+// with status 409 names another holder. Start the work only in OnClaim, because the old owner may still be running.
 func (w *Worker) Claim(ctx context.Context, subscription string) (Claim, error) {
 	made, err := ask[Claim](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.CreateClaim(ctx, rest.ClaimRequest{

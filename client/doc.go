@@ -1,4 +1,4 @@
-// Package client is what a worker written in Go needs of coordsvc. With Run, the service decides what it serves:
+// Package client makes a Go program a worker of coordsvc. With Run, the service decides what it serves:
 //
 //	err := client.Run(ctx, client.Options{Servers: []string{"http://127.0.0.1:8080"}, Group: "orders"},
 //		map[string]client.Handler{"invoices-{0..15}": consumeInvoices, "stock": consumeStock})
@@ -11,11 +11,11 @@
 //		OnDrain:       func(ctx context.Context, _ client.Departure) error { return consumer.Finish(ctx) },
 //	})
 //
-// A Worker beats on a goroutine of its own, at the interval that the service advises, until ctx ends. Then it announces
-// that it leaves, calls OnDrain, goes on beating while that runs, and reports at its end that it has finished, so that
-// others may take over at once.
+// A Worker sends heartbeats on its own goroutine until ctx ends. It then announces its shutdown and calls OnDrain.
+// Heartbeats continue until OnDrain returns. Finally it reports that it has finished, so that successors can start at
+// once.
 //
-// What it promises its host:
+// Guarantees:
 //
 //   - Start and the setters never wait for the network. Claim, Release and the others that take a context wait at most
 //     Options.RequestTimeout for each server of the list.
@@ -27,8 +27,8 @@
 //     this process' own clock.
 //   - When Done is closed, no goroutine of the worker is left.
 //
-// What it does not do: it takes nothing over unless asked (Run, Claim, Campaign), and it cannot keep a process that
-// was paused for minutes from writing afterwards. For that, hand the fencing token or epoch to what you write to.
+// The worker takes over work only on request (Run, Claim, Campaign). It cannot stop a paused process from writing
+// after it wakes. Let your database check the fencing token or epoch.
 //
-// The calls themselves, all of them, are in the package rest.
+// The package rest has every call of the API.
 package client

@@ -15,7 +15,7 @@ import (
 type Candidacy struct {
 	// Name is the election's, among those of the worker's group.
 	Name string
-	// TTL is the lease, 1 s to 1 h: how long after a crash nobody leads. 0: 15 s.
+	// TTL is the lease, 1 s to 1 h: how long the election has no leader after a crash. 0: 15 s.
 	TTL time.Duration
 	// Lead is called when this worker leads, with the epoch for whatever it writes. It stops when its context ends,
 	// which is before another worker can lead. When it returns by itself, the term is given up.
@@ -58,7 +58,7 @@ func (w *Worker) Campaign(c Candidacy) (*Election, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.staying.Err() != nil {
-		return nil, errors.New("client: the worker is leaving; a candidacy begins before that")
+		return nil, errors.New("client: the worker is leaving, so it cannot begin a candidacy")
 	}
 	ctx, resign := context.WithCancel(w.staying)
 	e.resign = resign
@@ -167,7 +167,7 @@ func (e *Election) campaign(ctx context.Context, leading *leadRun) *leadRun {
 	switch {
 	case err != nil: // the lease so far goes on
 		if ctx.Err() == nil {
-			e.w.opts.Logger.Warn("no server answered the candidate", "election", e.c.Name, "error", err)
+			e.w.opts.Logger.Warn("election request failed: no server answered", "election", e.c.Name, "error", err)
 		}
 		return leading
 	case leading != nil && (!attempt.IsLeader || attempt.Epoch != leading.epoch):

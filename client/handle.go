@@ -145,7 +145,7 @@ func (h *handling) begin(ctx context.Context, known *ownClaim) {
 			return
 		}
 		known.refused = true
-		h.w.opts.Logger.Warn("a claim was not taken up", "subscription", known.Subscription, "error", err)
+		h.w.opts.Logger.Warn("OnClaim failed; releasing the claim", "subscription", known.Subscription, "error", err)
 	}
 	if err := h.w.Release(ctx, known.ID); err != nil { // with the next answer again
 		h.w.opts.Logger.Warn("a claim could not be released", "subscription", known.Subscription, "error", err)
@@ -186,7 +186,7 @@ func (h *handling) notifyAssignments(ctx context.Context, assignments []Assignme
 	for _, a := range assignments {
 		if !h.taken[a.ID] {
 			if err := h.w.contained("OnAssignment", func() error { return call(ctx, a) }); err != nil {
-				h.w.opts.Logger.Warn("an assignment was not taken", "assignment_id", a.ID, "error", err)
+				h.w.opts.Logger.Warn("OnAssignment failed", "assignment_id", a.ID, "error", err)
 				continue
 			}
 			h.w.Serve(a.Subscriptions...)

@@ -14,11 +14,11 @@ import (
 )
 
 type (
-	// Claim is one, as the contract has it.
+	// Claim is the exclusive right to take over a subscription.
 	Claim = rest.Claim
-	// Assignment is one, as the contract has it.
+	// Assignment is a request to this worker to serve subscriptions.
 	Assignment = rest.Assignment
-	// Directive is one, as the contract has it.
+	// Directive is an operator's request to this worker.
 	Directive = rest.Directive
 	// Loss is a subscription that another process has taken over.
 	Loss = rest.Loss
@@ -43,13 +43,13 @@ const (
 	DefaultFarewellTimeout = 3 * time.Second
 )
 
-// Options say who the worker is and what it is called about. Servers and InstanceID are required.
+// Options set the worker's identity and callbacks. Servers and InstanceID are required.
 type Options struct {
 	// Servers are the URLs of replicas, or of a load balancer before them; the first one that answers is kept.
 	Servers []string
 	// Group is the workload; empty: "default". InstanceID is the worker's name, unique in the group.
 	Group, InstanceID string
-	// Incarnation is new for every start of the process. Empty: made up.
+	// Incarnation is new for every start of the process. Empty: generated.
 	Incarnation string
 	// Subscriptions are what the worker serves at first, Labels what it can be found by.
 	Subscriptions []string
@@ -72,21 +72,20 @@ type Options struct {
 	DrainTimeout time.Duration
 	// FarewellTimeout is for how long the last message is tried once the work has ended.
 	FarewellTimeout time.Duration
-	// Logger hears what goes wrong; nil: nobody does.
+	// Logger receives failures; nil discards them.
 	Logger *slog.Logger
 
-	// OnDrain ends the work. Its context ends with the drain window; the worker beats until it returns, even later.
+	// OnDrain ends the work. Its context ends with the drain window; heartbeats continue until it returns.
 	// With an error the worker leaves as failed (health_failure), with the Metadata() map[string]any of the error if it
 	// has that method. After an error work may still run, so the next owners wait for a heartbeat timeout, unless the
 	// error has a method Finished() bool that returns true. Nil: the worker has finished once InFlight is 0.
 	OnDrain func(ctx context.Context, d Departure) error
-	// TakeOver is asked about each subscription of the group that somebody left and nobody claimed: whether this worker
-	// would serve it. It claims several in random order, for all survivors see the same. Nil: it claims only what
-	// Claim is called for.
+	// TakeOver reports whether this worker wants an unclaimed orphan of its group. The worker claims orphans in
+	// random order, because all survivors see the same list. Nil: it claims only through Claim.
 	TakeOver func(subscription string) bool
-	// OnClaim is called once for each claim of this worker that may be started now. It begins the work and returns;
-	// without an error the subscription is reported from then on, with one the claim is released. The token belongs to
-	// whatever is written.
+	// OnClaim is called once for each claim that is ready. It starts the work and returns. If it returns nil, the
+	// worker reports the subscription from then on. After an error, it releases the claim. Send the claim's token
+	// with each write.
 	OnClaim func(ctx context.Context, c Claim) error
 	// OnClaimLost is called for a claim that ended before it was reported, and for a subscription that another process
 	// took over, such as after a pause of this one. It stops that work, which the worker no longer reports. For a
@@ -96,9 +95,9 @@ type Options struct {
 	// OnAssignment is called for work that this worker is asked to take. Without an error it is acknowledged and
 	// reported; with one it is offered again with the next heartbeat. Nil: assignments are left alone and expire.
 	OnAssignment func(ctx context.Context, a Assignment) error
-	// OnDirective is told what an operator asks. A request to drain is followed in any case.
+	// OnDirective receives an operator's requests. The worker drains on request in any case.
 	OnDirective func(ctx context.Context, d Directive)
-	// OnStatus is told when the service sees the worker otherwise than before.
+	// OnStatus is called when the service reports another status for this worker.
 	OnStatus func(ctx context.Context, s PeerStatus)
 }
 
@@ -108,7 +107,7 @@ type Departure struct {
 	Intent Intent
 	// Within is the drain window; 0: the worker is gone at once.
 	Within time.Duration
-	// Metadata is shown to whoever reads the event.
+	// Metadata is included in the event.
 	Metadata map[string]any
 }
 

@@ -21,12 +21,12 @@ import (
 // maxAnswer bounds what is read of an answer: a peer's claims and assignments are a few KiB.
 const maxAnswer = 8 << 20
 
-// RefusedError is an answer that is no success.
+// RefusedError is an error response of the service.
 type RefusedError struct {
 	// Status is the HTTP status; Type one of the contract's urn:coordsvc:problem: names, where the answer has one.
 	Status       int
 	Type, Detail string
-	// Holder is who holds what was asked for, at 409.
+	// Holder names the conflicting peer or identity of a 409.
 	Holder string
 	// RetryAfter is what the service asked to wait; 0: nothing.
 	RetryAfter time.Duration

@@ -212,7 +212,7 @@ func (w *Worker) drainShares(within time.Duration) {
 		case <-s.changed:
 		case <-slow.C:
 			if kept > 0 {
-				w.opts.Logger.Warn("no other worker has room, so this one goes on serving for a while",
+				w.opts.Logger.Warn("no other worker has room; still serving for up to half of the drain timeout",
 					"subscriptions", kept, "at_most", within/2)
 			}
 		case <-half.C:

@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// UntilSignal is a context that ends with SIGTERM or SIGINT, for Start: the worker drains then. A second signal ends
-// the process as if nobody listened.
+// UntilSignal returns a context that ends on SIGTERM or SIGINT. Pass it to Start, and the worker then drains. A
+// second signal terminates the process.
 func UntilSignal(parent context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := signal.NotifyContext(parent, syscall.SIGTERM, syscall.SIGINT)
 	context.AfterFunc(ctx, stop)

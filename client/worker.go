@@ -79,9 +79,9 @@ type leaving struct {
 	leftWith, stopping []string
 }
 
-// Snapshot is what a worker knows of how it is seen.
+// Snapshot is the worker's status, and the state of its connection to the service.
 type Snapshot struct {
-	// Status is the service's newest word; empty before the first answer.
+	// Status is from the service's newest answer; empty before the first answer.
 	Status PeerStatus
 	// Server is the one that answered last, AnsweredAt when the newest heartbeat was sent that was answered; before the
 	// first answer, when the worker started.
@@ -89,8 +89,8 @@ type Snapshot struct {
 	AnsweredAt time.Time
 	// Err is why the newest heartbeat was not answered; nil when it was.
 	Err error
-	// Isolated: no heartbeat was answered for longer than the heartbeat timeout. Others may take this worker for dead
-	// and its subscriptions over.
+	// Isolated is true if no heartbeat was answered for longer than the heartbeat timeout. The service may have
+	// marked this worker stale, and moved its subscriptions.
 	Isolated bool
 	// Draining: the worker leaves.
 	Draining bool
@@ -154,7 +154,7 @@ func (w *Worker) Draining() <-chan struct{} { return w.staying.Done() }
 // Announced is closed when the service has acknowledged that the worker leaves, or the worker has ended without that.
 func (w *Worker) Announced() <-chan struct{} { return w.announced }
 
-// Abandon ends the worker at once, without a word, as a crash would. Done is closed soon after.
+// Abandon ends the worker at once, without a notification, as a crash would. Done is closed soon after.
 func (w *Worker) Abandon() {
 	w.mu.Lock()
 	defer w.mu.Unlock() // Campaign looks and begins under it
@@ -175,7 +175,7 @@ func (w *Worker) Drain(d Departure) {
 	w.leave()
 }
 
-// Snapshot is how the worker is seen now.
+// Snapshot returns the worker's current status.
 func (w *Worker) Snapshot() Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -192,7 +192,7 @@ func (w *Worker) Subscriptions() []string {
 	return slices.Clone(w.state.subscriptions)
 }
 
-// SetSubscriptions says what the worker serves from now on.
+// SetSubscriptions replaces the subscriptions that the worker reports.
 func (w *Worker) SetSubscriptions(names []string) {
 	w.edit(func(s *state) { s.subscriptions = unique(names) })
 	w.hurry()
@@ -204,8 +204,8 @@ func (w *Worker) Serve(names ...string) {
 	w.hurry()
 }
 
-// Cease takes away from what the worker serves. Unless another worker reports it within the heartbeat timeout, it
-// becomes an orphan.
+// Cease removes subscriptions from the worker's heartbeats. Unless another worker reports one within the heartbeat
+// timeout, it becomes an orphan.
 func (w *Worker) Cease(names ...string) {
 	w.edit(func(s *state) {
 		s.subscriptions = slices.DeleteFunc(s.subscriptions, func(n string) bool { return slices.Contains(names, n) })
@@ -233,7 +233,7 @@ func (w *Worker) Lost() []Loss {
 	return slices.Clone(w.state.newest.Lost)
 }
 
-// SetInFlight says how many units of work the worker is busy with. The next heartbeat tells.
+// SetInFlight sets how many units of work the worker is busy with. The next heartbeat reports it.
 func (w *Worker) SetInFlight(n int64) { w.edit(func(s *state) { s.setInFlight(n) }) }
 
 // AddInFlight changes that number by n.
@@ -254,13 +254,13 @@ func (s *state) setInFlight(n int64) {
 	s.changed = make(chan struct{})
 }
 
-// SetProgress is a count that grows while the worker gets on: alive is not the same as working.
+// SetProgress sets a count of finished work. The service uses it to detect a stuck worker.
 func (w *Worker) SetProgress(n int64) { w.edit(func(s *state) { s.progress = new(n) }) }
 
-// SetLoadFactor says how loaded the worker is; 1 is full.
+// SetLoadFactor sets the worker's load; 1 is full.
 func (w *Worker) SetLoadFactor(f float64) { w.edit(func(s *state) { s.loadFactor = new(f) }) }
 
-// SetIsLeader says whether the worker leads its own workload; it is shown, nothing else.
+// SetIsLeader sets whether the worker leads its own group. The service only shows it.
 func (w *Worker) SetIsLeader(leads bool) { w.edit(func(s *state) { s.isLeader = new(leads) }) }
 
 // SetLabels replaces the labels.

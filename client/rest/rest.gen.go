@@ -430,8 +430,8 @@ type AcquireRequest struct {
 	// Group The election's group, unless the query names one.
 	Group *string `json:"group,omitempty"`
 
-	// Identity Who would lead. New for every start of a process (a UUID, a name with a start time): two that share one are
-	// taken for the same.
+	// Identity The candidate. Use a new value at each start of a process, such as a UUID. Two processes with one identity
+	// count as one candidate.
 	Identity string `json:"identity"`
 
 	// TTLSeconds How long the lease lasts from each acquire and renew.
@@ -444,23 +444,24 @@ type Assignment struct {
 	AcknowledgedAt *time.Time `json:"acknowledged_at"`
 	AssignedAt     time.Time  `json:"assigned_at"`
 
-	// DeliveredAt When it was first handed out.
+	// DeliveredAt When it was first delivered.
 	DeliveredAt *time.Time `json:"delivered_at"`
 
 	// EndedAt When it was acknowledged, covered or expired.
 	EndedAt *time.Time `json:"ended_at"`
 
-	// ExpiresAt When it is no longer handed out.
+	// ExpiresAt When it expires.
 	ExpiresAt *time.Time `json:"expires_at"`
 	Group     string     `json:"group"`
 
-	// ID Names the assignment.
+	// ID The assignment's id.
 	ID               string  `json:"id"`
 	Priority         int64   `json:"priority"`
 	SourceInstanceID *string `json:"source_instance_id"`
 
-	// State `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-	// the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
+	// State A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+	// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
+	// target left.
 	State            AssignmentState `json:"state"`
 	Subscriptions    []string        `json:"subscriptions"`
 	TargetInstanceID string          `json:"target_instance_id"`
@@ -480,27 +481,28 @@ type AssignmentList struct {
 
 // AssignmentRequest defines model for AssignmentRequest.
 type AssignmentRequest struct {
-	// AssignedAt The sender's clock. Default - on arrival.
+	// AssignedAt The sender's clock. The default is the time of arrival.
 	AssignedAt *string `json:"assigned_at,omitempty"`
 
 	// Group The target's group.
 	Group *string `json:"group,omitempty"`
 
-	// Priority Larger is more urgent; handed on, not used.
+	// Priority Larger is more urgent. The service only forwards it.
 	Priority *int64 `json:"priority,omitempty"`
 
-	// SourceInstanceID Who asks, or whom it is taken from.
+	// SourceInstanceID The sender of the request, or the previous owner.
 	SourceInstanceID *string `json:"source_instance_id,omitempty"`
 
-	// Subscriptions What to take. Duplicates fold.
+	// Subscriptions The subscriptions to take. The service removes duplicates.
 	Subscriptions []string `json:"subscriptions"`
 
-	// TargetInstanceID Who should take the work.
+	// TargetInstanceID The peer that should take the work.
 	TargetInstanceID string `json:"target_instance_id"`
 }
 
-// AssignmentState `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-// the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
+// AssignmentState A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
+// target left.
 type AssignmentState string
 
 // Claim defines model for Claim.
@@ -508,30 +510,31 @@ type Claim struct {
 	// ClaimedAt When it was made.
 	ClaimedAt time.Time `json:"claimed_at"`
 
-	// EndedAt When it was over; null while active.
+	// EndedAt When it ended; null while active.
 	EndedAt *time.Time `json:"ended_at"`
 
 	// FencingToken Larger than every earlier one for this subscription.
 	FencingToken int64  `json:"fencing_token"`
 	Group        string `json:"group"`
 
-	// ID Names the claim.
+	// ID The claim's id.
 	ID string `json:"id"`
 
 	// InstanceID The holder.
 	InstanceID string `json:"instance_id"`
 
-	// NotBefore An estimate of when it will be ready (the old owner's drain deadline); null when it may start now, and while the old owner works on past its deadline.
+	// NotBefore An estimate of when the claim will be ready, from the old owner's drain deadline. Null if it is ready, or if the old owner is past that deadline.
 	NotBefore *time.Time `json:"not_before"`
 
-	// OrphanID The orphan it answers; null if there is none.
+	// OrphanID The claimed orphan; null if there is none.
 	OrphanID *string `json:"orphan_id"`
 
 	// Ready Whether the holder may start now.
 	Ready bool `json:"ready"`
 
-	// State `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-	// turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
+	// State An `active` claim is held. It is `done` when its holder reports the subscription, or `released` by its holder.
+	// It is `expired` if its holder left, turned stale or never sent a heartbeat. It is `revoked` if the orphan ended
+	// in another way.
 	State        ClaimState `json:"state"`
 	Subscription string     `json:"subscription"`
 }
@@ -550,18 +553,19 @@ type ClaimList struct {
 
 // ClaimRequest defines model for ClaimRequest.
 type ClaimRequest struct {
-	// Group The group of both.
+	// Group The group of the peer and the subscription.
 	Group *string `json:"group,omitempty"`
 
 	// InstanceID The peer that takes it over.
 	InstanceID string `json:"instance_id"`
 
-	// Subscription What to take over.
+	// Subscription The subscription to take over.
 	Subscription string `json:"subscription"`
 }
 
-// ClaimState `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-// turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
+// ClaimState An `active` claim is held. It is `done` when its holder reports the subscription, or `released` by its holder.
+// It is `expired` if its holder left, turned stale or never sent a heartbeat. It is `revoked` if the orphan ended
+// in another way.
 type ClaimState string
 
 // Delivery defines model for Delivery.
@@ -572,7 +576,7 @@ type Delivery struct {
 	// Attempts The newest hundred, oldest first.
 	Attempts []DeliveryAttempt `json:"attempts"`
 
-	// Cause Why it is dead - the retry schedule ran out, the queue was full when the event came, or the endpoint answered 410.
+	// Cause The reason for a dead delivery. The retry schedule ran out, the queue was full, or the endpoint returned 410.
 	Cause *string `json:"cause"`
 
 	// CreatedAt When the event was queued.
@@ -594,7 +598,7 @@ type Delivery struct {
 	// NextAttemptAt While pending.
 	NextAttemptAt *time.Time `json:"next_attempt_at"`
 
-	// Status `pending` due at `next_attempt_at`, held while the webhook is disabled; `delivered` got a 2xx; `dead` given up, can be retried by hand.
+	// Status A `pending` delivery is due at `next_attempt_at`, and waits while the webhook is disabled. A `delivered` one got a 2xx. A `dead` one was given up, and you can retry it.
 	Status DeliveryStatus `json:"status"`
 
 	// Test Whether it is a test send.
@@ -618,7 +622,7 @@ type DeliveryAttempt struct {
 	// Response The first kilobyte of the answer's body.
 	Response *string `json:"response"`
 
-	// RetryAfterSeconds What the receiver asked for.
+	// RetryAfterSeconds The wait that the receiver asked for.
 	RetryAfterSeconds *float64 `json:"retry_after_seconds"`
 
 	// Status The HTTP status; null when no answer came.
@@ -637,39 +641,39 @@ type DeliveryList struct {
 	Total int `json:"total"`
 }
 
-// DeliveryStatus `pending` due at `next_attempt_at`, held while the webhook is disabled; `delivered` got a 2xx; `dead` given up, can be retried by hand.
+// DeliveryStatus A `pending` delivery is due at `next_attempt_at`, and waits while the webhook is disabled. A `delivered` one got a 2xx. A `dead` one was given up, and you can retry it.
 type DeliveryStatus string
 
 // Directive defines model for Directive.
 type Directive struct {
-	// ExpiresAt Until when it is handed out.
+	// ExpiresAt When the directive expires.
 	ExpiresAt *time.Time `json:"expires_at,omitempty"`
 
-	// Reason The operator's words.
+	// Reason The operator's reason.
 	Reason *string `json:"reason,omitempty"`
 
 	// RequestedAt When the operator asked.
 	RequestedAt *time.Time `json:"requested_at,omitempty"`
 
-	// Type `drain` - announce a shutdown and leave. More may be added; ignore what you do not know.
+	// Type `drain` asks the worker to announce a shutdown and leave. Ignore types that you do not know.
 	Type string `json:"type"`
 }
 
 // DirectiveRequest defines model for DirectiveRequest.
 type DirectiveRequest struct {
-	// Reason Why; the worker receives it.
+	// Reason The reason, which the worker receives.
 	Reason *string `json:"reason,omitempty"`
 
-	// Type `drain` - announce a shutdown and leave. More may be added; ignore what you do not know.
+	// Type `drain` asks the worker to announce a shutdown and leave. Ignore types that you do not know.
 	Type DirectiveType `json:"type"`
 }
 
-// DirectiveType `drain` - announce a shutdown and leave. More may be added; ignore what you do not know.
+// DirectiveType `drain` asks the worker to announce a shutdown and leave. Ignore types that you do not know.
 type DirectiveType string
 
 // DismissRequest defines model for DismissRequest.
 type DismissRequest struct {
-	// Reason Why it needs no takeover; kept with the record.
+	// Reason The reason, which the service stores with the record.
 	Reason *string `json:"reason,omitempty"`
 }
 
@@ -697,17 +701,17 @@ type Election struct {
 	// Group The group that the election belongs to.
 	Group string `json:"group"`
 
-	// LeaseRemainingSeconds At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
-	// counts from when it sent its last request.
+	// LeaseRemainingSeconds The longest time until another identity can acquire the election. The holder must not use it, and must count
+	// from when it sent its request.
 	LeaseRemainingSeconds float64 `json:"lease_remaining_seconds"`
 
-	// Name Names the election within its group.
+	// Name The election's name within its group.
 	Name string `json:"name"`
 
 	// RenewedAt When its lease was last extended.
 	RenewedAt time.Time `json:"renewed_at"`
 
-	// State `held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.
+	// State A `held` election has a leader. A `released` one was given up by its holder. The lease of an `expired` one ran out.
 	State ElectionState `json:"state"`
 
 	// TTLSeconds The length of the lease.
@@ -719,32 +723,32 @@ type Election struct {
 
 // ElectionAttempt defines model for ElectionAttempt.
 type ElectionAttempt struct {
-	// CurrentLeader Who is.
+	// CurrentLeader The identity that leads.
 	CurrentLeader *string `json:"current_leader"`
 
-	// Epoch The number of the term of the current leader; its fencing token.
+	// Epoch The number of the current term. Use it as a fencing token.
 	Epoch int64 `json:"epoch"`
 
 	// Group The group that the election belongs to.
 	Group string `json:"group"`
 
-	// Identity Who asked.
+	// Identity The caller's identity.
 	Identity string `json:"identity"`
 
-	// IsLeader Whether that is the leader now.
+	// IsLeader Whether the caller leads now.
 	IsLeader bool `json:"is_leader"`
 
-	// LeaseRemainingSeconds At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
-	// counts from when it sent its request.
+	// LeaseRemainingSeconds The longest time until another identity can acquire the election. The holder must not use it, and must count
+	// from when it sent its request.
 	LeaseRemainingSeconds float64 `json:"lease_remaining_seconds"`
 
-	// Name Names the election within its group.
+	// Name The election's name within its group.
 	Name string `json:"name"`
 
 	// TTLSeconds The length of the current lease.
 	TTLSeconds float64 `json:"ttl_seconds"`
 
-	// Version For the parameter of the same name.
+	// Version Pass it as `version` to wait for a change.
 	Version string `json:"version"`
 }
 
@@ -760,13 +764,13 @@ type ElectionList struct {
 	Total int `json:"total"`
 }
 
-// ElectionState `held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.
+// ElectionState A `held` election has a leader. A `released` one was given up by its holder. The lease of an `expired` one ran out.
 type ElectionState string
 
-// Event One object, the same wherever it shows - here, in the stream, on the dashboard, in a webhook's body, in the log.
+// Event An event has the same form in pages, streams, webhooks and the log.
 type Event = json.RawMessage
 
-// EventData What the type carries; absent keys do not apply. Every `orphan.*` event has `instance_id`, `cause`, `intent`, `subscriptions`, `uncovered`, `covered_by`, `deadline`, `last_seen` and `orphan_ids`, null or empty where they do not apply. Keys are only ever added.
+// EventData The payload. Keys that do not apply to the type are absent. Every `orphan.*` event has `instance_id`, `cause`, `intent`, `subscriptions`, `uncovered`, `covered_by`, `deadline`, `last_seen` and `orphan_ids`. These are null or empty if they do not apply. Later versions only add keys.
 type EventData struct {
 	// AssignmentID In `assignment.*`.
 	AssignmentID *string `json:"assignment_id,omitempty"`
@@ -784,13 +788,13 @@ type EventData struct {
 	// Claimant In `orphan.claimed` and `orphan.resolved`.
 	Claimant *string `json:"claimant,omitempty"`
 
-	// CoveredBy Subscription → the healthy peers that report it; at most 20, and fewer where there are many subscriptions.
+	// CoveredBy Maps a subscription to the healthy peers that report it. It names at most 20, and fewer if there are many subscriptions.
 	CoveredBy *map[string][]string `json:"covered_by,omitempty"`
 
 	// Deadline The end of the drain window.
 	Deadline *time.Time `json:"deadline,omitempty"`
 
-	// Epoch The term of the leader that raised it.
+	// Epoch The term of the leader that emitted the event.
 	Epoch        int64      `json:"epoch"`
 	FencingToken *int64     `json:"fencing_token,omitempty"`
 	Group        *string    `json:"group,omitempty"`
@@ -804,7 +808,7 @@ type EventData struct {
 	// Incarnations In `peer.id_conflict`.
 	Incarnations *[]string `json:"incarnations,omitempty"`
 
-	// InstanceID The peer it is about; for `orphan.*` the peer that left, null if none did.
+	// InstanceID The event's peer. In `orphan.*`, it is the peer that left, or null.
 	InstanceID *string `json:"instance_id,omitempty"`
 
 	// Intent Null in `orphan.*` of a peer that announced nothing.
@@ -833,13 +837,13 @@ type EventData struct {
 	// Position In `subscription.stalled`.
 	Position *int64 `json:"position,omitempty"`
 
-	// PreviousIdentity Who led before, in `leader.changed`.
+	// PreviousIdentity The previous leader, in `leader.changed`.
 	PreviousIdentity *string `json:"previous_identity,omitempty"`
 
-	// PreviousStatus `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// PreviousStatus A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	PreviousStatus *PeerStatus `json:"previous_status,omitempty"`
 	Priority       *int64      `json:"priority,omitempty"`
 
@@ -850,30 +854,31 @@ type EventData struct {
 	ProgressAt *time.Time `json:"progress_at,omitempty"`
 	Reason     *string    `json:"reason,omitempty"`
 
-	// Resolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
-	// `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
+	// Resolution With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
+	// an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+	// offered.
 	Resolution       *OrphanResolution `json:"resolution,omitempty"`
 	SourceInstanceID *string           `json:"source_instance_id,omitempty"`
 
 	// StaleCount In `group.mass_staleness`.
 	StaleCount *int `json:"stale_count,omitempty"`
 
-	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status *PeerStatus `json:"status,omitempty"`
 
 	// Subscription In `subscription.conflict`, `subscription.stalled` and their ends.
 	Subscription *string `json:"subscription,omitempty"`
 
-	// Subscriptions All of this event.
+	// Subscriptions All subscriptions of this event.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
-	// Swings Returns from staleness that led to it, in `peer.flapping`.
+	// Swings The number of recoveries from staleness, in `peer.flapping`.
 	Swings *int `json:"swings,omitempty"`
 
-	// Uncovered Those without a healthy co-owner.
+	// Uncovered The subscriptions that no healthy peer serves.
 	Uncovered *[]string `json:"uncovered,omitempty"`
 
 	// URL Without credentials and query.
@@ -883,7 +888,7 @@ type EventData struct {
 
 // EventList defines model for EventList.
 type EventList struct {
-	// Head The position of the newest event, to go on with as a stream (`last_event_id`).
+	// Head The position of the newest event. Pass it to the stream as `last_event_id`.
 	Head string `json:"head"`
 
 	// Items The records of this page.
@@ -908,10 +913,10 @@ type EventType = string
 
 // FieldError defines model for FieldError.
 type FieldError struct {
-	// Detail What is wrong with it.
+	// Detail The fault in this field.
 	Detail string `json:"detail"`
 
-	// Pointer JSON pointer (RFC 6901) into the body; for a parameter, a slash and its name.
+	// Pointer A JSON pointer (RFC 6901) into the body. For a parameter, it is a slash and the parameter's name.
 	Pointer string `json:"pointer"`
 }
 
@@ -942,13 +947,13 @@ type GroupSummary struct {
 	// Group The group's name.
 	Group string `json:"group"`
 
-	// HeartbeatTimeoutSeconds Silence for longer than this makes a peer stale.
+	// HeartbeatTimeoutSeconds A peer turns stale after this time without a heartbeat.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
-	// MassStalenessUntil At least half of four or more healthy peers turned stale at once. Further orphans are held until then. Else null.
+	// MassStalenessUntil The service holds further orphans until then, because at least half of four or more healthy peers turned stale together. Otherwise null.
 	MassStalenessUntil *time.Time `json:"mass_staleness_until"`
 
-	// OpenOrphans Open and held ones.
+	// OpenOrphans Open and held orphans.
 	OpenOrphans int        `json:"open_orphans"`
 	Peers       PeerCounts `json:"peers"`
 
@@ -965,16 +970,16 @@ type HandoffReply struct {
 
 // HeartbeatBatchReply defines model for HeartbeatBatchReply.
 type HeartbeatBatchReply struct {
-	// Accepted How many heartbeats count.
+	// Accepted The number of accepted heartbeats.
 	Accepted int `json:"accepted"`
 
-	// Rejected Which heartbeats were refused, and why.
+	// Rejected The refused heartbeats, with the reasons.
 	Rejected []RejectedHeartbeat `json:"rejected"`
 }
 
 // HeartbeatBatchRequest defines model for HeartbeatBatchRequest.
 type HeartbeatBatchRequest struct {
-	// Heartbeats In the order in which they are applied.
+	// Heartbeats The service applies them in this order.
 	Heartbeats []HeartbeatRequest `json:"heartbeats"`
 }
 
@@ -986,7 +991,7 @@ type HeartbeatMessage struct {
 	IsLeader      bool    `json:"is_leader"`
 	LoadFactor    float64 `json:"load_factor"`
 
-	// Progress Null of a peer that sends none.
+	// Progress Null if the peer sends none.
 	Progress *int64 `json:"progress"`
 
 	// ReceivedAt The service's clock.
@@ -999,64 +1004,68 @@ type HeartbeatMessage struct {
 
 // HeartbeatReply defines model for HeartbeatReply.
 type HeartbeatReply struct {
-	// Assignments What this peer was asked to take and has neither acknowledged nor reported.
+	// Assignments This peer's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
 	// Claims This peer's active claims.
 	Claims []Claim `json:"claims"`
 
-	// Directives What an operator asks of this peer.
+	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
 
 	// Etag In the answer to a held heartbeat. Send it as `seen` with the next one.
 	Etag *string `json:"etag,omitempty"`
 
-	// HeartbeatTimeoutSeconds Silence for longer than this makes the peer stale.
+	// HeartbeatTimeoutSeconds A peer turns stale after this time without a heartbeat.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
 	// Leader The identity of the replica that leads; null if there is no leader.
 	Leader *string `json:"leader"`
 
-	// Lost What this heartbeat reported although another process has taken it over. Stop that work, and stop reporting
-	// it. Absent if there is none.
+	// Lost Subscriptions of this heartbeat that another process has taken over. Stop that work, and stop reporting it.
+	// Absent if there are none.
 	Lost []Loss `json:"lost,omitempty"`
 
-	// NextHeartbeatSeconds When to send the next one; about a third of the timeout, jittered.
+	// NextHeartbeatSeconds The time until the next heartbeat is due. It is about a third of the timeout, with jitter.
 	NextHeartbeatSeconds float64 `json:"next_heartbeat_seconds"`
 
-	// Outcome `accepted` in full; `ignored_older` refreshed liveness but older than the content held; `ignored_stale` of a
-	// superseded incarnation, changed nothing; `rejoined` closed a shutdown notification.
+	// Outcome With `accepted`, the service applied the whole heartbeat. With `ignored_older`, it refreshed liveness but
+	// kept the newer content. With `ignored_stale`, the incarnation is superseded, and nothing changed. With
+	// `rejoined`, the heartbeat ended a shutdown notification.
 	Outcome HeartbeatReplyOutcome `json:"outcome"`
 
 	// ReceivedAt The service's clock.
 	ReceivedAt time.Time `json:"received_at"`
 
-	// Revision Comes with `serve`. Ignore a list with a lower one than you follow.
+	// Revision Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
 	Revision *int64 `json:"revision,omitempty"`
 
-	// Serve For a sender of `can_serve`, all that it is to run. Start what is missing and stop what is not listed. Restart
-	// what runs under another token. If the key is absent, go on as before.
+	// Serve For a sender of `can_serve`, the whole list that it should run. Start missing subscriptions, and stop
+	// unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
 	Serve *[]Grant `json:"serve,omitempty"`
 
-	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
-	// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
-	// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
+	// last heartbeat that was answered.
 	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
 }
 
-// HeartbeatReplyOutcome `accepted` in full; `ignored_older` refreshed liveness but older than the content held; `ignored_stale` of a
-// superseded incarnation, changed nothing; `rejoined` closed a shutdown notification.
+// HeartbeatReplyOutcome With `accepted`, the service applied the whole heartbeat. With `ignored_older`, it refreshed liveness but
+// kept the newer content. With `ignored_stale`, the incarnation is superseded, and nothing changed. With
+// `rejoined`, the heartbeat ended a shutdown notification.
 type HeartbeatReplyOutcome string
 
 // HeartbeatRequest defines model for HeartbeatRequest.
 type HeartbeatRequest struct {
-	// CanServe Asks the service for work: the answer then has `serve`. Names, or ranges such as `invoices-{0..15}`, for up
-	// to 10,000 names in 32 KiB. It needs `incarnation`. `subscriptions` and `pending` must list all that runs.
+	// CanServe The subscriptions that the worker could run. With it, the answer has `serve`. Send names, or ranges such as
+	// `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It requires `incarnation`. `subscriptions` and
+	// `pending` must list everything that runs.
 	CanServe *[]string `json:"can_serve,omitempty"`
 
 	// Cannot With `can_serve`, subscriptions that the worker refuses, each with a reason; 16 KiB in all. Another worker gets
@@ -1069,47 +1078,47 @@ type HeartbeatRequest struct {
 	// Follows With `can_serve`, the `revision` of the newest list that the worker has applied.
 	Follows *int64 `json:"follows,omitempty"`
 
-	// Group The workload; its peers share subscriptions.
+	// Group The group of peers that share subscriptions.
 	Group *string `json:"group,omitempty"`
 
 	// InFlightCount Units of work that the peer is busy with. Leave it out if unknown, because 0 can end a drain.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
-	// Incarnation New for every process start (a UUID, a start time); reveals a restart under the same id.
+	// Incarnation A value that is new at each start of the process, such as a UUID. It reveals a restart under the same id.
 	Incarnation *string `json:"incarnation,omitempty"`
 
 	// InstanceID The peer's id, unique within its group.
 	InstanceID string `json:"instance_id"`
 
-	// IsLeader Whether the worker leads its own workload; shown, not used.
+	// IsLeader Whether the worker leads its own group. The service only shows it.
 	IsLeader *bool `json:"is_leader,omitempty"`
 
-	// Labels Anything worth filtering by, such as version or zone.
+	// Labels Values to filter by, such as version or zone.
 	Labels *map[string]string `json:"labels,omitempty"`
 
-	// LoadFactor How loaded the peer is; 1 is full. Finite. Shown, not used.
+	// LoadFactor The peer's load, as a finite number where 1 is full. The service only shows it.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
 
-	// Pending What the peer is starting or still stopping. If a draining peer sends both lists, even empty ones, claims on
-	// what is in neither become ready. Without `pending` they wait for the end of the drain. The two lists share
-	// the limits of `subscriptions`.
+	// Pending The subscriptions that the peer is starting or stopping. If a draining peer sends both lists, even empty
+	// ones, claims on all other subscriptions become ready. Without `pending`, they wait for the end of the drain.
+	// The two lists share the limits of `subscriptions`.
 	Pending *[]string `json:"pending,omitempty"`
 
-	// Progress What the process has done so far, as a number that changes whenever work moves on, such as messages handled. Default -
-	// none. It decides `stuck`.
+	// Progress A number that changes whenever the process makes progress, such as the count of handled messages. Without
+	// it, a peer is never `stuck`.
 	Progress *int64 `json:"progress,omitempty"`
 
-	// Subscriptions What the peer serves now. Duplicates fold, first order kept. Default - none. Together at most 56 KiB.
+	// Subscriptions The subscriptions that the peer serves now, at most 56 KiB together. The service keeps the first of any duplicates. The default is none.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
-	// Timestamp The sender's clock, with an offset. Default - when the service received it.
+	// Timestamp The sender's clock, with an offset. The default is the time of arrival.
 	Timestamp *string `json:"timestamp,omitempty"`
 
-	// Work How far the worker is, by subscription. Names that are not in `subscriptions` are ignored.
+	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
 	Work *map[string]Work `json:"work,omitempty"`
 }
 
-// Intent Why a peer leaves, from least to most urgent.
+// Intent The reason for a shutdown, from least to most urgent.
 type Intent string
 
 // Leader defines model for Leader.
@@ -1117,7 +1126,7 @@ type Leader struct {
 	// Epoch The fencing token of the term; it only grows. 0 before the first.
 	Epoch int64 `json:"epoch"`
 
-	// Identity Who leads; null if there is no leader.
+	// Identity The leader's identity; null if there is no leader.
 	Identity *string `json:"identity"`
 
 	// IsLeader Whether this replica leads.
@@ -1155,7 +1164,7 @@ type Move struct {
 	To *string `json:"to"`
 }
 
-// NodeTermination What the guide's template makes of the handler's event.
+// NodeTermination The handler's event, in the form of the template in docs/guides/aws.md.
 type NodeTermination struct {
 	// Ec2InstanceID The EC2 instance; shown in the notifications' metadata.
 	Ec2InstanceID *string `json:"ec2_instance_id,omitempty"`
@@ -1172,7 +1181,7 @@ type NodeTermination struct {
 	// NodeName The node's name in Kubernetes, which its peers have as their label `node`.
 	NodeName string `json:"node_name"`
 
-	// StartTime When the instance will be interrupted or, from the handler's queue mode, when the notice was given. 0001-01-01T00:00:00Z is none.
+	// StartTime The time of the interruption. In the handler's queue mode, it is the time of the notice. 0001-01-01T00:00:00Z counts as absent.
 	StartTime *string `json:"start_time,omitempty"`
 }
 
@@ -1184,17 +1193,17 @@ type NodeTerminationReply struct {
 	// Drained The peers whose shutdown was announced.
 	Drained []DrainedPeer `json:"drained"`
 
-	// More There may be peers of the node that were not reached.
+	// More The node may have further peers.
 	More bool `json:"more"`
 
-	// Total Peers of the node that were found and not leaving.
+	// Total The number of the node's peers that were found, and were not already leaving.
 	Total int `json:"total"`
 }
 
 // Orphan defines model for Orphan.
 type Orphan struct {
-	// Cause What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
-	// claimed it and never began.
+	// Cause The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+	// and never started.
 	Cause OrphanCause `json:"cause"`
 	Claim *Claim      `json:"claim"`
 
@@ -1204,17 +1213,17 @@ type Orphan struct {
 	// Deadline The end of the drain window.
 	Deadline *time.Time `json:"deadline"`
 
-	// DismissReason What the one who dismissed it wrote.
+	// DismissReason The reason that the operator gave.
 	DismissReason *string `json:"dismiss_reason"`
 
-	// Episode Numbers this leaving of the peer; shared by all orphans of it.
+	// Episode The number of this absence of the peer. All its orphans share it.
 	Episode int64  `json:"episode"`
 	Group   string `json:"group"`
 
 	// HeldUntil When a held record is announced, if its peer is still stale.
 	HeldUntil *time.Time `json:"held_until"`
 
-	// ID Names the record.
+	// ID The record's id.
 	ID string `json:"id"`
 
 	// InstanceID The peer that left.
@@ -1228,17 +1237,17 @@ type Orphan struct {
 	OpenedAt   time.Time         `json:"opened_at"`
 	Resolution *OrphanResolution `json:"resolution"`
 
-	// ResolvedAt When it was over.
+	// ResolvedAt When it was resolved.
 	ResolvedAt *time.Time `json:"resolved_at"`
 
-	// State `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-	// has ended.
+	// State An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
+	// staleness or a flapping peer. A `resolved` one has ended.
 	State        OrphanState `json:"state"`
 	Subscription string      `json:"subscription"`
 }
 
-// OrphanCause What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
-// claimed it and never began.
+// OrphanCause The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+// and never started.
 type OrphanCause string
 
 // OrphanList defines model for OrphanList.
@@ -1256,12 +1265,13 @@ type OrphanList struct {
 	Version *string `json:"version,omitempty"`
 }
 
-// OrphanResolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
-// `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
+// OrphanResolution With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
+// an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+// offered.
 type OrphanResolution string
 
-// OrphanState `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-// has ended.
+// OrphanState An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
+// staleness or a flapping peer. A `resolved` one has ended.
 type OrphanState string
 
 // OrphanedSubscriptions defines model for OrphanedSubscriptions.
@@ -1276,10 +1286,10 @@ type Part struct {
 	Name  string `json:"name"`
 	Ready bool   `json:"ready"`
 
-	// Reason What is wrong and what would help; null while ready.
+	// Reason The cause and a remedy; null while ready.
 	Reason *string `json:"reason"`
 
-	// Since When it became so.
+	// Since When its state last changed.
 	Since *time.Time `json:"since"`
 }
 
@@ -1294,7 +1304,7 @@ type Pause struct {
 
 // PauseRequest defines model for PauseRequest.
 type PauseRequest struct {
-	// DurationSeconds After this it resumes by itself. Default - never.
+	// DurationSeconds The service resumes the subscription after this time. The default is never.
 	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
 
 	// Reason Shown on the dashboard and in the event.
@@ -1306,16 +1316,16 @@ type Peer struct {
 	// ClockSkewSeconds The sender's clock minus the service's, as the last heartbeat showed; positive is ahead.
 	ClockSkewSeconds *float64 `json:"clock_skew_seconds"`
 
-	// Directives What an operator asks of this peer.
+	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
 
 	// FirstSeen When its first message arrived.
 	FirstSeen *time.Time `json:"first_seen"`
 
-	// Flapping Three times within ten minutes it turned stale and came back. What it leaves behind is held for a while then.
+	// Flapping The peer turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.
 	Flapping bool `json:"flapping"`
 
-	// FlappingUntil When it ceases to count as flapping, unless it turns stale and comes back again.
+	// FlappingUntil When the flag ends, unless the peer turns stale and recovers again.
 	FlappingUntil *time.Time        `json:"flapping_until"`
 	Group         string            `json:"group"`
 	Incarnation   *string           `json:"incarnation"`
@@ -1326,47 +1336,47 @@ type Peer struct {
 	// LastSeen When the service received the last heartbeat; null before the first.
 	LastSeen *time.Time `json:"last_seen"`
 
-	// Overdue Past its drain deadline and still reporting work: some in flight, or subscriptions and no count.
+	// Overdue The peer is past its drain deadline and still reports work. That is work in flight, or subscriptions without a count.
 	Overdue bool `json:"overdue"`
 
-	// ProgressAt When the count of progress last moved, or its work began; null without work in flight or without a count.
+	// ProgressAt When `progress` last changed, or the work began. Null without work in flight, or without `progress`.
 	ProgressAt *time.Time            `json:"progress_at"`
 	Shutdown   *ShutdownNotification `json:"shutdown"`
 
-	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
-	// Stuck Work is in flight, but for the group's `stuck_after` its count of progress did not move.
+	// Stuck The peer has work in flight, and its `progress` has not changed for the group's `stuck_after`.
 	Stuck bool `json:"stuck"`
 
-	// Subscriptions The shutdown notification's when it has any say, else the last heartbeat's.
+	// Subscriptions The list from the shutdown notification if that applies, otherwise from the last heartbeat.
 	Subscriptions []string `json:"subscriptions"`
 
-	// TimeRemainingSeconds Of the drain window; 0 after its end, null without one.
+	// TimeRemainingSeconds The rest of the drain window. It is 0 after the deadline, and null without a drain.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
 }
 
 // PeerCounts defines model for PeerCounts.
 type PeerCounts struct {
-	// Draining Peers that announced that they leave.
+	// Draining Peers that announced their shutdown.
 	Draining int `json:"draining"`
 
-	// Flapping Those that turned stale and came back again and again.
+	// Flapping Peers that repeatedly turned stale and recovered.
 	Flapping int `json:"flapping"`
 
 	// Healthy Peers that send heartbeats.
 	Healthy int `json:"healthy"`
 
-	// Overdue The terminated ones that still report work.
+	// Overdue Terminated peers that still report work.
 	Overdue int `json:"overdue"`
 
-	// Stale Peers silent for longer than the timeout.
+	// Stale Peers without a heartbeat for longer than the timeout.
 	Stale int `json:"stale"`
 
-	// Stuck Those whose work in flight makes no progress.
+	// Stuck Peers whose work in flight makes no progress.
 	Stuck int `json:"stuck"`
 
 	// Terminated Peers past their drain deadline or finished early.
@@ -1375,7 +1385,7 @@ type PeerCounts struct {
 	// Total All of these.
 	Total int `json:"total"`
 
-	// Unknown Not used any more: 0.
+	// Unknown Always 0.
 	Unknown int `json:"unknown"`
 }
 
@@ -1391,10 +1401,10 @@ type PeerList struct {
 	Total int `json:"total"`
 }
 
-// PeerStatus `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-// shutdown notification from the past, about a peer that is not held.
+// PeerStatus A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 type PeerStatus string
 
 // Placement defines model for Placement.
@@ -1405,7 +1415,7 @@ type Placement struct {
 	// Failure The reason of its newest refusal or failed start. Null again after it was served for ten minutes.
 	Failure *string `json:"failure"`
 
-	// FencingToken That of the newest owner; 0 before the first.
+	// FencingToken The token of the newest owner; 0 before the first.
 	FencingToken int64  `json:"fencing_token"`
 	Group        string `json:"group"`
 
@@ -1421,7 +1431,7 @@ type Placement struct {
 	// Pause Null unless it is paused.
 	Pause *Pause `json:"pause"`
 
-	// Phase One of `free`, `starting`, `serving` and `stopping`. What a worker without `can_serve` serves is `free`.
+	// Phase One of `free`, `starting`, `serving` and `stopping`. If a worker without `can_serve` serves the subscription, it is `free`.
 	Phase string `json:"phase"`
 
 	// Reason Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `resting`,
@@ -1441,7 +1451,7 @@ type Placement struct {
 	Stalled      bool   `json:"stalled"`
 	Subscription string `json:"subscription"`
 
-	// Work What the newest heartbeat said; null for nothing.
+	// Work The progress in the newest heartbeat; null if it has none.
 	Work *Work `json:"work"`
 }
 
@@ -1460,26 +1470,26 @@ type Plan struct {
 	// AppliedAt When it was turned into assignments.
 	AppliedAt *time.Time `json:"applied_at"`
 
-	// AssignmentIds What it was turned into.
+	// AssignmentIds The assignments that it created.
 	AssignmentIds []string `json:"assignment_ids"`
 
-	// Choices By subscription; empty where nothing is to be given away, or no peer could take it.
+	// Choices Ordered by subscription. Empty if there is no orphan to assign, or no peer to take one.
 	Choices   []PlanChoice `json:"choices"`
 	CreatedAt time.Time    `json:"created_at"`
 
-	// ExpiresAt Until when it can be applied.
+	// ExpiresAt When the plan expires.
 	ExpiresAt time.Time `json:"expires_at"`
 	Group     string    `json:"group"`
 
-	// ID Names the plan.
+	// ID The plan's id.
 	ID string `json:"id"`
 
 	// Omitted Subscriptions beyond what one plan takes. Above 500 it may include some that are assigned already.
 	Omitted int `json:"omitted"`
 
-	// Strategy `least_loaded`: the peer that serves the fewest subscriptions, counting those that the plan gives it. `rendezvous`: the
-	// peer whose hash with the subscription is the highest, so that who joins or leaves moves little. `sticky`: the peer that last
-	// claimed the subscription, else as `least_loaded`.
+	// Strategy `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
+	// `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
+	// `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
 	Strategy PlanStrategy `json:"strategy"`
 }
 
@@ -1488,11 +1498,11 @@ type PlanChoice struct {
 	// OrphanID The newest open orphan of the subscription.
 	OrphanID string `json:"orphan_id"`
 
-	// Reason Why that peer, for people.
+	// Reason The reason for the choice, as text for people.
 	Reason       string `json:"reason"`
 	Subscription string `json:"subscription"`
 
-	// TargetInstanceID Who is to take it over.
+	// TargetInstanceID The chosen peer.
 	TargetInstanceID string `json:"target_instance_id"`
 }
 
@@ -1516,9 +1526,9 @@ type PlanRequest struct {
 	Strategy *PlanStrategy `json:"strategy,omitempty"`
 }
 
-// PlanStrategy `least_loaded`: the peer that serves the fewest subscriptions, counting those that the plan gives it. `rendezvous`: the
-// peer whose hash with the subscription is the highest, so that who joins or leaves moves little. `sticky`: the peer that last
-// claimed the subscription, else as `least_loaded`.
+// PlanStrategy `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
+// `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
+// `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
 type PlanStrategy string
 
 // Problem An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1529,13 +1539,13 @@ type PlanStrategy string
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Problem struct {
-	// Detail What is wrong this time.
+	// Detail The cause in this request.
 	Detail *string `json:"detail,omitempty"`
 
 	// Errors The fields that are wrong.
 	Errors *[]FieldError `json:"errors,omitempty"`
 
-	// Holder At 409 the peer that holds the claim or serves the subscription, or the identity that holds the election.
+	// Holder With 409, the peer that holds the claim or serves the subscription, or the identity that holds the election.
 	Holder *string `json:"holder,omitempty"`
 
 	// Status The HTTP status.
@@ -1544,7 +1554,7 @@ type Problem struct {
 	// Title The kind of problem in words; the same for one `type`.
 	Title string `json:"title"`
 
-	// Type Names the kind of problem; stable.
+	// Type The kind of problem. It is stable.
 	Type string `json:"type"`
 }
 
@@ -1554,13 +1564,13 @@ type Readiness struct {
 	Parts *[]Part `json:"parts,omitempty"`
 	Ready bool    `json:"ready"`
 
-	// Reasons What is missing, ready or not.
+	// Reasons The unavailable parts. A ready replica can have some too.
 	Reasons []string `json:"reasons"`
 }
 
 // RejectedHeartbeat defines model for RejectedHeartbeat.
 type RejectedHeartbeat struct {
-	// Index The place in `heartbeats`, from 0.
+	// Index The position in `heartbeats`, from 0.
 	Index int `json:"index"`
 
 	// Problem An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1578,7 +1588,7 @@ type Replica struct {
 	// Identity Its stable, unique name.
 	Identity string `json:"identity"`
 
-	// Leading It leads, as far as the replica that answers knows.
+	// Leading Whether it leads, as far as the answering replica knows.
 	Leading bool `json:"leading"`
 
 	// Parts The parts as that replica sees them.
@@ -1587,31 +1597,31 @@ type Replica struct {
 	// SeenAt When the answering replica last saw it.
 	SeenAt time.Time `json:"seen_at"`
 
-	// Self It is the one that answers.
+	// Self Whether it is the answering replica.
 	Self bool `json:"self"`
 
 	// StartedAt When it started, by its own clock.
 	StartedAt time.Time `json:"started_at"`
 
-	// URL Where it is found; null when it does not say.
+	// URL The replica's URL; null if it reports none.
 	URL *string `json:"url"`
 
-	// Version Which build it runs.
+	// Version Its build.
 	Version *string `json:"version"`
 }
 
 // RotateSecretRequest defines model for RotateSecretRequest.
 type RotateSecretRequest struct {
-	// OverlapSeconds How long the old secret goes on signing beside the new one; 0 is not at all.
+	// OverlapSeconds How long the service signs with the old secret too. 0 revokes it at once.
 	OverlapSeconds *float64 `json:"overlap_seconds,omitempty"`
 
-	// Secret `whsec_` and 24 to 64 bytes in base64. Default - made by the service.
+	// Secret `whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.
 	Secret *string `json:"secret,omitempty"`
 }
 
 // ShutdownNotification The original protocol's message, with its defaults filled in.
 type ShutdownNotification struct {
-	// Deadline The end of the drain window in the service's clock - corrected where the sender's was off by more than 2 s.
+	// Deadline The end of the drain window, by the service's clock. It is corrected if the sender's clock was off by more than 2 s.
 	Deadline time.Time `json:"deadline"`
 
 	// ExpectedCompletionAt The end of the drain window in the sender's clock.
@@ -1622,7 +1632,7 @@ type ShutdownNotification struct {
 	InitiatedAt          time.Time `json:"initiated_at"`
 	InstanceID           string    `json:"instance_id"`
 
-	// Intent Why a peer leaves, from least to most urgent.
+	// Intent The reason for a shutdown, from least to most urgent.
 	Intent   Intent          `json:"intent"`
 	Metadata json.RawMessage `json:"metadata"`
 
@@ -1636,20 +1646,22 @@ type ShutdownReply struct {
 	// Notification The original protocol's message, with its defaults filled in.
 	Notification ShutdownNotification `json:"notification"`
 
-	// Outcome `accepted` opened a drain; `merged` joined a live one; `ignored_stale` belongs to the past, recorded only.
+	// Outcome `accepted` began a drain. `merged` updated a running one. `ignored_stale` is outdated, and was only
+	// recorded.
 	Outcome ShutdownReplyOutcome `json:"outcome"`
 
-	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
 	// TimeRemainingSeconds Until the deadline, in the service's clock; null when there is no drain.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
 }
 
-// ShutdownReplyOutcome `accepted` opened a drain; `merged` joined a live one; `ignored_stale` belongs to the past, recorded only.
+// ShutdownReplyOutcome `accepted` began a drain. `merged` updated a running one. `ignored_stale` is outdated, and was only
+// recorded.
 type ShutdownReplyOutcome string
 
 // ShutdownRequest defines model for ShutdownRequest.
@@ -1658,65 +1670,65 @@ type ShutdownRequest struct {
 	// `expected_completion_at` is given, the drain takes 30 s.
 	DrainTimeoutSeconds *float64 `json:"drain_timeout_seconds,omitempty"`
 
-	// ExpectedCompletionAt When the peer will be gone, in its own clock, with an offset. Not together with `drain_timeout_seconds`.
+	// ExpectedCompletionAt The end of the drain, by the peer's clock, with an offset. Do not send it with `drain_timeout_seconds`.
 	ExpectedCompletionAt *string `json:"expected_completion_at,omitempty"`
 
-	// Finished The process has stopped all its work. The drain ends, everything that it served and no other peer serves is an
-	// orphan, and claims on that are ready. No earlier notification is needed. Default - false.
+	// Finished The process has stopped all its work, so the drain ends. Its subscriptions become orphans, unless another
+	// peer serves them. Claims on them become ready. No earlier notification is needed. The default is false.
 	Finished *bool `json:"finished,omitempty"`
 
 	// Group The peer's group.
 	Group *string `json:"group,omitempty"`
 
-	// InFlightCount Units of work still to finish. Default - what its last heartbeat reported.
+	// InFlightCount Units of work still to finish. The default is the count in its last heartbeat.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
-	// Incarnation Which process leaves. Default - the last heartbeat's, unless that process sent its first heartbeat after
-	// `initiated_at`; the outcome is then `ignored_stale`.
+	// Incarnation The process that leaves. The default is the last heartbeat's incarnation. If that process sent its first
+	// heartbeat after `initiated_at`, the outcome is `ignored_stale` instead.
 	Incarnation *string `json:"incarnation,omitempty"`
 
-	// InitiatedAt When the peer began to leave, in its own clock. Default - on arrival.
+	// InitiatedAt The start of the drain, by the peer's clock. The default is the time of arrival.
 	InitiatedAt *string `json:"initiated_at,omitempty"`
 
 	// InstanceID The peer that leaves.
 	InstanceID string `json:"instance_id"`
 
-	// Intent Why a peer leaves, from least to most urgent.
+	// Intent The reason for a shutdown, from least to most urgent.
 	Intent Intent `json:"intent"`
 
-	// Metadata Anything else; kept and shown as it came. At most 16 KiB.
+	// Metadata Any other data, at most 16 KiB. The service stores and shows it unchanged.
 	Metadata *json.RawMessage `json:"metadata,omitempty"`
 
-	// Subscriptions What it leaves behind. Default - what its last heartbeat reported.
+	// Subscriptions The subscriptions that the peer leaves. The default is the list in its last heartbeat.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 }
 
 // Silence defines model for Silence.
 type Silence struct {
-	// Active It silences now.
+	// Active Whether the silence applies now.
 	Active    bool      `json:"active"`
 	CreatedAt time.Time `json:"created_at"`
 
-	// EndedAt When it was ended before its time.
+	// EndedAt When it was ended early.
 	EndedAt *time.Time `json:"ended_at"`
 
-	// Group Null: every group.
+	// Group Null means every group.
 	Group *string `json:"group"`
 
-	// ID Names the silence.
+	// ID The silence's id.
 	ID string `json:"id"`
 
-	// InstanceID A pattern. Null: any.
+	// InstanceID A pattern. Null means any.
 	InstanceID *string `json:"instance_id"`
 	Reason     string  `json:"reason"`
 
 	// SilencedDeliveries Deliveries that were not made because of it.
 	SilencedDeliveries int `json:"silenced_deliveries"`
 
-	// Subscription A pattern. Null: any.
+	// Subscription A pattern. Null means any.
 	Subscription *string `json:"subscription"`
 
-	// Until When it ends by itself.
+	// Until Its planned end.
 	Until time.Time `json:"until"`
 }
 
@@ -1736,16 +1748,16 @@ type SilenceRequest struct {
 	// DurationSeconds How long it lasts, above 0. Either this or `until`.
 	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
 
-	// Group Left out: every group.
+	// Group The default is every group.
 	Group *string `json:"group,omitempty"`
 
-	// InstanceID A pattern of instance ids. Left out: any.
+	// InstanceID A pattern of instance ids. The default is any.
 	InstanceID *string `json:"instance_id,omitempty"`
 
-	// Reason Why, for people.
+	// Reason The reason, as text for people.
 	Reason string `json:"reason"`
 
-	// Subscription A pattern of subscriptions. Left out: any.
+	// Subscription A pattern of subscriptions. The default is any.
 	Subscription *string `json:"subscription,omitempty"`
 
 	// Until When it ends, at most 30 days ahead. Either this or `duration_seconds`.
@@ -1771,26 +1783,26 @@ type Summary struct {
 	// OpenClaims Active claims of all groups.
 	OpenClaims int `json:"open_claims"`
 
-	// OpenOrphans Open and held ones of all groups.
+	// OpenOrphans Open and held orphans of all groups.
 	OpenOrphans int `json:"open_orphans"`
 
 	// Parts The store, the bus, the elector, and if configured the token file and the certificate.
 	Parts []Part     `json:"parts"`
 	Peers PeerCounts `json:"peers"`
 
-	// Replicas Those that are registered, ordered by identity; empty with the embedded store, which has one.
+	// Replicas The registered replicas, ordered by identity. Empty with the embedded store.
 	Replicas []Replica `json:"replicas"`
 }
 
 // TermRequest defines model for TermRequest.
 type TermRequest struct {
-	// Epoch What acquire answered. In a release, 0 means any term of the identity.
+	// Epoch The epoch that acquire returned. In a release, 0 means any term of the identity.
 	Epoch int64 `json:"epoch"`
 
 	// Group The election's group, unless the query names one.
 	Group *string `json:"group,omitempty"`
 
-	// Identity The holder, as it acquired.
+	// Identity The identity that acquired the election.
 	Identity string `json:"identity"`
 }
 
@@ -1814,37 +1826,37 @@ type Webhook struct {
 	// Enabled Whether deliveries are made.
 	Enabled bool `json:"enabled"`
 
-	// EventTypes Which types it gets; patterns such as `orphan.*`.
+	// EventTypes The event types that it receives, as patterns such as `orphan.*`.
 	EventTypes []string `json:"event_types"`
 
-	// Groups Whose events it gets; empty for every group's.
+	// Groups The groups whose events it receives; empty for all.
 	Groups []string `json:"groups"`
 
 	// Headers Sent with every attempt. Their values are not shown.
 	Headers map[string]string `json:"headers"`
 
-	// ID Names the webhook.
+	// ID The webhook's id.
 	ID string `json:"id"`
 
 	// OldSecretExpiresAt Until then each attempt is signed with the old secret too; null with one secret.
 	OldSecretExpiresAt *time.Time `json:"old_secret_expires_at"`
 
-	// Secret Present in the answers of registration and rotation only: store it.
+	// Secret Only the answers to a registration and a rotation have it, so store it.
 	Secret *string `json:"secret,omitempty"`
 
 	// UpdatedAt When it was last changed.
 	UpdatedAt time.Time `json:"updated_at"`
 
-	// URL Where events go; a password in it is not shown.
+	// URL The endpoint's URL. A password in it is not shown.
 	URL string `json:"url"`
 }
 
 // WebhookCounts Sums up the delivery log. Finished deliveries leave the log by age.
 type WebhookCounts struct {
-	// Dead Deliveries given up that the log still holds; they can be retried by hand.
+	// Dead Dead deliveries that the log still holds. You can retry them.
 	Dead int `json:"dead"`
 
-	// Delivered Deliveries made that the log still holds.
+	// Delivered Successful deliveries that the log still holds.
 	Delivered int `json:"delivered"`
 
 	// FailingSince The first failed attempt with no successful one after it; null when the last one succeeded.
@@ -1853,7 +1865,7 @@ type WebhookCounts struct {
 	// NextAttemptAt When the earliest pending delivery is due.
 	NextAttemptAt *time.Time `json:"next_attempt_at"`
 
-	// Pending Deliveries still to be made.
+	// Pending Pending deliveries.
 	Pending int `json:"pending"`
 }
 
@@ -1869,12 +1881,12 @@ type WebhookList struct {
 	Total int `json:"total"`
 }
 
-// WebhookPatch A url or header value sent back as it was shown stays as it is.
+// WebhookPatch If you send a URL or header value back as it was shown, the stored value stays.
 type WebhookPatch struct {
 	// Description A note for people.
 	Description *string `json:"description,omitempty"`
 
-	// Enabled true also clears what had disabled it.
+	// Enabled true also clears the failure state.
 	Enabled *bool `json:"enabled,omitempty"`
 
 	// EventTypes Replaces all of them.
@@ -1898,36 +1910,37 @@ type WebhookRequest struct {
 	// Enabled false registers it without delivering yet.
 	Enabled *bool `json:"enabled,omitempty"`
 
-	// EventTypes Patterns such as `orphan.*`; `*` is every type. Default - `orphan.*`.
+	// EventTypes Patterns such as `orphan.*` (the default). `*` matches every type.
 	EventTypes *[]string `json:"event_types,omitempty"`
 
-	// Groups Only events of these groups; those without a group always match. Default - all.
+	// Groups Only events of these groups. Events without a group always match. The default is all groups.
 	Groups *[]string `json:"groups,omitempty"`
 
 	// Headers Sent with every attempt; for the endpoint's own authentication.
 	Headers *map[string]string `json:"headers,omitempty"`
 
-	// Secret `whsec_` and 24 to 64 bytes in base64. Default - made by the service.
+	// Secret `whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.
 	Secret *string `json:"secret,omitempty"`
 
 	// URL http or https. Credentials in it are used and never shown again.
 	URL string `json:"url"`
 }
 
-// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
-// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
+// last heartbeat that was answered.
 type WhenCutOff string
 
 // Work defines model for Work.
 type Work struct {
-	// BehindSeconds The age of the oldest message that is not handled; 0 if there is none. Behind at one `position` for the
-	// group's `stuck_after`, the subscription is stalled.
+	// BehindSeconds The age of the oldest unhandled message, or 0. If a subscription is behind at one `position` for the group's
+	// `stuck_after`, it is stalled.
 	BehindSeconds *float64 `json:"behind_seconds,omitempty"`
 
 	// InFlight Messages being handled.
 	InFlight *int64 `json:"in_flight,omitempty"`
 
-	// Position A number that changes whenever the subscription moves on, such as an offset.
+	// Position A number that changes whenever the subscription makes progress, such as an offset.
 	Position *int64 `json:"position,omitempty"`
 }
 
@@ -1945,8 +1958,9 @@ type Workload struct {
 	// UpdatedAt Null if the group declares nothing.
 	UpdatedAt *time.Time `json:"updated_at"`
 
-	// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
-	// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
+	// last heartbeat that was answered.
 	WhenCutOff WhenCutOff `json:"when_cut_off"`
 }
 
@@ -1958,7 +1972,7 @@ type WorkloadChanges struct {
 	// Moves In a dry run, the subscriptions that would get another owner at once.
 	Moves []Move `json:"moves"`
 
-	// Removed Names that are no longer declared. They go on while a worker offers them.
+	// Removed Names that are no longer declared. They keep running while a worker offers them.
 	Removed []string `json:"removed"`
 }
 
@@ -1967,38 +1981,39 @@ type WorkloadCounts struct {
 	// Declared Subscriptions that the workload names or a healthy worker offers.
 	Declared int `json:"declared"`
 
-	// Missing Those that are neither served nor paused.
+	// Missing Declared subscriptions that are neither served nor paused.
 	Missing int `json:"missing"`
 
-	// Paused Those that an operator has paused.
+	// Paused Subscriptions that an operator has paused.
 	Paused int `json:"paused"`
 
-	// Served Those that a worker runs.
+	// Served Declared subscriptions that a worker runs.
 	Served int `json:"served"`
 
-	// Unserved The missing ones for which `subscription.unserved` was emitted.
+	// Unserved Missing subscriptions for which the service emitted `subscription.unserved`.
 	Unserved int `json:"unserved"`
 }
 
 // WorkloadRequest defines model for WorkloadRequest.
 type WorkloadRequest struct {
-	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. Default - 30.
+	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
 	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
 
-	// Place Whether the service gives work to senders of `can_serve`. With false it only watches. Default - true.
+	// Place Whether the service gives work to senders of `can_serve`. With false, it only watches. The default is true.
 	Place *bool `json:"place,omitempty"`
 
-	// ReturnWithinSeconds How long work waits for the same `instance_id` to come back. Default - 0.
+	// ReturnWithinSeconds How long work waits for the same `instance_id` to return. The default is 0.
 	ReturnWithinSeconds *float64 `json:"return_within_seconds,omitempty"`
 
-	// StartWithinSeconds How long a start may take before another worker is tried, and the alarm is raised. Default - 300.
+	// StartWithinSeconds How long a start may take. The service then tries another worker, and raises the alarm. The default is 300.
 	StartWithinSeconds *float64 `json:"start_within_seconds,omitempty"`
 
 	// Subscriptions Names, or ranges such as `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It may be empty.
 	Subscriptions []string `json:"subscriptions"`
 
-	// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
-	// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
+	// last heartbeat that was answered.
 	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
 }
 
@@ -2136,7 +2151,7 @@ type UnsupportedMediaType = Problem
 
 // GetReadyzParams defines parameters for GetReadyz.
 type GetReadyzParams struct {
-	// Verbose Present, with any value but `false` or `0` - list every part with its state.
+	// Verbose List every part with its state in `parts`. Any value but `false` or `0` turns this on.
 	Verbose *string `form:"verbose,omitempty" json:"verbose,omitempty"`
 }
 
@@ -2151,10 +2166,10 @@ type ListAssignmentsParams struct {
 	// TargetInstanceID Only assignments to this peer.
 	TargetInstanceID *string `form:"target_instance_id,omitempty" json:"target_instance_id,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2172,14 +2187,14 @@ type ListClaimsParams struct {
 	// InstanceID Only claims of this holder.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Wait Hold the answer back until a matching active claim is ready or ends, at most this long. The answer is the list
-	// as it is then. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+	// Wait Wait up to this long until a matching active claim is ready or ends. The service then returns the current
+	// list. Write seconds (`30`) or a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
@@ -2194,10 +2209,10 @@ type ListElectionsParams struct {
 	// State Only elections in one of these states. Repeat it for several.
 	State *[]ElectionState `form:"state,omitempty" json:"state,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2206,7 +2221,7 @@ type GetElectionParams struct {
 	// Wait How long to wait for a change. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Version The `version` that the caller knows; the one at the beginning of the request when absent.
+	// Version The `version` of the previous answer. The default is the version at the start of the request.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 
 	// Group The group that the name in the path belongs to.
@@ -2242,19 +2257,19 @@ type ListEventsParams struct {
 	// InstanceID Only events about this peer.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
-	// Limit Events a page. Without meaning for the stream.
+	// Limit The most events in a page. The stream ignores it.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Order Which events come first. Without meaning for the stream, which is oldest first.
+	// Order The order of a page; newest first by default. The stream is always oldest first.
 	Order *ListEventsParamsOrder `form:"order,omitempty" json:"order,omitempty"`
 
 	// LastEventID The same, for clients that cannot set the header. The header wins.
 	LastEventID *string `form:"last_event_id,omitempty" json:"last_event_id,omitempty"`
 
-	// LastEventIDHeader The stream's position to resume after; browsers send it by themselves.
+	// LastEventIDHeader The position after which the stream resumes. Browsers send it automatically.
 	LastEventIDHeader *string `json:"Last-Event-ID,omitempty"`
 }
 
@@ -2263,16 +2278,16 @@ type ListEventsParamsOrder string
 
 // ListGroupsParams defines parameters for ListGroups.
 type ListGroupsParams struct {
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // PostHeldHeartbeatParams defines parameters for PostHeldHeartbeat.
 type PostHeldHeartbeatParams struct {
-	// Seen The `etag` of the newest answer. Without it, the answer comes at once.
+	// Seen The `etag` of the newest answer. Without it, the service answers at once.
 	Seen *string `form:"seen,omitempty" json:"seen,omitempty"`
 }
 
@@ -2296,20 +2311,20 @@ type ListOrphansParams struct {
 	// Subscription Only records of this subscription.
 	Subscription *SubscriptionFilter `form:"subscription,omitempty" json:"subscription,omitempty"`
 
-	// InstanceID Only records of this peer, the one that left.
+	// InstanceID Only records that this peer left.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
 	// Claimable Only open, unclaimed records. `false` is the same as leaving it out.
 	Claimable *bool `form:"claimable,omitempty" json:"claimable,omitempty"`
 
-	// Wait With `claimable=true`: while nothing matches, hold the answer back this long, and answer as soon as something
-	// does. At the timeout, the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+	// Wait With `claimable=true`, wait up to this long for a match. At the timeout, the list is empty. Write seconds
+	// (`30`) or a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 
 	// Version With `wait`: the `version` of the previous answer, or `0` at first. The request also waits while the page has the
@@ -2328,9 +2343,9 @@ type ListPeersParams struct {
 	// Subscription Only peers that report this subscription.
 	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 
-	// Q Only peers whose instance id contains this text, case-insensitively. One request looks at 20,000 peers at most:
-	// over more, a page may hold fewer than `limit`, and `total` counts what this page's look found.
-	// A peer with exactly this id is on the first page.
+	// Q Only peers whose instance id contains this text, in any case. One request reads at most 20,000 peers. In a
+	// larger fleet, a page may have fewer records than `limit`, and `total` counts only the peers that it read. A
+	// peer with exactly this id is on the first page.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Label Only peers with this label, as `key=value`. Repeat it; all must match.
@@ -2342,13 +2357,13 @@ type ListPeersParams struct {
 	// Stuck Only peers whose work in flight makes no progress.
 	Stuck *bool `form:"stuck,omitempty" json:"stuck,omitempty"`
 
-	// Flapping Only peers that turned stale and came back again and again.
+	// Flapping Only peers that repeatedly turned stale and recovered.
 	Flapping *bool `form:"flapping,omitempty" json:"flapping,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2396,10 +2411,10 @@ type ListPlansParams struct {
 
 // ListWebhooksParams defines parameters for ListWebhooks.
 type ListWebhooksParams struct {
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2408,10 +2423,10 @@ type ListDeliveriesParams struct {
 	// Status Only deliveries with this status.
 	Status *DeliveryStatus `form:"status,omitempty" json:"status,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2423,26 +2438,26 @@ type PutWorkloadParams struct {
 
 // ListPlacementsParams defines parameters for ListPlacements.
 type ListPlacementsParams struct {
-	// Condition Only those in one of these conditions.
+	// Condition Only subscriptions in one of these conditions.
 	Condition *[]PlacementCondition `form:"condition,omitempty" json:"condition,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // DeliverEventParams defines parameters for DeliverEvent.
 type DeliverEventParams struct {
-	// WebhookID The event's and endpoint's, the same on every attempt. Deduplicate by it.
+	// WebhookID Identifies one event for one endpoint. It is the same on every attempt, so deduplicate by it.
 	WebhookID string `json:"webhook-id"`
 
-	// WebhookTimestamp Of this attempt, in seconds since 1970-01-01 UTC.
+	// WebhookTimestamp The time of this attempt, in seconds since 1970-01-01 UTC.
 	WebhookTimestamp int64 `json:"webhook-timestamp"`
 
-	// WebhookSignature `v1,` and the base64 HMAC-SHA256 over `id.timestamp.body`; two, separated by a space, while a secret
-	// is being rotated out.
+	// WebhookSignature `v1,` and the base64 HMAC-SHA256 over `id.timestamp.body`. During a rotation there are two,
+	// separated by a space.
 	WebhookSignature string `json:"webhook-signature"`
 }
 
@@ -2585,17 +2600,17 @@ type ClientInterface interface {
 	// Corresponds with GET /healthz (the `GetHealthz` operationId).
 	GetHealthz(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetLivez Is the process alive
+	// GetLivez Check that the process is alive
 	//
-	// Says nothing about the parts. Restart the process when it fails.
+	// Does not check the parts. If it fails, restart the process.
 	//
 	// Corresponds with GET /livez (the `GetLivez` operationId).
 	GetLivez(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetReadyz Should this replica get traffic
+	// GetReadyz Check that this replica can take traffic
 	//
-	// 200 while the replica can serve. A part that is missing shows in `reasons` and, with `?verbose`, in `parts`. 503
-	// while it starts or stops, and when it has not reached the leader for 15 s.
+	// Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
+	// without reaching the leader. `reasons` lists unavailable parts.
 	//
 	// Corresponds with GET /readyz (the `GetReadyz` operationId).
 	GetReadyz(ctx context.Context, params *GetReadyzParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2609,9 +2624,9 @@ type ClientInterface interface {
 
 	// CreateAssignmentWithBody Assign subscriptions to a peer
 	//
-	// Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
-	// heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
-	// request, not a lock: claim for exclusiveness.
+	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
+	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+	// expires. An assignment is only a request. For exclusive ownership, the target must claim.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2620,9 +2635,9 @@ type ClientInterface interface {
 
 	// CreateAssignment Assign subscriptions to a peer
 	//
-	// Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
-	// heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
-	// request, not a lock: claim for exclusiveness.
+	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
+	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+	// expires. An assignment is only a request. For exclusive ownership, the target must claim.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2636,8 +2651,8 @@ type ClientInterface interface {
 
 	// AcknowledgeAssignment Acknowledge an assignment
 	//
-	// The target says that it took the work; the assignment is no longer handed out. Acknowledging twice answers the
-	// same. 409 `ended` when it has expired. Takes no body.
+	// The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
+	// same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
 	//
 	// Corresponds with POST /v1/assignments/{id}/ack (the `AcknowledgeAssignment` operationId).
 	AcknowledgeAssignment(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2651,17 +2666,18 @@ type ClientInterface interface {
 
 	// CreateClaimWithBody Claim a subscription
 	//
-	// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
-	// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-	// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
-	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+	// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+	// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
+	// peer has ever served.
 	//
-	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-	// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
+	// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
+	// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
 	//
-	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-	// with Retry-After during mass staleness, or if the former owner flaps.
-	// A subscription that no peer ever served can be claimed.
+	// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
+	// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
+	//
+	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+	// former owner flaps, the request gets 409 `held` with Retry-After.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2670,17 +2686,18 @@ type ClientInterface interface {
 
 	// CreateClaim Claim a subscription
 	//
-	// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
-	// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-	// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
-	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+	// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+	// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
+	// peer has ever served.
 	//
-	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-	// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
+	// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
+	// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
 	//
-	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-	// with Retry-After during mass staleness, or if the former owner flaps.
-	// A subscription that no peer ever served can be claimed.
+	// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
+	// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
+	//
+	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+	// former owner flaps, the request gets 409 `held` with Retry-After.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2689,8 +2706,8 @@ type ClientInterface interface {
 
 	// ReleaseClaim Release a claim
 	//
-	// The orphan, if it is still open, can be claimed again, with a larger token. Releasing again answers the same; 409
-	// `ended` when the claim has ended otherwise.
+	// If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+	// If the claim has ended in another way, the request gets 409 `ended`.
 	//
 	// Corresponds with DELETE /v1/claims/{id} (the `ReleaseClaim` operationId).
 	ReleaseClaim(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2705,42 +2722,42 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/deliveries/{id} (the `GetDelivery` operationId).
 	GetDelivery(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RetryDelivery Try a delivery again now
+	// RetryDelivery Retry a delivery now
 	//
-	// The delivery becomes due at once, with a fresh retry schedule under the same `webhook-id`. 409 `webhook-disabled`
-	// while its webhook is disabled. Takes no body.
+	// The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
+	// the request gets 409 `webhook-disabled`. Takes no body.
 	//
 	// Corresponds with POST /v1/deliveries/{id}/retry (the `RetryDelivery` operationId).
 	RetryDelivery(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListElections List elections
 	//
-	// One record an election, by group and name. An election is there from its first `acquire` on, for ever: its epochs
-	// must only grow.
+	// One record for each election, ordered by group and name. The service keeps an election for ever after its first
+	// `acquire`, so that its epochs only grow.
 	//
 	// Corresponds with GET /v1/elections (the `ListElections` operationId).
 	ListElections(ctx context.Context, params *ListElectionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetElection Read an election, or wait for its next change
 	//
-	// With `wait`, the answer is held back until the election has another holder, or its term ends, or the time is
-	// over; renewals are no change. Pass the `version` of the answer before, so that nothing in between is missed: when
-	// it is another one by now, the answer comes at once.
+	// With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
+	// change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+	// once.
 	//
 	// Corresponds with GET /v1/elections/{name} (the `GetElection` operationId).
 	GetElection(ctx context.Context, name ElectionPath, params *GetElectionParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AcquireElectionWithBody Try to become the leader, once
 	//
-	// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
-	// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
-	// held, was released, or its lease ran out.
+	// Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
+	// its lease ran out. The winner gets a new `epoch`, larger than every earlier one of this election. A call by the
+	// current holder renews its lease, under the same epoch.
 	//
-	// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-	// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
-	// whatever you write to, and let that refuse smaller ones.
+	// **Holder's rule:** stop leading `ttl_seconds` after you *sent* the last acquire or renew that succeeded. Use
+	// your own monotonic clock. The service admits no other holder before that. Send the epoch with every write, and
+	// let your database refuse smaller ones.
 	//
-	// An answer of 503, or none, leaves open whether it happened: ask again.
+	// After a 503 or a timeout, the result is unknown. Retry the call.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2749,55 +2766,55 @@ type ClientInterface interface {
 
 	// AcquireElection Try to become the leader, once
 	//
-	// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
-	// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
-	// held, was released, or its lease ran out.
+	// Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
+	// its lease ran out. The winner gets a new `epoch`, larger than every earlier one of this election. A call by the
+	// current holder renews its lease, under the same epoch.
 	//
-	// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-	// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
-	// whatever you write to, and let that refuse smaller ones.
+	// **Holder's rule:** stop leading `ttl_seconds` after you *sent* the last acquire or renew that succeeded. Use
+	// your own monotonic clock. The service admits no other holder before that. Send the epoch with every write, and
+	// let your database refuse smaller ones.
 	//
-	// An answer of 503, or none, leaves open whether it happened: ask again.
+	// After a 503 or a timeout, the result is unknown. Retry the call.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/elections/{name}/acquire (the `AcquireElection` operationId).
 	AcquireElection(ctx context.Context, name ElectionPath, params *AcquireElectionParams, body AcquireElectionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ReleaseElectionWithBody Give the leadership up
+	// ReleaseElectionWithBody Release an election
 	//
-	// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
+	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+	// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/elections/{name}/release (the `ReleaseElection` operationId).
 	ReleaseElectionWithBody(ctx context.Context, name ElectionPath, params *ReleaseElectionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ReleaseElection Give the leadership up
+	// ReleaseElection Release an election
 	//
-	// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
+	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+	// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/elections/{name}/release (the `ReleaseElection` operationId).
 	ReleaseElection(ctx context.Context, name ElectionPath, params *ReleaseElectionParams, body ReleaseElectionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RenewElectionWithBody Extend one's lease
+	// RenewElectionWithBody Extend a lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
-	// identity leads: stop at once.
+	// The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
+	// identity leads, the request gets 409 `not-holder`. Stop at once then.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/elections/{name}/renew (the `RenewElection` operationId).
 	RenewElectionWithBody(ctx context.Context, name ElectionPath, params *RenewElectionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RenewElection Extend one's lease
+	// RenewElection Extend a lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
-	// identity leads: stop at once.
+	// The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
+	// identity leads, the request gets 409 `not-holder`. Stop at once then.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2806,16 +2823,18 @@ type ClientInterface interface {
 
 	// ListEvents Read events as a page or as a stream
 	//
-	// With `Accept: application/json` (or none) a page of the journal, newest first unless `order` says otherwise. With
-	// `Accept: text/event-stream` the events that match, as they happen, until the client leaves. To miss nothing
-	// between the two, pass the page's `head` as `last_event_id` to the stream.
+	// With `Accept: application/json` or no such header, the service returns a page of the journal. With `Accept:
+	// text/event-stream`, it streams matching events until the client disconnects. To miss nothing between the two,
+	// pass the page's `head` as the stream's `last_event_id`.
 	//
-	// In the stream each event has `event:` its type, `id:` its position (`<revision>-<position>`), and `data:` the
-	// event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
-	// event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
-	// position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-	// 15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
-	// gives up after any status but 200, such as 503 during a change of leader: create a new one then.
+	// In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
+	// one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
+	// after that position, on any replica. If the journal no longer has that position, the stream sends `event: gap`
+	// and continues with its oldest event.
+	//
+	// A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
+	// slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
+	// change of leader. Create a new one then.
 	//
 	// Corresponds with GET /v1/events (the `ListEvents` operationId).
 	ListEvents(ctx context.Context, params *ListEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2829,12 +2848,12 @@ type ClientInterface interface {
 
 	// PostHeartbeatWithBody Report that a peer is alive
 	//
-	// Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
-	// heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
-	// `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
-	// `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+	// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
+	// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
+	// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
+	// together with `"subscriptions": []` ends its drain early.
 	//
-	// The answer carries what the worker should know: its claims, its pending assignments, and directives.
+	// The answer has the worker's claims, pending assignments and directives.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2843,12 +2862,12 @@ type ClientInterface interface {
 
 	// PostHeartbeat Report that a peer is alive
 	//
-	// Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
-	// heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
-	// `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
-	// `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+	// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
+	// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
+	// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
+	// together with `"subscriptions": []` ends its drain early.
 	//
-	// The answer carries what the worker should know: its claims, its pending assignments, and directives.
+	// The answer has the worker's claims, pending assignments and directives.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2857,9 +2876,9 @@ type ClientInterface interface {
 
 	// PostHeartbeatBatchWithBody Report many heartbeats at once
 	//
-	// For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
-	// `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
-	// 10,000 heartbeats and 8 MiB by default.
+	// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
+	// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
+	// most 10,000 heartbeats and 8 MiB.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2868,22 +2887,22 @@ type ClientInterface interface {
 
 	// PostHeartbeatBatch Report many heartbeats at once
 	//
-	// For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
-	// `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
-	// 10,000 heartbeats and 8 MiB by default.
+	// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
+	// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
+	// most 10,000 heartbeats and 8 MiB.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/heartbeats/batch (the `PostHeartbeatBatch` operationId).
 	PostHeartbeatBatch(ctx context.Context, body PostHeartbeatBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostHeldHeartbeatWithBody Report that a peer is alive, and wait for news
+	// PostHeldHeartbeatWithBody Report that a peer is alive, and wait for changes
 	//
 	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
-	// When something changes on the worker, send another one and leave the first open: the service then answers it.
-	// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
+	// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
 	// After an error, retry at once without `seen`.
 	//
 	// Takes any type of body and a specified content type.
@@ -2891,13 +2910,13 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
 	PostHeldHeartbeatWithBody(ctx context.Context, params *PostHeldHeartbeatParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostHeldHeartbeat Report that a peer is alive, and wait for news
+	// PostHeldHeartbeat Report that a peer is alive, and wait for changes
 	//
 	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
-	// When something changes on the worker, send another one and leave the first open: the service then answers it.
-	// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
+	// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
 	// After an error, retry at once without `seen`.
 	//
 	// Takes a body of the `application/json` content type.
@@ -2905,73 +2924,49 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
 	PostHeldHeartbeat(ctx context.Context, params *PostHeldHeartbeatParams, body PostHeldHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostNodeTerminationWithBody Drain the peers of a node that AWS takes away
+	// PostNodeTerminationWithBody Drain the peers of a node that AWS terminates
 	//
-	// For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
-	// peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
-	// when answered with 2xx.
+	// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
+	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
-	// | kind | intent | window |
-	// | --- | --- | --- |
-	// | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
-	// | `STATE_CHANGE` | `preemption` | 30 s |
-	// | `SCHEDULED_EVENT` | `maintenance` | 120 s |
-	// | `ASG_LIFECYCLE` | `graceful` | 120 s |
-	// | `REBALANCE_RECOMMENDATION` | nothing is done | |
-	//
-	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-	// a past one is the time of the notice, and the window counts from there, with a second left at least.
-	//
-	// One call announces at most 250 peers; `more` reports whether there may be others.
-	// Calling again does the rest of more than 250; `group` narrows the search.
+	// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/integrations/aws-nth (the `PostNodeTermination` operationId).
 	PostNodeTerminationWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostNodeTermination Drain the peers of a node that AWS takes away
+	// PostNodeTermination Drain the peers of a node that AWS terminates
 	//
-	// For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
-	// peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
-	// when answered with 2xx.
+	// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
+	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
-	// | kind | intent | window |
-	// | --- | --- | --- |
-	// | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
-	// | `STATE_CHANGE` | `preemption` | 30 s |
-	// | `SCHEDULED_EVENT` | `maintenance` | 120 s |
-	// | `ASG_LIFECYCLE` | `graceful` | 120 s |
-	// | `REBALANCE_RECOMMENDATION` | nothing is done | |
-	//
-	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-	// a past one is the time of the notice, and the window counts from there, with a second left at least.
-	//
-	// One call announces at most 250 peers; `more` reports whether there may be others.
-	// Calling again does the rest of more than 250; `group` narrows the search.
+	// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/integrations/aws-nth (the `PostNodeTermination` operationId).
 	PostNodeTermination(ctx context.Context, body PostNodeTerminationJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetLeader Who leads
+	// GetLeader Read which replica leads
 	//
 	// Corresponds with GET /v1/leader (the `GetLeader` operationId).
 	GetLeader(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HandOffLeadership Give leadership up
+	// HandOffLeadership Hand leadership over
 	//
-	// The replica that leads, whichever is asked, releases leadership, so that another can take it at once. One that is alone
-	// leads again a moment later, with a larger epoch. Takes no body.
+	// The leader releases leadership, so that another replica can take it at once. You can call any replica. A single
+	// replica leads again a moment later, with a larger epoch. Takes no body.
 	//
 	// Corresponds with POST /v1/leader/handoff (the `HandOffLeadership` operationId).
 	HandOffLeadership(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOrphanedSubscriptions The original protocol's view of orphans
+	// GetOrphanedSubscriptions List orphans in the original protocol's format
 	//
-	// Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-	// whether another peer covers them or not. `GET /v1/orphans` has the details.
+	// Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
+	// subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
 	//
 	// Corresponds with GET /v1/orphaned-subscriptions (the `GetOrphanedSubscriptions` operationId).
 	GetOrphanedSubscriptions(ctx context.Context, params *GetOrphanedSubscriptionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2990,9 +2985,9 @@ type ClientInterface interface {
 
 	// DismissOrphanWithBody Dismiss an orphan
 	//
-	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
-	// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
-	// left out.
+	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
+	// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
+	// 409 `ended`. The body is optional.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3001,9 +2996,9 @@ type ClientInterface interface {
 
 	// DismissOrphan Dismiss an orphan
 	//
-	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
-	// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
-	// left out.
+	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
+	// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
+	// 409 `ended`. The body is optional.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3019,7 +3014,7 @@ type ClientInterface interface {
 
 	// DeletePeer Forget a peer
 	//
-	// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
+	// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id} (the `DeletePeer` operationId).
 	DeletePeer(ctx context.Context, instanceID InstanceIDPath, params *DeletePeerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3031,10 +3026,10 @@ type ClientInterface interface {
 
 	// CreateDirectiveWithBody Ask a peer to drain
 	//
-	// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
-	// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-	// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
-	// answers 200 with that one.
+	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
+	// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+	// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
+	// with 200.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3043,49 +3038,51 @@ type ClientInterface interface {
 
 	// CreateDirective Ask a peer to drain
 	//
-	// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
-	// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-	// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
-	// answers 200 with that one.
+	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
+	// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+	// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
+	// with 200.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/peers/{instance_id}/directives (the `CreateDirective` operationId).
 	CreateDirective(ctx context.Context, instanceID InstanceIDPath, params *CreateDirectiveParams, body CreateDirectiveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// WithdrawDirective Withdraw what a peer was asked to do
+	// WithdrawDirective Withdraw a peer's directive
 	//
-	// A worker that has received it may still drain. 404 when nothing is open.
+	// A worker that has received it may still drain. If no directive is open, the request gets 404.
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id}/directives/{type} (the `WithdrawDirective` operationId).
 	WithdrawDirective(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *WithdrawDirectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetDirective Read what a peer is asked to do
+	// GetDirective Read a peer's directive
 	//
 	// Corresponds with GET /v1/peers/{instance_id}/directives/{type} (the `GetDirective` operationId).
 	GetDirective(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *GetDirectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CancelShutdown Cancel a drain
 	//
-	// The notification is withdrawn and the peer's status is again what its heartbeats say. Too late once the peer is
-	// terminated (409 `peer-terminated`); 409 `not-draining` when there is nothing to cancel.
+	// The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
+	// gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id}/shutdown (the `CancelShutdown` operationId).
 	CancelShutdown(ctx context.Context, instanceID InstanceIDPath, params *CancelShutdownParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListPlans List plans
 	//
-	// Newest first, all that are kept, in one page.
+	// All stored plans in one page, newest first.
 	//
 	// Corresponds with GET /v1/plans (the `ListPlans` operationId).
 	ListPlans(ctx context.Context, params *ListPlansParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreatePlanWithBody Propose a peer for each open orphan
 	//
-	// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
-	// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
-	// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
-	// subscriptions; `omitted` counts the others.
+	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+	// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+	// served subscription. The same state gives the same choices.
+	//
+	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
+	// fifteen minutes.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3094,10 +3091,12 @@ type ClientInterface interface {
 
 	// CreatePlan Propose a peer for each open orphan
 	//
-	// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
-	// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
-	// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
-	// subscriptions; `omitted` counts the others.
+	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+	// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+	// served subscription. The same state gives the same choices.
+	//
+	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
+	// fifteen minutes.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3111,22 +3110,23 @@ type ClientInterface interface {
 
 	// ApplyPlan Turn a plan into assignments
 	//
-	// One assignment for each peer that it chose. 409 `plan-changed`, naming what changed, when what the plan rests on is not
-	// so any more: then make another one. Applying a plan once more answers the same. A claim still decides who may start.
-	// Takes no body.
+	// Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
+	// `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+	// claim before it starts. Takes no body.
 	//
 	// Corresponds with POST /v1/plans/{id}/apply (the `ApplyPlan` operationId).
 	ApplyPlan(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PostShutdownWithBody Announce that a peer is leaving
 	//
-	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
-	// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
-	// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
-	// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
-	// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
-	// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
-	// empty, replaces what the heartbeats reported.
+	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+	// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+	// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+	//
+	// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+	// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+	// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+	// the list from the heartbeats.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3135,13 +3135,14 @@ type ClientInterface interface {
 
 	// PostShutdown Announce that a peer is leaving
 	//
-	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
-	// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
-	// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
-	// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
-	// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
-	// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
-	// empty, replaces what the heartbeats reported.
+	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+	// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+	// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+	//
+	// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+	// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+	// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+	// the list from the heartbeats.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3150,21 +3151,21 @@ type ClientInterface interface {
 
 	// ListSilences List silences
 	//
-	// Newest first, all that are kept, in one page.
+	// All stored plans in one page, newest first.
 	//
 	// Corresponds with GET /v1/silences (the `ListSilences` operationId).
 	ListSilences(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreateSilenceWithBody Silence deliveries for planned maintenance
 	//
-	// While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
-	// webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
-	// and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
-	// silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
-	// about any peer.
+	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
+	// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+	// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
+	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
+	// about a peer.
 	//
-	// When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
-	// every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+	// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
+	// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3173,21 +3174,21 @@ type ClientInterface interface {
 
 	// CreateSilence Silence deliveries for planned maintenance
 	//
-	// While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
-	// webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
-	// and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
-	// silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
-	// about any peer.
+	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
+	// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+	// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
+	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
+	// about a peer.
 	//
-	// When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
-	// every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+	// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
+	// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/silences (the `CreateSilence` operationId).
 	CreateSilence(ctx context.Context, body CreateSilenceJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// EndSilence End a silence before its time
+	// EndSilence End a silence early
 	//
 	// It stays listed for a day, as ended. Ending it again changes nothing.
 	//
@@ -3199,9 +3200,9 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/silences/{id} (the `GetSilence` operationId).
 	GetSilence(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSummary Counts at a glance
+	// GetSummary Read the counts of all groups
 	//
-	// Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
+	// Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
 	//
 	// Corresponds with GET /v1/summary (the `GetSummary` operationId).
 	GetSummary(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3213,8 +3214,8 @@ type ClientInterface interface {
 
 	// CreateWebhookWithBody Register a webhook
 	//
-	// Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
-	// `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
+	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3223,8 +3224,8 @@ type ClientInterface interface {
 
 	// CreateWebhook Register a webhook
 	//
-	// Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
-	// `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
+	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3233,7 +3234,7 @@ type ClientInterface interface {
 
 	// DeleteWebhook Delete a webhook
 	//
-	// Its delivery log goes with it; deliveries that are due are not made any more.
+	// The service also deletes its delivery log and its pending deliveries.
 	//
 	// Corresponds with DELETE /v1/webhooks/{id} (the `DeleteWebhook` operationId).
 	DeleteWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3270,8 +3271,8 @@ type ClientInterface interface {
 
 	// RotateWebhookSecretWithBody Replace a webhook's secret
 	//
-	// The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
-	// left out.
+	// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
+	// The body is optional.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3280,8 +3281,8 @@ type ClientInterface interface {
 
 	// RotateWebhookSecret Replace a webhook's secret
 	//
-	// The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
-	// left out.
+	// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
+	// The body is optional.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3290,15 +3291,15 @@ type ClientInterface interface {
 
 	// TestWebhook Send a test event
 	//
-	// Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-	// other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+	// Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
+	// records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
 	//
 	// Corresponds with POST /v1/webhooks/{id}/test (the `TestWebhook` operationId).
 	TestWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DeleteWorkload Delete a workload
 	//
-	// What workers offer in `can_serve` goes on, with the default settings.
+	// Subscriptions that workers offer in `can_serve` keep running, with the default settings.
 	//
 	// Corresponds with DELETE /v1/workloads/{group} (the `DeleteWorkload` operationId).
 	DeleteWorkload(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3312,8 +3313,8 @@ type ClientInterface interface {
 
 	// PutWorkloadWithBody Declare what should run
 	//
-	// Replaces the group's declaration. A setting that is left out gets its default. The service emits
-	// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+	// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3322,15 +3323,15 @@ type ClientInterface interface {
 
 	// PutWorkload Declare what should run
 	//
-	// Replaces the group's declaration. A setting that is left out gets its default. The service emits
-	// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+	// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkload(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListPlacements List what should run, with its owners
+	// ListPlacements List a workload's subscriptions, with their owners
 	//
 	// Declared and offered subscriptions, by name.
 	//
@@ -3339,16 +3340,16 @@ type ClientInterface interface {
 
 	// ForceHandover Stop waiting for an owner that does not stop
 	//
-	// The next worker starts although the old one may still run. Only the fencing token then protects the data.
-	// The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+	// The next worker starts, although the old one may still run. Only the fencing token then protects the data. If
+	// the subscription is not `stopping`, the request gets 409 `not-stopping`.
 	//
 	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/force-handover (the `ForceHandover` operationId).
 	ForceHandover(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PauseSubscriptionWithBody Pause a subscription
 	//
-	// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
-	// `can_serve` is not notified. Pausing again replaces the reason and the end.
+	// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
+	// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3357,8 +3358,8 @@ type ClientInterface interface {
 
 	// PauseSubscription Pause a subscription
 	//
-	// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
-	// `can_serve` is not notified. Pausing again replaces the reason and the end.
+	// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
+	// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3388,9 +3389,9 @@ func (c *Client) GetHealthz(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// GetLivez Is the process alive
+// GetLivez Check that the process is alive
 //
-// Says nothing about the parts. Restart the process when it fails.
+// Does not check the parts. If it fails, restart the process.
 //
 // Corresponds with GET /livez (the `GetLivez` operationId).
 func (c *Client) GetLivez(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3405,10 +3406,10 @@ func (c *Client) GetLivez(ctx context.Context, reqEditors ...RequestEditorFn) (*
 	return c.Client.Do(req)
 }
 
-// GetReadyz Should this replica get traffic
+// GetReadyz Check that this replica can take traffic
 //
-// 200 while the replica can serve. A part that is missing shows in `reasons` and, with `?verbose`, in `parts`. 503
-// while it starts or stops, and when it has not reached the leader for 15 s.
+// Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
+// without reaching the leader. `reasons` lists unavailable parts.
 //
 // Corresponds with GET /readyz (the `GetReadyz` operationId).
 func (c *Client) GetReadyz(ctx context.Context, params *GetReadyzParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3442,9 +3443,9 @@ func (c *Client) ListAssignments(ctx context.Context, params *ListAssignmentsPar
 
 // CreateAssignmentWithBody Assign subscriptions to a peer
 //
-// Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
-// heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
-// request, not a lock: claim for exclusiveness.
+// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
+// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+// expires. An assignment is only a request. For exclusive ownership, the target must claim.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3463,9 +3464,9 @@ func (c *Client) CreateAssignmentWithBody(ctx context.Context, contentType strin
 
 // CreateAssignment Assign subscriptions to a peer
 //
-// Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
-// heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
-// request, not a lock: claim for exclusiveness.
+// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
+// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+// expires. An assignment is only a request. For exclusive ownership, the target must claim.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3499,8 +3500,8 @@ func (c *Client) GetAssignment(ctx context.Context, id IDPath, reqEditors ...Req
 
 // AcknowledgeAssignment Acknowledge an assignment
 //
-// The target says that it took the work; the assignment is no longer handed out. Acknowledging twice answers the
-// same. 409 `ended` when it has expired. Takes no body.
+// The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
+// same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
 //
 // Corresponds with POST /v1/assignments/{id}/ack (the `AcknowledgeAssignment` operationId).
 func (c *Client) AcknowledgeAssignment(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3534,17 +3535,18 @@ func (c *Client) ListClaims(ctx context.Context, params *ListClaimsParams, reqEd
 
 // CreateClaimWithBody Claim a subscription
 //
-// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
-// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
-// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
+// peer has ever served.
 //
-// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
+// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
+// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
 //
-// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-// with Retry-After during mass staleness, or if the former owner flaps.
-// A subscription that no peer ever served can be claimed.
+// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
+// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
+//
+// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+// former owner flaps, the request gets 409 `held` with Retry-After.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3563,17 +3565,18 @@ func (c *Client) CreateClaimWithBody(ctx context.Context, contentType string, bo
 
 // CreateClaim Claim a subscription
 //
-// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
-// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
-// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
+// peer has ever served.
 //
-// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
+// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
+// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
 //
-// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-// with Retry-After during mass staleness, or if the former owner flaps.
-// A subscription that no peer ever served can be claimed.
+// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
+// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
+//
+// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+// former owner flaps, the request gets 409 `held` with Retry-After.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3592,8 +3595,8 @@ func (c *Client) CreateClaim(ctx context.Context, body CreateClaimJSONRequestBod
 
 // ReleaseClaim Release a claim
 //
-// The orphan, if it is still open, can be claimed again, with a larger token. Releasing again answers the same; 409
-// `ended` when the claim has ended otherwise.
+// If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+// If the claim has ended in another way, the request gets 409 `ended`.
 //
 // Corresponds with DELETE /v1/claims/{id} (the `ReleaseClaim` operationId).
 func (c *Client) ReleaseClaim(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3638,10 +3641,10 @@ func (c *Client) GetDelivery(ctx context.Context, id IDPath, reqEditors ...Reque
 	return c.Client.Do(req)
 }
 
-// RetryDelivery Try a delivery again now
+// RetryDelivery Retry a delivery now
 //
-// The delivery becomes due at once, with a fresh retry schedule under the same `webhook-id`. 409 `webhook-disabled`
-// while its webhook is disabled. Takes no body.
+// The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
+// the request gets 409 `webhook-disabled`. Takes no body.
 //
 // Corresponds with POST /v1/deliveries/{id}/retry (the `RetryDelivery` operationId).
 func (c *Client) RetryDelivery(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3658,8 +3661,8 @@ func (c *Client) RetryDelivery(ctx context.Context, id IDPath, reqEditors ...Req
 
 // ListElections List elections
 //
-// One record an election, by group and name. An election is there from its first `acquire` on, for ever: its epochs
-// must only grow.
+// One record for each election, ordered by group and name. The service keeps an election for ever after its first
+// `acquire`, so that its epochs only grow.
 //
 // Corresponds with GET /v1/elections (the `ListElections` operationId).
 func (c *Client) ListElections(ctx context.Context, params *ListElectionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3676,9 +3679,9 @@ func (c *Client) ListElections(ctx context.Context, params *ListElectionsParams,
 
 // GetElection Read an election, or wait for its next change
 //
-// With `wait`, the answer is held back until the election has another holder, or its term ends, or the time is
-// over; renewals are no change. Pass the `version` of the answer before, so that nothing in between is missed: when
-// it is another one by now, the answer comes at once.
+// With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
+// change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+// once.
 //
 // Corresponds with GET /v1/elections/{name} (the `GetElection` operationId).
 func (c *Client) GetElection(ctx context.Context, name ElectionPath, params *GetElectionParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3695,15 +3698,15 @@ func (c *Client) GetElection(ctx context.Context, name ElectionPath, params *Get
 
 // AcquireElectionWithBody Try to become the leader, once
 //
-// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
-// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
-// held, was released, or its lease ran out.
+// Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
+// its lease ran out. The winner gets a new `epoch`, larger than every earlier one of this election. A call by the
+// current holder renews its lease, under the same epoch.
 //
-// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
-// whatever you write to, and let that refuse smaller ones.
+// **Holder's rule:** stop leading `ttl_seconds` after you *sent* the last acquire or renew that succeeded. Use
+// your own monotonic clock. The service admits no other holder before that. Send the epoch with every write, and
+// let your database refuse smaller ones.
 //
-// An answer of 503, or none, leaves open whether it happened: ask again.
+// After a 503 or a timeout, the result is unknown. Retry the call.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3722,15 +3725,15 @@ func (c *Client) AcquireElectionWithBody(ctx context.Context, name ElectionPath,
 
 // AcquireElection Try to become the leader, once
 //
-// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
-// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
-// held, was released, or its lease ran out.
+// Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
+// its lease ran out. The winner gets a new `epoch`, larger than every earlier one of this election. A call by the
+// current holder renews its lease, under the same epoch.
 //
-// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
-// whatever you write to, and let that refuse smaller ones.
+// **Holder's rule:** stop leading `ttl_seconds` after you *sent* the last acquire or renew that succeeded. Use
+// your own monotonic clock. The service admits no other holder before that. Send the epoch with every write, and
+// let your database refuse smaller ones.
 //
-// An answer of 503, or none, leaves open whether it happened: ask again.
+// After a 503 or a timeout, the result is unknown. Retry the call.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3747,10 +3750,10 @@ func (c *Client) AcquireElection(ctx context.Context, name ElectionPath, params 
 	return c.Client.Do(req)
 }
 
-// ReleaseElectionWithBody Give the leadership up
+// ReleaseElectionWithBody Release an election
 //
-// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
+// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3767,10 +3770,10 @@ func (c *Client) ReleaseElectionWithBody(ctx context.Context, name ElectionPath,
 	return c.Client.Do(req)
 }
 
-// ReleaseElection Give the leadership up
+// ReleaseElection Release an election
 //
-// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
+// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3787,10 +3790,10 @@ func (c *Client) ReleaseElection(ctx context.Context, name ElectionPath, params 
 	return c.Client.Do(req)
 }
 
-// RenewElectionWithBody Extend one's lease
+// RenewElectionWithBody Extend a lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
-// identity leads: stop at once.
+// The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
+// identity leads, the request gets 409 `not-holder`. Stop at once then.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3807,10 +3810,10 @@ func (c *Client) RenewElectionWithBody(ctx context.Context, name ElectionPath, p
 	return c.Client.Do(req)
 }
 
-// RenewElection Extend one's lease
+// RenewElection Extend a lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
-// identity leads: stop at once.
+// The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
+// identity leads, the request gets 409 `not-holder`. Stop at once then.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3829,16 +3832,18 @@ func (c *Client) RenewElection(ctx context.Context, name ElectionPath, params *R
 
 // ListEvents Read events as a page or as a stream
 //
-// With `Accept: application/json` (or none) a page of the journal, newest first unless `order` says otherwise. With
-// `Accept: text/event-stream` the events that match, as they happen, until the client leaves. To miss nothing
-// between the two, pass the page's `head` as `last_event_id` to the stream.
+// With `Accept: application/json` or no such header, the service returns a page of the journal. With `Accept:
+// text/event-stream`, it streams matching events until the client disconnects. To miss nothing between the two,
+// pass the page's `head` as the stream's `last_event_id`.
 //
-// In the stream each event has `event:` its type, `id:` its position (`<revision>-<position>`), and `data:` the
-// event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
-// event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
-// position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-// 15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
-// gives up after any status but 200, such as 503 during a change of leader: create a new one then.
+// In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
+// one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
+// after that position, on any replica. If the journal no longer has that position, the stream sends `event: gap`
+// and continues with its oldest event.
+//
+// A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
+// slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
+// change of leader. Create a new one then.
 //
 // Corresponds with GET /v1/events (the `ListEvents` operationId).
 func (c *Client) ListEvents(ctx context.Context, params *ListEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3872,12 +3877,12 @@ func (c *Client) ListGroups(ctx context.Context, params *ListGroupsParams, reqEd
 
 // PostHeartbeatWithBody Report that a peer is alive
 //
-// Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
-// heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
-// `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
-// `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
+// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
+// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
+// together with `"subscriptions": []` ends its drain early.
 //
-// The answer carries what the worker should know: its claims, its pending assignments, and directives.
+// The answer has the worker's claims, pending assignments and directives.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3896,12 +3901,12 @@ func (c *Client) PostHeartbeatWithBody(ctx context.Context, contentType string, 
 
 // PostHeartbeat Report that a peer is alive
 //
-// Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
-// heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
-// `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
-// `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
+// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
+// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
+// together with `"subscriptions": []` ends its drain early.
 //
-// The answer carries what the worker should know: its claims, its pending assignments, and directives.
+// The answer has the worker's claims, pending assignments and directives.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3920,9 +3925,9 @@ func (c *Client) PostHeartbeat(ctx context.Context, body PostHeartbeatJSONReques
 
 // PostHeartbeatBatchWithBody Report many heartbeats at once
 //
-// For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
-// `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
-// 10,000 heartbeats and 8 MiB by default.
+// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
+// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
+// most 10,000 heartbeats and 8 MiB.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3941,9 +3946,9 @@ func (c *Client) PostHeartbeatBatchWithBody(ctx context.Context, contentType str
 
 // PostHeartbeatBatch Report many heartbeats at once
 //
-// For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
-// `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
-// 10,000 heartbeats and 8 MiB by default.
+// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
+// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
+// most 10,000 heartbeats and 8 MiB.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3960,13 +3965,13 @@ func (c *Client) PostHeartbeatBatch(ctx context.Context, body PostHeartbeatBatch
 	return c.Client.Do(req)
 }
 
-// PostHeldHeartbeatWithBody Report that a peer is alive, and wait for news
+// PostHeldHeartbeatWithBody Report that a peer is alive, and wait for changes
 //
 // The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
-// When something changes on the worker, send another one and leave the first open: the service then answers it.
-// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
+// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
 // After an error, retry at once without `seen`.
 //
 // Takes any type of body and a specified content type.
@@ -3984,13 +3989,13 @@ func (c *Client) PostHeldHeartbeatWithBody(ctx context.Context, params *PostHeld
 	return c.Client.Do(req)
 }
 
-// PostHeldHeartbeat Report that a peer is alive, and wait for news
+// PostHeldHeartbeat Report that a peer is alive, and wait for changes
 //
 // The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
-// When something changes on the worker, send another one and leave the first open: the service then answers it.
-// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
+// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
 // After an error, retry at once without `seen`.
 //
 // Takes a body of the `application/json` content type.
@@ -4008,25 +4013,13 @@ func (c *Client) PostHeldHeartbeat(ctx context.Context, params *PostHeldHeartbea
 	return c.Client.Do(req)
 }
 
-// PostNodeTerminationWithBody Drain the peers of a node that AWS takes away
+// PostNodeTerminationWithBody Drain the peers of a node that AWS terminates
 //
-// For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
-// peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
-// when answered with 2xx.
+// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
+// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
-// | kind | intent | window |
-// | --- | --- | --- |
-// | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
-// | `STATE_CHANGE` | `preemption` | 30 s |
-// | `SCHEDULED_EVENT` | `maintenance` | 120 s |
-// | `ASG_LIFECYCLE` | `graceful` | 120 s |
-// | `REBALANCE_RECOMMENDATION` | nothing is done | |
-//
-// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-// a past one is the time of the notice, and the window counts from there, with a second left at least.
-//
-// One call announces at most 250 peers; `more` reports whether there may be others.
-// Calling again does the rest of more than 250; `group` narrows the search.
+// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4043,25 +4036,13 @@ func (c *Client) PostNodeTerminationWithBody(ctx context.Context, contentType st
 	return c.Client.Do(req)
 }
 
-// PostNodeTermination Drain the peers of a node that AWS takes away
+// PostNodeTermination Drain the peers of a node that AWS terminates
 //
-// For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
-// peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
-// when answered with 2xx.
+// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
+// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
-// | kind | intent | window |
-// | --- | --- | --- |
-// | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
-// | `STATE_CHANGE` | `preemption` | 30 s |
-// | `SCHEDULED_EVENT` | `maintenance` | 120 s |
-// | `ASG_LIFECYCLE` | `graceful` | 120 s |
-// | `REBALANCE_RECOMMENDATION` | nothing is done | |
-//
-// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-// a past one is the time of the notice, and the window counts from there, with a second left at least.
-//
-// One call announces at most 250 peers; `more` reports whether there may be others.
-// Calling again does the rest of more than 250; `group` narrows the search.
+// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4078,7 +4059,7 @@ func (c *Client) PostNodeTermination(ctx context.Context, body PostNodeTerminati
 	return c.Client.Do(req)
 }
 
-// GetLeader Who leads
+// GetLeader Read which replica leads
 //
 // Corresponds with GET /v1/leader (the `GetLeader` operationId).
 func (c *Client) GetLeader(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4093,10 +4074,10 @@ func (c *Client) GetLeader(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// HandOffLeadership Give leadership up
+// HandOffLeadership Hand leadership over
 //
-// The replica that leads, whichever is asked, releases leadership, so that another can take it at once. One that is alone
-// leads again a moment later, with a larger epoch. Takes no body.
+// The leader releases leadership, so that another replica can take it at once. You can call any replica. A single
+// replica leads again a moment later, with a larger epoch. Takes no body.
 //
 // Corresponds with POST /v1/leader/handoff (the `HandOffLeadership` operationId).
 func (c *Client) HandOffLeadership(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4111,10 +4092,10 @@ func (c *Client) HandOffLeadership(ctx context.Context, reqEditors ...RequestEdi
 	return c.Client.Do(req)
 }
 
-// GetOrphanedSubscriptions The original protocol's view of orphans
+// GetOrphanedSubscriptions List orphans in the original protocol's format
 //
-// Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-// whether another peer covers them or not. `GET /v1/orphans` has the details.
+// Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
+// subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
 //
 // Corresponds with GET /v1/orphaned-subscriptions (the `GetOrphanedSubscriptions` operationId).
 func (c *Client) GetOrphanedSubscriptions(ctx context.Context, params *GetOrphanedSubscriptionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4163,9 +4144,9 @@ func (c *Client) GetOrphan(ctx context.Context, id IDPath, reqEditors ...Request
 
 // DismissOrphanWithBody Dismiss an orphan
 //
-// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
-// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
-// left out.
+// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
+// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
+// 409 `ended`. The body is optional.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4184,9 +4165,9 @@ func (c *Client) DismissOrphanWithBody(ctx context.Context, id IDPath, contentTy
 
 // DismissOrphan Dismiss an orphan
 //
-// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
-// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
-// left out.
+// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
+// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
+// 409 `ended`. The body is optional.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4222,7 +4203,7 @@ func (c *Client) ListPeers(ctx context.Context, params *ListPeersParams, reqEdit
 
 // DeletePeer Forget a peer
 //
-// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
+// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
 //
 // Corresponds with DELETE /v1/peers/{instance_id} (the `DeletePeer` operationId).
 func (c *Client) DeletePeer(ctx context.Context, instanceID InstanceIDPath, params *DeletePeerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4254,10 +4235,10 @@ func (c *Client) GetPeer(ctx context.Context, instanceID InstanceIDPath, params 
 
 // CreateDirectiveWithBody Ask a peer to drain
 //
-// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
-// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
-// answers 200 with that one.
+// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
+// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
+// with 200.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4276,10 +4257,10 @@ func (c *Client) CreateDirectiveWithBody(ctx context.Context, instanceID Instanc
 
 // CreateDirective Ask a peer to drain
 //
-// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
-// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
-// answers 200 with that one.
+// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
+// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
+// with 200.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4296,9 +4277,9 @@ func (c *Client) CreateDirective(ctx context.Context, instanceID InstanceIDPath,
 	return c.Client.Do(req)
 }
 
-// WithdrawDirective Withdraw what a peer was asked to do
+// WithdrawDirective Withdraw a peer's directive
 //
-// A worker that has received it may still drain. 404 when nothing is open.
+// A worker that has received it may still drain. If no directive is open, the request gets 404.
 //
 // Corresponds with DELETE /v1/peers/{instance_id}/directives/{type} (the `WithdrawDirective` operationId).
 func (c *Client) WithdrawDirective(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *WithdrawDirectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4313,7 +4294,7 @@ func (c *Client) WithdrawDirective(ctx context.Context, instanceID InstanceIDPat
 	return c.Client.Do(req)
 }
 
-// GetDirective Read what a peer is asked to do
+// GetDirective Read a peer's directive
 //
 // Corresponds with GET /v1/peers/{instance_id}/directives/{type} (the `GetDirective` operationId).
 func (c *Client) GetDirective(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *GetDirectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4330,8 +4311,8 @@ func (c *Client) GetDirective(ctx context.Context, instanceID InstanceIDPath, pT
 
 // CancelShutdown Cancel a drain
 //
-// The notification is withdrawn and the peer's status is again what its heartbeats say. Too late once the peer is
-// terminated (409 `peer-terminated`); 409 `not-draining` when there is nothing to cancel.
+// The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
+// gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
 //
 // Corresponds with DELETE /v1/peers/{instance_id}/shutdown (the `CancelShutdown` operationId).
 func (c *Client) CancelShutdown(ctx context.Context, instanceID InstanceIDPath, params *CancelShutdownParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4348,7 +4329,7 @@ func (c *Client) CancelShutdown(ctx context.Context, instanceID InstanceIDPath, 
 
 // ListPlans List plans
 //
-// Newest first, all that are kept, in one page.
+// All stored plans in one page, newest first.
 //
 // Corresponds with GET /v1/plans (the `ListPlans` operationId).
 func (c *Client) ListPlans(ctx context.Context, params *ListPlansParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4365,10 +4346,12 @@ func (c *Client) ListPlans(ctx context.Context, params *ListPlansParams, reqEdit
 
 // CreatePlanWithBody Propose a peer for each open orphan
 //
-// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
-// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
-// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
-// subscriptions; `omitted` counts the others.
+// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+// served subscription. The same state gives the same choices.
+//
+// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
+// fifteen minutes.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4387,10 +4370,12 @@ func (c *Client) CreatePlanWithBody(ctx context.Context, contentType string, bod
 
 // CreatePlan Propose a peer for each open orphan
 //
-// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
-// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
-// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
-// subscriptions; `omitted` counts the others.
+// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+// served subscription. The same state gives the same choices.
+//
+// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
+// fifteen minutes.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4424,9 +4409,9 @@ func (c *Client) GetPlan(ctx context.Context, id IDPath, reqEditors ...RequestEd
 
 // ApplyPlan Turn a plan into assignments
 //
-// One assignment for each peer that it chose. 409 `plan-changed`, naming what changed, when what the plan rests on is not
-// so any more: then make another one. Applying a plan once more answers the same. A claim still decides who may start.
-// Takes no body.
+// Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
+// `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+// claim before it starts. Takes no body.
 //
 // Corresponds with POST /v1/plans/{id}/apply (the `ApplyPlan` operationId).
 func (c *Client) ApplyPlan(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4443,13 +4428,14 @@ func (c *Client) ApplyPlan(ctx context.Context, id IDPath, reqEditors ...Request
 
 // PostShutdownWithBody Announce that a peer is leaving
 //
-// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
-// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
-// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
-// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
-// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
-// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
-// empty, replaces what the heartbeats reported.
+// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+//
+// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+// the list from the heartbeats.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4468,13 +4454,14 @@ func (c *Client) PostShutdownWithBody(ctx context.Context, contentType string, b
 
 // PostShutdown Announce that a peer is leaving
 //
-// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
-// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
-// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
-// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
-// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
-// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
-// empty, replaces what the heartbeats reported.
+// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+//
+// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+// the list from the heartbeats.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4493,7 +4480,7 @@ func (c *Client) PostShutdown(ctx context.Context, body PostShutdownJSONRequestB
 
 // ListSilences List silences
 //
-// Newest first, all that are kept, in one page.
+// All stored plans in one page, newest first.
 //
 // Corresponds with GET /v1/silences (the `ListSilences` operationId).
 func (c *Client) ListSilences(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4510,14 +4497,14 @@ func (c *Client) ListSilences(ctx context.Context, reqEditors ...RequestEditorFn
 
 // CreateSilenceWithBody Silence deliveries for planned maintenance
 //
-// While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
-// webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
-// and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
-// silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
-// about any peer.
+// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
+// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
+// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
+// about a peer.
 //
-// When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
-// every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
+// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4536,14 +4523,14 @@ func (c *Client) CreateSilenceWithBody(ctx context.Context, contentType string, 
 
 // CreateSilence Silence deliveries for planned maintenance
 //
-// While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
-// webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
-// and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
-// silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
-// about any peer.
+// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
+// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
+// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
+// about a peer.
 //
-// When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
-// every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
+// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4560,7 +4547,7 @@ func (c *Client) CreateSilence(ctx context.Context, body CreateSilenceJSONReques
 	return c.Client.Do(req)
 }
 
-// EndSilence End a silence before its time
+// EndSilence End a silence early
 //
 // It stays listed for a day, as ended. Ending it again changes nothing.
 //
@@ -4592,9 +4579,9 @@ func (c *Client) GetSilence(ctx context.Context, id IDPath, reqEditors ...Reques
 	return c.Client.Do(req)
 }
 
-// GetSummary Counts at a glance
+// GetSummary Read the counts of all groups
 //
-// Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
+// Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
 //
 // Corresponds with GET /v1/summary (the `GetSummary` operationId).
 func (c *Client) GetSummary(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4626,8 +4613,8 @@ func (c *Client) ListWebhooks(ctx context.Context, params *ListWebhooksParams, r
 
 // CreateWebhookWithBody Register a webhook
 //
-// Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
-// `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
+// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4646,8 +4633,8 @@ func (c *Client) CreateWebhookWithBody(ctx context.Context, contentType string, 
 
 // CreateWebhook Register a webhook
 //
-// Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
-// `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
+// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4666,7 +4653,7 @@ func (c *Client) CreateWebhook(ctx context.Context, body CreateWebhookJSONReques
 
 // DeleteWebhook Delete a webhook
 //
-// Its delivery log goes with it; deliveries that are due are not made any more.
+// The service also deletes its delivery log and its pending deliveries.
 //
 // Corresponds with DELETE /v1/webhooks/{id} (the `DeleteWebhook` operationId).
 func (c *Client) DeleteWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4753,8 +4740,8 @@ func (c *Client) ListDeliveries(ctx context.Context, id IDPath, params *ListDeli
 
 // RotateWebhookSecretWithBody Replace a webhook's secret
 //
-// The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
-// left out.
+// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
+// The body is optional.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4773,8 +4760,8 @@ func (c *Client) RotateWebhookSecretWithBody(ctx context.Context, id IDPath, con
 
 // RotateWebhookSecret Replace a webhook's secret
 //
-// The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
-// left out.
+// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
+// The body is optional.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4793,8 +4780,8 @@ func (c *Client) RotateWebhookSecret(ctx context.Context, id IDPath, body Rotate
 
 // TestWebhook Send a test event
 //
-// Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-// other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+// Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
+// records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
 //
 // Corresponds with POST /v1/webhooks/{id}/test (the `TestWebhook` operationId).
 func (c *Client) TestWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4811,7 +4798,7 @@ func (c *Client) TestWebhook(ctx context.Context, id IDPath, reqEditors ...Reque
 
 // DeleteWorkload Delete a workload
 //
-// What workers offer in `can_serve` goes on, with the default settings.
+// Subscriptions that workers offer in `can_serve` keep running, with the default settings.
 //
 // Corresponds with DELETE /v1/workloads/{group} (the `DeleteWorkload` operationId).
 func (c *Client) DeleteWorkload(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4845,8 +4832,8 @@ func (c *Client) GetWorkload(ctx context.Context, group GroupPath, reqEditors ..
 
 // PutWorkloadWithBody Declare what should run
 //
-// Replaces the group's declaration. A setting that is left out gets its default. The service emits
-// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4865,8 +4852,8 @@ func (c *Client) PutWorkloadWithBody(ctx context.Context, group GroupPath, param
 
 // PutWorkload Declare what should run
 //
-// Replaces the group's declaration. A setting that is left out gets its default. The service emits
-// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4883,7 +4870,7 @@ func (c *Client) PutWorkload(ctx context.Context, group GroupPath, params *PutWo
 	return c.Client.Do(req)
 }
 
-// ListPlacements List what should run, with its owners
+// ListPlacements List a workload's subscriptions, with their owners
 //
 // Declared and offered subscriptions, by name.
 //
@@ -4902,8 +4889,8 @@ func (c *Client) ListPlacements(ctx context.Context, group GroupPath, params *Li
 
 // ForceHandover Stop waiting for an owner that does not stop
 //
-// The next worker starts although the old one may still run. Only the fencing token then protects the data.
-// The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+// The next worker starts, although the old one may still run. Only the fencing token then protects the data. If
+// the subscription is not `stopping`, the request gets 409 `not-stopping`.
 //
 // Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/force-handover (the `ForceHandover` operationId).
 func (c *Client) ForceHandover(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4920,8 +4907,8 @@ func (c *Client) ForceHandover(ctx context.Context, group GroupPath, name Subscr
 
 // PauseSubscriptionWithBody Pause a subscription
 //
-// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
-// `can_serve` is not notified. Pausing again replaces the reason and the end.
+// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
+// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4940,8 +4927,8 @@ func (c *Client) PauseSubscriptionWithBody(ctx context.Context, group GroupPath,
 
 // PauseSubscription Pause a subscription
 //
-// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
-// `can_serve` is not notified. Pausing again replaces the reason and the end.
+// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
+// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -8469,19 +8456,19 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /healthz (the `GetHealthz` operationId).
 	GetHealthzWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetHealthzResponse, error)
 
-	// GetLivezWithResponse Is the process alive
+	// GetLivezWithResponse Check that the process is alive
 	//
-	// Says nothing about the parts. Restart the process when it fails.
+	// Does not check the parts. If it fails, restart the process.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /livez (the `GetLivez` operationId).
 	GetLivezWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetLivezResponse, error)
 
-	// GetReadyzWithResponse Should this replica get traffic
+	// GetReadyzWithResponse Check that this replica can take traffic
 	//
-	// 200 while the replica can serve. A part that is missing shows in `reasons` and, with `?verbose`, in `parts`. 503
-	// while it starts or stops, and when it has not reached the leader for 15 s.
+	// Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
+	// without reaching the leader. `reasons` lists unavailable parts.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8499,9 +8486,9 @@ type ClientWithResponsesInterface interface {
 
 	// CreateAssignmentWithBodyWithResponse Assign subscriptions to a peer
 	//
-	// Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
-	// heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
-	// request, not a lock: claim for exclusiveness.
+	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
+	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+	// expires. An assignment is only a request. For exclusive ownership, the target must claim.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8510,9 +8497,9 @@ type ClientWithResponsesInterface interface {
 
 	// CreateAssignmentWithResponse Assign subscriptions to a peer
 	//
-	// Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
-	// heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
-	// request, not a lock: claim for exclusiveness.
+	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
+	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+	// expires. An assignment is only a request. For exclusive ownership, the target must claim.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8528,8 +8515,8 @@ type ClientWithResponsesInterface interface {
 
 	// AcknowledgeAssignmentWithResponse Acknowledge an assignment
 	//
-	// The target says that it took the work; the assignment is no longer handed out. Acknowledging twice answers the
-	// same. 409 `ended` when it has expired. Takes no body.
+	// The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
+	// same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8547,17 +8534,18 @@ type ClientWithResponsesInterface interface {
 
 	// CreateClaimWithBodyWithResponse Claim a subscription
 	//
-	// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
-	// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-	// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
-	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+	// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+	// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
+	// peer has ever served.
 	//
-	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-	// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
+	// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
+	// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
 	//
-	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-	// with Retry-After during mass staleness, or if the former owner flaps.
-	// A subscription that no peer ever served can be claimed.
+	// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
+	// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
+	//
+	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+	// former owner flaps, the request gets 409 `held` with Retry-After.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8566,17 +8554,18 @@ type ClientWithResponsesInterface interface {
 
 	// CreateClaimWithResponse Claim a subscription
 	//
-	// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
-	// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-	// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
-	// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+	// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+	// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
+	// peer has ever served.
 	//
-	// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-	// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
+	// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
+	// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
 	//
-	// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-	// with Retry-After during mass staleness, or if the former owner flaps.
-	// A subscription that no peer ever served can be claimed.
+	// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
+	// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
+	//
+	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+	// former owner flaps, the request gets 409 `held` with Retry-After.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8585,8 +8574,8 @@ type ClientWithResponsesInterface interface {
 
 	// ReleaseClaimWithResponse Release a claim
 	//
-	// The orphan, if it is still open, can be claimed again, with a larger token. Releasing again answers the same; 409
-	// `ended` when the claim has ended otherwise.
+	// If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+	// If the claim has ended in another way, the request gets 409 `ended`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8607,10 +8596,10 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/deliveries/{id} (the `GetDelivery` operationId).
 	GetDeliveryWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*GetDeliveryResponse, error)
 
-	// RetryDeliveryWithResponse Try a delivery again now
+	// RetryDeliveryWithResponse Retry a delivery now
 	//
-	// The delivery becomes due at once, with a fresh retry schedule under the same `webhook-id`. 409 `webhook-disabled`
-	// while its webhook is disabled. Takes no body.
+	// The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
+	// the request gets 409 `webhook-disabled`. Takes no body.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8619,8 +8608,8 @@ type ClientWithResponsesInterface interface {
 
 	// ListElectionsWithResponse List elections
 	//
-	// One record an election, by group and name. An election is there from its first `acquire` on, for ever: its epochs
-	// must only grow.
+	// One record for each election, ordered by group and name. The service keeps an election for ever after its first
+	// `acquire`, so that its epochs only grow.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8629,9 +8618,9 @@ type ClientWithResponsesInterface interface {
 
 	// GetElectionWithResponse Read an election, or wait for its next change
 	//
-	// With `wait`, the answer is held back until the election has another holder, or its term ends, or the time is
-	// over; renewals are no change. Pass the `version` of the answer before, so that nothing in between is missed: when
-	// it is another one by now, the answer comes at once.
+	// With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
+	// change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+	// once.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8640,15 +8629,15 @@ type ClientWithResponsesInterface interface {
 
 	// AcquireElectionWithBodyWithResponse Try to become the leader, once
 	//
-	// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
-	// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
-	// held, was released, or its lease ran out.
+	// Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
+	// its lease ran out. The winner gets a new `epoch`, larger than every earlier one of this election. A call by the
+	// current holder renews its lease, under the same epoch.
 	//
-	// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-	// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
-	// whatever you write to, and let that refuse smaller ones.
+	// **Holder's rule:** stop leading `ttl_seconds` after you *sent* the last acquire or renew that succeeded. Use
+	// your own monotonic clock. The service admits no other holder before that. Send the epoch with every write, and
+	// let your database refuse smaller ones.
 	//
-	// An answer of 503, or none, leaves open whether it happened: ask again.
+	// After a 503 or a timeout, the result is unknown. Retry the call.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8657,55 +8646,55 @@ type ClientWithResponsesInterface interface {
 
 	// AcquireElectionWithResponse Try to become the leader, once
 	//
-	// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
-	// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
-	// held, was released, or its lease ran out.
+	// Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
+	// its lease ran out. The winner gets a new `epoch`, larger than every earlier one of this election. A call by the
+	// current holder renews its lease, under the same epoch.
 	//
-	// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-	// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
-	// whatever you write to, and let that refuse smaller ones.
+	// **Holder's rule:** stop leading `ttl_seconds` after you *sent* the last acquire or renew that succeeded. Use
+	// your own monotonic clock. The service admits no other holder before that. Send the epoch with every write, and
+	// let your database refuse smaller ones.
 	//
-	// An answer of 503, or none, leaves open whether it happened: ask again.
+	// After a 503 or a timeout, the result is unknown. Retry the call.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/elections/{name}/acquire (the `AcquireElection` operationId).
 	AcquireElectionWithResponse(ctx context.Context, name ElectionPath, params *AcquireElectionParams, body AcquireElectionJSONRequestBody, reqEditors ...RequestEditorFn) (*AcquireElectionResponse, error)
 
-	// ReleaseElectionWithBodyWithResponse Give the leadership up
+	// ReleaseElectionWithBodyWithResponse Release an election
 	//
-	// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
+	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+	// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/elections/{name}/release (the `ReleaseElection` operationId).
 	ReleaseElectionWithBodyWithResponse(ctx context.Context, name ElectionPath, params *ReleaseElectionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ReleaseElectionResponse, error)
 
-	// ReleaseElectionWithResponse Give the leadership up
+	// ReleaseElectionWithResponse Release an election
 	//
-	// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-	// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
+	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+	// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/elections/{name}/release (the `ReleaseElection` operationId).
 	ReleaseElectionWithResponse(ctx context.Context, name ElectionPath, params *ReleaseElectionParams, body ReleaseElectionJSONRequestBody, reqEditors ...RequestEditorFn) (*ReleaseElectionResponse, error)
 
-	// RenewElectionWithBodyWithResponse Extend one's lease
+	// RenewElectionWithBodyWithResponse Extend a lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
-	// identity leads: stop at once.
+	// The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
+	// identity leads, the request gets 409 `not-holder`. Stop at once then.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/elections/{name}/renew (the `RenewElection` operationId).
 	RenewElectionWithBodyWithResponse(ctx context.Context, name ElectionPath, params *RenewElectionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RenewElectionResponse, error)
 
-	// RenewElectionWithResponse Extend one's lease
+	// RenewElectionWithResponse Extend a lease
 	//
-	// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
-	// identity leads: stop at once.
+	// The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
+	// identity leads, the request gets 409 `not-holder`. Stop at once then.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8714,16 +8703,18 @@ type ClientWithResponsesInterface interface {
 
 	// ListEventsWithResponse Read events as a page or as a stream
 	//
-	// With `Accept: application/json` (or none) a page of the journal, newest first unless `order` says otherwise. With
-	// `Accept: text/event-stream` the events that match, as they happen, until the client leaves. To miss nothing
-	// between the two, pass the page's `head` as `last_event_id` to the stream.
+	// With `Accept: application/json` or no such header, the service returns a page of the journal. With `Accept:
+	// text/event-stream`, it streams matching events until the client disconnects. To miss nothing between the two,
+	// pass the page's `head` as the stream's `last_event_id`.
 	//
-	// In the stream each event has `event:` its type, `id:` its position (`<revision>-<position>`), and `data:` the
-	// event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
-	// event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
-	// position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-	// 15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
-	// gives up after any status but 200, such as 503 during a change of leader: create a new one then.
+	// In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
+	// one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
+	// after that position, on any replica. If the journal no longer has that position, the stream sends `event: gap`
+	// and continues with its oldest event.
+	//
+	// A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
+	// slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
+	// change of leader. Create a new one then.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8741,12 +8732,12 @@ type ClientWithResponsesInterface interface {
 
 	// PostHeartbeatWithBodyWithResponse Report that a peer is alive
 	//
-	// Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
-	// heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
-	// `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
-	// `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+	// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
+	// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
+	// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
+	// together with `"subscriptions": []` ends its drain early.
 	//
-	// The answer carries what the worker should know: its claims, its pending assignments, and directives.
+	// The answer has the worker's claims, pending assignments and directives.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8755,12 +8746,12 @@ type ClientWithResponsesInterface interface {
 
 	// PostHeartbeatWithResponse Report that a peer is alive
 	//
-	// Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
-	// heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
-	// `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
-	// `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+	// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
+	// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
+	// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
+	// together with `"subscriptions": []` ends its drain early.
 	//
-	// The answer carries what the worker should know: its claims, its pending assignments, and directives.
+	// The answer has the worker's claims, pending assignments and directives.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8769,9 +8760,9 @@ type ClientWithResponsesInterface interface {
 
 	// PostHeartbeatBatchWithBodyWithResponse Report many heartbeats at once
 	//
-	// For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
-	// `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
-	// 10,000 heartbeats and 8 MiB by default.
+	// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
+	// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
+	// most 10,000 heartbeats and 8 MiB.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8780,22 +8771,22 @@ type ClientWithResponsesInterface interface {
 
 	// PostHeartbeatBatchWithResponse Report many heartbeats at once
 	//
-	// For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
-	// `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
-	// 10,000 heartbeats and 8 MiB by default.
+	// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
+	// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
+	// most 10,000 heartbeats and 8 MiB.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/heartbeats/batch (the `PostHeartbeatBatch` operationId).
 	PostHeartbeatBatchWithResponse(ctx context.Context, body PostHeartbeatBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*PostHeartbeatBatchResponse, error)
 
-	// PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for news
+	// PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for changes
 	//
 	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
-	// When something changes on the worker, send another one and leave the first open: the service then answers it.
-	// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
+	// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
 	// After an error, retry at once without `seen`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -8803,13 +8794,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
 	PostHeldHeartbeatWithBodyWithResponse(ctx context.Context, params *PostHeldHeartbeatParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostHeldHeartbeatResponse, error)
 
-	// PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for news
+	// PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for changes
 	//
 	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
-	// When something changes on the worker, send another one and leave the first open: the service then answers it.
-	// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
+	// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
 	// After an error, retry at once without `seen`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -8817,77 +8808,53 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
 	PostHeldHeartbeatWithResponse(ctx context.Context, params *PostHeldHeartbeatParams, body PostHeldHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*PostHeldHeartbeatResponse, error)
 
-	// PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS takes away
+	// PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS terminates
 	//
-	// For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
-	// peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
-	// when answered with 2xx.
+	// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
+	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
-	// | kind | intent | window |
-	// | --- | --- | --- |
-	// | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
-	// | `STATE_CHANGE` | `preemption` | 30 s |
-	// | `SCHEDULED_EVENT` | `maintenance` | 120 s |
-	// | `ASG_LIFECYCLE` | `graceful` | 120 s |
-	// | `REBALANCE_RECOMMENDATION` | nothing is done | |
-	//
-	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-	// a past one is the time of the notice, and the window counts from there, with a second left at least.
-	//
-	// One call announces at most 250 peers; `more` reports whether there may be others.
-	// Calling again does the rest of more than 250; `group` narrows the search.
+	// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/integrations/aws-nth (the `PostNodeTermination` operationId).
 	PostNodeTerminationWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostNodeTerminationResponse, error)
 
-	// PostNodeTerminationWithResponse Drain the peers of a node that AWS takes away
+	// PostNodeTerminationWithResponse Drain the peers of a node that AWS terminates
 	//
-	// For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
-	// peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
-	// when answered with 2xx.
+	// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
+	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
-	// | kind | intent | window |
-	// | --- | --- | --- |
-	// | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
-	// | `STATE_CHANGE` | `preemption` | 30 s |
-	// | `SCHEDULED_EVENT` | `maintenance` | 120 s |
-	// | `ASG_LIFECYCLE` | `graceful` | 120 s |
-	// | `REBALANCE_RECOMMENDATION` | nothing is done | |
-	//
-	// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-	// a past one is the time of the notice, and the window counts from there, with a second left at least.
-	//
-	// One call announces at most 250 peers; `more` reports whether there may be others.
-	// Calling again does the rest of more than 250; `group` narrows the search.
+	// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/integrations/aws-nth (the `PostNodeTermination` operationId).
 	PostNodeTerminationWithResponse(ctx context.Context, body PostNodeTerminationJSONRequestBody, reqEditors ...RequestEditorFn) (*PostNodeTerminationResponse, error)
 
-	// GetLeaderWithResponse Who leads
+	// GetLeaderWithResponse Read which replica leads
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/leader (the `GetLeader` operationId).
 	GetLeaderWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetLeaderResponse, error)
 
-	// HandOffLeadershipWithResponse Give leadership up
+	// HandOffLeadershipWithResponse Hand leadership over
 	//
-	// The replica that leads, whichever is asked, releases leadership, so that another can take it at once. One that is alone
-	// leads again a moment later, with a larger epoch. Takes no body.
+	// The leader releases leadership, so that another replica can take it at once. You can call any replica. A single
+	// replica leads again a moment later, with a larger epoch. Takes no body.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/leader/handoff (the `HandOffLeadership` operationId).
 	HandOffLeadershipWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HandOffLeadershipResponse, error)
 
-	// GetOrphanedSubscriptionsWithResponse The original protocol's view of orphans
+	// GetOrphanedSubscriptionsWithResponse List orphans in the original protocol's format
 	//
-	// Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-	// whether another peer covers them or not. `GET /v1/orphans` has the details.
+	// Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
+	// subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8912,9 +8879,9 @@ type ClientWithResponsesInterface interface {
 
 	// DismissOrphanWithBodyWithResponse Dismiss an orphan
 	//
-	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
-	// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
-	// left out.
+	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
+	// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
+	// 409 `ended`. The body is optional.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8923,9 +8890,9 @@ type ClientWithResponsesInterface interface {
 
 	// DismissOrphanWithResponse Dismiss an orphan
 	//
-	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
-	// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
-	// left out.
+	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
+	// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
+	// 409 `ended`. The body is optional.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8943,7 +8910,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeletePeerWithResponse Forget a peer
 	//
-	// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
+	// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8959,10 +8926,10 @@ type ClientWithResponsesInterface interface {
 
 	// CreateDirectiveWithBodyWithResponse Ask a peer to drain
 	//
-	// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
-	// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-	// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
-	// answers 200 with that one.
+	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
+	// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+	// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
+	// with 200.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8971,26 +8938,26 @@ type ClientWithResponsesInterface interface {
 
 	// CreateDirectiveWithResponse Ask a peer to drain
 	//
-	// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
-	// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-	// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
-	// answers 200 with that one.
+	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
+	// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+	// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
+	// with 200.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/peers/{instance_id}/directives (the `CreateDirective` operationId).
 	CreateDirectiveWithResponse(ctx context.Context, instanceID InstanceIDPath, params *CreateDirectiveParams, body CreateDirectiveJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateDirectiveResponse, error)
 
-	// WithdrawDirectiveWithResponse Withdraw what a peer was asked to do
+	// WithdrawDirectiveWithResponse Withdraw a peer's directive
 	//
-	// A worker that has received it may still drain. 404 when nothing is open.
+	// A worker that has received it may still drain. If no directive is open, the request gets 404.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id}/directives/{type} (the `WithdrawDirective` operationId).
 	WithdrawDirectiveWithResponse(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *WithdrawDirectiveParams, reqEditors ...RequestEditorFn) (*WithdrawDirectiveResponse, error)
 
-	// GetDirectiveWithResponse Read what a peer is asked to do
+	// GetDirectiveWithResponse Read a peer's directive
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8999,8 +8966,8 @@ type ClientWithResponsesInterface interface {
 
 	// CancelShutdownWithResponse Cancel a drain
 	//
-	// The notification is withdrawn and the peer's status is again what its heartbeats say. Too late once the peer is
-	// terminated (409 `peer-terminated`); 409 `not-draining` when there is nothing to cancel.
+	// The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
+	// gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9009,7 +8976,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListPlansWithResponse List plans
 	//
-	// Newest first, all that are kept, in one page.
+	// All stored plans in one page, newest first.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9018,10 +8985,12 @@ type ClientWithResponsesInterface interface {
 
 	// CreatePlanWithBodyWithResponse Propose a peer for each open orphan
 	//
-	// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
-	// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
-	// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
-	// subscriptions; `omitted` counts the others.
+	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+	// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+	// served subscription. The same state gives the same choices.
+	//
+	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
+	// fifteen minutes.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9030,10 +8999,12 @@ type ClientWithResponsesInterface interface {
 
 	// CreatePlanWithResponse Propose a peer for each open orphan
 	//
-	// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
-	// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
-	// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
-	// subscriptions; `omitted` counts the others.
+	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+	// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+	// served subscription. The same state gives the same choices.
+	//
+	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
+	// fifteen minutes.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9049,9 +9020,9 @@ type ClientWithResponsesInterface interface {
 
 	// ApplyPlanWithResponse Turn a plan into assignments
 	//
-	// One assignment for each peer that it chose. 409 `plan-changed`, naming what changed, when what the plan rests on is not
-	// so any more: then make another one. Applying a plan once more answers the same. A claim still decides who may start.
-	// Takes no body.
+	// Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
+	// `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+	// claim before it starts. Takes no body.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9060,13 +9031,14 @@ type ClientWithResponsesInterface interface {
 
 	// PostShutdownWithBodyWithResponse Announce that a peer is leaving
 	//
-	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
-	// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
-	// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
-	// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
-	// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
-	// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
-	// empty, replaces what the heartbeats reported.
+	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+	// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+	// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+	//
+	// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+	// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+	// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+	// the list from the heartbeats.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9075,13 +9047,14 @@ type ClientWithResponsesInterface interface {
 
 	// PostShutdownWithResponse Announce that a peer is leaving
 	//
-	// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
-	// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
-	// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
-	// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
-	// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
-	// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
-	// empty, replaces what the heartbeats reported.
+	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+	// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+	// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+	//
+	// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+	// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+	// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+	// the list from the heartbeats.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9090,7 +9063,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListSilencesWithResponse List silences
 	//
-	// Newest first, all that are kept, in one page.
+	// All stored plans in one page, newest first.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9099,14 +9072,14 @@ type ClientWithResponsesInterface interface {
 
 	// CreateSilenceWithBodyWithResponse Silence deliveries for planned maintenance
 	//
-	// While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
-	// webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
-	// and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
-	// silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
-	// about any peer.
+	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
+	// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+	// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
+	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
+	// about a peer.
 	//
-	// When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
-	// every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+	// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
+	// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9115,21 +9088,21 @@ type ClientWithResponsesInterface interface {
 
 	// CreateSilenceWithResponse Silence deliveries for planned maintenance
 	//
-	// While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
-	// webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
-	// and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
-	// silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
-	// about any peer.
+	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
+	// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+	// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
+	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
+	// about a peer.
 	//
-	// When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
-	// every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+	// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
+	// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/silences (the `CreateSilence` operationId).
 	CreateSilenceWithResponse(ctx context.Context, body CreateSilenceJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateSilenceResponse, error)
 
-	// EndSilenceWithResponse End a silence before its time
+	// EndSilenceWithResponse End a silence early
 	//
 	// It stays listed for a day, as ended. Ending it again changes nothing.
 	//
@@ -9145,9 +9118,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/silences/{id} (the `GetSilence` operationId).
 	GetSilenceWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*GetSilenceResponse, error)
 
-	// GetSummaryWithResponse Counts at a glance
+	// GetSummaryWithResponse Read the counts of all groups
 	//
-	// Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
+	// Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9163,8 +9136,8 @@ type ClientWithResponsesInterface interface {
 
 	// CreateWebhookWithBodyWithResponse Register a webhook
 	//
-	// Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
-	// `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
+	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9173,8 +9146,8 @@ type ClientWithResponsesInterface interface {
 
 	// CreateWebhookWithResponse Register a webhook
 	//
-	// Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
-	// `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
+	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9183,7 +9156,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteWebhookWithResponse Delete a webhook
 	//
-	// Its delivery log goes with it; deliveries that are due are not made any more.
+	// The service also deletes its delivery log and its pending deliveries.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9226,8 +9199,8 @@ type ClientWithResponsesInterface interface {
 
 	// RotateWebhookSecretWithBodyWithResponse Replace a webhook's secret
 	//
-	// The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
-	// left out.
+	// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
+	// The body is optional.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9236,8 +9209,8 @@ type ClientWithResponsesInterface interface {
 
 	// RotateWebhookSecretWithResponse Replace a webhook's secret
 	//
-	// The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
-	// left out.
+	// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
+	// The body is optional.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9246,8 +9219,8 @@ type ClientWithResponsesInterface interface {
 
 	// TestWebhookWithResponse Send a test event
 	//
-	// Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-	// other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+	// Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
+	// records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9256,7 +9229,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteWorkloadWithResponse Delete a workload
 	//
-	// What workers offer in `can_serve` goes on, with the default settings.
+	// Subscriptions that workers offer in `can_serve` keep running, with the default settings.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9274,8 +9247,8 @@ type ClientWithResponsesInterface interface {
 
 	// PutWorkloadWithBodyWithResponse Declare what should run
 	//
-	// Replaces the group's declaration. A setting that is left out gets its default. The service emits
-	// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+	// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9284,15 +9257,15 @@ type ClientWithResponsesInterface interface {
 
 	// PutWorkloadWithResponse Declare what should run
 	//
-	// Replaces the group's declaration. A setting that is left out gets its default. The service emits
-	// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+	// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkloadWithResponse(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWorkloadResponse, error)
 
-	// ListPlacementsWithResponse List what should run, with its owners
+	// ListPlacementsWithResponse List a workload's subscriptions, with their owners
 	//
 	// Declared and offered subscriptions, by name.
 	//
@@ -9303,8 +9276,8 @@ type ClientWithResponsesInterface interface {
 
 	// ForceHandoverWithResponse Stop waiting for an owner that does not stop
 	//
-	// The next worker starts although the old one may still run. Only the fencing token then protects the data.
-	// The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+	// The next worker starts, although the old one may still run. Only the fencing token then protects the data. If
+	// the subscription is not `stopping`, the request gets 409 `not-stopping`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9313,8 +9286,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionWithBodyWithResponse Pause a subscription
 	//
-	// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
-	// `can_serve` is not notified. Pausing again replaces the reason and the end.
+	// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
+	// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9323,8 +9296,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionWithResponse Pause a subscription
 	//
-	// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
-	// `can_serve` is not notified. Pausing again replaces the reason and the end.
+	// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
+	// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -16663,9 +16636,9 @@ func (c *ClientWithResponses) GetHealthzWithResponse(ctx context.Context, reqEdi
 	return ParseGetHealthzResponse(rsp)
 }
 
-// GetLivezWithResponse Is the process alive
+// GetLivezWithResponse Check that the process is alive
 //
-// Says nothing about the parts. Restart the process when it fails.
+// Does not check the parts. If it fails, restart the process.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -16678,10 +16651,10 @@ func (c *ClientWithResponses) GetLivezWithResponse(ctx context.Context, reqEdito
 	return ParseGetLivezResponse(rsp)
 }
 
-// GetReadyzWithResponse Should this replica get traffic
+// GetReadyzWithResponse Check that this replica can take traffic
 //
-// 200 while the replica can serve. A part that is missing shows in `reasons` and, with `?verbose`, in `parts`. 503
-// while it starts or stops, and when it has not reached the leader for 15 s.
+// Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
+// without reaching the leader. `reasons` lists unavailable parts.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -16711,9 +16684,9 @@ func (c *ClientWithResponses) ListAssignmentsWithResponse(ctx context.Context, p
 
 // CreateAssignmentWithBodyWithResponse Assign subscriptions to a peer
 //
-// Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
-// heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
-// request, not a lock: claim for exclusiveness.
+// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
+// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+// expires. An assignment is only a request. For exclusive ownership, the target must claim.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16728,9 +16701,9 @@ func (c *ClientWithResponses) CreateAssignmentWithBodyWithResponse(ctx context.C
 
 // CreateAssignmentWithResponse Assign subscriptions to a peer
 //
-// Durable when answered with 2xx. The assignment is published on the reserved topic and handed out in the target's
-// heartbeat answers until the target acknowledges it, reports all its subscriptions, or it expires. It is a
-// request, not a lock: claim for exclusiveness.
+// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
+// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+// expires. An assignment is only a request. For exclusive ownership, the target must claim.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16758,8 +16731,8 @@ func (c *ClientWithResponses) GetAssignmentWithResponse(ctx context.Context, id 
 
 // AcknowledgeAssignmentWithResponse Acknowledge an assignment
 //
-// The target says that it took the work; the assignment is no longer handed out. Acknowledging twice answers the
-// same. 409 `ended` when it has expired. Takes no body.
+// The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
+// same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -16789,17 +16762,18 @@ func (c *ClientWithResponses) ListClaimsWithResponse(ctx context.Context, params
 
 // CreateClaimWithBodyWithResponse Claim a subscription
 //
-// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
-// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
-// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
+// peer has ever served.
 //
-// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
+// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
+// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
 //
-// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-// with Retry-After during mass staleness, or if the former owner flaps.
-// A subscription that no peer ever served can be claimed.
+// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
+// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
+//
+// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+// former owner flaps, the request gets 409 `held` with Retry-After.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16814,17 +16788,18 @@ func (c *ClientWithResponses) CreateClaimWithBodyWithResponse(ctx context.Contex
 
 // CreateClaimWithResponse Claim a subscription
 //
-// Of any number of survivors that claim one subscription exactly one gets it, with a fencing token larger than
-// every earlier one for that subscription. Repeating one's own claim answers 200 with the same token. Start the
-// work when the claim reads `ready: true` (here, in `GET /v1/claims?wait=30s` or in a heartbeat's answer);
-// `not_before` is an estimate of when that will be. Write with the fencing token wherever the work writes.
+// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
+// peer has ever served.
 //
-// A claim ends when it is released, when its holder reports the subscription (`done`), when its holder leaves,
-// turns stale or never sent a heartbeat (`expired`), or when the orphan ends otherwise (`revoked`).
+// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
+// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
 //
-// 409 names who stands in the way: `claim-held` the holder, `subscription-served` the healthy peer. `held` comes
-// with Retry-After during mass staleness, or if the former owner flaps.
-// A subscription that no peer ever served can be claimed.
+// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
+// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
+//
+// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+// former owner flaps, the request gets 409 `held` with Retry-After.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16839,8 +16814,8 @@ func (c *ClientWithResponses) CreateClaimWithResponse(ctx context.Context, body 
 
 // ReleaseClaimWithResponse Release a claim
 //
-// The orphan, if it is still open, can be claimed again, with a larger token. Releasing again answers the same; 409
-// `ended` when the claim has ended otherwise.
+// If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+// If the claim has ended in another way, the request gets 409 `ended`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -16879,10 +16854,10 @@ func (c *ClientWithResponses) GetDeliveryWithResponse(ctx context.Context, id ID
 	return ParseGetDeliveryResponse(rsp)
 }
 
-// RetryDeliveryWithResponse Try a delivery again now
+// RetryDeliveryWithResponse Retry a delivery now
 //
-// The delivery becomes due at once, with a fresh retry schedule under the same `webhook-id`. 409 `webhook-disabled`
-// while its webhook is disabled. Takes no body.
+// The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
+// the request gets 409 `webhook-disabled`. Takes no body.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -16897,8 +16872,8 @@ func (c *ClientWithResponses) RetryDeliveryWithResponse(ctx context.Context, id 
 
 // ListElectionsWithResponse List elections
 //
-// One record an election, by group and name. An election is there from its first `acquire` on, for ever: its epochs
-// must only grow.
+// One record for each election, ordered by group and name. The service keeps an election for ever after its first
+// `acquire`, so that its epochs only grow.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -16913,9 +16888,9 @@ func (c *ClientWithResponses) ListElectionsWithResponse(ctx context.Context, par
 
 // GetElectionWithResponse Read an election, or wait for its next change
 //
-// With `wait`, the answer is held back until the election has another holder, or its term ends, or the time is
-// over; renewals are no change. Pass the `version` of the answer before, so that nothing in between is missed: when
-// it is another one by now, the answer comes at once.
+// With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
+// change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+// once.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -16930,15 +16905,15 @@ func (c *ClientWithResponses) GetElectionWithResponse(ctx context.Context, name 
 
 // AcquireElectionWithBodyWithResponse Try to become the leader, once
 //
-// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
-// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
-// held, was released, or its lease ran out.
+// Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
+// its lease ran out. The winner gets a new `epoch`, larger than every earlier one of this election. A call by the
+// current holder renews its lease, under the same epoch.
 //
-// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
-// whatever you write to, and let that refuse smaller ones.
+// **Holder's rule:** stop leading `ttl_seconds` after you *sent* the last acquire or renew that succeeded. Use
+// your own monotonic clock. The service admits no other holder before that. Send the epoch with every write, and
+// let your database refuse smaller ones.
 //
-// An answer of 503, or none, leaves open whether it happened: ask again.
+// After a 503 or a timeout, the result is unknown. Retry the call.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16953,15 +16928,15 @@ func (c *ClientWithResponses) AcquireElectionWithBodyWithResponse(ctx context.Co
 
 // AcquireElectionWithResponse Try to become the leader, once
 //
-// Answers 200 at once, won or not: `is_leader` says which. The winner leads under a new `epoch`, larger than every
-// earlier one of this election; the present holder renews, under the same epoch. It is free when it was never
-// held, was released, or its lease ran out.
+// Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
+// its lease ran out. The winner gets a new `epoch`, larger than every earlier one of this election. A call by the
+// current holder renews its lease, under the same epoch.
 //
-// **Holder's rule:** stop acting as the leader `ttl_seconds` after the moment at which you *sent* the last acquire or
-// renew that succeeded, by your own monotonic clock. The service admits no other holder before that. Hand the epoch to
-// whatever you write to, and let that refuse smaller ones.
+// **Holder's rule:** stop leading `ttl_seconds` after you *sent* the last acquire or renew that succeeded. Use
+// your own monotonic clock. The service admits no other holder before that. Send the epoch with every write, and
+// let your database refuse smaller ones.
 //
-// An answer of 503, or none, leaves open whether it happened: ask again.
+// After a 503 or a timeout, the result is unknown. Retry the call.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16974,10 +16949,10 @@ func (c *ClientWithResponses) AcquireElectionWithResponse(ctx context.Context, n
 	return ParseAcquireElectionResponse(rsp)
 }
 
-// ReleaseElectionWithBodyWithResponse Give the leadership up
+// ReleaseElectionWithBodyWithResponse Release an election
 //
-// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
+// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16990,10 +16965,10 @@ func (c *ClientWithResponses) ReleaseElectionWithBodyWithResponse(ctx context.Co
 	return ParseReleaseElectionResponse(rsp)
 }
 
-// ReleaseElectionWithResponse Give the leadership up
+// ReleaseElectionWithResponse Release an election
 //
-// The next candidate leads at once, without waiting for the lease to end. Stop acting as the leader *before* sending
-// this. Releasing again answers the same; 409 `not-holder` when the lease ran out or another identity leads.
+// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17006,10 +16981,10 @@ func (c *ClientWithResponses) ReleaseElectionWithResponse(ctx context.Context, n
 	return ParseReleaseElectionResponse(rsp)
 }
 
-// RenewElectionWithBodyWithResponse Extend one's lease
+// RenewElectionWithBodyWithResponse Extend a lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
-// identity leads: stop at once.
+// The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
+// identity leads, the request gets 409 `not-holder`. Stop at once then.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17022,10 +16997,10 @@ func (c *ClientWithResponses) RenewElectionWithBodyWithResponse(ctx context.Cont
 	return ParseRenewElectionResponse(rsp)
 }
 
-// RenewElectionWithResponse Extend one's lease
+// RenewElectionWithResponse Extend a lease
 //
-// The lease lasts another `ttl_seconds` of the acquire. 409 `not-holder` when it ran out, was released, or another
-// identity leads: stop at once.
+// The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
+// identity leads, the request gets 409 `not-holder`. Stop at once then.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17040,16 +17015,18 @@ func (c *ClientWithResponses) RenewElectionWithResponse(ctx context.Context, nam
 
 // ListEventsWithResponse Read events as a page or as a stream
 //
-// With `Accept: application/json` (or none) a page of the journal, newest first unless `order` says otherwise. With
-// `Accept: text/event-stream` the events that match, as they happen, until the client leaves. To miss nothing
-// between the two, pass the page's `head` as `last_event_id` to the stream.
+// With `Accept: application/json` or no such header, the service returns a page of the journal. With `Accept:
+// text/event-stream`, it streams matching events until the client disconnects. To miss nothing between the two,
+// pass the page's `head` as the stream's `last_event_id`.
 //
-// In the stream each event has `event:` its type, `id:` its position (`<revision>-<position>`), and `data:` the
-// event as one line of JSON. Without `Last-Event-ID` the stream starts with what happens next; with it, at the
-// event after that position, on any replica. The journal is bounded: when it no longer reaches back to the
-// position the stream first sends `event: gap`, then goes on with the oldest event it has. A comment line every
-// 15 s keeps proxies awake. A client that reads too slowly is cut off and can resume. A browser's `EventSource`
-// gives up after any status but 200, such as 503 during a change of leader: create a new one then.
+// In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
+// one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
+// after that position, on any replica. If the journal no longer has that position, the stream sends `event: gap`
+// and continues with its oldest event.
+//
+// A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
+// slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
+// change of leader. Create a new one then.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17079,12 +17056,12 @@ func (c *ClientWithResponses) ListGroupsWithResponse(ctx context.Context, params
 
 // PostHeartbeatWithBodyWithResponse Report that a peer is alive
 //
-// Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
-// heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
-// `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
-// `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
+// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
+// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
+// together with `"subscriptions": []` ends its drain early.
 //
-// The answer carries what the worker should know: its claims, its pending assignments, and directives.
+// The answer has the worker's claims, pending assignments and directives.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17099,12 +17076,12 @@ func (c *ClientWithResponses) PostHeartbeatWithBodyWithResponse(ctx context.Cont
 
 // PostHeartbeatWithResponse Report that a peer is alive
 //
-// Liveness counts from when the service received the heartbeat; the sender's `timestamp` orders one peer's
-// heartbeats and is shown as skew, nothing else. Send one every third of the timeout, or after
-// `next_heartbeat_seconds` of the last answer. Keep sending while draining. `in_flight_count` 0 together with
-// `subscriptions` [], both present, ends a drain early once the peer had reported otherwise before.
+// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
+// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
+// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
+// together with `"subscriptions": []` ends its drain early.
 //
-// The answer carries what the worker should know: its claims, its pending assignments, and directives.
+// The answer has the worker's claims, pending assignments and directives.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17119,9 +17096,9 @@ func (c *ClientWithResponses) PostHeartbeatWithResponse(ctx context.Context, bod
 
 // PostHeartbeatBatchWithBodyWithResponse Report many heartbeats at once
 //
-// For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
-// `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
-// 10,000 heartbeats and 8 MiB by default.
+// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
+// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
+// most 10,000 heartbeats and 8 MiB.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17136,9 +17113,9 @@ func (c *ClientWithResponses) PostHeartbeatBatchWithBodyWithResponse(ctx context
 
 // PostHeartbeatBatchWithResponse Report many heartbeats at once
 //
-// For a sidecar or gateway that speaks for many peers. Each heartbeat stands alone: a refused one is listed in
-// `rejected` and does not harm the others. A body that is not JSON is refused as a whole. At most
-// 10,000 heartbeats and 8 MiB by default.
+// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
+// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
+// most 10,000 heartbeats and 8 MiB.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17151,13 +17128,13 @@ func (c *ClientWithResponses) PostHeartbeatBatchWithResponse(ctx context.Context
 	return ParsePostHeartbeatBatchResponse(rsp)
 }
 
-// PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for news
+// PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for changes
 //
 // The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
-// When something changes on the worker, send another one and leave the first open: the service then answers it.
-// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
+// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
 // After an error, retry at once without `seen`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -17171,13 +17148,13 @@ func (c *ClientWithResponses) PostHeldHeartbeatWithBodyWithResponse(ctx context.
 	return ParsePostHeldHeartbeatResponse(rsp)
 }
 
-// PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for news
+// PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for changes
 //
 // The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
-// When something changes on the worker, send another one and leave the first open: the service then answers it.
-// If the connection breaks, the peer has `disconnect_timeout` (3 s) to come back, instead of the heartbeat timeout.
+// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
+// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
 // After an error, retry at once without `seen`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -17191,25 +17168,13 @@ func (c *ClientWithResponses) PostHeldHeartbeatWithResponse(ctx context.Context,
 	return ParsePostHeldHeartbeatResponse(rsp)
 }
 
-// PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS takes away
+// PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS terminates
 //
-// For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
-// peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
-// when answered with 2xx.
+// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
+// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
-// | kind | intent | window |
-// | --- | --- | --- |
-// | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
-// | `STATE_CHANGE` | `preemption` | 30 s |
-// | `SCHEDULED_EVENT` | `maintenance` | 120 s |
-// | `ASG_LIFECYCLE` | `graceful` | 120 s |
-// | `REBALANCE_RECOMMENDATION` | nothing is done | |
-//
-// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-// a past one is the time of the notice, and the window counts from there, with a second left at least.
-//
-// One call announces at most 250 peers; `more` reports whether there may be others.
-// Calling again does the rest of more than 250; `group` narrows the search.
+// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17222,25 +17187,13 @@ func (c *ClientWithResponses) PostNodeTerminationWithBodyWithResponse(ctx contex
 	return ParsePostNodeTerminationResponse(rsp)
 }
 
-// PostNodeTerminationWithResponse Drain the peers of a node that AWS takes away
+// PostNodeTerminationWithResponse Drain the peers of a node that AWS terminates
 //
-// For the webhook of the AWS Node Termination Handler, with the template of the guide. It announces the shutdown of every
-// peer whose label `node` is the node's name and that is not leaving already, as `POST /v1/shutdowns` would; durable
-// when answered with 2xx.
+// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
+// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
-// | kind | intent | window |
-// | --- | --- | --- |
-// | `SPOT_ITN`, `SQS_TERMINATE` | `preemption` | 120 s |
-// | `STATE_CHANGE` | `preemption` | 30 s |
-// | `SCHEDULED_EVENT` | `maintenance` | 120 s |
-// | `ASG_LIFECYCLE` | `graceful` | 120 s |
-// | `REBALANCE_RECOMMENDATION` | nothing is done | |
-//
-// A `start_time` to come ends the window instead, for a spot interruption the sooner of the two, and `max_drain` at the latest;
-// a past one is the time of the notice, and the window counts from there, with a second left at least.
-//
-// One call announces at most 250 peers; `more` reports whether there may be others.
-// Calling again does the rest of more than 250; `group` narrows the search.
+// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17253,7 +17206,7 @@ func (c *ClientWithResponses) PostNodeTerminationWithResponse(ctx context.Contex
 	return ParsePostNodeTerminationResponse(rsp)
 }
 
-// GetLeaderWithResponse Who leads
+// GetLeaderWithResponse Read which replica leads
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17266,10 +17219,10 @@ func (c *ClientWithResponses) GetLeaderWithResponse(ctx context.Context, reqEdit
 	return ParseGetLeaderResponse(rsp)
 }
 
-// HandOffLeadershipWithResponse Give leadership up
+// HandOffLeadershipWithResponse Hand leadership over
 //
-// The replica that leads, whichever is asked, releases leadership, so that another can take it at once. One that is alone
-// leads again a moment later, with a larger epoch. Takes no body.
+// The leader releases leadership, so that another replica can take it at once. You can call any replica. A single
+// replica leads again a moment later, with a larger epoch. Takes no body.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17282,10 +17235,10 @@ func (c *ClientWithResponses) HandOffLeadershipWithResponse(ctx context.Context,
 	return ParseHandOffLeadershipResponse(rsp)
 }
 
-// GetOrphanedSubscriptionsWithResponse The original protocol's view of orphans
+// GetOrphanedSubscriptionsWithResponse List orphans in the original protocol's format
 //
-// Peer id → subscriptions, for every draining, terminated or stale peer of one group that has subscriptions,
-// whether another peer covers them or not. `GET /v1/orphans` has the details.
+// Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
+// subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17328,9 +17281,9 @@ func (c *ClientWithResponses) GetOrphanWithResponse(ctx context.Context, id IDPa
 
 // DismissOrphanWithBodyWithResponse Dismiss an orphan
 //
-// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
-// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
-// left out.
+// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
+// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
+// 409 `ended`. The body is optional.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17345,9 +17298,9 @@ func (c *ClientWithResponses) DismissOrphanWithBodyWithResponse(ctx context.Cont
 
 // DismissOrphanWithResponse Dismiss an orphan
 //
-// Declares that this subscription needs no takeover. The record resolves as `dismissed`, an active claim on it
-// ends as `revoked`. Dismissing again answers the same; 409 `ended` when it has resolved otherwise. The body may be
-// left out.
+// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
+// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
+// 409 `ended`. The body is optional.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17377,7 +17330,7 @@ func (c *ClientWithResponses) ListPeersWithResponse(ctx context.Context, params 
 
 // DeletePeerWithResponse Forget a peer
 //
-// The peer is forgotten and its open orphans resolve as `removed`. A later heartbeat registers it again.
+// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17405,10 +17358,10 @@ func (c *ClientWithResponses) GetPeerWithResponse(ctx context.Context, instanceI
 
 // CreateDirectiveWithBodyWithResponse Ask a peer to drain
 //
-// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
-// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
-// answers 200 with that one.
+// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
+// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
+// with 200.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17423,10 +17376,10 @@ func (c *ClientWithResponses) CreateDirectiveWithBodyWithResponse(ctx context.Co
 
 // CreateDirectiveWithResponse Ask a peer to drain
 //
-// Durable when answered with 2xx. The directive is handed out in the peer's heartbeat answers until
-// the peer announces its shutdown, the directive is withdrawn, the peer is forgotten or restarted, or its time has passed (ten
-// minutes, or `--directive-ttl`). The worker may ignore it. Asking again while one is open
-// answers 200 with that one.
+// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
+// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
+// with 200.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17439,9 +17392,9 @@ func (c *ClientWithResponses) CreateDirectiveWithResponse(ctx context.Context, i
 	return ParseCreateDirectiveResponse(rsp)
 }
 
-// WithdrawDirectiveWithResponse Withdraw what a peer was asked to do
+// WithdrawDirectiveWithResponse Withdraw a peer's directive
 //
-// A worker that has received it may still drain. 404 when nothing is open.
+// A worker that has received it may still drain. If no directive is open, the request gets 404.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17454,7 +17407,7 @@ func (c *ClientWithResponses) WithdrawDirectiveWithResponse(ctx context.Context,
 	return ParseWithdrawDirectiveResponse(rsp)
 }
 
-// GetDirectiveWithResponse Read what a peer is asked to do
+// GetDirectiveWithResponse Read a peer's directive
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17469,8 +17422,8 @@ func (c *ClientWithResponses) GetDirectiveWithResponse(ctx context.Context, inst
 
 // CancelShutdownWithResponse Cancel a drain
 //
-// The notification is withdrawn and the peer's status is again what its heartbeats say. Too late once the peer is
-// terminated (409 `peer-terminated`); 409 `not-draining` when there is nothing to cancel.
+// The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
+// gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17485,7 +17438,7 @@ func (c *ClientWithResponses) CancelShutdownWithResponse(ctx context.Context, in
 
 // ListPlansWithResponse List plans
 //
-// Newest first, all that are kept, in one page.
+// All stored plans in one page, newest first.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17500,10 +17453,12 @@ func (c *ClientWithResponses) ListPlansWithResponse(ctx context.Context, params 
 
 // CreatePlanWithBodyWithResponse Propose a peer for each open orphan
 //
-// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
-// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
-// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
-// subscriptions; `omitted` counts the others.
+// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+// served subscription. The same state gives the same choices.
+//
+// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
+// fifteen minutes.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17518,10 +17473,12 @@ func (c *ClientWithResponses) CreatePlanWithBodyWithResponse(ctx context.Context
 
 // CreatePlanWithResponse Propose a peer for each open orphan
 //
-// Distributes a group's open orphans that are unclaimed, unserved and unassigned over the peers that could take them:
-// healthy, neither stuck nor asked to drain. It assigns nothing, moves nothing that is served, says for each choice why, and is kept
-// for fifteen minutes, a hundred plans at most. The same state gives the same choices. A plan takes at most 500
-// subscriptions; `omitted` counts the others.
+// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+// served subscription. The same state gives the same choices.
+//
+// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
+// fifteen minutes.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17549,9 +17506,9 @@ func (c *ClientWithResponses) GetPlanWithResponse(ctx context.Context, id IDPath
 
 // ApplyPlanWithResponse Turn a plan into assignments
 //
-// One assignment for each peer that it chose. 409 `plan-changed`, naming what changed, when what the plan rests on is not
-// so any more: then make another one. Applying a plan once more answers the same. A claim still decides who may start.
-// Takes no body.
+// Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
+// `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+// claim before it starts. Takes no body.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17566,13 +17523,14 @@ func (c *ClientWithResponses) ApplyPlanWithResponse(ctx context.Context, id IDPa
 
 // PostShutdownWithBodyWithResponse Announce that a peer is leaving
 //
-// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
-// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
-// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
-// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
-// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
-// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
-// empty, replaces what the heartbeats reported.
+// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+//
+// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+// the list from the heartbeats.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17587,13 +17545,14 @@ func (c *ClientWithResponses) PostShutdownWithBodyWithResponse(ctx context.Conte
 
 // PostShutdownWithResponse Announce that a peer is leaving
 //
-// Durable when answered with 2xx. The peer is `draining` until its deadline and `terminated` from then on. When the
-// work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy` again
-// when another `incarnation` sends a heartbeat, or when the process outlives its announcement. The window ends at
-// `expected_completion_at`, or `drain_timeout_seconds` after arrival; give at most one of the two.
-// A drain of 0 s terminates at once. Repeating an announcement while one is live continues the same episode: the
-// newest `initiated_at` sets window and counts, the most urgent intent stays. `subscriptions`, when present, even
-// empty, replaces what the heartbeats reported.
+// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+//
+// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+// the list from the heartbeats.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17608,7 +17567,7 @@ func (c *ClientWithResponses) PostShutdownWithResponse(ctx context.Context, body
 
 // ListSilencesWithResponse List silences
 //
-// Newest first, all that are kept, in one page.
+// All stored plans in one page, newest first.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17623,14 +17582,14 @@ func (c *ClientWithResponses) ListSilencesWithResponse(ctx context.Context, reqE
 
 // CreateSilenceWithBodyWithResponse Silence deliveries for planned maintenance
 //
-// While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
-// webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
-// and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
-// silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
-// about any peer.
+// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
+// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
+// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
+// about a peer.
 //
-// When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
-// every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
+// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17645,14 +17604,14 @@ func (c *ClientWithResponses) CreateSilenceWithBodyWithResponse(ctx context.Cont
 
 // CreateSilenceWithResponse Silence deliveries for planned maintenance
 //
-// While a silence matches, events go to the journal and the streams as ever, and orphans are shown and can be claimed; only
-// webhook deliveries are not made. It matches the events about a peer or subscription that fit every part it names: `group`,
-// and the patterns, in which `*` stands for any text and `?` for one character. An event about several subscriptions is
-// silenced only if `subscription` fits all of them. At least one of the three is named; `"instance_id": "*"` is everything
-// about any peer.
+// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
+// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
+// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
+// about a peer.
 //
-// When it ends, one `orphan.detected` is delivered for what was silenced and is still open. What was resolved meanwhile, and
-// every other event, is never delivered. A thousand silences at most; they are shown for a day after their end.
+// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
+// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17665,7 +17624,7 @@ func (c *ClientWithResponses) CreateSilenceWithResponse(ctx context.Context, bod
 	return ParseCreateSilenceResponse(rsp)
 }
 
-// EndSilenceWithResponse End a silence before its time
+// EndSilenceWithResponse End a silence early
 //
 // It stays listed for a day, as ended. Ending it again changes nothing.
 //
@@ -17693,9 +17652,9 @@ func (c *ClientWithResponses) GetSilenceWithResponse(ctx context.Context, id IDP
 	return ParseGetSilenceResponse(rsp)
 }
 
-// GetSummaryWithResponse Counts at a glance
+// GetSummaryWithResponse Read the counts of all groups
 //
-// Costs the same however many peers there are, and lists every group. `GET /v1/groups` has pages.
+// Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17723,8 +17682,8 @@ func (c *ClientWithResponses) ListWebhooksWithResponse(ctx context.Context, para
 
 // CreateWebhookWithBodyWithResponse Register a webhook
 //
-// Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
-// `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
+// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17739,8 +17698,8 @@ func (c *ClientWithResponses) CreateWebhookWithBodyWithResponse(ctx context.Cont
 
 // CreateWebhookWithResponse Register a webhook
 //
-// Durable when answered with 2xx. The secret is in this answer only. Events go out at least once, with the same
-// `webhook-id` on every attempt: deduplicate by it. Link-local, multicast and unspecified addresses are refused.
+// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
+// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17755,7 +17714,7 @@ func (c *ClientWithResponses) CreateWebhookWithResponse(ctx context.Context, bod
 
 // DeleteWebhookWithResponse Delete a webhook
 //
-// Its delivery log goes with it; deliveries that are due are not made any more.
+// The service also deletes its delivery log and its pending deliveries.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17828,8 +17787,8 @@ func (c *ClientWithResponses) ListDeliveriesWithResponse(ctx context.Context, id
 
 // RotateWebhookSecretWithBodyWithResponse Replace a webhook's secret
 //
-// The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
-// left out.
+// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
+// The body is optional.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17844,8 +17803,8 @@ func (c *ClientWithResponses) RotateWebhookSecretWithBodyWithResponse(ctx contex
 
 // RotateWebhookSecretWithResponse Replace a webhook's secret
 //
-// The new secret is in this answer only. Until the overlap ends each attempt is signed with both. The body may be
-// left out.
+// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
+// The body is optional.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17860,8 +17819,8 @@ func (c *ClientWithResponses) RotateWebhookSecretWithResponse(ctx context.Contex
 
 // TestWebhookWithResponse Send a test event
 //
-// Queues one `webhook.test` event, whether the webhook is enabled or not: one attempt, signed and recorded like any
-// other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+// Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
+// records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17876,7 +17835,7 @@ func (c *ClientWithResponses) TestWebhookWithResponse(ctx context.Context, id ID
 
 // DeleteWorkloadWithResponse Delete a workload
 //
-// What workers offer in `can_serve` goes on, with the default settings.
+// Subscriptions that workers offer in `can_serve` keep running, with the default settings.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17906,8 +17865,8 @@ func (c *ClientWithResponses) GetWorkloadWithResponse(ctx context.Context, group
 
 // PutWorkloadWithBodyWithResponse Declare what should run
 //
-// Replaces the group's declaration. A setting that is left out gets its default. The service emits
-// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17922,8 +17881,8 @@ func (c *ClientWithResponses) PutWorkloadWithBodyWithResponse(ctx context.Contex
 
 // PutWorkloadWithResponse Declare what should run
 //
-// Replaces the group's declaration. A setting that is left out gets its default. The service emits
-// `subscription.unserved` for each declared subscription that no worker serves for `alert_after_seconds`.
+// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17936,7 +17895,7 @@ func (c *ClientWithResponses) PutWorkloadWithResponse(ctx context.Context, group
 	return ParsePutWorkloadResponse(rsp)
 }
 
-// ListPlacementsWithResponse List what should run, with its owners
+// ListPlacementsWithResponse List a workload's subscriptions, with their owners
 //
 // Declared and offered subscriptions, by name.
 //
@@ -17953,8 +17912,8 @@ func (c *ClientWithResponses) ListPlacementsWithResponse(ctx context.Context, gr
 
 // ForceHandoverWithResponse Stop waiting for an owner that does not stop
 //
-// The next worker starts although the old one may still run. Only the fencing token then protects the data.
-// The subscription must be `stopping`, or the answer is 409 `not-stopping`.
+// The next worker starts, although the old one may still run. Only the fencing token then protects the data. If
+// the subscription is not `stopping`, the request gets 409 `not-stopping`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17969,8 +17928,8 @@ func (c *ClientWithResponses) ForceHandoverWithResponse(ctx context.Context, gro
 
 // PauseSubscriptionWithBodyWithResponse Pause a subscription
 //
-// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
-// `can_serve` is not notified. Pausing again replaces the reason and the end.
+// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
+// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17985,8 +17944,8 @@ func (c *ClientWithResponses) PauseSubscriptionWithBodyWithResponse(ctx context.
 
 // PauseSubscriptionWithResponse Pause a subscription
 //
-// Its owner must stop it, claims on it are refused, and its alarm is off. A worker that does not send
-// `can_serve` is not notified. Pausing again replaces the reason and the end.
+// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
+// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

@@ -47,32 +47,31 @@ func agentCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "agent [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a program as a worker: send its heartbeats, and drain before it stops",
-		Long: `Run a program as a worker. It is heard while it lives. SIGTERM or SIGINT is announced to the service first and
-then handed to the program, which has the drain window to finish; the drain ends as soon as the program does. A program
-that ends by itself with another exit code than 0 is reported as failed. All other signals are handed on.
+		Long: `Run a program as a worker. The agent sends heartbeats while it runs. On SIGTERM or SIGINT, the agent announces the
+shutdown and then forwards the signal. The program has the drain window to finish, and its exit ends the drain.
+If it exits by itself with a code other than 0, the agent reports a failure. The agent forwards all other signals.
 
-The program can say what it does, at the URL in ` + agent.EnvEndpoint + `:
+The program can report its work to the URL in ` + agent.EnvEndpoint + `:
 
   curl -X POST "$` + agent.EnvEndpoint + `/subscriptions" -d 'orders,invoices'
   curl -X POST "$` + agent.EnvEndpoint + `/in-flight" -d 3
   curl -X POST "$` + agent.EnvEndpoint + `/progress" -d 17
   curl "$` + agent.EnvEndpoint + `/status"
 
-or in a file (--state-file) or by a command (--state-command):
+It can also write this form to a file (--state-file), or a command can print it (--state-command):
   {"subscriptions": ["orders"], "in_flight_count": 3, "progress": 17}
 
-With --watch-preemption the metadata service of the cloud is asked whether the machine is about to be taken away. When
-it is, the program is stopped as by a SIGTERM, with the intent preemption, and has what is left or --drain-timeout,
-whichever is shorter.
+With --watch-preemption, the agent watches the cloud's metadata service for a preemption notice. It then acts as on
+SIGTERM, with the intent preemption. The program gets the remaining time or --drain-timeout, whichever is shorter.
 
 With --each, the service spreads subscriptions over all agents, and each agent runs the program once for each that it
 gets. With --elect, the program runs only while this agent leads an election. {fencing_token} in its arguments is
 replaced, and with --each also {subscription} and {index}. They are in COORDSVC_FENCING_TOKEN, COORDSVC_SUBSCRIPTION
 and COORDSVC_INDEX too. These two modes have no endpoint.
 
-Otherwise, a service that is away or slow never delays the program.
-Exit code: the program's own, or 128 and the number of the
-signal that ended it; 2 for wrong flags, 126 and 127 for a program that cannot be run or found.`,
+In the other modes, a slow or unavailable service never delays the program.
+The agent exits with the program's code, or with 128 plus the number of the signal that ended it.
+It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it cannot find it.`,
 		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
     --subscriptions invoices,shipping --drain-timeout 30s -- ./worker --its-own-flag
   coordsvc agent --group bots --each 'bot-{0..7}' -- ./bot --shard {index}
@@ -82,45 +81,45 @@ signal that ended it; 2 for wrong flags, 126 and 127 for a program that cannot b
 	}
 	flags, o := cmd.Flags(), &f.options
 	flags.StringVar(&f.server, "server", "",
-		"the URLs of the replicas, by commas [COORDSVC_SERVER] (default "+defaultServer+")")
+		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
 	flags.StringVar(&o.Worker.Group, "group", "default", "the worker's group")
 	flags.StringVar(&o.Worker.InstanceID, "instance-id", "",
 		"the worker's id, unique in its group (required; with --each or --elect, default host name and process id)")
 	flags.StringSliceVar(&o.Each, "each", nil,
-		"names or ranges such as 'bot-{0..7}', by commas: run the program for each that the service gives to this agent")
+		"comma-separated names or ranges such as 'bot-{0..7}'; run the program once for each that this agent gets")
 	flags.IntVar(&o.Worker.Capacity, "capacity", 0, "with --each, the most programs that run here; 0: no limit")
 	flags.StringVar(&o.Elect, "elect", "", "run the program only while this agent leads the election of that name")
 	flags.DurationVar(&o.Lease, "lease", o.Lease, "with --elect, how long after a crash no agent leads")
 	flags.BoolVar(&o.Once, "once", false, "with --elect, exit with 0 at once if another agent leads; for cron")
 	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
 		"a string that is new for every start (default made up)")
-	flags.StringSliceVar(&o.Worker.Subscriptions, "subscriptions", nil, "what the program serves, by commas")
-	flags.StringArrayVar(&f.labels, "label", nil, "KEY=VALUE to find the worker by; repeat for more")
+	flags.StringSliceVar(&o.Worker.Subscriptions, "subscriptions", nil, "the program's subscriptions, comma-separated")
+	flags.StringArrayVar(&f.labels, "label", nil, "a label as KEY=VALUE; repeat for more")
 	flags.StringVar(&o.Worker.TokenFile, "token-file", "",
 		"a file with the bearer token, or the token itself in ["+envToken+"]")
 	flags.StringVar(&o.Worker.CAFile, "tls-ca-file", "",
-		"PEM certificates that an https:// server's is checked against ["+envCAFile+"] (default the system's)")
+		"PEM file of the CAs that verify an https:// server ["+envCAFile+"] (default the system's)")
 	flags.DurationVar(&o.Worker.DrainTimeout, "drain-timeout", o.Worker.DrainTimeout,
 		"the time that the program has to finish")
 	flags.BoolVar(&o.StopOnLost, "stop-on-lost", false,
 		"stop the program when another process has taken over one of its subscriptions")
 	flags.BoolVar(&o.Overstay, "overstay", false,
-		"do not kill a program that is still there at the end of that; it shows as overdue")
+		"do not kill the program at the end of --drain-timeout; it then shows as overdue")
 	flags.StringVar(&o.Endpoint, "endpoint", o.Endpoint,
-		"where the program can say what it does, a loopback address; empty: nowhere")
-	flags.StringVar(&o.StateFile, "state-file", "", "a JSON file that says what the program does")
-	flags.StringVar(&o.StateCommand, "state-command", "", "a shell command that prints the same")
-	flags.DurationVar(&o.StateInterval, "state-interval", o.StateInterval, "how often the file or command is looked at")
+		"the loopback address at which the program reports its work; empty turns it off")
+	flags.StringVar(&o.StateFile, "state-file", "", "a JSON file with the program's subscriptions and counts")
+	flags.StringVar(&o.StateCommand, "state-command", "", "a shell command that prints the program's subscriptions and counts as JSON")
+	flags.DurationVar(&o.StateInterval, "state-interval", o.StateInterval, "how often to read the program's state")
 	flags.DurationVar(&o.SignalDelay, "signal-delay", o.SignalDelay,
-		"the longest that a signal waits for the notification's acknowledgement")
+		"the longest wait for the service's acknowledgement before a signal is forwarded")
 	flags.StringVar(&f.clouds, "watch-preemption", "",
-		"drain when the cloud takes the machine away: aws, gcp or azure, by commas ["+envWatchPreemption+"]")
+		"drain on a preemption notice from these comma-separated clouds: aws, gcp, azure ["+envWatchPreemption+"]")
 	flags.BoolVar(&o.Preemption.Rebalance, "drain-on-rebalance", false,
-		"aws: drain when it recommends to rebalance, too; else that is only logged ["+envDrainOnRebalance+"=true]")
+		"also drain on AWS's rebalance recommendation, instead of only logging it ["+envDrainOnRebalance+"=true]")
 	flags.StringVar(&o.Preemption.Endpoint, "preemption-endpoint", "",
-		"the metadata service's URL, for a stand-in ["+envPreemptionEndpoint+"]")
+		"the URL of a mock metadata service ["+envPreemptionEndpoint+"]")
 	flags.StringVar(&f.logLevel, "log-level", "warn",
-		"what the agent says on standard error: debug, info, warn or error")
+		"the lowest level logged to standard error: debug, info, warn or error")
 	return cmd
 }
 

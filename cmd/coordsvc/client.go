@@ -48,14 +48,14 @@ func (f *clientFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
 		"a file with the bearer token, or the token itself in ["+envToken+"]")
 	f.registerTrust(cmd)
-	cmd.Flags().DurationVar(&f.timeout, "timeout", 10*time.Second, "time for the call, retries included")
-	cmd.Flags().IntVar(&f.retries, "retries", 5, "further tries while the service cannot be reached or asks to wait")
+	cmd.Flags().DurationVar(&f.timeout, "timeout", 10*time.Second, "timeout of the call, including retries")
+	cmd.Flags().IntVar(&f.retries, "retries", 5, "retries while the service is unreachable or sends Retry-After")
 	cmd.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "do not print the answer")
 }
 
 func (f *clientFlags) registerTrust(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.caFile, "tls-ca-file", "",
-		"PEM certificates that an https:// server's is checked against ["+envCAFile+"] (default the system's)")
+		"PEM file of the CAs that verify an https:// server ["+envCAFile+"] (default the system's)")
 }
 
 // transport trusts whom the flags say.

@@ -168,7 +168,7 @@ func TestShutdownWaitsUntilTheDrainHasEnded(t *testing.T) {
 		"forgotten": {answers: []answer{accepted, {status: 404, body: "{}"}}},
 		"cancelled": {
 			answers: []answer{accepted, {status: 200, body: `{"status":"healthy"}`}}, code: exitFailed,
-			text: "the drain was ended by something else: the peer is healthy",
+			text: "the drain was cancelled or superseded: the peer is healthy",
 		},
 		"too long": {
 			answers: []answer{accepted, {status: 200, body: `{"status":"draining"}`}}, code: exitWaitEnded,

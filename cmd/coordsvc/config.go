@@ -15,13 +15,13 @@ import (
 
 func configCommand(s *streams) *cobra.Command {
 	parent := &cobra.Command{
-		Use: "config", Short: "Look at the configuration",
+		Use: "config", Short: "Inspect the configuration",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	flags := newSettingFlags(s)
 	check := &cobra.Command{
 		Use:   "check",
-		Short: "Check the configuration and show what is in force, and why",
+		Short: "Check the configuration, and print the effective settings",
 		RunE: func(*cobra.Command, []string) error {
 			config, err := flags.load()
 			if err != nil {
@@ -32,7 +32,8 @@ func configCommand(s *streams) *cobra.Command {
 		},
 	}
 	flags.register(check,
-		"Check flags, environment and file as serve would, and print what is in force as YAML, with passwords\nredacted and each value's origin. Exit code 2 when something is wrong.")
+		`Check the flags, environment and file as serve would. Print the effective settings as YAML, with each value's origin.
+Passwords are redacted. If a setting is wrong, the exit code is 2.`)
 	parent.AddCommand(check)
 	return parent
 }

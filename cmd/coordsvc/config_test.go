@@ -54,7 +54,7 @@ func TestSettings_EverySettingReadsWhatItWrites(t *testing.T) {
 	defaults := app.Defaults()
 	seen := map[string]bool{}
 	for _, s := range settings() {
-		assert.False(t, seen[s.name], "%s is there twice", s.name)
+		assert.False(t, seen[s.name], "%s appears twice", s.name)
 		seen[s.name] = true
 		assert.NotEmpty(t, s.usage, s.name)
 		text := s.get(&defaults)
@@ -265,7 +265,7 @@ func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 			file: "- a", want: []string{"coordsvc.yaml:1: the file must be a mapping of keys to values"},
 		},
 		"twice": {
-			file: "listen: 127.0.0.1:1\nlisten: 127.0.0.1:2", want: []string{"coordsvc.yaml:2: listen is there twice"},
+			file: "listen: 127.0.0.1:1\nlisten: 127.0.0.1:2", want: []string{"coordsvc.yaml:2: listen appears twice"},
 		},
 		"no value":     {file: "listen:", want: []string{"listen has no value"}},
 		"nested value": {file: "listen: {a: b}", want: []string{"listen must be a value, not a mapping"}},

@@ -104,7 +104,7 @@ func (r *fileReader) each(node *yaml.Node, what string, visit func(key, value *y
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		key := node.Content[i]
 		if seen[key.Value] {
-			r.fault(key, "%s is there twice; keep one", key.Value)
+			r.fault(key, "%s appears twice; keep one", key.Value)
 			continue
 		}
 		seen[key.Value] = true
@@ -120,7 +120,7 @@ func (r *fileReader) value(into map[string]given, key, node *yaml.Node, as strin
 	g := given{from: fmt.Sprintf("%s:%d", r.path, key.Line), as: as}
 	switch {
 	case isNull(node):
-		r.fault(key, "%s has no value; give it one or take it out", as)
+		r.fault(key, "%s has no value; set one or remove the key", as)
 		return
 	case node.Kind == yaml.ScalarNode:
 		g.text = node.Value

@@ -158,7 +158,7 @@ type groupSetting struct {
 func groupSettings() map[string]groupSetting {
 	return map[string]groupSetting{
 		"heartbeat_timeout": {
-			"<duration>", "Silence after which a peer of the group is stale.",
+			"<duration>", "As `--heartbeat-timeout`.",
 			func(g *app.GroupOptions, s string) error {
 				d, err := parseDuration(s)
 				g.HeartbeatTimeout = d
@@ -166,7 +166,7 @@ func groupSettings() map[string]groupSetting {
 			},
 		},
 		"shared_subscriptions": {
-			"", "Several healthy peers may serve one subscription; that is no conflict.",
+			"", "Lets several healthy peers serve one subscription without a conflict.",
 			func(g *app.GroupOptions, s string) error {
 				on, err := parseSwitch(s)
 				g.SharedSubscriptions = on
@@ -182,7 +182,7 @@ func groupSettings() map[string]groupSetting {
 			},
 		},
 		"auto_assign_after": {
-			"<duration>", "How long an orphan may stay unclaimed before that; 30s unless set.",
+			"<duration>", "Wait before `auto_assign` acts. Default: 30s.",
 			func(g *app.GroupOptions, s string) error {
 				d, err := parseDuration(s)
 				g.AutoAssignAfter = d
@@ -190,7 +190,7 @@ func groupSettings() map[string]groupSetting {
 			},
 		},
 		"disconnect_timeout": {
-			"<duration>|off", "How long a peer of the group has to come back after its held heartbeat broke.",
+			"<duration>|off", "As `--disconnect-timeout`.",
 			func(g *app.GroupOptions, s string) error {
 				d, err := parseDurationOrOff(s)
 				g.DisconnectTimeout = &d
@@ -199,7 +199,7 @@ func groupSettings() map[string]groupSetting {
 		},
 		"stuck_after": {
 			"<duration>|off",
-			"Work in flight without progress for which a peer of the group is called stuck.",
+			"As `--stuck-after`.",
 			func(g *app.GroupOptions, s string) error {
 				d, err := parseDurationOrOff(s)
 				g.StuckAfter = &d

@@ -35,9 +35,9 @@ func demoCommand(s *streams) *cobra.Command {
 	f := &demoFlags{}
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Start the service with a simulated fleet to look at",
-		Long: `Start the service and thirteen simulated workers in three groups, which roll, crash, come back and take over, so
-that the dashboard shows every state within a minute. Ctrl-C ends it.
+		Short: "Start the service with a simulated fleet",
+		Long: `Start the service and thirteen simulated workers in three groups. They restart, crash, recover and take over work,
+so the dashboard shows every state within a minute. Ctrl-C stops them.
 
 With --server or --join the fleet joins a running service, at the pace of that service's heartbeat timeout. It claims
 orphans in the groups orders, billing and search, triggers webhooks and leaves orphans. Do not point it at production.`,
@@ -60,8 +60,8 @@ orphans in the groups orders, billing and search, triggers webhooks and leaves o
 		"where the started service keeps its store; unset: a temporary directory")
 	cmd.Flags().DurationVar(&f.timeout, "heartbeat-timeout", 4*time.Second,
 		"the started service's heartbeat timeout, and the pace of the script")
-	cmd.Flags().Uint64Var(&f.seed, "seed", 1, "decides all that is left to chance")
-	cmd.Flags().IntVar(&f.rounds, "rounds", 0, "end after so many rounds of the script; 0: with Ctrl-C")
+	cmd.Flags().Uint64Var(&f.seed, "seed", 1, "seed of the script's random choices")
+	cmd.Flags().IntVar(&f.rounds, "rounds", 0, "stop after this many rounds of the script; 0: run until Ctrl-C")
 	return cmd
 }
 

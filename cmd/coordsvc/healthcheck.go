@@ -15,9 +15,10 @@ func healthcheckCommand(s *streams) *cobra.Command {
 	var ready bool
 	cmd := &cobra.Command{
 		Use:   "healthcheck",
-		Short: "Ask a service whether it lives; for container health checks",
-		Long: `Ask a service whether it lives (exit code 0). With --ready: whether it should get traffic. Without --url it
-asks the service that COORDSVC_LISTEN and COORDSVC_TLS_CERT_FILE tell about (probes answer without a base path, too), else ` + defaultServer + `.`,
+		Short: "Check that a service is alive, for container health checks",
+		Long: `Exit with 0 if a service is alive. With --ready, check whether it can take traffic.
+Without --url, the address comes from COORDSVC_LISTEN and COORDSVC_TLS_CERT_FILE. Probes need no base path.
+The default is ` + defaultServer + `.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if client.server == "" {
 				listen := s.getenv(envPrefix + "LISTEN")
@@ -41,8 +42,8 @@ asks the service that COORDSVC_LISTEN and COORDSVC_TLS_CERT_FILE tell about (pro
 	cmd.Flags().StringVar(&client.server, "url", "", "the service's URL")
 	cmd.Flags().StringVar(&client.server, "server", "", "the same as --url ["+envServer+"]")
 	client.registerTrust(cmd)
-	cmd.Flags().BoolVar(&ready, "ready", false, "ask for readiness instead of life")
-	cmd.Flags().DurationVar(&client.timeout, "timeout", 3*time.Second, "time for the call")
+	cmd.Flags().BoolVar(&ready, "ready", false, "check readiness instead of liveness")
+	cmd.Flags().DurationVar(&client.timeout, "timeout", 3*time.Second, "timeout of the call")
 	cmd.Flags().BoolVarP(&client.quiet, "quiet", "q", false, "do not print the answer")
 	return cmd
 }

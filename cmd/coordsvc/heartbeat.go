@@ -20,13 +20,13 @@ func (p *peerFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&p.instanceID, "instance-id", "", "the worker's id, unique in its group (required)")
 	cmd.Flags().StringVar(&p.group, "group", "", `the worker's group (default "default")`)
 	cmd.Flags().StringVar(&p.incarnation, "incarnation", "",
-		"new for every start of the process, such as its start time")
+		"a value that is new at each start of the process, such as its start time")
 	cmd.Flags().StringArrayVar(&p.subscriptions, "subscription", nil,
 		"a subscription that the worker serves; repeat for more")
 	cmd.Flags().BoolVar(&p.noSubscriptions, "no-subscriptions", false,
-		"say that the worker serves none, instead of saying nothing")
+		"report an empty list of subscriptions, instead of omitting it")
 	cmd.Flags().Int64Var(&p.inFlight, "in-flight-count", 0,
-		"messages that the worker is still busy with; unset: not said")
+		"messages that the worker is still handling; unset: not reported")
 	cmd.MarkFlagsMutuallyExclusive("subscription", "no-subscriptions")
 }
 
@@ -116,12 +116,12 @@ func heartbeatCommand(s *streams) *cobra.Command {
 	}
 	peer.register(cmd)
 	cmd.Flags().StringVar(&timestamp, "timestamp", "",
-		"the worker's clock, RFC 3339 with offset; unset: stamped on arrival")
+		"the worker's clock, RFC 3339 with offset; unset: the time of arrival")
 	cmd.Flags().BoolVar(&isLeader, "is-leader", false, "the worker leads its own group")
 	cmd.Flags().Float64Var(&loadFactor, "load-factor", 0, "how busy the worker is; 1 is its normal capacity")
 	cmd.Flags().Int64Var(&progress, "progress", 0,
-		"what the worker has done so far, such as messages handled; unset: not said")
-	cmd.Flags().StringArrayVar(&labels, "label", nil, "KEY=VALUE to find the worker by; repeat for more")
+		"a count of finished work, such as handled messages; unset: not reported")
+	cmd.Flags().StringArrayVar(&labels, "label", nil, "a label as KEY=VALUE; repeat for more")
 	client.register(cmd)
 	return cmd
 }

@@ -13,9 +13,9 @@ import (
 func installCommand(s *streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "install FILE",
-		Short: "Copy this program to a file, where an image has no shell to do it",
-		Long: `Copy this program to a file, executable for everybody, and replace what is there. An init container of Kubernetes hands
-the agent to another container in this way, on a volume that both have.`,
+		Short: "Copy this program to a file, for images without a shell",
+		Long: `Copy this program to a file that all users may execute, and replace any existing file. On Kubernetes, an init
+container uses this to put the agent on a volume that it shares with the worker.`,
 		Example: `  coordsvc install /agent/coordsvc`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {

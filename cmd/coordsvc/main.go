@@ -90,17 +90,17 @@ func usageError(format string, args ...any) error {
 func rootCommand(s *streams) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "coordsvc",
-		Short: "Knows which workers are alive, which are leaving, and who takes their work over",
-		Long: `coordsvc knows which workers are alive, which are leaving and how long they still need, and which
-subscriptions nobody serves any more; it lets one survivor take each over, and tells your automation.
+		Short: "Tracks worker processes, and hands their work over when they crash or leave",
+		Long: `coordsvc tracks worker processes that share subscriptions. It detects workers that crash or shut down.
+It lets exactly one survivor take over each subscription, and calls your webhooks.
 
   coordsvc serve                      starts the service on http://127.0.0.1:8080; needs no settings
-  coordsvc demo                       the same with a simulated fleet to look at
+  coordsvc demo                       starts it with a simulated fleet
   coordsvc heartbeat --instance-id w1 --subscription orders
                                       sends a heartbeat from a script
   coordsvc agent --instance-id w1 --subscriptions orders -- ./worker
-                                      runs a program as a worker: beats, drains, reports its end
-  coordsvc workload show orders       lists what should run in a group, and who runs it
+                                      runs a program as a worker, with heartbeats and a drain
+  coordsvc workload show orders       lists a group's subscriptions and their owners
 
 Exit codes: 0 done · 1 failed · 2 wrong flags or configuration · 3 the service refused ·
 4 the service cannot be reached or cannot take the request now · 5 --wait ran out.

@@ -21,7 +21,7 @@ import (
 // but are no part of it: a service need not carry a Markdown renderer.
 func buildTimeCommands(s *streams) []*cobra.Command {
 	parent := &cobra.Command{Use: "reference", Short: "Write the reference from the code", Hidden: true}
-	parent.AddCommand(manCommand(), settingsCommand(s),
+	parent.AddCommand(manCommand(), pageCommand(s, "configuration", configurationPage),
 		pageCommand(s, "events", eventsPage), pageCommand(s, "errors", errorsPage))
 	return []*cobra.Command{parent}
 }
@@ -79,99 +79,38 @@ func markdown(text string) string {
 	return b.String()
 }
 
-func settingsCommand(s *streams) *cobra.Command {
-	return &cobra.Command{
-		Use: "configuration", Short: "Write the reference of the settings, as Markdown",
-		RunE: func(*cobra.Command, []string) error {
-			s.printf("%s", settingsReference())
-			return nil
-		},
-	}
+// settingRow is a setting as its reference page shows it.
+type settingRow struct{ Name, Form, Default, Usage string }
+
+type settingSection struct {
+	Title string
+	Rows  []settingRow
 }
 
-func settingsReference() string {
-	var b strings.Builder
-	b.WriteString(`<!-- Generated from cmd/coordsvc by make generate; change the settings there. -->
-
-# Configuration
-
-No setting is needed. Each is a flag of ` + "`coordsvc serve`" + `, an environment variable and a key of the YAML file that
-` + "`--config`" + ` (` + "`" + envPrefix + "CONFIG`" + `) names; flags win over the environment, which wins over the file. An empty
-variable counts as absent. An unknown or wrong setting stops the start with its name. ` + "`coordsvc config check`" + ` takes
-the same settings and shows what is in force and why.
-
-| form | is written | unit |
-| --- | --- | --- |
-`)
-	for _, form := range forms() {
-		fmt.Fprintf(&b, "| %s | %s | %s |\n", form[0], form[1], form[2])
+func configurationPage() (any, error) {
+	var page struct {
+		Sections []settingSection
+		Groups   []settingRow
+		Reserved []string
 	}
-	writeSettings(&b)
-	writeGroupSettings(&b)
-	writeOtherVariables(&b)
-	b.WriteString("\n`coordsvc serve` ignores the variables that are reserved for workers: `" + envPrefix +
-		strings.Join(clientVariables(), "`, `"+envPrefix) + "`. Without a certificate it also ignores `" + envCAFile + "`.\n")
-	return b.String()
-}
-
-func writeOtherVariables(b *strings.Builder) {
-	const clients = "`heartbeat`, `shutdown`, `healthcheck`, `agent`"
-	b.WriteString("\n## Other environment variables\n\n| variable | read by | meaning |\n| --- | --- | --- |\n")
-	for _, v := range [][3]string{
-		{envServer, clients, "The service's URL. The agent takes several, separated by commas."},
-		{envToken, clients + ", `demo`", "The bearer token, unless `--token-file` is set."},
-		{envCAFile, clients, "As `--tls-ca-file`."},
-		{envWatchPreemption, "`agent`", "As `--watch-preemption`."},
-		{envPreemptionEndpoint, "`agent`", "As `--preemption-endpoint`."},
-		{envDrainOnRebalance, "`agent`", "As `--drain-on-rebalance`."},
-		{envPrefix + "AGENT", "the agent's program", "The agent sets it to its own [URL](guides/agent.md)."},
-		{"OTEL_…", "`serve`", "OpenTelemetry's variables for [traces](monitoring.md#traces)."},
-	} {
-		fmt.Fprintf(b, "| `%s` | %s | %s |\n", v[0], v[1], v[2])
-	}
-}
-
-func writeSettings(b *strings.Builder) {
 	defaults := app.Defaults()
-	section := ""
 	for _, s := range settings() {
-		if s.section != section {
-			section = s.section
-			fmt.Fprintf(b,
-				"\n## %s\n\n| flag | environment | key | form | default | meaning |\n| --- | --- | --- | --- | --- | --- |\n",
-				section)
+		if n := len(page.Sections); n == 0 || page.Sections[n-1].Title != s.section {
+			page.Sections = append(page.Sections, settingSection{Title: s.section})
 		}
-		fmt.Fprintf(b, "| `--%s` | `%s` | `%s` | %s | %s | %s |\n",
-			s.name, s.env(), s.key(), formName(s.kind), code(s.defaultText(&defaults)), cell(s.usage))
+		last := &page.Sections[len(page.Sections)-1]
+		last.Rows = append(last.Rows,
+			settingRow{s.name, formName(s.kind), code(s.defaultText(&defaults)), cell(s.usage)})
 	}
-}
-
-func writeGroupSettings(b *strings.Builder) {
-	b.WriteString(`
-## Groups
-
-Single groups have settings of their own, in the file alone: ` + "`groups: {NAME: {key: value}}`" + `. What is absent is as
-for all groups.
-
-| key | form | meaning |
-| --- | --- | --- |
-`)
-	all := groupSettings()
-	for _, key := range slices.Sorted(maps.Keys(all)) {
-		fmt.Fprintf(b, "| `%s` | %s | %s |\n", key, formName(all[key].kind), cell(all[key].usage))
+	groups := groupSettings()
+	for _, key := range slices.Sorted(maps.Keys(groups)) {
+		page.Groups = append(page.Groups,
+			settingRow{Name: key, Form: formName(groups[key].kind), Usage: cell(groups[key].usage)})
 	}
-}
-
-// forms explain the kinds that do not speak for themselves.
-func forms() [][3]string {
-	return [][3]string{
-		{"duration", "`500ms`, `15s`, `2h30m`", "each number has its own: `ns`, `us`, `ms`, `s`, `m`, `h`"},
-		{"duration or off", "as a duration, or `off`", "as above"},
-		{"size", "`65536`, `16KiB`, `1MiB`", "bytes unless `KiB`, `MiB` or `GiB` follows, multiples of 1024"},
-		{"count", "`1000`, `1_000`", "what the meaning names"},
-		{"switch", "`true` or `false`; the flag alone turns it on", ""},
-		{"networks", "`10.0.0.0/8,fd00::/8`; in the file a list, too", ""},
+	for _, name := range clientVariables() {
+		page.Reserved = append(page.Reserved, envPrefix+name)
 	}
+	return page, nil
 }
 
 func formName(kind string) string {

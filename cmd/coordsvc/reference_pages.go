@@ -53,17 +53,63 @@ type schema struct {
 	Defs        map[string]*schema `json:"$defs"`
 }
 
-func eventsPage() (any, error) {
-	var s schema
-	err := json.Unmarshal([]byte(webhook.EventSchema()), &s)
-	return &s, err
+// eventFamily is the types with one prefix. Keys are those that all of them have.
+type eventFamily struct {
+	Name, Keys string
+	Types      []eventType
 }
 
-// Optional are the keys that are not required.
-func (s *schema) Optional() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Properties)), func(key string) bool {
-		return slices.Contains(s.Required, key)
-	})
+type eventType struct{ Name, Description, Keys string }
+
+func eventsPage() (any, error) {
+	var s schema
+	if err := json.Unmarshal([]byte(webhook.EventSchema()), &s); err != nil {
+		return nil, fmt.Errorf("read the event schema: %w", err)
+	}
+	var order []string
+	types := map[string][]string{}
+	for _, name := range s.Properties["type"].Examples {
+		family, _, _ := strings.Cut(name, ".")
+		if types[family] == nil {
+			order = append(order, family)
+		}
+		types[family] = append(types[family], name)
+	}
+	families := make([]eventFamily, 0, len(order))
+	for _, name := range order {
+		families = append(families, s.family(name, types[name]))
+	}
+	return map[string]any{"Families": families, "Keys": s.Defs["data"].Properties}, nil
+}
+
+func (s *schema) family(name string, types []string) eventFamily {
+	shared := s.Defs[types[0]].keys()
+	for _, t := range types {
+		keys := s.Defs[t].keys()
+		shared = slices.DeleteFunc(shared, func(key string) bool { return !slices.Contains(keys, key) })
+	}
+	family := eventFamily{Name: name, Keys: strings.Join(shared, ", ")}
+	for _, t := range types {
+		own := slices.DeleteFunc(s.Defs[t].keys(), func(key string) bool { return slices.Contains(shared, key) })
+		event, action, _ := strings.Cut(s.Defs[t].Description, "\n\nWhat to do: ")
+		description := strings.TrimSpace(event + strings.TrimPrefix(" "+action, " Nothing."))
+		family.Types = append(family.Types, eventType{t, description, strings.Join(own, ", ")})
+	}
+	return family
+}
+
+// keys are the required keys as Markdown, and then the optional ones in parentheses.
+func (s *schema) keys() []string {
+	var keys []string
+	for _, key := range s.Required {
+		keys = append(keys, code(key))
+	}
+	for _, key := range slices.Sorted(maps.Keys(s.Properties)) {
+		if !slices.Contains(s.Required, key) {
+			keys = append(keys, "("+code(key)+")")
+		}
+	}
+	return keys
 }
 
 // Form names the values of a key, apart from null.

@@ -31,7 +31,8 @@ func serveCommand(s *streams) *cobra.Command {
 		},
 	}
 	flags.register(cmd,
-		"Start the service. Without settings it listens on 127.0.0.1:8080, leads itself and keeps its store\nin ./coordsvc-data.")
+		`Start the service. Without settings, it runs as a single replica on 127.0.0.1:8080, with its store
+in ./coordsvc-data.`)
 	return cmd
 }
 
@@ -139,7 +140,7 @@ const configUsage = "YAML file to read. [" + envPrefix + "CONFIG]"
 // layers tells how settings are given.
 func layers() string {
 	return `Every setting is a flag, an environment variable (COORDSVC_ and the flag's name, as in COORDSVC_DATA_DIR) and a
-key of the YAML file (data_dir); flags win over the environment, which wins over the file. The file alone has
+key of the YAML file (data_dir). Flags override variables, which override the file. Only the file has
 groups: {NAME: {` + strings.Join(slices.Sorted(maps.Keys(groupSettings())), ", ") + `}}.`
 }
 
@@ -162,6 +163,6 @@ func (f *settingFlags) help(cmd *cobra.Command) string {
 		}
 		b.WriteString("\n")
 	}
-	b.WriteString("\nDurations are written 500ms, 15s, 2h30m; sizes 65536, 16KiB, 1MiB. `coordsvc config check` shows what is in force and why.\n")
+	b.WriteString("\nDurations are written 500ms, 15s, 2h30m; sizes 65536, 16KiB, 1MiB. `coordsvc config check` prints the effective settings.\n")
 	return b.String()
 }

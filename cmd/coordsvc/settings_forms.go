@@ -115,7 +115,7 @@ func parseSwitch(s string) (bool, error) {
 }
 
 func networks(name, usage string, field func(*app.Options) *[]netip.Prefix) *setting {
-	return typed(name, "<networks>", usage+" Comma-separated, in CIDR form.", field, parseNetworks,
+	return typed(name, "<networks>", usage+" Comma-separated CIDRs.", field, parseNetworks,
 		commaSeparated(netip.Prefix.String))
 }
 

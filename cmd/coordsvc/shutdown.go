@@ -19,9 +19,9 @@ func shutdownCommand(s *streams) *cobra.Command {
 	wait := &waitFlags{}
 	cmd := &cobra.Command{
 		Use:   "shutdown",
-		Short: "Announce that a worker is leaving, and wait for its drain if asked to",
-		Long: `Announce that a worker is leaving. Once this ends with exit code 0, the announcement is durable.
-With --wait it ends when the worker has finished or its drain window is over.
+		Short: "Announce that a worker is leaving",
+		Long: `Announce that a worker is leaving. Exit code 0 means that the announcement is durable.
+With --wait, the command returns when the worker has finished or its drain window has ended.
 With --finished it reports that the worker has stopped, so that the next owner can begin at once.`,
 		Example: `  # before the worker is stopped
   coordsvc shutdown --instance-id "$HOSTNAME" --drain-timeout 45s
@@ -48,7 +48,7 @@ With --finished it reports that the worker has stopped, so that the next owner c
 	}
 	peer.register(cmd)
 	note.register(cmd)
-	cmd.Flags().BoolVar(&wait.wait, "wait", false, "end only when the drain has ended")
+	cmd.Flags().BoolVar(&wait.wait, "wait", false, "return only when the drain has ended")
 	cmd.Flags().DurationVar(&wait.timeout, "wait-timeout", 0,
 		"longest time for --wait; 0: the drain window and 10s (exit code 5 when it runs out)")
 	client.register(cmd)
@@ -64,13 +64,13 @@ type shutdownFlags struct {
 
 func (n *shutdownFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&n.intent, "intent", "graceful",
-		"why it leaves: graceful, maintenance, preemption or health_failure")
+		"the reason: graceful, maintenance, preemption or health_failure")
 	cmd.Flags().DurationVar(&n.drain, "drain-timeout", 30*time.Second, "time that the worker has to finish, from now")
-	cmd.Flags().StringVar(&n.completionAt, "expected-completion-at", "", "the same as a time, RFC 3339 with offset")
+	cmd.Flags().StringVar(&n.completionAt, "expected-completion-at", "", "the end of the drain, RFC 3339 with offset, instead of --drain-timeout")
 	cmd.Flags().StringVar(&n.initiatedAt, "initiated-at", "",
 		"when the shutdown began, RFC 3339 with offset; unset: now")
 	cmd.Flags().StringVar(&n.metadata, "metadata", "",
-		`a JSON object for whoever reads the event, such as '{"node": "n7"}'`)
+		`a JSON object to include in the event, such as '{"node": "n7"}'`)
 	cmd.Flags().BoolVar(&n.finished, "finished", false, "the worker has stopped all its work: end its drain now")
 	cmd.MarkFlagsMutuallyExclusive("drain-timeout", "expected-completion-at")
 }
@@ -170,5 +170,5 @@ func drained(ctx context.Context, client *clientFlags, path string) error {
 	case peer.Status == "terminated", peer.Status == "draining":
 		return errStillDraining
 	}
-	return fmt.Errorf("the drain was ended by something else: the peer is %s", peer.Status)
+	return fmt.Errorf("the drain was cancelled or superseded: the peer is %s", peer.Status)
 }

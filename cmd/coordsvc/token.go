@@ -50,12 +50,12 @@ func tokenNewCommand(s *streams) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "new",
-		Short: "Add a token to the token file and print it, this once",
-		Long: `Add a token to the token file, which is created if there is none, and print it as the last word of a line. It cannot be
-shown again: the file keeps its SHA-256 only. A running service takes it within a second.
+		Short: "Add a token to the token file, and print it once",
+		Long: `Add a token to the token file, and print it as the last word of a line. A missing file is created. The file keeps
+only the token's SHA-256, so it cannot be shown again. A running service accepts it within a second.
 
-Several tokens may have one name, to replace one without a gap: add the new one, hand it out, take the old entry out.
-They must have the same scope, groups and instances.`,
+To rotate a token, add a second under the same name, distribute it, and remove the old entry.
+Tokens of one name must have the same scope, groups and instances.`,
 		Example: `  coordsvc token new --auth-file tokens.yaml --name orders-worker --scope worker --group orders --instance 'orders-*'
   coordsvc token new --auth-file tokens.yaml --name alice --scope operator`,
 		RunE: func(*cobra.Command, []string) error {
@@ -72,11 +72,11 @@ They must have the same scope, groups and instances.`,
 		},
 	}
 	file.register(cmd)
-	cmd.Flags().StringVar(&name, "name", "", "who uses the token; stands in logs (required)")
-	cmd.Flags().StringVar(&scope, "scope", "", "what it may do: worker, operator, viewer or admin (required)")
-	cmd.Flags().StringArrayVar(&groups, "group", nil, "a group that it may speak of; repeat for more (default all)")
+	cmd.Flags().StringVar(&name, "name", "", "the token's user, as shown in logs (required)")
+	cmd.Flags().StringVar(&scope, "scope", "", "its scope: worker, operator, viewer or admin (required)")
+	cmd.Flags().StringArrayVar(&groups, "group", nil, "a group that it may access; repeat for more (default all)")
 	cmd.Flags().StringArrayVar(&instances, "instance", nil,
-		"a pattern of ids that it may speak for, such as 'orders-*'; repeat for more (default all)")
+		"a pattern of instance ids that it may act as, such as 'orders-*'; repeat for more (default all)")
 	return cmd
 }
 
@@ -84,7 +84,7 @@ func tokenListCommand(s *streams) *cobra.Command {
 	file := &authFileFlag{streams: s}
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the tokens of the token file: whose they are, never the tokens",
+		Short: "List the entries of the token file, without their secrets",
 		RunE: func(*cobra.Command, []string) error {
 			path, err := file.get()
 			if err != nil {

@@ -101,10 +101,10 @@ func TestTokenError_WhatIsWrongWithATokenHasItsExitCode(t *testing.T) {
 		"no scope": {
 			[]string{"new", "--auth-file", path, "--name", "a"},
 			exitUsage,
-			`scope: "" is none; it is worker, viewer, operator or admin`,
+			`scope: "" is not a scope; use worker, viewer, operator or admin`,
 		},
 		"another scope": {
-			[]string{"new", "--auth-file", path, "--name", "a", "--scope", "root"}, exitUsage, `scope: "root" is none`,
+			[]string{"new", "--auth-file", path, "--name", "a", "--scope", "root"}, exitUsage, `scope: "root" is not a scope`,
 		},
 		"a malformed pattern": {
 			[]string{"new", "--auth-file", path, "--name", "a", "--scope", "worker", "--instance", "[a"},

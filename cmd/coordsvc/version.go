@@ -15,7 +15,7 @@ func versionCommand(s *streams) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "version",
-		Short: "Tell which build this is",
+		Short: "Print the version",
 		RunE: func(*cobra.Command, []string) error {
 			build := buildInfo()
 			if asJSON {

@@ -21,7 +21,7 @@ func workloadPath(group string) string { return "/v1/workloads/" + url.PathEscap
 
 func workloadCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "workload", Short: "Declare what should run in a group, and see who runs it",
+		Use: "workload", Short: "Declare a group's subscriptions, and list their owners",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(workloadApplyCommand(s), workloadShowCommand(s), workloadDeleteCommand(s), workloadPauseCommand(s),
@@ -108,7 +108,7 @@ func textOr(text *string, otherwise string) string { return *cmp.Or(text, &other
 func workloadShowCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
-		Use: "show GROUP", Short: "List what should run in a group, and who runs it", Args: cobra.ExactArgs(1),
+		Use: "show GROUP", Short: "List a group's subscriptions and their owners", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, path := cmd.Context(), workloadPath(args[0])
 			w, err := callFor[rest.Workload](ctx, client, http.MethodGet, path, nil)
@@ -178,7 +178,7 @@ func placementNote(p *rest.Placement) string {
 func workloadDeleteCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
-		Use: "delete GROUP", Short: "Delete a group's workload; what its workers offer goes on",
+		Use: "delete GROUP", Short: "Delete a group's workload; subscriptions that workers offer keep running",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			_, err := client.call(cmd.Context(), http.MethodDelete, workloadPath(args[0]), nil)
@@ -220,7 +220,7 @@ func workloadPauseCommand(s *streams) *cobra.Command {
 		}
 		return request
 	})
-	cmd.Flags().StringVar(&request.Reason, "reason", "", "why, for the dashboard and the event (required)")
+	cmd.Flags().StringVar(&request.Reason, "reason", "", "the reason, for the dashboard and the event (required)")
 	cmd.Flags().DurationVar(&length, "for", 0, "resume by itself after this time; 0: never")
 	return cmd
 }

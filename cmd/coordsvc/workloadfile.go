@@ -81,7 +81,7 @@ func readWorkloads(file string, stdin io.Reader) (all []declaration, err error) 
 		if doc.Group = strings.TrimSpace(doc.Group); doc.Group == "" || doc.Subscriptions == nil {
 			return nil, usageError("%s: each workload needs group and subscriptions", file)
 		} else if seen[doc.Group] {
-			return nil, usageError("%s: the group %q is there twice; keep one", file, doc.Group)
+			return nil, usageError("%s: the group %q appears twice; keep one", file, doc.Group)
 		}
 		seen[doc.Group] = true
 		for i, name := range doc.Subscriptions {

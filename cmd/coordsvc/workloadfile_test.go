@@ -40,7 +40,7 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		"group: g\nsubscriptions: [p-{0..3}]\n": "put a range in quotes",
 		group + "alert_after: 30\n":             `line 3: "30" is not a duration`,
 		group + "alertafter: 30s\n":             "line 3: field alertafter not found;",
-		group + "---\n" + group:                 "is there twice",
+		group + "---\n" + group:                 "appears twice",
 	} {
 		_, err := readWorkloads("-", strings.NewReader(text))
 		assert.ErrorContains(t, err, want)

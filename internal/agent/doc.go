@@ -1,5 +1,5 @@
-// Package agent wraps a process that knows nothing of coordsvc, so that it is a worker like any other: it is heard
-// while it lives, announces that it leaves, and is known to have finished as soon as it has.
+// Package agent makes an unchanged program a worker. It sends the program's heartbeats, announces its shutdown, and
+// reports its exit.
 //
 // What must hold:
 //

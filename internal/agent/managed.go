@@ -126,7 +126,7 @@ func (m *managed) start(values map[string]string) (*child, error) {
 func (m *managed) await(ctx context.Context, c *child, mayRun func() bool, every time.Duration) exit {
 	dismiss, err := c.guard()
 	if err != nil {
-		m.opts.Logger.Info("if this agent is killed, what its child started will run on", "error", err)
+		m.opts.Logger.Info("no process guard: the child's processes would outlive a killed agent", "error", err)
 	}
 	defer func() {
 		c.signal(syscall.SIGKILL) // what it started must not run beside the next owner

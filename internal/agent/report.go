@@ -95,7 +95,7 @@ func readNames(text []byte) ([]string, error) {
 
 func checkNames(names []string) error {
 	if len(names) > maxNames {
-		return fmt.Errorf("%d subscriptions; the service takes %d", len(names), maxNames)
+		return fmt.Errorf("%d subscriptions; the service accepts %d", len(names), maxNames)
 	}
 	total := 0
 	for _, name := range names {
@@ -108,7 +108,7 @@ func checkNames(names []string) error {
 		}
 	}
 	if total > maxAllOfIt {
-		return fmt.Errorf("the names of the subscriptions have %d bytes together; the service takes %d", total,
+		return fmt.Errorf("the names of the subscriptions have %d bytes together; the service accepts %d", total,
 			maxAllOfIt)
 	}
 	return nil

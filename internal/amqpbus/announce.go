@@ -28,7 +28,7 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 	case err := <-answer:
 		return err
 	case <-blocking:
-		return fmt.Errorf("%w: %s", model.ErrUnavailable, blockedReason("whether it took the message is not known"))
+		return fmt.Errorf("%w: %s", model.ErrUnavailable, blockedReason("the message may or may not have arrived"))
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -60,7 +60,7 @@ func (b *Bus) confirmed(ctx context.Context, p *publishing, exchange, key string
 		return context.Cause(ctx)
 	case !acked:
 		b.counts.refused.Add(1)
-		return fmt.Errorf("%w: RabbitMQ did not take the message: a queue is full, or the connection ended",
+		return fmt.Errorf("%w: RabbitMQ did not accept the message: a queue is full, or the connection ended",
 			model.ErrUnavailable)
 	}
 	b.counts.confirmed.Add(1)

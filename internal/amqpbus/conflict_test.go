@@ -24,7 +24,7 @@ func TestDeclare_AnExchangeOfAnotherTypeIsUsedAsItIs(t *testing.T) {
 				t.Fatal(err)
 			}
 			r, other := up(t, broker, name, "replica-a", nil), up(t, broker, name, "replica-b", nil)
-			if log := r.log.String(); !strings.Contains(log, "used as it is") ||
+			if log := r.log.String(); !strings.Contains(log, "using the existing") ||
 				!strings.Contains(log, "current is '"+kind+"'") {
 				t.Errorf("the warning does not name the conflict:\n%s", log)
 			}
@@ -125,7 +125,7 @@ func TestDeclare_AUserOfFewPermissionsUsesWhatIsThere(t *testing.T) {
 	w.publish(name, model.TopicShutdown, leaving("worker"))
 	await(t, "a heartbeat", r.heartbeats)
 	await(t, "a shutdown", r.shutdowns)
-	if log := r.log.String(); !strings.Contains(log, "used as it is") || !strings.Contains(log, "ACCESS_REFUSED") {
+	if log := r.log.String(); !strings.Contains(log, "using the existing") || !strings.Contains(log, "ACCESS_REFUSED") {
 		t.Errorf("the log does not tell of it:\n%s", log)
 	}
 }

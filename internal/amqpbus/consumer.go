@@ -83,7 +83,7 @@ func subscribe(conn *amqp.Connection, queue string, prefetch int, ended chan<- e
 	}
 	closed, cancelled := ch.NotifyClose(make(chan *amqp.Error, 1)), ch.NotifyCancel(make(chan string, 1))
 	if err := ch.Qos(prefetch, 0, false); err != nil {
-		return nil, fmt.Errorf("bound what is received from queue %q: %w", queue, err)
+		return nil, fmt.Errorf("set the prefetch limit of queue %q: %w", queue, err)
 	}
 	deliveries, err := ch.Consume(queue, "", false, false, false, false, nil)
 	if err != nil {
@@ -92,7 +92,7 @@ func subscribe(conn *amqp.Connection, queue string, prefetch int, ended chan<- e
 	// Both end when the channel does, which it does with its connection.
 	go func() {
 		for range cancelled {
-			ended <- fmt.Errorf("RabbitMQ ended the consuming of queue %q: it was deleted, or its node is gone", queue)
+			ended <- fmt.Errorf("RabbitMQ cancelled the consumer of queue %q: it was deleted, or its node is gone", queue)
 		}
 		ended <- lost(<-closed)
 	}()

@@ -102,7 +102,7 @@ func unwrap(body []byte) []byte {
 	return body
 }
 
-var errUnknownTopic = errors.New("the routing key is none of the reserved topics")
+var errUnknownTopic = errors.New("the routing key is not a reserved topic")
 
 // incoming is one decoded message; exactly one field is set.
 type incoming struct {

@@ -84,7 +84,7 @@ func (o *Options) checkBroker() error {
 	case err != nil || redacted(o.URL) == unnamed:
 		return errors.New("URL is not of the form amqp://user:password@host:5672/vhost")
 	case (o.CertFile == "") != (o.KeyFile == "") || (uri.CertFile == "") != (uri.KeyFile == ""):
-		return errors.New("CertFile and KeyFile belong together")
+		return errors.New("CertFile and KeyFile must both be set")
 	}
 	for _, mechanism := range uri.AuthMechanism {
 		if !slices.Contains([]string{"PLAIN", "AMQPLAIN", "EXTERNAL"}, strings.ToUpper(mechanism)) {
@@ -110,7 +110,7 @@ func (o *Options) checkNames() error {
 			return fmt.Errorf("binding %w", err)
 		case b.Exchange == o.Exchange:
 			// What replicas publish there leaves the default group out, so it cannot mean another one.
-			return fmt.Errorf("binding %q: that exchange is listened to anyway, for the default group", b.String())
+			return fmt.Errorf("binding %q: that is the main exchange, which serves the default group", b.String())
 		case seen[b.Exchange]:
 			return fmt.Errorf("binding %q: that exchange is bound already, its messages belong to one group",
 				b.String())

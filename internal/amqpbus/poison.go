@@ -25,7 +25,7 @@ const (
 
 var (
 	errTooLarge = errors.New("the message is too large")
-	errTooMany  = errors.New("too many others wait for the dead-letter queue")
+	errTooMany  = errors.New("too many messages are waiting for the dead-letter queue")
 )
 
 // deadLetter is a message for the dead-letter queue, with the reason.

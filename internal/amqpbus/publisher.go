@@ -131,7 +131,7 @@ func (p *publishing) watch(b *Bus, seen *presence) <-chan error {
 		for state := range blocked {
 			reason := ""
 			if state.Active {
-				reason = cmp.Or(state.Reason, "it does not say why")
+				reason = cmp.Or(state.Reason, "no reason given")
 			}
 			b.setBlocked(p, reason)
 			seen.blocks(reason)

@@ -59,7 +59,7 @@ func (c *consumer) stray(d *amqp.Delivery, shared bool) bool {
 	if !shared { // an exchange may carry a whole application's events, so these are no poison
 		n := c.bus.counts.unrecognised.Add(1)
 		c.bus.eachMinute.Do(func() {
-			c.bus.options.Logger.Warn("ignoring a message that is no heartbeat, shutdown notification or assignment",
+			c.bus.options.Logger.Warn("ignoring a message that is not a heartbeat, shutdown notification or assignment",
 				"exchange", d.Exchange, "routing_key", d.RoutingKey, "ignored_total", n)
 		})
 	}

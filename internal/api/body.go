@@ -127,7 +127,7 @@ func (e *mediaError) Error() string { return e.detail }
 
 func declaredJSON(h http.Header) error {
 	if encoding := h.Get("Content-Encoding"); encoding != "" && !strings.EqualFold(encoding, "identity") {
-		return &mediaError{fmt.Sprintf("Send the body as it is, not with Content-Encoding %q.", encoding)}
+		return &mediaError{fmt.Sprintf("Send the body uncompressed, not with Content-Encoding %q.", encoding)}
 	}
 	declared := h.Get("Content-Type")
 	if declared == "application/json" {

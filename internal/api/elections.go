@@ -83,7 +83,7 @@ func candidate(inQuery, inBody *string, name, identity string) (coordinator.Leas
 func lease(group *string, name string, b *apigen.TermRequest) (coordinator.Lease, error) {
 	t, err := candidate(group, b.Group, name, b.Identity)
 	if b.Epoch < 0 {
-		return t, model.Invalid("/epoch", "is missing or negative; send the epoch that acquire answered")
+		return t, model.Invalid("/epoch", "is missing or negative; send the epoch that acquire returned")
 	}
 	t.Epoch = uint64(b.Epoch)
 	return t, err

@@ -45,7 +45,7 @@ func kinds() []kind {
 		{is: model.ErrGap, slug: "unavailable", detail: unavailable, retryAfter: time.Second},
 		{
 			is: errStopping, slug: "unavailable",
-			detail:     "This replica is shutting down; try again, at another one if there is one.",
+			detail:     "This replica is shutting down; retry at another replica, or later.",
 			retryAfter: time.Second,
 		},
 		{is: errTooManyStreams, slug: "limit-reached", retryAfter: 30 * time.Second},

@@ -142,7 +142,7 @@ func (a *API) serve(w *recorder, r *http.Request) {
 	}
 	if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
 		// A parameter that is dropped because it cannot be read would widen what is asked for.
-		a.send(w, r, newAnswer("bad-parameter", "The query is not percent-encoded as it should be."), err)
+		a.send(w, r, newAnswer("bad-parameter", "The query is not correctly percent-encoded."), err)
 		return
 	}
 	if strings.HasPrefix(r.URL.Path, "//") && isAPI(r.URL.Path[1:]) {
@@ -246,7 +246,7 @@ func allowed(methods string) string {
 func (a *API) refuseCrossSite(w http.ResponseWriter, r *http.Request, cause error) {
 	detail := "The request comes from another origin."
 	if r.Header.Get("Sec-Fetch-Site") == "" { // over plain HTTP the Host header decides
-		detail += " Behind a proxy, pass the Host header on (nginx: proxy_set_header Host $http_host)," +
+		detail += " Behind a proxy, forward the Host header (nginx: proxy_set_header Host $http_host)," +
 			" or set X-Forwarded-Host and --trusted-proxies."
 	}
 	a.send(w, r, newAnswer("cross-site", detail), cause)
@@ -269,7 +269,7 @@ func (a *API) send(w http.ResponseWriter, r *http.Request, out answer, cause err
 	}
 	a.logFailure(r, cause, out.problem.Status)
 	if err := out.write(w); err != nil {
-		a.log.DebugContext(r.Context(), "problem not sent", "error", err)
+		a.log.DebugContext(r.Context(), "cannot send the error response", "error", err)
 	}
 }
 
@@ -304,7 +304,7 @@ func (a *API) recoverPanic(w *recorder, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	if err := a.answerTo(errPanic).write(w); err != nil {
-		a.log.DebugContext(r.Context(), "problem not sent", "error", err)
+		a.log.DebugContext(r.Context(), "cannot send the error response", "error", err)
 	}
 }
 

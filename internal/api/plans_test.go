@@ -53,7 +53,7 @@ func TestCreatePlan_APlanIsMadeReadAndApplied(t *testing.T) {
 	h.do("POST", "/v1/heartbeats", `{"instance_id":"another","group":"orders"}`)
 	p := h.want(409, "POST", "/v1/plans/"+plan.ID+"/apply", nil).problem(t)
 	assert.Equal(t, "urn:coordsvc:problem:plan-changed", p.Type)
-	assert.Contains(t, p.Detail, "other peers came")
+	assert.Contains(t, p.Detail, "peers joined or left")
 }
 
 func TestCreatePlan_APlanThatCannotBeIsRefused(t *testing.T) {

@@ -32,7 +32,7 @@ func (h *handlers) GetReadyz(
 		case h.opts.Access == nil || known:
 			out.Reasons = append(out.Reasons, p.Name+": "+p.Reason)
 		default:
-			out.Reasons = append(out.Reasons, p.Name+": not ready; ?verbose says why, with a token")
+			out.Reasons = append(out.Reasons, p.Name+": not ready; ?verbose with a token shows the cause")
 		}
 	}
 	if v := r.Params.Verbose; v != nil && *v != "false" && *v != "0" {

@@ -124,15 +124,15 @@ func fieldsText(fields []model.FieldError) string {
 func answerToRouter(err *echo.HTTPError) answer {
 	switch err.Code {
 	case http.StatusNotFound:
-		return newAnswer("no-such-path", "See /docs for the paths that there are.")
+		return newAnswer("no-such-path", "/docs lists all paths.")
 	case http.StatusMethodNotAllowed:
-		return newAnswer("method-not-allowed", "The Allow header names those it knows.")
+		return newAnswer("method-not-allowed", "The Allow header lists the allowed methods.")
 	case http.StatusBadRequest:
 		name := badParameter(fmt.Sprint(err.Message))
 		if name == "" {
-			return newAnswer("bad-parameter", "See /docs for what the path takes.")
+			return newAnswer("bad-parameter", "/docs describes the path's parameters and body.")
 		}
-		const detail = "cannot be read, or stands more than once; see /docs for what it takes"
+		const detail = "is invalid or repeated; /docs describes its values"
 		return newAnswer("bad-parameter", name+" "+detail).
 			withErrors([]model.FieldError{{Pointer: "/" + name, Detail: detail}})
 	}

@@ -18,27 +18,27 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		{
 			"malformed-json", http.StatusBadRequest, "The body is not valid JSON",
 			"The body cannot be parsed, or it is incomplete.",
-			"No. Fix the body.",
+			"No.",
 		},
 		{
 			"wrong-type", http.StatusBadRequest, "A value has the wrong type",
-			"A field has the wrong JSON type. `errors` names it.",
-			"No. Fix the field.",
+			"A field has the wrong JSON type.",
+			"No.",
 		},
 		{
 			"bad-parameter", http.StatusBadRequest, "A parameter cannot be read",
 			"A parameter has the wrong type, is repeated or is not percent-encoded.",
-			"No. Fix the URL.",
+			"No.",
 		},
 		{
 			"unauthenticated", http.StatusUnauthorized, "Credentials are needed",
-			"The bearer token is missing, or it is not valid in the token file.",
+			"The bearer token is missing or invalid.",
 			"With a valid token.",
 		},
 		{
 			"forbidden", http.StatusForbidden, "The token does not allow it",
 			"The token's scope, groups or instances do not cover the request.",
-			"With another token. If the token is bound to groups, name the `group`.",
+			"With another token, or with `group` if the token is bound.",
 		},
 		{
 			"cross-site", http.StatusForbidden, "Cross-site requests are refused",
@@ -47,7 +47,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"not-found", http.StatusNotFound, "No such record",
-			"The record does not exist, or the service has removed it.",
+			"The record does not exist, or was removed.",
 			"No. Check the id and the `group`.",
 		},
 		{
@@ -63,7 +63,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		{
 			"peer-terminated", http.StatusConflict, "The drain is over and cannot be cancelled",
 			"The drain ended before the request to cancel it.",
-			"No. The worker can [rejoin](handover.md#when-a-worker-comes-back).",
+			"No. The worker can [rejoin](worker-lifecycle.md#when-a-worker-comes-back).",
 		},
 		{
 			"not-draining", http.StatusConflict, "There is no drain to cancel",
@@ -72,12 +72,12 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"not-stopping", http.StatusConflict, "The subscription is not stopping",
-			"You forced a handover, but the owner of the subscription was not asked to stop it.",
+			"You forced a handover of a subscription that is not stopping.",
 			"No.",
 		},
 		{
-			"peer-leaving", http.StatusConflict, "The peer is leaving already",
-			"The peer that you asked to drain has already announced its shutdown.",
+			"peer-leaving", http.StatusConflict, "The peer is already leaving",
+			"The peer has already announced its shutdown.",
 			"No.",
 		},
 		{
@@ -92,13 +92,13 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"held", http.StatusConflict, "Claims must wait",
-			"The former owner flaps, or its group is in mass staleness. It may come back.",
+			"The former owner flaps, or its group is in mass staleness.",
 			"Yes, after `Retry-After`.",
 		},
 		{
 			"ended", http.StatusConflict, "The record has already ended",
 			"The claim, orphan or assignment has ended in another way.",
-			"No. Read the record to see how.",
+			"No.",
 		},
 		{
 			"claimant-unfit", http.StatusConflict, "The claimant cannot take work over",
@@ -117,7 +117,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"webhook-disabled", http.StatusConflict, "The webhook is disabled",
-			"The delivery that you retried belongs to a disabled webhook.",
+			"The delivery's webhook is disabled.",
 			"After you enable the webhook.",
 		},
 		{
@@ -128,27 +128,27 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		{
 			"unsupported-media-type", http.StatusUnsupportedMediaType, "The body must be JSON",
 			"The body is not sent as plain `application/json`.",
-			"No. Fix the header that `detail` names.",
+			"No.",
 		},
 		{
 			"invalid", http.StatusUnprocessableEntity, "A value is out of its range",
-			"A value is missing or not allowed. `errors` names each field.",
-			"No. Fix the fields.",
+			"A value is missing or not allowed.",
+			"No.",
 		},
 		{
 			"limit-reached", http.StatusTooManyRequests, "A configured limit is reached",
-			"The request would exceed a [limit](operations.md#sizes). `detail` names it.",
+			"The request would exceed a [limit](operations.md#sizes).",
 			"Yes, after `Retry-After`. If it persists, raise the limit.",
 		},
 		{
 			"internal", http.StatusInternalServerError, "The service failed",
-			"The service has a bug, or its store refused the change. Its log has the cause.",
+			"The service has a bug, or its store refused the change.",
 			"No. Report it with the log.",
 		},
 		{
 			"unavailable", http.StatusServiceUnavailable, "The service is unavailable",
 			"There is no leader, the store is failing, or this replica is stopping.",
-			"Yes, at another replica or after `Retry-After`. See [retries](#retries).",
+			"[Yes](#retries), at another replica or after `Retry-After`.",
 		},
 	}
 }

@@ -19,7 +19,7 @@ func (h *handlers) CreateSilence(
 		text    *string
 	}{{"/group", b.Group}, {"/instance_id", b.InstanceID}, {"/subscription", b.Subscription}} {
 		if name.text != nil && *name.text == "" {
-			wrong.Add(name.pointer, "is empty; leave it out where it is not to narrow the silence")
+			wrong.Add(name.pointer, "is empty; set it or leave it out")
 		}
 	}
 	until := wrong.Time("/until", b.Until)

@@ -43,7 +43,7 @@ func replicaURL(
 	if ip == nil || ip.IsLoopback() {
 		var self struct{ Member struct{ Addr net.IP } }
 		if _, err := client.Raw().Query("/v1/agent/self", &self, (&api.QueryOptions{}).WithContext(ctx)); err != nil {
-			log.Warn("the other replicas may not reach this one: Consul's agent does not say what it advertises; set --replica-url", "error", err)
+			log.Warn("cannot read the Consul agent's advertised address; set --replica-url", "error", err)
 			return scheme + "://" + reachable(listen)
 		}
 		ip = &self.Member.Addr

@@ -13,7 +13,7 @@
 //	readiness answers 503                    at once: balancers look elsewhere
 //	event streams and long-polls end         1 s
 //	no new webhook attempts; running ones    500 ms, cut ones stay queued under their id
-//	leadership is released                   2 s, the embedded one after the next step, for nobody else could answer
+//	leadership is released                   2 s, with the embedded store after the next step
 //	HTTP answers what it has begun           4 s
 //	the term ends, and with it consuming     2 s
 //	store and telemetry are flushed and closed

@@ -15,7 +15,7 @@ func (p *parts) health() []model.PartHealth {
 	}
 	if p.replica.HasTwin() {
 		elector.Ready = false
-		elector.Reason = fmt.Sprintf("another process runs under the identity %q: give each a --identity of its own",
+		elector.Reason = fmt.Sprintf("another process runs under the identity %q: give each its own --identity",
 			p.options.Identity)
 	}
 	return append([]model.PartHealth{bus, elector}, p.files()...)

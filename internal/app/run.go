@@ -265,7 +265,7 @@ func (r *running) drainHTTP() {
 	defer cancel()
 	err := r.server.Shutdown(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
-		r.log.Warn("requests did not end in time and are cut off")
+		r.log.Warn("requests did not finish in time; closing their connections")
 		err = r.server.Close()
 	}
 	if err != nil && !strings.Contains(err.Error(), net.ErrClosed.Error()) {

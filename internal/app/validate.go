@@ -82,7 +82,7 @@ func (v *validator) serving(o *Options) {
 		v.fault("tls-cert-file", "serving HTTPS needs both tls-cert-file and tls-key-file")
 	case o.TLS.CAFile != "" && o.TLS.CertFile == "":
 		v.fault("tls-ca-file",
-			"is for other replicas' certificates, which are asked for only with tls-cert-file and tls-key-file")
+			"verifies other replicas, and needs tls-cert-file and tls-key-file")
 	}
 	v.between("leader-wait", o.LeaderWait, 10*time.Millisecond, time.Minute)
 	host, port, err := net.SplitHostPort(o.Listen)
@@ -101,7 +101,7 @@ func (v *validator) serving(o *Options) {
 		v.fault("listen",
 			"%s can be reached from other machines without authentication: anyone who connects could drain peers "+
 				"and read webhooks. Name a file of tokens with --auth-file (`coordsvc token new` makes one), or add --insecure-no-auth if the "+
-				"network keeps strangers out", o.Listen)
+				"network is trusted", o.Listen)
 	}
 }
 
@@ -138,7 +138,7 @@ func (v *validator) naming(o *Options) {
 		v.fault("cluster", "%q cannot be a part of a key in Consul; use letters, digits, - and _", o.Cluster)
 	}
 	if o.DataDir == "" {
-		v.fault("data-dir", "must name a directory; it is made when absent")
+		v.fault("data-dir", "must name a directory; it is created if absent")
 	}
 }
 
@@ -312,7 +312,7 @@ func (v *validator) consul(o *ConsulOptions) {
 	v.between("consul-lock-delay", o.LockDelay, 10*time.Millisecond, time.Minute)
 	if o.TrustWindow <= o.RenewInterval {
 		v.fault("consul-trust-window",
-			"%s must be longer than consul-renew-interval %s, or a leader doubts itself between two renewals",
+			"%s must be longer than consul-renew-interval %s, or the leader stops answering between two renewals",
 			o.TrustWindow, o.RenewInterval)
 	}
 	if o.LockDelay <= o.TrustWindow {

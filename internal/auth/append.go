@@ -17,8 +17,8 @@ import (
 )
 
 // header begins a new file.
-const header = "# Who may call coordsvc. `coordsvc token new` adds to it; taking an entry out revokes its token, within a second\n" +
-	"# and without a restart. No token stands here, only its SHA-256. Keep the file for the service alone (mode 0600).\n"
+const header = "# Who may call coordsvc. `coordsvc token new` adds to it; removing an entry revokes its token, within a second\n" +
+	"# and without a restart. The file holds only each token's SHA-256. Keep the file for the service alone (mode 0600).\n"
 
 // While somebody else adds a token, Append tries again this often and with this pause: for ten seconds.
 const (
@@ -88,7 +88,7 @@ func appended(path string, old []byte, added entry) ([]byte, error) {
 	if after, faults := decode(content); len(faults) > 0 || !isAppended(after.entries, doc.entries, added) {
 		return nil, invalid(path, []fault{
 			{
-				detail: "nothing can be added to its end; write tokens as a list with each entry behind a hyphen on lines of its own, not in brackets, as the last thing in the file",
+				detail: "cannot append to it; write tokens as a block list with hyphens, not in brackets, at the end of the file",
 			},
 		})
 	}

@@ -75,7 +75,7 @@ func TestAppend_WhatStandsInTheFileStays(t *testing.T) {
 			require.Empty(t, faults)
 			if name == "null" {
 				_, err := Append(path, "b", Admin, nil, nil, created)
-				require.ErrorContains(t, err, "nothing can be added to its end; write tokens as a list")
+				require.ErrorContains(t, err, "cannot append to it; write tokens as a block list")
 				assert.Equal(t, old, content(t, path))
 				return
 			}
@@ -97,12 +97,12 @@ func TestAppend_AFileThatNothingCanBeAddedToIsLeftAsItIs(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ old, want string }{
 		"a list in brackets": {
-			"tokens: []\n", "nothing can be added to its end; write tokens as a list with each entry behind a hyphen",
+			"tokens: []\n", "cannot append to it; write tokens as a block list",
 		},
-		"a file in braces": {"{tokens: }\n", "nothing can be added to its end"},
-		"an end":           {list([2]string{}) + "...\n", "nothing can be added to its end"},
+		"a file in braces": {"{tokens: }\n", "cannot append to it"},
+		"an end":           {list([2]string{}) + "...\n", "cannot append to it"},
 		"a broken file": {
-			list([2]string{"scope: worker", "scope: w"}), `token 1 ("orders-worker"): scope: "w" is none`,
+			list([2]string{"scope: worker", "scope: w"}), `token 1 ("orders-worker"): scope: "w" is not a scope`,
 		},
 		"another binding": {
 			list([2]string{"orders-worker", "b"}),
@@ -136,12 +136,12 @@ func TestAppend_WhatIsWrongWithATokenIsNamedAndNothingIsWritten(t *testing.T) {
 			"", Admin, nil, nil, "name: is empty; name the token's user, such as orders-worker",
 		},
 		"no UTF-8":            {"a\xff", Admin, nil, nil, "name: is not UTF-8"},
-		"no scope":            {"a", "", nil, nil, `scope: "" is none; it is worker, viewer, operator or admin`},
-		"another scope":       {"a", "root", nil, nil, `scope: "root" is none`},
+		"no scope":            {"a", "", nil, nil, `scope: "" is not a scope; use worker, viewer, operator or admin`},
+		"another scope":       {"a", "root", nil, nil, `scope: "root" is not a scope`},
 		"an empty group":      {"a", Admin, []string{"x", ""}, nil, "groups: is empty; name a group"},
 		"an empty pattern":    {"a", Admin, nil, []string{""}, "instances: is empty; write an id or a pattern"},
 		"a malformed pattern": {"a", Admin, nil, []string{"[a"}, `instances: "[a" has a class that is not closed`},
-		"two faults":          {"", "x", nil, nil, `such as orders-worker; scope: "x" is none`},
+		"two faults":          {"", "x", nil, nil, `such as orders-worker; scope: "x" is not a scope`},
 	} {
 		path := newFile(t)
 		token, err := Append(path, c.name, c.scope, c.groups, c.instances, created)

@@ -27,7 +27,7 @@ func (p Principal) flaws() []flaw {
 	}
 	add("name", checkText(p.Name, "name the token's user, such as orders-worker"))
 	if !p.Scope.Valid() {
-		add("scope", quoted(string(p.Scope))+" is none; it is worker, viewer, operator or admin")
+		add("scope", quoted(string(p.Scope))+" is not a scope; use worker, viewer, operator or admin")
 	}
 	for _, group := range p.Groups {
 		add("groups", checkText(group, "name a group, or leave groups out for all"))
@@ -54,9 +54,9 @@ func checkText(text, right string) string {
 	case strings.ContainsFunc(text, unicode.IsControl):
 		return quoted(text) + " contains a control character; " + right
 	case strings.TrimSpace(text) != text:
-		return quoted(text) + " begins or ends with a space; take it away"
+		return quoted(text) + " begins or ends with a space; remove it"
 	case redacted(text) != text:
-		return "looks like a token or a hash, which must not show; " + right
+		return "looks like a token or a hash, which must stay secret; " + right
 	}
 	return ""
 }

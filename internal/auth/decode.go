@@ -90,7 +90,7 @@ func decode(content []byte) (document, []fault) {
 	}
 	for _, p := range pairs {
 		if p.key.Value != "tokens" {
-			d.fault(p.key, "%s is no key of a token file; the only one is tokens", quoted(p.key.Value))
+			d.fault(p.key, "%s is not a key of a token file; the only one is tokens", quoted(p.key.Value))
 			continue
 		}
 		doc.list = p.value
@@ -172,7 +172,7 @@ func (d *decoder) field(e *entry, key, value *yaml.Node) {
 			d.fault(value, "created_at must be a time such as 2026-01-02T03:04:05Z")
 		}
 	default:
-		d.fault(key, "%s is no key of a token; those are id, name, scope, groups, instances, hash and created_at",
+		d.fault(key, "%s is not a key of a token; the keys are id, name, scope, groups, instances, hash and created_at",
 			quoted(key.Value))
 	}
 }
@@ -203,7 +203,7 @@ func (d *decoder) mapping(node *yaml.Node, right string) []pair {
 	for i := 0; i+1 < len(mapping.Content); i += 2 {
 		key, value := mapping.Content[i], resolved(mapping.Content[i+1])
 		if seen[key.Value] {
-			d.fault(key, "%s is there twice; keep one", quoted(key.Value))
+			d.fault(key, "%s appears twice; keep one", quoted(key.Value))
 			continue
 		}
 		seen[key.Value] = true
@@ -266,7 +266,7 @@ func disagreements(entries []entry) []fault {
 		if j, found := byID[e.id]; found {
 			faults = append(faults, fault{
 				e.line,
-				fmt.Sprintf("%s and %s have the same id %q; take one out, or replace one with `coordsvc token new`",
+				fmt.Sprintf("%s and %s have the same id %q; remove one, or replace one with `coordsvc token new`",
 					entries[j].place(j), e.place(i), e.id),
 			})
 		}

@@ -138,6 +138,6 @@ func (f *File) adopt(content []byte, tokens *Tokens) {
 	}
 	f.digest = sha256.Sum256(content)
 	f.current.Store(&state{tokens: tokens, since: f.options.Now()})
-	f.options.Logger.Info("token file is in force", "path", f.options.Path, "tokens", len(tokens.entries),
+	f.options.Logger.Info("token file loaded", "path", f.options.Path, "tokens", len(tokens.entries),
 		"names", tokens.names())
 }

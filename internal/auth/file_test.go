@@ -52,7 +52,7 @@ func (j *journal) take(t *testing.T) []string {
 }
 
 const (
-	inForce = "INFO token file is in force"
+	inForce = "INFO token file loaded"
 	broken  = "ERROR token file is invalid; keeping the last valid version"
 	mended  = "WARN token file has warnings"
 )
@@ -118,7 +118,7 @@ func TestPoll_AChangeIsInForceWithinASecond(t *testing.T) {
 			look()
 			assert.True(t, knows(f, first), "the version before stays in force")
 			assert.True(t, knows(f, second))
-			assert.Contains(t, f.Problem(), `("bob"): scope: "wiever" is none`)
+			assert.Contains(t, f.Problem(), `("bob"): scope: "wiever" is not a scope`)
 		}
 		assert.Equal(t, []string{broken}, log.take(t), "one line, not one for each look")
 

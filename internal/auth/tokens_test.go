@@ -92,27 +92,27 @@ func TestLoad_WhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testin
 		},
 		"a text": {"hello\n", []string{"the file must be a mapping"}},
 		"another key": {
-			"token:\n", []string{`tokens.yaml:1: "token" is no key of a token file; the only one is tokens`},
+			"token:\n", []string{`tokens.yaml:1: "token" is not a key of a token file; the only one is tokens`},
 		},
-		"the key twice":       {list([2]string{}) + "tokens: []\n", []string{`tokens.yaml:9: "tokens" is there twice`}},
+		"the key twice":       {list([2]string{}) + "tokens: []\n", []string{`tokens.yaml:9: "tokens" appears twice`}},
 		"no list":             {"tokens: abc\n", []string{"tokens must be a list; `coordsvc token new` adds"}},
 		"an entry of text":    {"tokens:\n  - abc\n", []string{"tokens.yaml:2: token 1: must be a mapping"}},
 		"an entry of nothing": {"tokens:\n  -\n", []string{"token 1: must be a mapping"}},
 		"an unknown key": {
 			list([2]string{"scope:", "skope:"}),
 			[]string{
-				`tokens.yaml:4: token 1 ("orders-worker"): "skope" is no key of a token; those are id, name`,
+				`tokens.yaml:4: token 1 ("orders-worker"): "skope" is not a key of a token; the keys are id, name`,
 				"scope is missing",
 			},
 		},
 		"a repeated key": {
 			list([2]string{"    scope: worker\n", "    scope: worker\n    scope: admin\n"}),
-			[]string{`tokens.yaml:5: token 1 ("orders-worker"): "scope" is there twice`},
+			[]string{`tokens.yaml:5: token 1 ("orders-worker"): "scope" appears twice`},
 		},
 		"the second entry": {
 			list([2]string{}, [2]string{"scope: worker", "scope: wroker"}),
 			[]string{
-				`tokens.yaml:11: token 2 ("orders-worker"): scope: "wroker" is none; it is worker, viewer, operator or admin`,
+				`tokens.yaml:11: token 2 ("orders-worker"): scope: "wroker" is not a scope; use worker, viewer, operator or admin`,
 			},
 		},
 		"no id": {list([2]string{"id: ab12cd34\n    ", ""}), []string{"id is missing"}},

@@ -1,5 +1,4 @@
-// Package certs is how the service speaks TLS: with a certificate from files that are read again when they change, and
-// to others who hold the same one.
+// Package certs loads the TLS certificate, reloads it when its files change, and verifies other replicas.
 //
 // Invariants: a connection is never made with half of a change, nor with files that cannot be used: the last good
 // certificate goes on, and Problem says why.

@@ -84,7 +84,7 @@ func peers(own func() *x509.Certificate, roots *x509.CertPool) Dial {
 	}
 }
 
-var errNobody = errors.New("the other side showed no certificate")
+var errNobody = errors.New("the other replica sent no certificate")
 
 func verify(chain []*x509.Certificate, host string, own *x509.Certificate, roots *x509.CertPool) error {
 	if len(chain) == 0 {

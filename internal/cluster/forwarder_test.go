@@ -204,7 +204,7 @@ func TestRetry_ALostAnswerIsAskedForAgainWhereTwiceIsOnce(t *testing.T) {
 				return
 			}
 			assert.Equal(t, http.StatusServiceUnavailable, status, request)
-			assert.Contains(t, answer, "whether it did what was asked is not known", request)
+			assert.Contains(t, answer, "may or may not have been applied", request)
 			assert.EqualValues(t, 1, attempts.Load(), request)
 		})
 	}
@@ -215,7 +215,7 @@ func TestRetry_AnswersThatWereLostLeaveADoubt(t *testing.T) {
 		r.set("a", breaks)
 		r.leads("a")
 		_, answer, took := r.ask(http.MethodPost, "/v1/claims", "")
-		assert.Contains(t, answer, "whether it did what was asked is not known")
+		assert.Contains(t, answer, "may or may not have been applied")
 		assert.Equal(t, 5*time.Second, took)
 	})
 }

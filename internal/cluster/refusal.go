@@ -14,7 +14,7 @@ var (
 	errNoLeader = errors.New("there is no leader")
 	errTooMany  = errors.New("too many requests wait for a leader")
 	errPaused   = errors.New("this replica was paused and discarded the request")
-	errStopping = errors.New("this replica stops")
+	errStopping = errors.New("this replica is stopping")
 	// errLost: the leader may have executed the request.
 	errLost = errors.New("the leader was lost before it answered")
 	// errBody: the caller broke off, or framed the body wrongly.
@@ -37,7 +37,7 @@ func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
 		})
 	}
 	if errors.Is(err, errLost) {
-		refuse(w, r, "The leader was lost before it answered: whether it did what was asked is not known.")
+		refuse(w, r, "The leader was lost before it answered. The request may or may not have been applied.")
 		return
 	}
 	refuse(w, r, "Nothing was done: "+err.Error()+".")

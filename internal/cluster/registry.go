@@ -101,7 +101,7 @@ func (r *registry) recordReply(a statusReply) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if a.Twin != nil && r.reply.Twin == nil {
-		r.log.Error("another process runs under this replica's identity: give each a --identity of its own",
+		r.log.Error("another process runs under this replica's identity: give each its own --identity",
 			"identity", r.self.Identity, "its_url", *a.Twin)
 	}
 	r.reply, r.at = a, time.Now()

@@ -168,7 +168,7 @@ func (r *Replica) Ready() (bool, []string) {
 	case r.stopping.Err() != nil:
 		return false, []string{"stopping"}
 	case r.opts.Coordinator.Loading():
-		return false, []string{"starting: what the store remembers is not loaded yet"}
+		return false, []string{"starting: the store is not loaded yet"}
 	case r.last.Load() == nil:
 		return false, []string{"starting: no leader has answered yet"}
 	case since != nil && time.Since(*since) > replicaTimeout:

@@ -43,12 +43,12 @@ func TestStop_AStopRefusesAStreamThatHasNotBegun(t *testing.T) {
 		w := httptest.NewRecorder()
 		r.ServeHTTP(w, in)
 		assert.Equal(t, http.StatusServiceUnavailable, w.Code)
-		assert.Contains(t, w.Body.String(), "Nothing was done: this replica stops.")
+		assert.Contains(t, w.Body.String(), "Nothing was done: this replica is stopping.")
 		assert.Equal(t, time.Second, time.Since(began))
 	})
 }
 
-// Over real connections: an event comes through at once, and the stream ends in order when this replica stops.
+// Over real connections: an event comes through at once, and the stream ends in order when this replica is stopping.
 func TestForward_AStreamIsPassedOnAsItComesAndEndsWithTheReplica(t *testing.T) {
 	t.Parallel()
 	next := make(chan string)

@@ -28,7 +28,7 @@ const (
 	syncRetry    = 100 * time.Millisecond
 )
 
-var errNotProbed = errors.New("Consul's agent did not call the check lately") //nolint:staticcheck // Consul is a name
+var errNotProbed = errors.New("Consul's agent has not called the check recently") //nolint:staticcheck // Consul is a name
 
 // check is the service check that Consul's agent runs against this process, so that a session ends with the process and
 // not only with its TTL. It answers on a listener of its own, which nothing but the process's end can close or clog.
@@ -93,7 +93,7 @@ func (c *check) keepRegistered(ctx context.Context) {
 		}
 		err := c.ensureRegistered(ctx)
 		if err == nil && !c.awaitProbe(ctx, probeFresh) {
-			err = fmt.Errorf("Consul's agent does not reach %s: is --consul-check-address right, is the way open?", c.url) //nolint:staticcheck // Consul is a name
+			err = fmt.Errorf("Consul's agent does not reach %s; check --consul-check-address and the network", c.url) //nolint:staticcheck // Consul is a name
 		}
 		if ctx.Err() == nil && err != nil {
 			c.note(err)
@@ -170,7 +170,7 @@ func (c *check) deregister(ctx context.Context) {
 	defer cancel()
 	if err := c.lock.options.Client.Agent().ServiceDeregisterOpts(c.id,
 		(&api.QueryOptions{}).WithContext(ctx)); err != nil {
-		c.lock.options.Logger.Info("the check is left for Consul to remove", "service_id", c.id,
+		c.lock.options.Logger.Info("cannot deregister the check; Consul will remove it", "service_id", c.id,
 			"after", deregisterAfter, "error", err)
 	}
 }

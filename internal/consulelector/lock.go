@@ -50,7 +50,7 @@ func (l *lock) Read(ctx context.Context, index uint64, wait time.Duration) (elec
 	}
 	s.Session = pair.Session
 	if err := json.Unmarshal(pair.Value, &s.Holder); err != nil {
-		l.options.Logger.Warn("the leader key holds something else than a leader", "key", l.options.Key, "error", err)
+		l.options.Logger.Warn("the leader key has an unreadable value", "key", l.options.Key, "error", err)
 	}
 	return s, nil
 }

@@ -51,7 +51,7 @@ func (c *Coordinator) publishLists(ctx context.Context) {
 			sending.Go(func() error { return c.publishList(ctx, state.Parts(to)) })
 		}
 		if err := sending.Wait(); err != nil && ctx.Err() == nil {
-			c.opts.Logger.Warn("serve list not published; the next heartbeat asks again", "error", err)
+			c.opts.Logger.Warn("serve list not published; retrying at the next heartbeat", "error", err)
 		}
 		select {
 		case <-more:

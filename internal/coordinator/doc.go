@@ -1,5 +1,5 @@
-// Package coordinator is what workers and operators ask of the replica that leads. What is known is answered from
-// memory; the rest is a command, answered when it is stored.
+// Package coordinator has the leader's use cases. It answers reads and unchanged heartbeats from memory. Every other
+// request is a command, answered when it is stored.
 //
 // A heartbeat: presence hears it, the view says whether it brings anything new, and only then the ledger and the rules
 // have to do with it. Everything else goes through the ledger.

@@ -137,7 +137,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (Election, err
 	var more []model.FieldError
 	if t.Epoch == 0 {
 		more = append(more, model.FieldError{
-			Pointer: "/epoch", Detail: "is 0; a renewal needs the epoch that acquire answered, at least 1",
+			Pointer: "/epoch", Detail: "is 0; a renewal needs the epoch that acquire returned, at least 1",
 		})
 	}
 	if err := c.checkLease(&t, more...); err != nil {

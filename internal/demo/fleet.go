@@ -95,7 +95,7 @@ func (f *fleet) trouble(ctx context.Context, err error) {
 	f.mu.Unlock()
 	switch {
 	case err != nil && !was:
-		f.printf("the service does not answer as it should: %v", err)
+		f.printf("the service failed: %v", err)
 	case err == nil && was:
 		f.printf("the service answers again")
 	}

@@ -35,7 +35,7 @@ func (f *fleet) script(round int) []scene {
 	}
 	scenes := []scene{
 		{0.5, func(context.Context) {
-			f.printf("billing-3 crashes: no word, no heartbeat")
+			f.printf("billing-3 crashes without a notification")
 			w("billing-3").crash()
 		}},
 		{1, func(context.Context) {
@@ -43,15 +43,15 @@ func (f *fleet) script(round int) []scene {
 			w("search-4").change(func() { w("search-4").extra = "catalogue.en" })
 		}},
 		{2, func(ctx context.Context) {
-			f.printf("search-2 announces %s to drain, and will not make it", beats(1.5))
+			f.printf("search-2 announces %s to drain, and will miss that deadline", beats(1.5))
 			w("search-2").drain(ctx, "preemption", beats(1.5), true)
 		}},
 		{3, func(context.Context) {
-			f.printf("search-3 hangs: it goes on beating, but its work makes no progress")
+			f.printf("search-3 hangs: it sends heartbeats, but its work makes no progress")
 			w("search-3").change(func() { w("search-3").hung = true })
 		}},
 		{4.5, func(context.Context) {
-			f.printf("search-4 lets go of catalogue.en")
+			f.printf("search-4 stops serving catalogue.en")
 			w("search-4").change(func() { w("search-4").extra = "" })
 		}},
 		{5.5, func(context.Context) {
@@ -60,20 +60,20 @@ func (f *fleet) script(round int) []scene {
 		}},
 		{6, func(context.Context) {
 			w("billing-3").begin()
-			f.printf("billing-3 comes back; who took its work over hands it back")
+			f.printf("billing-3 recovers, and its successors hand the work back")
 		}},
 		{7, func(ctx context.Context) {
-			f.printf("orders-5 reports that it is ill and is gone at once")
+			f.printf("orders-5 reports a health failure and stops at once")
 			w("orders-5").drain(ctx, "health_failure", 0, false)
 			w("orders-5").crash()
 		}},
 		{7.5, func(context.Context) { w("search-2").begin() }},
 		{8, func(context.Context) {
-			f.printf("search-3 goes on with its work")
+			f.printf("search-3 makes progress again")
 			w("search-3").change(func() { w("search-3").hung = false })
 		}},
 		{9, func(context.Context) {
-			f.printf("a rack loses power: billing-1, billing-2 and billing-4 go silent together (mass staleness)")
+			f.printf("a rack loses power: billing-1, billing-2 and billing-4 time out together (mass staleness)")
 			for _, id := range []string{"billing-1", "billing-2", "billing-4"} {
 				w(id).crash()
 			}

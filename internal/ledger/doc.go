@@ -1,17 +1,16 @@
-// Package ledger has one writer and many readers. Commands change a draft; the draft is stored as one entry, only while
-// this replica leads; then everybody sees it.
+// Package ledger has one writer and many readers. Commands change a draft. The writer stores the draft as one entry
+// while this replica leads, and then publishes it to readers.
 //
 //	Do(command) ──▶ the writer: draft ──▶ Store.Append ──▶ a new view ──▶ the answer
 //	                   ▲
-//	                   └── Conclude: what time, silence and the commands themselves led to
+//	                   └── Conclude: the effects of time and of the commands
 //
-// Invariants: nothing is seen, answered or sent that a crash could take back, and a refusal waits for the entry on
-// whose state it rests. A command that is refused, or panics, leaves no trace. An answer that rests on no entry is
-// given only while nobody else can lead.
+// Invariants: the ledger exposes only stored changes. A refusal waits for the entry that it depends on. A command
+// that is refused or panics changes nothing. An answer that needs no entry is given only while no other replica can
+// lead.
 //
-// Failure is one case: an entry that could not be stored ends the term. The draft is thrown away, and whoever leads
-// next, perhaps the same replica, reads the store anew. While the store does not answer, the same entry is appended
-// again; callers may go, and readers keep the last view.
+// An entry that cannot be stored ends the term. The draft is discarded, and the next leader reloads the store. While
+// the store does not answer, the writer retries the same entry. Callers may give up, and readers keep the last view.
 //
 // It does not know what a peer is.
 package ledger

@@ -18,7 +18,7 @@ var (
 	// ErrDeposed: another replica leads, or led meanwhile. This call wrote nothing.
 	ErrDeposed = errors.New("this replica does not lead")
 	// ErrInDoubt: the term ended before the store said whether the entry is written. The next leader knows.
-	ErrInDoubt = errors.New("the change may have been made, or not")
+	ErrInDoubt = errors.New("the change may or may not be stored")
 	// ErrUnavailable: whether the entry was written is not known. Append it again.
 	ErrUnavailable = errors.New("the store is unavailable")
 	// ErrTooLarge: the store takes no entry of that size. Later terms of this replica make smaller ones.

@@ -19,7 +19,7 @@ var (
 	// ErrNotDraining: there is no drain to cancel.
 	ErrNotDraining = errors.New("peer is not draining")
 	// ErrLeaving: the peer announced its shutdown already; there is nothing to ask of it.
-	ErrLeaving = errors.New("peer is leaving already")
+	ErrLeaving = errors.New("peer is already leaving")
 	// ErrNotStopping: only a subscription that its owner was told to stop can be handed over by force.
 	ErrNotStopping = errors.New("subscription is not stopping")
 	// ErrClaimHeld: another peer holds the claim; see ClaimRefusedError.

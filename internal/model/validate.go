@@ -141,7 +141,7 @@ func (l Limits) window(wrong *FieldErrors, n *Shutdown) {
 	hasCompletion := !n.ExpectedCompletionAt.IsZero()
 	switch {
 	case n.HasDrainTimeout && hasCompletion:
-		wrong.Add("/drain_timeout_seconds", "cannot stand beside expected_completion_at; give one of the two")
+		wrong.Add("/drain_timeout_seconds", "cannot be combined with expected_completion_at; send one of them")
 	case n.HasDrainTimeout && n.DrainTimeout < 0:
 		wrong.Add("/drain_timeout_seconds", "is negative; a drain lasts 0 seconds or more")
 	case n.HasDrainTimeout && n.DrainTimeout > l.MaxDrain:

@@ -231,7 +231,7 @@ func TestCheckShutdown(t *testing.T) {
 		},
 		{
 			"both ends", func(n *Shutdown) { n.HasDrainTimeout = true },
-			[]string{"/drain_timeout_seconds: give one of the two"},
+			[]string{"/drain_timeout_seconds: send one of them"},
 		},
 		{"a timeout of 0", timeout(0), nil},
 		{"a negative timeout", timeout(-1), []string{"/drain_timeout_seconds: is negative"}},

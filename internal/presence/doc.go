@@ -1,6 +1,6 @@
-// Package presence remembers who was heard when, and what the newest heartbeat said. It is memory only, and concludes
-// nothing: a new leader expects everybody anew, for one full timeout.
+// Package presence keeps each peer's newest heartbeat and its time of arrival, in memory. A new leader gives every
+// peer one full timeout.
 //
-// Its clock stands still while the process does, so that a pause of our own is not held against anybody; it is kept by
-// Look, and not by the writer of the ledger, for a slow store is no pause.
+// Its clock stops while the process is paused, so a pause makes no peer stale. The ledger's writer does not advance
+// that clock, because a slow store is not a pause.
 package presence

@@ -21,7 +21,7 @@ func (r *Rules) Claim(
 	old, claimant := d.Claims.Get(on), r.peer(d, state.Name(k.Group, id))
 	switch {
 	case claimant != nil && claimant.Gone():
-		return nil, false, fmt.Errorf("%w: %s is %s, and only who is healthy can", model.ErrClaimantUnfit, id,
+		return nil, false, fmt.Errorf("%w: %s is %s, and only a healthy peer can claim", model.ErrClaimantUnfit, id,
 			claimant.Status)
 	case old.Active() && old.Holder == id:
 		return old, false, nil

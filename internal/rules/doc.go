@@ -1,8 +1,8 @@
-// Package rules says what heartbeats, shutdown notifications and the passing of time do to what is known. It is pure:
-// the instant is part of the draft, and there is no clock, no lock and no I/O.
+// Package rules applies heartbeats, shutdown notifications and the passing of time to a draft. It is pure: the draft
+// has the time, and there is no clock, lock or I/O.
 //
-// A rule refuses first, and changes the draft then. It writes its own subject and tells of that. What follows for
-// others is concluded afterwards, by comparing what is recorded with what is so: see Settle.
+// A rule validates first, and then changes its own record and emits its events. Settle derives the effects on other
+// records afterwards.
 //
 //	healthy ──silence──▶ stale ──heartbeat──▶ healthy
 //	   │                                        ▲

@@ -21,7 +21,7 @@ func (r *Rules) Acquire(
 		return old, true, nil
 	case old == nil && !r.roomForElection(d, k.Group):
 		return nil, false, fmt.Errorf(
-			"election %s would be one of more than %d; names are kept for ever, for their epochs must only grow: %w",
+			"election %s would be one of more than %d; names are kept for ever, so that their epochs only grow: %w",
 			k, r.MaxElections, model.ErrLimit)
 	}
 	e = &state.Election{

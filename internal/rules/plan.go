@@ -162,7 +162,7 @@ func (r *Rules) stillHolds(d *state.Draft, p *state.Plan, currentBasis string) e
 		}
 	}
 	if currentBasis != p.Basis {
-		return &model.ChangedError{What: "other peers came, left, or serve more or less than before"}
+		return &model.ChangedError{What: "peers joined or left, or their number of subscriptions changed"}
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func TestApply_APlanIsAppliedOnlyWhileWhatItRestsOnIsSo(t *testing.T) {
 		"could be applied until": func(w *world) { w.at(start.Add(planTTL)) },
 		`subscription "s"`:       func(w *world) { _, _ = w.claims("new", "s") },
 		`peer "new"`:             func(w *world) { w.leaves(0, "new", time.Hour) },
-		"other peers came":       func(w *world) { w.beats(0, "newer", 0) },
+		"peers joined or left":   func(w *world) { w.beats(0, "newer", 0) },
 	} {
 		w := newWorld(t, start, time.Hour)
 		w.beats(0, "old", 1, "s")

@@ -1,12 +1,34 @@
-// Package state is all that lasts: records, the tables and indexes that they stand in, and the draft in which the next
-// entry of the ledger is made.
+// Package state has the stored records, their tables and indexes, and the draft of the ledger's next entry.
 //
-// A record is replaced and never changed, so that a State which somebody reads stays as it is, for the price of a few
-// pointers. Indexes and counts follow from the records: a table says how, and nobody else keeps them.
+// A record is replaced and never changed, so a reader's State stays stable for the price of a few pointers. Each table
+// derives its own indexes and counts. The package has no rules, clock, lock or I/O.
 //
-// It decides nothing, and knows no clock, lock or I/O: what a heartbeat or a claim does to a draft is written
-// in package rules.
+// # Stored records
 //
-// A new kind of record is a file with its type and table here, a field in State and its line in State.tables, a file of
-// rules, and a use case.
+// One entry writes up to 126 records, and has a number that only grows. Fencing tokens, epochs and positions in the
+// event stream come from those numbers. A key begins with its family:
+//
+//	peer/               a peer with its drain and orphans
+//	claim/              a subscription's newest claim
+//	assignment/         an assignment
+//	directive/          a request to drain
+//	plan/               a plan; at most 100
+//	conflict/           a conflict
+//	election/           an election's newest term; never deleted
+//	stale-group/        a mass staleness
+//	past/               ended episodes
+//	event/              an entry's events
+//	webhook/            an endpoint and its secrets
+//	due/                deliveries before their first attempt
+//	delivery/           an attempted delivery
+//	silence/            a silence
+//	withheld/           a silenced orphan.detected
+//	secret/             the key that signs sessions
+//	secret/workload/    a group's declaration
+//	secret/offer/       a can_serve list, shared by the healthy workers that send it
+//	secret/placement/   a declared subscription: its owner, token, pause and alarm
+//	secret/fleet/       when the placed workers of a group last changed
+//	secret/stall/       a subscription that is stalled on a peer
+//
+// The last five are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md how to add a family.
 package state

@@ -47,22 +47,22 @@ func (m *Metrics) instrumentCounters(meter metric.Meter, o *Options) (faults err
 	}
 	m.shutdowns = counter("coordsvc_shutdowns_total", "Shutdown notifications received, by outcome.", "outcome")
 	m.pauses = counter("coordsvc_own_pauses_total",
-		"Interruptions of the service's own observation that it made up for.", "")
+		"Pauses of the coordsvc process.", "")
 	m.claims = counter("coordsvc_claims_total", "Claims granted.", "")
 	m.acquires = counter("coordsvc_election_acquires_total", "Requests to acquire an election, by result.", "result",
 		"won", "renewed", "lost", "refused")
-	m.events = counter("coordsvc_events_total", "Events raised, by type.", "type")
+	m.events = counter("coordsvc_events_total", "Events emitted, by type.", "type")
 	m.attempts = counter("coordsvc_webhook_attempts_total", "Webhook delivery attempts, by outcome.", "outcome",
 		o.AttemptOutcomes...)
 	m.silenced = counter("coordsvc_deliveries_silenced_total",
 		"Webhook deliveries that were not made because of a silence.", "")
 	m.Actions = counter("coordsvc_dashboard_actions_total",
-		"What people did on the dashboard, by action; one for each object that it changed.", "action")
+		"Objects changed on the dashboard, by action.", "action")
 	m.Refusals = counter("coordsvc_requests_refused_total",
-		"Requests that were refused for want of credentials or rights, by reason.", "reason", o.RefusalReasons...)
+		"Requests refused for missing credentials or permissions, by reason.", "reason", o.RefusalReasons...)
 	m.forwarded = counter("coordsvc_passed_on_total",
-		"Requests that were passed on to the replica that leads, by result.", "result", "answered", "refused")
-	m.dropped = counter("coordsvc_dropped_total", "What was refused or dropped at a limit, by reason.", "reason",
+		"Requests forwarded to the leader, by result.", "result", "answered", "refused")
+	m.dropped = counter("coordsvc_dropped_total", "Requests and messages refused or dropped at a limit, by reason.", "reason",
 		o.DropReasons...)
 	for _, t := range model.EventTypes() {
 		m.events(string(t), 0)

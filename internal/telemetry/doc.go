@@ -1,4 +1,4 @@
-// Package telemetry sets up what the service says about itself: structured logs and metrics.
+// Package telemetry sets up logs, metrics and traces.
 //
 // Logs are slog, as text or JSON, with a level that can be changed while the process runs.
 //
@@ -7,9 +7,8 @@
 // them, so that they are only ever added to.
 //
 // Invariants:
-//   - No label names a peer or a subscription: the number of series is bounded by the configuration of the
-//     service, not by its load. The label group holds at most MaxGroups values, further groups are summed as
-//     "other".
+//   - No label names a peer, and only the lag gauge names subscriptions, 1,000 at most. The label group holds at
+//     most MaxGroups values, and further groups are summed as "other". So load does not add series.
 //   - Counting a heartbeat allocates nothing. So its counter and the histograms are the Prometheus client's.
 //
 // Failure behaviour: a scrape that fails answers 500 and is logged; it disturbs nothing else.

@@ -28,7 +28,7 @@ func (m *Metrics) instrumentDurations(scheme string) {
 	m.commits = histogram("coordsvc_store_commit_duration_seconds",
 		"How long a durable commit took, until its data was on disk.").With(nil)
 	m.attemptTimes = histogram("coordsvc_webhook_attempt_duration_seconds",
-		"How long a webhook's receiver took to answer, or not to.").With(nil)
+		"Duration of webhook attempts, including timeouts.").With(nil)
 	m.firstAttempts = histogram("coordsvc_webhook_first_attempt_delay_seconds",
 		"From an event to the first attempt to deliver it.").With(nil)
 	m.requests = histogram("http_server_request_duration_seconds",

@@ -138,7 +138,7 @@ func readings() []reading {
 			byGroup(func(g *coordinator.GroupSummary) int { return g.Stuck }),
 		},
 		{
-			"coordsvc_peers_flapping", "Peers that turned stale and came back again and again, by group.",
+			"coordsvc_peers_flapping", "Peers that repeatedly turned stale and recovered, by group.",
 			byGroup(func(g *coordinator.GroupSummary) int { return g.Flapping }),
 		},
 		{
@@ -146,7 +146,7 @@ func readings() []reading {
 			byGroup(func(g *coordinator.GroupSummary) int { return g.Overdue }),
 		},
 		{
-			"coordsvc_orphans_open", "Subscriptions that nobody serves any more, by group.",
+			"coordsvc_orphans_open", "Open orphans, including orderly handovers, by group.",
 			byGroup(func(g *coordinator.GroupSummary) int { return g.OpenOrphans }),
 		},
 		{
@@ -154,11 +154,11 @@ func readings() []reading {
 			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Declared }),
 		},
 		{
-			"coordsvc_subscriptions_unserved", "Those of them that no worker has served for too long, by group.",
+			"coordsvc_subscriptions_unserved", "Declared subscriptions without a worker for longer than alert_after, by group.",
 			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Unserved }),
 		},
 		{
-			"coordsvc_subscriptions_paused", "Those of them that an operator has paused, by group.",
+			"coordsvc_subscriptions_paused", "Declared subscriptions that an operator has paused, by group.",
 			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Paused }),
 		},
 		{
@@ -166,7 +166,7 @@ func readings() []reading {
 			byGroup(func(g *coordinator.GroupSummary) int { return g.Stalled }),
 		},
 		{
-			"coordsvc_held_heartbeats", "Heartbeats that wait for news.",
+			"coordsvc_held_heartbeats", "Open held heartbeats.",
 			one(func(s *State) int { return s.HeldHeartbeats }),
 		},
 		{"coordsvc_elections", "Elections of workers, by state.", func(s *State, show series) {
@@ -197,7 +197,7 @@ func readings() []reading {
 		},
 		{
 			"coordsvc_crash_detection_suspended",
-			"1 while the bus is away, and peers that are heard over it cannot turn stale.",
+			"1 while RabbitMQ is unavailable, so its peers cannot turn stale.",
 			one(func(s *State) int { return truth(s.CrashDetectionSuspended) }),
 		},
 		{
@@ -228,7 +228,7 @@ type gauges struct {
 func (g *gauges) instrument(meter metric.Meter) error {
 	// What became of messages is counted by the bus.
 	messages, err := meter.Int64ObservableCounter("coordsvc_bus_messages_total",
-		metric.WithDescription("Messages on RabbitMQ, by what became of them."))
+		metric.WithDescription("Messages on RabbitMQ, by result."))
 	behind, also := meter.Float64ObservableGauge("coordsvc_subscription_behind_seconds",
 		metric.WithDescription("How far a declared subscription is behind, for the 1,000 that are furthest."))
 	faults, all := []error{err, also}, []metric.Observable{messages, behind}

@@ -81,7 +81,7 @@ func instrumentBuild(meter metric.Meter, o *Options) error {
 	build := metric.WithAttributes(attribute.String("version", o.Version),
 		attribute.String("revision", o.Revision), attribute.String("go_version", o.GoVersion))
 	_, err := meter.Int64ObservableGauge("coordsvc_build_info",
-		metric.WithDescription("Always 1; the labels tell which build this is."),
+		metric.WithDescription("Always 1; the labels identify the build."),
 		metric.WithInt64Callback(func(_ context.Context, obs metric.Int64Observer) error {
 			obs.Observe(1, build)
 			return nil

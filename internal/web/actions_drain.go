@@ -19,7 +19,7 @@ func (f *form) askDrain() (*question, error) {
 		return nil, cmp.Or(err, noSuch("peer"))
 	}
 	q := c.question("Ask to drain", "Ask {} to drain?")
-	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; the worker is told.", Max: "1024"}}
+	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; sent to the worker.", Max: "1024"}}
 	q.Effects = nodes(
 		"The answer to its next heartbeat asks a worker to announce its shutdown, finish its work and leave.",
 		"Its subscriptions become orphans, unless a healthy peer serves them too.",
@@ -32,7 +32,7 @@ func (f *form) askDrain() (*question, error) {
 		case x.Status == model.StatusDraining:
 			q.already = sayOf("%s is draining already", x.InstanceID)
 		case x.Shutdown != nil:
-			q.Blocked = "Its drain is over. Forget it if it is gone for good."
+			q.Blocked = "Its drain has ended. If it will not return, forget it."
 		case len(x.Directives) > 0:
 			q.already = sayOf("%s is asked already", x.InstanceID)
 		case x.Status != model.StatusHealthy:

@@ -66,7 +66,7 @@ func (f *form) askDismiss() (*question, error) {
 		}
 	}
 	q.Danger, q.Effects = true, nodes(
-		"A dismissed orphan counts as resolved, and nobody is asked to take it over. You cannot undo this.",
+		"A dismissed orphan counts as resolved, and no peer is asked to take it over. You cannot undo this.",
 		plural(
 			len(holders),
 			"1 claim is revoked, so {} must stop.",

@@ -67,8 +67,8 @@ func (f *form) askForget() (*question, error) {
 	q := c.question("Forget", "Forget {}?")
 	q.Danger, q.Effects = true, nodes(
 		"Status, heartbeats and labels are deleted on every replica. You cannot undo this.",
-		plural(orphans, "1 open orphan resolves as removed, and nobody is asked to take it over.",
-			"{} open orphans resolve as removed, and nobody is asked to take them over."),
+		plural(orphans, "1 open orphan resolves as removed, and no peer is asked to take it over.",
+			"{} open orphans resolve as removed, and no peer is asked to take them over."),
 		"A peer that sends another heartbeat is registered again.",
 	)
 	q.Warnings = append(q.Warnings, nodes(plural(alive,

@@ -148,7 +148,7 @@ func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 			silencing, "/actions/end-silence?silence=sil_1&back=%2Fwebhooks", nil,
 			[]string{"end sil_1"},
 			"/webhooks",
-			"The silence is over",
+			"The silence has ended",
 		},
 		"retry all": {
 			hooked, "/actions/retry-all?webhook=wh_1", nil, []string{"retry msg_4"}, "/", "1 delivery due now",
@@ -251,9 +251,9 @@ func TestInWords_WhatFailsIsToldInPlainWords(t *testing.T) {
 		text   string
 	}{
 		"store away": {model.ErrUnavailable, 503, "The store is unavailable"},
-		"too late":   {model.ErrPeerTerminated, 409, "Its drain is over"},
-		"gone":       {model.ErrNotFound, 404, "It is gone"},
-		"a secret":   {assert.AnError, 500, "The service failed; its log says why."},
+		"too late":   {model.ErrPeerTerminated, 409, "Its drain has ended"},
+		"gone":       {model.ErrNotFound, 404, "It no longer exists"},
+		"a secret":   {assert.AnError, 500, "The service failed. Its log has the cause."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := rollout()

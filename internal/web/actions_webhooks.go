@@ -65,7 +65,7 @@ func (f *form) askRotate() (*question, error) {
 				"text",
 				cmp.Or(
 					say("The old one also signs until {}.", f.clock(rotated.OldSecretExpiresAt)),
-					say("The old one signs no more."),
+					say("The old one is revoked."),
 				),
 			),
 			views.Buttons([]views.Link{{Label: "I have it", Href: f.BasePath + f.back}}),

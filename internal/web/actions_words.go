@@ -34,7 +34,7 @@ func inWords(err error) (status int, text string) {
 		return gone.status, gone.title + ". " + gone.text
 	case errors.Is(err, model.ErrNotFound):
 		return http.StatusNotFound,
-			"It is gone meanwhile. Go back to see what is there."
+			"It no longer exists. Go back to see the current state."
 	case errors.Is(err, model.ErrLeaving):
 		return http.StatusConflict, "It has announced its shutdown already."
 	case errors.Is(err, model.ErrNotDraining):
@@ -42,13 +42,13 @@ func inWords(err error) (status int, text string) {
 			"It is not draining any more: the drain was cancelled, or the peer came back. Nothing is left to do."
 	case errors.Is(err, model.ErrPeerTerminated):
 		return http.StatusConflict,
-			"Its drain is over, and a terminated peer cannot be brought back. Start the worker again, or forget the peer."
+			"Its drain has ended, so it cannot be cancelled. Start the worker again, or forget the peer."
 	case errors.Is(err, model.ErrPlanChanged):
 		return http.StatusConflict, capital(err.Error()) + ". Nothing was assigned. Go back, and make another plan."
 	case errors.Is(err, model.ErrEnded):
 		return http.StatusConflict, "It has ended already. Nothing is left to do."
 	case errors.Is(err, webhook.ErrWebhookDisabled):
-		return http.StatusConflict, "The webhook is disabled. Enable it first; what waits is delivered then."
+		return http.StatusConflict, "The webhook is disabled. Enable it first. Its pending deliveries are then sent."
 	case errors.Is(err, model.ErrLimit):
 		return http.StatusTooManyRequests,
 			"A limit of the service is reached. Try again later."
@@ -57,9 +57,9 @@ func inWords(err error) (status int, text string) {
 			"The store is unavailable, so the change may or may not be saved. Try again; doing it twice does no harm."
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), errors.Is(err, errTooSlow):
 		return http.StatusServiceUnavailable,
-			"It took too long and was cut short. Go back to see how far it got, then try again."
+			"It timed out. Go back to see how far it got, then try again."
 	}
-	return http.StatusInternalServerError, "The service failed; its log says why."
+	return http.StatusInternalServerError, "The service failed. Its log has the cause."
 }
 
 // noSuch is the page for a record that does not exist.

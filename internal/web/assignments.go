@@ -39,10 +39,10 @@ func (p *screen) assignments() []node {
 				p.toggle(paramShow, "with ended", "open only"),
 			).
 			or(
-				pick(ended, "No assignment is remembered.", "No assignment waits for its target."),
+				pick(ended, "No assignments are stored.", "No assignment waits for its target."),
 			),
 		table(p, paramClaims, "Claims", "Subscription|Status:state|Holder:owner+|Time:when+", claims, p.claimRow).
-			or(pick(ended, "No claim is remembered.", "Nobody holds a claim.")),
+			or(pick(ended, "No claims are stored.", "No active claims.")),
 		p.planTable(),
 	}, p.events(eventsOf{types: "assignment.* orphan.claimed orphan.resolved"}))
 }

@@ -18,7 +18,7 @@ func (p *screen) drains() []node {
 	})
 	p.failed(err)
 	t := table(p, "drains", "Draining", "Peer|Left:left|In flight:flight|Subscriptions:work+", list, p.drainRow).
-		or(p.unmatched("No draining peer matches.", "Nobody is leaving."))
+		or(p.unmatched("No draining peer matches.", "No peer is draining."))
 	if g, _ := p.counts(p.group()); g.Overdue > 0 && !p.has(paramQ) {
 		t.links(p.to(grouped(g.Overdue)+" overdue", p.beside("/peers", paramFlag, flagOverdue)))
 	}
@@ -43,7 +43,7 @@ func (p *screen) drainRow(x *coordinator.Peer) views.Row {
 	r := row(
 		elementID("d", x.Group, x.InstanceID),
 		all(p.peerLink(x.Group, x.InstanceID), p.inGroup(x.Group),
-			below(join(" · ", []node{name(x.Labels["version"]), say("heard {}", p.ago(x.LastSeen))}))),
+			below(join(" · ", []node{name(x.Labels["version"]), say("last seen {}", p.ago(x.LastSeen))}))),
 		all(span("big", p.drainTime(x)), when(x.Overdue, views.Badge(peerStatus(x))), below(spaced(x.Shutdown.Intent)),
 			rowActions(cancel, x.InstanceID)),
 		all(

@@ -29,8 +29,8 @@ func (p *screen) elections() []node {
 			return row(elementID("l", e.Group, e.Name), all(span("name", name(e.Name)), p.inGroup(e.Group)),
 				badge(e.State, map[model.ElectionState]string{
 					model.ElectionHeld: green, model.ElectionReleased: grey, model.ElectionExpired: warning,
-				}), all(cmp.Or(podName(e.Leader), dim("nobody")), below(say("epoch {}", e.Epoch))), lease)
+				}), all(cmp.Or(podName(e.Leader), dim("none")), below(say("epoch {}", e.Epoch))), lease)
 		})
 	return []node{t.links(p.toggle(paramShow, "with released", "without released")).
-		or(pick(p.has(paramShow), "No worker has stood for an election yet.", "Nobody holds an election."))}
+		or(pick(p.has(paramShow), "No worker has stood for an election yet.", "No election has a leader."))}
 }

@@ -146,9 +146,9 @@ func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 		f.shows("/orphans", "a Overdue")
 		f.shows("/subscriptions", "work-a Overdue under a minute a since 00:00:05")
 		<-time.After(16 * time.Second)
-		f.shows("/drains", "Nobody is leaving")
+		f.shows("/drains", "No peer is draining")
 		f.shows("/", "0 Peers +1 ended", "ended 00:00:06")
-		f.shows("/subscriptions", "work-a Standing still under a minute nobody")
+		f.shows("/subscriptions", "work-a Standing still under a minute none")
 	})
 }
 
@@ -171,12 +171,12 @@ func TestUnserved_PagesShowDismissedWorkUntilItIsServed(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.must(f.DismissOrphan(t.Context(), f.crash("z"), ""))
 		f.beat("a", "work-a")
-		f.shows("/", "No open orphans. 1 dismissed, served by nobody")
-		f.shows("/orphans", "No open orphans. 1 dismissed, served by nobody")
-		f.shows("/subscriptions", "work-z Unserved nobody z work-a")
+		f.shows("/", "No open orphans. 1 dismissed, not served")
+		f.shows("/orphans", "No open orphans. 1 dismissed, not served")
+		f.shows("/subscriptions", "work-z Unserved none z work-a")
 		f.shows("/peers/a", "This peer has no open orphans. Recent")
 		f.beat("a", "work-z")
-		assert.NotContains(t, f.reads("/"), "served by nobody")
+		assert.NotContains(t, f.reads("/"), "dismissed, not served")
 	})
 }
 
@@ -187,7 +187,7 @@ func TestElectionsShowTheExpiredFirst(t *testing.T) {
 			require.NoError(t, err)
 		}
 		<-time.After(2 * time.Second)
-		assert.Regexp(t, "ledger-close Expired nobody .* a Held", f.reads("/elections"))
+		assert.Regexp(t, "ledger-close Expired none .* a Held", f.reads("/elections"))
 	})
 }
 

@@ -138,7 +138,7 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 		f.shows(
 			"/subscriptions/p3?group=orders",
 			"Served Runs on new3 Since 00:01:45",
-			"Who ran it 1",
+			"Earlier owners 1",
 			"old3 Terminated Resolved",
 		)
 	})
@@ -191,7 +191,7 @@ func TestFormerPeer_IsToldFromItsEventsWithWhoForgotIt(t *testing.T) {
 			"Joined 00:00:00 Forgotten 00:00:01 Subscriptions s",
 			"peer.removed removed · by ann",
 		)
-		f.shows("/subscriptions/s", "Runs on nobody", "peer.joined a")
+		f.shows("/subscriptions/s", "Runs on none", "peer.joined a")
 		assert.Equal(t, http.StatusNotFound, get(t, f.site, "/peers/b").Code)
 		assert.Equal(
 			t,

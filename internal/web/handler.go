@@ -178,10 +178,10 @@ func (s *site) failWith(w http.ResponseWriter, r *http.Request, err error) {
 	case errors.Is(err, model.ErrUnavailable):
 		w.Header().Set("Retry-After", "5")
 		s.fail(w, r, http.StatusServiceUnavailable, "This cannot be read now",
-			"The store is unavailable. The page comes back by itself.")
+			"The store is unavailable. The page reloads by itself.")
 	default:
 		s.Logger.Error("page failed", slog.String("path", r.URL.Path), slog.Any("error", err))
-		s.fail(w, r, http.StatusInternalServerError, "This page failed", "The service's log says why.")
+		s.fail(w, r, http.StatusInternalServerError, "This page failed", "The service's log has the cause.")
 	}
 }
 

@@ -60,7 +60,7 @@ func (p *screen) troubles() node {
 	return all(
 		chip(red, p.at("/"), elsewhere, "1 stands still in another group", "{} stand still in other groups"),
 		chip(amber, p.beside("/subscriptions"), p.dismissed(""),
-			"1 dismissed, served by nobody", "{} dismissed, served by nobody"),
+			"1 dismissed, not served", "{} dismissed, not served"),
 		chip(amber, p.beside("/subscriptions"), stalled, "1 subscription is stalled", "{} subscriptions are stalled"),
 		chip(
 			amber,
@@ -94,7 +94,7 @@ func (p *screen) banners() (list []node) {
 	if p.sum.Leader.Identity == "" {
 		add(
 			"leader",
-			say("Nobody leads"),
+			say("No leader"),
 			say("Workers keep working, and their requests wait. This is the state at {}.",
 				p.clock(cmp.Or(p.AsOf(), p.sum.Now))),
 		)
@@ -110,7 +110,7 @@ func (p *screen) banners() (list []node) {
 				elementID("mass", g.Group),
 				say("Mass staleness in {}", g.Group),
 				say(
-					"At least half of its peers fell silent together, so check the network. Orphan events wait until {}.",
+					"At least half of its peers timed out together, so check the network. Orphan events wait until {}.",
 					p.clock(g.MassStaleUntil),
 				),
 			)

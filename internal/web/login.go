@@ -76,7 +76,7 @@ func (s *site) refuse(reason string) {
 func (s *site) login(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case s.Login == nil:
-		s.fail(w, r, http.StatusNotFound, "There is no such page", "Nobody is asked for credentials here.")
+		s.fail(w, r, http.StatusNotFound, "There is no such page", "This service has no authentication.")
 		return
 	case r.Method != http.MethodPost:
 		s.loginPage(w, r, http.StatusOK, "")

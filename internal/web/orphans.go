@@ -75,7 +75,7 @@ func (p *screen) dismissed(instance string) int {
 
 func (p *screen) dismissedNote(instance string) node {
 	return p.linkTo(p.beside("/subscriptions"),
-		mark(amber, plural(p.dismissed(instance), "1 dismissed, served by nobody", "{} dismissed, served by nobody")))
+		mark(amber, plural(p.dismissed(instance), "1 dismissed, not served", "{} dismissed, not served")))
 }
 
 func causeOf(o *coordinator.Orphan) views.Status { return leavingStatus(o.Cause, o.Due, o.Overdue) }

@@ -27,7 +27,7 @@ func (p *screen) withPeers(parts func() []node) []node {
 	if p.sum.TotalPeers > 0 || p.has(narrowing()...) {
 		return append([]node{p.tiles()}, parts()...)
 	}
-	return []node{p.tiles(), block("empty", section("No peer has been heard yet",
+	return []node{p.tiles(), block("empty", section("No heartbeats yet",
 		block("text", "A worker appears here with its first heartbeat. Send one by hand:"),
 		p.curlPost("/v1/heartbeats", `{"instance_id": "worker-1", "subscriptions": ["orders"]}`),
 		block("text dim", "It turns stale unless you repeat that within the heartbeat timeout.")))}

@@ -283,7 +283,7 @@ func TestFailWith_AStoreThatIsAwayIsToldAsThat(t *testing.T) {
 	w := get(t, site1(t, s), "/webhooks")
 	assert.Equal(t, http.StatusServiceUnavailable, w.Code)
 	assert.NotEmpty(t, w.Header().Get("Retry-After"))
-	assert.Contains(t, w.Body.String(), "comes back by itself")
+	assert.Contains(t, w.Body.String(), "reloads by itself")
 }
 
 func TestDeliveryLog_AnEndpointsLogIsNarrowedByState(t *testing.T) {

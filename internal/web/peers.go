@@ -154,6 +154,6 @@ func (p *screen) labelTable() node {
 			append(cells, tally(warning, c.Overdue), tally(amber, c.Orphaned))...)
 	})
 	t.Title, t.Count = say("By {}", by), ""
-	return t.or("No peer is here to be compared.").
+	return t.or("There are no peers to compare.").
 		note(plural(others, "1 peer has another value", "{} peers have other values"))
 }

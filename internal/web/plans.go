@@ -49,7 +49,7 @@ func (p *screen) plan() []node {
 					p.peerLink(plan.Group, c.TargetInstanceID), name(c.Reason))
 			},
 		).or(
-			"There is nothing to give away, or nobody to give it to.",
+			"There is no orphan to assign, or no peer to take one.",
 		),
 	}
 }
@@ -101,7 +101,7 @@ func (p *screen) planTable() node {
 func planContent(plan *state.Plan) string {
 	targets := each(plan.Choices, func(c model.Choice) string { return c.TargetInstanceID })
 	slices.Sort(targets)
-	return pick(targets == nil, "nothing to give away", fmt.Sprintf(
+	return pick(targets == nil, "nothing to assign", fmt.Sprintf(
 		"%s to %s",
 		counted(
 			len(plan.Choices),
@@ -114,7 +114,7 @@ func planContent(plan *state.Plan) string {
 
 // askPlan makes a plan. Applying it is another step.
 func (f *form) askPlan() (*question, error) {
-	q := asking("Make the plan", say("Plan who takes over what nobody serves?"))
+	q := asking("Make the plan", say("Plan takeovers for the open orphans?"))
 	group := f.groupField(paramIn, "", func(g coordinator.GroupSummary) string {
 		return " · " + counted(g.OpenOrphans, "open orphan", "open orphans")
 	})
@@ -122,9 +122,9 @@ func (f *form) askPlan() (*question, error) {
 	q.Effects = nodes("A plan is a proposal. Nothing is assigned until you apply it.",
 		"It gives a group's unclaimed, unassigned orphans to healthy peers that are neither stuck nor asked to drain.")
 	q.Fields = []views.Field{group, field(paramStrategy, "Strategy",
-		string(model.StrategyLeastLoaded), "Least loaded: to whoever serves the fewest",
-		string(model.StrategySticky), "Sticky: to whoever claimed it last, else to the least loaded",
-		string(model.StrategyRendezvous), "Rendezvous: by hash, so that few move when peers come and go")}
+		string(model.StrategyLeastLoaded), "Least loaded: the peer with the fewest subscriptions",
+		string(model.StrategySticky), "Sticky: the peer that claimed it last, else the least loaded",
+		string(model.StrategyRendezvous), "Rendezvous: by hash, so that few move when peers join or leave")}
 	if len(f.sum.Groups) == 0 {
 		q.Blocked = "No group is known yet, so there is nothing to plan for."
 	}
@@ -150,7 +150,7 @@ func (f *form) askApply() (*question, error) {
 	case !plan.AppliedAt.IsZero():
 		q.already = "The plan is applied already"
 	case len(plan.Choices) == 0:
-		q.Blocked = "The plan gives nothing away, so there is nothing to apply."
+		q.Blocked = "The plan has no assignments, so there is nothing to apply."
 	case !f.isOpen(&plan):
 		q.Blocked = "The plan has expired. Make another one."
 	}

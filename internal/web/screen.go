@@ -124,7 +124,7 @@ func (p *screen) vitals() node {
 	l := p.sum.Leader
 	leader := say("leader {}", span("name", name(l.Identity)))
 	if leader == nil {
-		leader = span("no-leader", mark(warning, "nobody leads"))
+		leader = span("no-leader", mark(warning, "no leader"))
 	}
 	return all(block("vital", leader, dim(say("epoch {}", l.Epoch))), partsOf(p.sum.Parts))
 }

@@ -89,10 +89,10 @@ func (f *form) askEndSilence() (*question, error) {
 		fact("Deliveries silenced", s.Silenced),
 	}
 	if q.Effects = nodes(afterSilence); !s.Active(f.Now()) {
-		q.already = "The silence is over already"
+		q.already = "The silence has already ended"
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return done("The silence is over"), f.Webhooks.EndSilence(ctx, s.ID)
+		return done("The silence has ended"), f.Webhooks.EndSilence(ctx, s.ID)
 	}
 	return q, missing(err, "silence")
 }

@@ -55,9 +55,9 @@ func (p *screen) subscription() []node {
 			fact("Fencing token", when(x.Token > 0 && x.Owned(), x.Token)),
 		),
 		section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner})),
-		section("Who could take over", p.standIns(&s, owner)),
+		section("Possible successors", p.standIns(&s, owner)),
 	)
-	owners := extract(p, "orphans", "Who ran it", "Worker|Status:state|Left:when|What followed:owner+", former,
+	owners := extract(p, "orphans", "Earlier owners", "Worker|Status:state|Left:when|What followed:owner+", former,
 		func(o *coordinator.Orphan) views.Row {
 			return orphanLook(
 				o,
@@ -136,7 +136,7 @@ func (p *screen) standIns(s *coordinator.Subscription, owner string) node {
 	}
 	return all(items("named", each(peers[:min(len(peers), namesShown)], func(x coordinator.Peer) node {
 		return all(p.peerLink(x.Group, x.InstanceID), dim(peerLoad(&x)))
-	})), block("text dim", "These are healthy and lightly loaded. They have not said that they can run it."))
+	})), block("text dim", "These are healthy and lightly loaded. They have not offered to run it."))
 }
 
 func (p *screen) pauseActions(s *coordinator.Subscription) []views.Link {

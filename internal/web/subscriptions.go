@@ -117,5 +117,5 @@ func (p *screen) servedBy(s *coordinator.Subscription) node {
 	if x := s.Leaving; x != nil && s.Serving == 0 {
 		return all(p.peerLink(s.Group, x.InstanceID), below(p.drainTime(x)))
 	}
-	return cmp.Or(p.peerLinks(s.Group, s.ServedBy, s.Serving), dim("nobody"))
+	return cmp.Or(p.peerLinks(s.Group, s.ServedBy, s.Serving), dim("none"))
 }

@@ -22,7 +22,7 @@ func (p *screen) system() []node {
 	).or(
 		"No other replica is registered.",
 	)
-	leader.Title, leader.Count = cmp.Or(say("{} leads epoch {}", l.Identity, l.Epoch), say("Nobody leads")), ""
+	leader.Title, leader.Count = cmp.Or(say("{} leads epoch {}", l.Identity, l.Epoch), say("No leader")), ""
 	if l.IsLeader {
 		leader.links(p.action("Hand leadership over", "hand-over")...)
 	}
@@ -63,7 +63,7 @@ func (p *screen) replicaRow(r *model.ReplicaView) views.Row {
 			below(pick(isWeb(r.URL), views.Away(r.URL), name(r.URL)))),
 		views.Badge(pick(r.Leading, status(green, "Leads"), status("follows", "Follows"))),
 		all(partsOf(r.Parts), join("", reasons)), span("ver", name(r.Version)),
-		all(say("heard {}", p.ago(r.SeenAt)), below(say("started {}", p.clock(r.StartedAt)))))
+		all(say("last seen {}", p.ago(r.SeenAt)), below(say("started {}", p.clock(r.StartedAt)))))
 }
 
 // isWeb keeps every other scheme from becoming a link.
@@ -83,9 +83,9 @@ func (f *form) askHandOver() (*question, error) {
 	q.Facts = []views.Fact{fact("Epoch", l.Epoch), fact("Replicas", max(1, len(f.sum.Replicas)))}
 	q.Effects = pick(len(f.sum.Replicas) > 1,
 		nodes("Another replica takes over, usually within a second. Requests wait for it, and none is lost."),
-		nodes("No other replica is here: this one takes leadership again at once, with a new epoch."))
+		nodes("No other replica is registered, so this one takes leadership again at once, with a new epoch."))
 	if l.Identity == "" {
-		q.Blocked = "Nobody leads now, so there is nothing to hand over."
+		q.Blocked = "There is no leader, so there is nothing to hand over."
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		released, err := f.Service.Handoff(ctx)

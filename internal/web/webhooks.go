@@ -44,7 +44,7 @@ func (p *screen) webhooks() []node {
 		}).or(block("text", "No webhooks yet. Register an endpoint to receive orphan events:"),
 		p.curlPost("/v1/webhooks", `{"url": "https://example.com/hook", "event_types": ["orphan.*"]}`))
 	return columns([]node{t, p.silences()},
-		p.events(eventsOf{types: "webhook.*", none: "No endpoint was disabled lately.", allGroups: true}))
+		p.events(eventsOf{types: "webhook.*", none: "No endpoint was disabled recently.", allGroups: true}))
 }
 
 func (v view) endpointAt(id string) view { return v.at("/webhooks/" + url.PathEscape(id)) }

@@ -108,7 +108,7 @@ func (e *Webhooks) EndSilence(ctx context.Context, id string) error {
 		return nil
 	})
 	if err == nil && ended != nil {
-		e.log.InfoContext(ctx, "silence ended before its time", "silence_id", id, "silenced_deliveries", ended.Silenced)
+		e.log.InfoContext(ctx, "silence ended early", "silence_id", id, "silenced_deliveries", ended.Silenced)
 	}
 	return err
 }
@@ -118,12 +118,12 @@ func checkUntil(now time.Time, req *SilenceCreate, f *fields) time.Time {
 	pointer, until := "/until", req.Until
 	switch {
 	case req.Duration != nil && !req.Until.IsZero():
-		f.add("/duration_seconds", "is there beside until; name one of them")
+		f.add("/duration_seconds", "cannot be combined with until; send one of them")
 		return until
 	case req.Duration != nil:
 		pointer, until = "/duration_seconds", now.Add(*req.Duration)
 	case req.Until.IsZero():
-		f.add(pointer, "is required, or duration_seconds in its place")
+		f.add(pointer, "is required unless duration_seconds is set")
 		return until
 	}
 	switch {

@@ -206,7 +206,7 @@ func checkHeaders(headers map[string]string, f *fields) map[string]string {
 		case reservedHeader(canonical):
 			f.add(pointer, "is set by the service and cannot be chosen")
 		case twice:
-			f.add(pointer, "is there twice")
+			f.add(pointer, "appears twice")
 		case len(value) > maxHeaderBytes:
 			f.add(pointer, "has %d bytes, at most %d are allowed", len(value), maxHeaderBytes)
 		case !httpguts.ValidHeaderFieldValue(value) || !utf8.ValidString(value):

@@ -192,7 +192,7 @@ func TestConsulAwayNobodyIsBlamedAndItRecoversByItself(t *testing.T) {
 	consul.Kill(1)
 	away := time.Duration(times(4, 60)) * time.Second
 	for _, r := range c.replicas {
-		eventually(t, "nobody leads", func() bool { return !leads(r) && r.get("/v1/leader")["identity"] == nil })
+		eventually(t, "no leader", func() bool { return !leads(r) && r.get("/v1/leader")["identity"] == nil })
 	}
 	assert.Contains(t, s.page(), "This is the state at")
 	assert.Contains(t, s.page(), "w1")

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -19,15 +18,11 @@ import (
 // The worker of the guide, which speaks to RabbitMQ only, beats, takes an assignment, and drains on SIGTERM.
 func TestTheWorkerOfTheGuideToRabbitMQLivesADay(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/guides/rabbitmq.md")
-	require.NoError(t, err)
-	program := regexp.MustCompile("(?s)\n```python\n(.*?)```").FindSubmatch(text)
-	require.NotNil(t, program)
 	rabbit := rabbitMQOf(t)
 	c := onBoth(t, rabbit, 1, "--heartbeat-timeout", "10s")
 	s := c.replicas[0]
 	// Debian's, to which scripts/install-test-deps gives pika.
-	cmd := exec.CommandContext(t.Context(), "/usr/bin/python3", "-c", string(program[1]))
+	cmd := exec.CommandContext(t.Context(), "/usr/bin/python3", "../../deploy/examples/python/rabbitmq_worker.py")
 	cmd.Env = append(os.Environ(), "AMQP_URL="+rabbit.URL(1), "EXCHANGE="+c.name)
 	var said strings.Builder
 	cmd.Stdout, cmd.Stderr = &said, &said

@@ -46,7 +46,7 @@ var mistakes = []mistake{
 		"known != nil && known.ReceivedAt.Equal(n.ReceivedAt)", "false",
 	},
 	{
-		"who drains comes back by itself", "rules/heartbeat.go", "case p.Drain == nil:",
+		"who drains reloads by itself", "rules/heartbeat.go", "case p.Drain == nil:",
 		"case p.Drain == nil, !hb.Timestamp.After(d.Now):\n		p.Drain = nil",
 	},
 	{

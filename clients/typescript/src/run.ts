@@ -16,7 +16,7 @@ export interface RunOptions extends MemberOptions {
  *
  * Start the program as often as you like: each name has one owner at a time. The next owner waits until `work` has
  * settled. If it settles before `share.signal` is aborted, the service tries again after a growing wait.
- * Rejects with Refused if the service refuses the first heartbeat. While the service is away, it waits and retries.
+ * Rejects with Refused if the service refuses the first heartbeat. While the service is unavailable, it waits and retries.
  *
  * @param names what this process can serve: names, or ranges such as "invoices-{0..15}"
  */

@@ -50,7 +50,7 @@ export class Worker {
     this.#left = this.#member.start();
   }
 
-  /** Begins the heartbeats, and waits for the first. Rejects with Refused, but goes on if the service is away. */
+  /** Begins the heartbeats, and waits for the first. Rejects with Refused, but goes on if the service is unavailable. */
   static async start(options: WorkerOptions = {}): Promise<Worker> {
     const worker = new Worker(options);
     await Promise.race([worker.#left, new Promise<void>((resolve) => (worker.#member.onFirst = resolve))]);
@@ -58,7 +58,7 @@ export class Worker {
     return worker;
   }
 
-  /** What the program serves. Assign to it, and the service is told at once. */
+  /** What the program serves. Assign to it, and a heartbeat reports it at once. */
   get serves(): readonly string[] {
     return this.#member.serves;
   }

@@ -1,10 +1,9 @@
-# Any program as a worker: the agent runs it, beats while it lives, announces its end before it hands SIGTERM on, and reports
-# whether it failed. Neither the program nor its image has to change.
+# The agent makes an unchanged program a worker. It sends heartbeats, announces the shutdown before it forwards
+# SIGTERM, and reports failures.
 #
-# The agent is not a sidecar, and cannot be one: it is the parent of the program, from which it learns of its end and to which it
-# hands the signals. Beside the program, in a container of its own, it would watch a process that says nothing about the
-# program, and beat for a worker that is dead. So an init container puts the agent on a volume, and it becomes the
-# command of the program's own container.
+# The agent must be the program's parent, to forward signals and to see it exit. A sidecar would keep sending
+# heartbeats for a dead worker. So an init container puts the agent on a volume, and it becomes the command of the
+# program's container.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -29,9 +28,9 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # The drain window is 45 s; at its end the agent kills the program, and needs a second or two for its last word.
+      # The drain window is 45 s; at its end the agent kills the program, and needs up to two seconds for its final notification.
       terminationGracePeriodSeconds: 60
-      # The agent is no init: with this the pod's own first process collects what the program leaves behind.
+      # The agent is not an init. With this, the pod's first process reaps the program's zombies.
       shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
@@ -61,8 +60,7 @@ spec:
       containers:
         - name: worker
           image: registry.example.com/invoices-worker:1.4.0
-          # No incarnation is given: the agent makes one up at each start, so that a container that is started again in its pod
-          # is told from the one that failed. The pod's UID stays the same then.
+          # The agent generates an incarnation at each start. The pod's UID would not reveal a restarted container.
           command:
             - /agent/coordsvc
             - agent
@@ -73,9 +71,9 @@ spec:
             - --token-file=/etc/coordsvc/token
             - --drain-timeout=45s
             - --
-          # The program, as the image's own entry point has it. What it serves it says at $COORDSVC_AGENT, for instance with
+          # The program, as the image's own entry point has it. It reports its subscriptions to $COORDSVC_AGENT:
           #   curl -X POST "$COORDSVC_AGENT/subscriptions" -d invoices
-          # Where all replicas serve the same on purpose, --subscriptions does, in a group with shared_subscriptions.
+          # If all replicas serve the same names on purpose, use --subscriptions and the group's shared_subscriptions.
           args: [/app/worker, --its-own-flag]
           env:
             - name: COORDSVC_SERVER

@@ -1,7 +1,7 @@
-# A worker that beats by itself, as the guides show for several languages. Kubernetes calls preStop before it sends SIGTERM, so
-# that the service knows that the worker leaves before the worker does.
+# A worker that sends its own heartbeats. Kubernetes runs preStop before SIGTERM, so the service learns of the
+# shutdown first.
 #
-# The program is told who it is by the variables below. It gets SIGTERM when the announcement was made, finishes within
+# The variables below give the program its identity. It gets SIGTERM when the announcement was made, finishes within
 # DRAIN_SECONDS, and then sends a shutdown notification with "finished": true.
 apiVersion: apps/v1
 kind: Deployment
@@ -51,7 +51,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            # The program makes up a new incarnation at each start. The pod's UID would not do: it stays the same when a
+            # The program generates a new incarnation at each start. The pod's UID would not do: it stays the same when a
             # liveness probe restarts the container.
             # For the heartbeats' labels, by which the dashboard groups.
             - name: VERSION

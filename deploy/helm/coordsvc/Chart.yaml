@@ -1,6 +1,6 @@
 apiVersion: v2
 name: coordsvc
-description: Knows which workers are alive, which are leaving, and who takes their work over
+description: Tracks worker processes, and hands their work over when they crash or leave
 type: application
 version: 0.1.0
 # The image's tag, unless image.tag is set.

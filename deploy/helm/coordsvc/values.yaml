@@ -12,11 +12,11 @@ image:
 # Secrets with the credentials of a registry, such as [{name: registry}].
 imagePullSecrets: []
 
-# Who may do what. Exactly one of the two.
+# Authentication. Set exactly one of the two.
 auth:
   # The Secret whose key tokens.yaml is the token file.
   existingSecret: coordsvc-auth
-  # Nobody is asked for credentials; existingSecret must be empty then. For a network that keeps strangers out.
+  # Turns authentication off, for a trusted network. existingSecret must then be empty.
   insecureNoAuth: false
 
 # HTTPS, between the replicas too. The Secret is one of the type kubernetes.io/tls; "" is HTTP.
@@ -50,19 +50,18 @@ resources:
   requests:
     cpu: 100m
     memory: 128Mi
-  # No limit on the processor: being throttled is a pause like any other, for which everybody is given more time.
+  # No CPU limit: throttling pauses the process, which delays crash detection.
   limits:
     memory: 512Mi
 
-# Seconds between a pod's end and the service's: nodes learn with a delay that a pod ends, and until they have, new
-# connections still come.
+# Seconds between a pod's termination and SIGTERM. Nodes update their routes late, so new connections still arrive.
 preStopSleepSeconds: 5
 # More than that and the ten seconds that a stop may take.
 terminationGracePeriodSeconds: 30
 
 networkPolicy:
   enabled: true
-  # Who may call the API: every namespace.
+  # The API's allowed callers. The default is every namespace.
   apiFrom:
     - namespaceSelector: {}
   # Where Consul's check comes from. Agents on the host's network come from the node, and need an ipBlock.

@@ -11,7 +11,7 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     # Workers, the dashboard, Prometheus: from every namespace. Narrow it by labels of namespaces, and leave the other replicas in:
-    # they pass on to the one that leads.
+    # they forward to the leader.
     - from:
         - namespaceSelector: {}
         - podSelector:

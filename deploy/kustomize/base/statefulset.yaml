@@ -89,7 +89,7 @@ spec:
               containerPort: 8080
             - name: check
               containerPort: 8089
-          # It listens as soon as it has read its settings, and answers this also while Consul is away.
+          # It listens as soon as it has read its settings, and answers this also while the store is unavailable.
           startupProbe:
             httpGet:
               path: /livez
@@ -121,7 +121,7 @@ spec:
             requests:
               cpu: 100m
               memory: 128Mi
-            # No limit on the processor: being throttled is a pause like any other, for which everybody is given more time.
+            # No CPU limit: throttling pauses the process, which delays crash detection.
             limits:
               memory: 512Mi
           securityContext:

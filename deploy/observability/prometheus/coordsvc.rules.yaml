@@ -1,12 +1,9 @@
 # Alerts on what coordsvc exports at /metrics. docs/runbooks.md has a section for each.
 #
-# They expect scrapes every 15 s or oftener, of every replica, by its own address and not through a balancer, in one job for each
-# cluster, whose name begins with "coordsvc" or is that of the chart's Service. Clusters in different namespaces may share a job.
-# Group counts are the same at every replica, so that the highest is taken; counters
-# are each replica's own, so that they are added up.
-#
-# runbook_url is the path in this repository: put the address of your copy before it, here or in Alertmanager's template.
-# dashboard_path needs the address of your coordsvc before it.
+# Scrape each replica at its own address, at least every 15 s. Use one job for each cluster. Its name must begin with
+# "coordsvc", or be that of the chart's Service. Clusters in different namespaces may share a job. The rules take the
+# maximum of group counts, and the sum of the replicas' counters. Put the address of your copy of this repository
+# before runbook_url, and that of your coordsvc before dashboard_path.
 groups:
   - name: coordsvc-replicas
     rules:
@@ -20,7 +17,7 @@ groups:
           description: Prometheus reaches no replica of {{ or $labels.job "any job called coordsvc…" }}. Crashes go undetected, and nothing is handed over.
           runbook_url: docs/runbooks.md#coordsvcdown
 
-      # One of several is gone. The others go on, with nothing left to lose.
+      # The other replicas continue, with less redundancy.
       - alert: CoordsvcReplicaDown
         expr: up{job=~"coordsvc.*|.*coordsvc.*-replicas"} == 0
         for: 1m
@@ -50,14 +47,14 @@ groups:
           description: The replicas of {{ $labels.job }} answer, and none of them leads. A change of leader takes seconds.
           runbook_url: docs/runbooks.md#coordsvcnoleader
 
-      # Within one cluster that cannot be; so they are not one cluster.
+      # One cluster cannot have two leaders, so these replicas use different stores.
       - alert: CoordsvcTwoLeaders
         expr: sum by (job, namespace) (coordsvc_leader) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: Several replicas of coordsvc lead at once.
-          description: "{{ $value }} replicas of {{ $labels.job }} lead. Each concludes for itself, and webhooks are called twice."
+          description: "{{ $value }} replicas of {{ $labels.job }} lead. Each decides separately, and webhooks are called twice."
           runbook_url: docs/runbooks.md#coordsvctwoleaders
 
       # A rollout of three replicas changes the leader three times at most.
@@ -65,16 +62,16 @@ groups:
         expr: changes((max by (job, namespace) (coordsvc_epoch) > 0)[15m:15s]) > 4
         labels: { severity: warning }
         annotations:
-          summary: The leader of coordsvc changes again and again.
+          summary: The leader of coordsvc changes repeatedly.
           description: "{{ $labels.job }} had {{ $value }} changes of leader within 15 minutes."
           runbook_url: docs/runbooks.md#coordsvcleaderflapping
 
-      # What a replica missed while it stood still it makes up for; often, and it notices crashes late.
+      # Each pause extends the peers' timeouts, so crashes are detected late.
       - alert: CoordsvcPauses
         expr: increase(coordsvc_own_pauses_total[15m]) > 2
         labels: { severity: warning }
         annotations:
-          summary: Replica {{ $labels.instance }} of coordsvc stands still again and again.
+          summary: Replica {{ $labels.instance }} of coordsvc is paused repeatedly.
           description: "{{ $labels.instance }} was paused {{ printf \"%.0f\" $value }} times within 15 minutes. After each, crashes are noticed later."
           runbook_url: docs/runbooks.md#coordsvcpauses
 
@@ -84,7 +81,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Replica {{ $labels.instance }} of coordsvc runs out of file descriptors.
-          description: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors. At 100 % it takes no connection."
+          description: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors. At 100 % it accepts no connections."
           runbook_url: docs/runbooks.md#coordsvcfiledescriptors
 
   - name: coordsvc-parts
@@ -104,7 +101,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The database of coordsvc lost acknowledged changes.
-          description: The event store.rolled_back of {{ $labels.job }} says since when.
+          description: The event store.rolled_back of {{ $labels.job }} has the time in lost_since.
           runbook_url: docs/runbooks.md#coordsvcstorerolledback
 
       - alert: CoordsvcBusNotReady
@@ -125,27 +122,27 @@ groups:
           description: "{{ $labels.instance }} cannot lead when the leader ends."
           runbook_url: docs/runbooks.md#coordsvcelectornotready
 
-      # A token that was taken out of the file still counts.
+      # A token that was removed from the file is still accepted.
       - alert: CoordsvcTokenFileNotReady
         expr: coordsvc_part_ready{part="tokens"} == 0
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: The token file of {{ $labels.instance }} cannot be used.
-          description: The version before stays in force at {{ $labels.instance }}, and what was changed since does not count.
+          description: The last valid version stays in force at {{ $labels.instance }}. Later changes are ignored.
           runbook_url: docs/runbooks.md#coordsvctokenfilenotready
 
-      # The service is careful rather than wrong: no worker on the bus turns stale.
+      # No worker on the bus turns stale meanwhile.
       - alert: CoordsvcCrashDetectionSuspended
         expr: max by (job, namespace) (coordsvc_crash_detection_suspended) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: coordsvc notices no crashes of workers on RabbitMQ.
-          description: "{{ $labels.job }} does not reach RabbitMQ, so its workers do not turn stale. Work of those that crash now is handed over once it hears them again."
+          description: "{{ $labels.job }} does not reach RabbitMQ, so its workers do not turn stale. Crashes are detected after RabbitMQ is back."
           runbook_url: docs/runbooks.md#coordsvccrashdetectionsuspended
 
-      # What cannot be read on RabbitMQ, by a worker's mistake or by foreign messages.
+      # A worker's mistake, or foreign messages.
       - alert: CoordsvcPoison
         expr: sum by (job, namespace, result) (increase(coordsvc_bus_messages_total{result=~"poison|poison_lost"}[10m])) > 0
         labels: { severity: warning }
@@ -182,8 +179,8 @@ groups:
         expr: max by (job, namespace) (increase(coordsvc_events_total{type="group.mass_staleness"}[10m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: At least half of a group fell silent at once.
-          description: At least half of a group's four or more healthy peers turned stale within one heartbeat timeout at {{ $labels.job }}. What they leave behind is held for one timeout.
+          summary: At least half of a group timed out at once.
+          description: At least half of a group's four or more healthy peers turned stale within one heartbeat timeout at {{ $labels.job }}. Their orphans are held for one timeout.
           runbook_url: docs/runbooks.md#coordsvcmassstaleness
 
       # No `for`: the service has waited for the workload's alert_after already.
@@ -192,7 +189,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} subscriptions of {{ $labels.group }} are not served."
-          description: "No worker serves {{ $value }} declared subscriptions of the group {{ $labels.group }}. `coordsvc workload show` says why."
+          description: "No worker serves {{ $value }} declared subscriptions of the group {{ $labels.group }}. `coordsvc workload show` shows the cause."
           runbook_url: docs/runbooks.md#coordsvcsubscriptionsunserved
           dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
 
@@ -221,7 +218,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} peers of {{ $labels.group }} are stuck."
-          description: "{{ $value }} peers of the group {{ $labels.group }} have work in flight and make no progress. No other peer takes it over: they are alive."
+          description: "{{ $value }} peers of the group {{ $labels.group }} have work in flight and make no progress. They still send heartbeats, so they keep their work."
           runbook_url: docs/runbooks.md#coordsvcpeersstuck
 
       - alert: CoordsvcPeersFlapping
@@ -230,7 +227,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} peers of {{ $labels.group }} flap."
-          description: "{{ $value }} peers of the group {{ $labels.group }} turned stale and came back again and again. What they leave behind is held for longer each time."
+          description: "{{ $value }} peers of the group {{ $labels.group }} repeatedly turned stale and recovered. Their orphans are held for longer each time."
           runbook_url: docs/runbooks.md#coordsvcpeersflapping
 
       - alert: CoordsvcPeersOverdue
@@ -242,13 +239,13 @@ groups:
           description: "{{ $value }} peers of the group {{ $labels.group }} should be gone and still report work. Their successors wait for them."
           runbook_url: docs/runbooks.md#coordsvcpeersoverdue
 
-      # Two processes do the same work, or call themselves the same.
+      # Two processes do the same work, or use the same id.
       - alert: CoordsvcConflict
         expr: max by (job, namespace, type) (increase(coordsvc_events_total{type=~"peer[.]id_conflict|subscription[.]conflict"}[10m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: Two peers do the same work, or go by the same id.
-          description: "{{ $labels.job }} raised {{ $labels.type }} within the last ten minutes."
+          summary: Two peers do the same work, or use the same id.
+          description: "{{ $labels.job }} emitted {{ $labels.type }} within the last ten minutes."
           runbook_url: docs/runbooks.md#coordsvcconflict
           dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
 
@@ -267,7 +264,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Workers send heartbeats that cannot be accepted.
-          description: "{{ $value | humanize }} heartbeats a second are rejected at the entrance {{ $labels.entrance }} of {{ $labels.job }}. Who sends them will be taken for dead."
+          description: "{{ $value | humanize }} heartbeats a second are rejected at the entrance {{ $labels.entrance }} of {{ $labels.job }}. Their senders will turn stale."
           runbook_url: docs/runbooks.md#coordsvcheartbeatsrejected
 
   - name: coordsvc-http
@@ -280,7 +277,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: coordsvc answers requests with errors of its own.
+          summary: coordsvc returns server errors.
           description: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} are answered with a status of 500 or above."
           runbook_url: docs/runbooks.md#coordsvcservererrors
 
@@ -295,16 +292,16 @@ groups:
           description: One heartbeat in a hundred takes longer than {{ $value | humanizeDuration }} at {{ $labels.instance }}.
           runbook_url: docs/runbooks.md#coordsvcslowheartbeats
 
-      # One slow reader is its own trouble; many are the network's or the machine's.
+      # Single slow readers are normal. Many point to the network or the machine.
       - alert: CoordsvcStreamsCut
         expr: sum by (job, namespace) (increase(coordsvc_dropped_total{reason="stream_too_slow"}[10m])) > 5
         labels: { severity: warning }
         annotations:
           summary: coordsvc cuts event streams that read too slowly.
-          description: "{{ printf \"%.0f\" $value }} streams were cut within ten minutes at {{ $labels.job }}. Readers connect again and go on where they were."
+          description: "{{ printf \"%.0f\" $value }} streams were cut within ten minutes at {{ $labels.job }}. Readers reconnect and resume."
           runbook_url: docs/runbooks.md#coordsvcstreamscut
 
-      # Whatever is dropped at a limit: nothing is dropped where the limits fit.
+      # With suitable limits, nothing is dropped.
       - alert: CoordsvcDropped
         expr: sum by (job, namespace, reason) (increase(coordsvc_dropped_total{reason!~"stream_too_slow|webhook_.*"}[10m])) > 0
         labels: { severity: warning }
@@ -315,14 +312,14 @@ groups:
 
   - name: coordsvc-webhooks
     rules:
-      # Longer and longer: a receiver is down, or slower than events come.
+      # A growing queue means that a receiver is down or too slow.
       - alert: CoordsvcWebhookQueueGrowing
         expr: max by (job, namespace) (coordsvc_webhook_queue_depth) > 20 and max by (job, namespace) (deriv(coordsvc_webhook_queue_depth[10m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: Webhook deliveries of coordsvc pile up.
-          description: "{{ $value }} deliveries wait at {{ $labels.job }}, and they become more. Beyond 10,000 for one endpoint they are given up."
+          description: "{{ $value }} deliveries wait at {{ $labels.job }}, and their number grows. Beyond 10,000 for one endpoint they are given up."
           runbook_url: docs/runbooks.md#coordsvcwebhookqueuegrowing
 
       - alert: CoordsvcWebhooksFailing
@@ -333,7 +330,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Most webhook attempts of coordsvc fail.
-          description: "{{ $value | humanizePercentage }} of the attempts of {{ $labels.job }} failed within ten minutes. They are repeated for some three days."
+          description: "{{ $value | humanizePercentage }} of the attempts of {{ $labels.job }} failed within ten minutes. They are retried for about three days."
           runbook_url: docs/runbooks.md#coordsvcwebhooksfailing
 
       # These deliveries are sent only if retried by hand.
@@ -350,5 +347,5 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: coordsvc disabled a webhook.
-          description: "{{ $labels.job }} calls a webhook no more: its receiver answered 410, or nothing but failures for five days."
+          description: "{{ $labels.job }} disabled a webhook. Its receiver returned 410, or failed for five days."
           runbook_url: docs/runbooks.md#coordsvcwebhookdisabled

@@ -50,7 +50,7 @@ func (o *Options) Validate() error {
 		return nil
 	}
 	if len(o.Clouds) == 0 {
-		return fmt.Errorf("--preemption-endpoint is set without --watch-preemption; say which of %s, %s and %s answers there",
+		return fmt.Errorf("--preemption-endpoint is set without --watch-preemption; name the cloud: %s, %s or %s",
 			AWS, GCP, Azure)
 	}
 	u, err := url.Parse(o.Endpoint)

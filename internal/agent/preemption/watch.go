@@ -96,7 +96,7 @@ func (w *watcher) watch(ctx context.Context) *Notice {
 func (w *watcher) complain(err error) {
 	if now := time.Now(); w.complained.IsZero() || now.Sub(w.complained) >= remind {
 		w.complained = now
-		w.opts.Logger.Warn("the cloud's metadata service cannot be asked for preemption notices; the program goes on",
+		w.opts.Logger.Warn("cannot poll the cloud's metadata service for preemption notices; the program keeps running",
 			"cloud", w.cloud, "error", err)
 	}
 }

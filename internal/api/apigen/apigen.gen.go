@@ -430,8 +430,8 @@ type AcquireRequest struct {
 	// Group The election's group, unless the query names one.
 	Group *string `json:"group,omitempty"`
 
-	// Identity Who would lead. New for every start of a process (a UUID, a name with a start time): two that share one are
-	// taken for the same.
+	// Identity The candidate. Use a new value at each start of a process, such as a UUID. Two processes with one identity
+	// count as one candidate.
 	Identity string `json:"identity"`
 
 	// TTLSeconds How long the lease lasts from each acquire and renew.
@@ -444,23 +444,24 @@ type Assignment struct {
 	AcknowledgedAt *time.Time `json:"acknowledged_at"`
 	AssignedAt     time.Time  `json:"assigned_at"`
 
-	// DeliveredAt When it was first handed out.
+	// DeliveredAt When it was first delivered.
 	DeliveredAt *time.Time `json:"delivered_at"`
 
 	// EndedAt When it was acknowledged, covered or expired.
 	EndedAt *time.Time `json:"ended_at"`
 
-	// ExpiresAt When it is no longer handed out.
+	// ExpiresAt When it expires.
 	ExpiresAt *time.Time `json:"expires_at"`
 	Group     string     `json:"group"`
 
-	// ID Names the assignment.
+	// ID The assignment's id.
 	ID               string  `json:"id"`
 	Priority         int64   `json:"priority"`
 	SourceInstanceID *string `json:"source_instance_id"`
 
-	// State `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-	// the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
+	// State A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+	// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
+	// target left.
 	State            AssignmentState `json:"state"`
 	Subscriptions    []string        `json:"subscriptions"`
 	TargetInstanceID string          `json:"target_instance_id"`
@@ -480,27 +481,28 @@ type AssignmentList struct {
 
 // AssignmentRequest defines model for AssignmentRequest.
 type AssignmentRequest struct {
-	// AssignedAt The sender's clock. Default - on arrival.
+	// AssignedAt The sender's clock. The default is the time of arrival.
 	AssignedAt *string `json:"assigned_at,omitempty"`
 
 	// Group The target's group.
 	Group *string `json:"group,omitempty"`
 
-	// Priority Larger is more urgent; handed on, not used.
+	// Priority Larger is more urgent. The service only forwards it.
 	Priority *int64 `json:"priority,omitempty"`
 
-	// SourceInstanceID Who asks, or whom it is taken from.
+	// SourceInstanceID The sender of the request, or the previous owner.
 	SourceInstanceID *string `json:"source_instance_id,omitempty"`
 
-	// Subscriptions What to take. Duplicates fold.
+	// Subscriptions The subscriptions to take. The service removes duplicates.
 	Subscriptions []string `json:"subscriptions"`
 
-	// TargetInstanceID Who should take the work.
+	// TargetInstanceID The peer that should take the work.
 	TargetInstanceID string `json:"target_instance_id"`
 }
 
-// AssignmentState `pending` not yet handed out; `delivered` handed out in a heartbeat answer; `acknowledged` by the target; `covered`
-// the target reports all its subscriptions; `expired` none of these in time, or a plan made it and the target left.
+// AssignmentState A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
+// target left.
 type AssignmentState string
 
 // Claim defines model for Claim.
@@ -508,30 +510,31 @@ type Claim struct {
 	// ClaimedAt When it was made.
 	ClaimedAt time.Time `json:"claimed_at"`
 
-	// EndedAt When it was over; null while active.
+	// EndedAt When it ended; null while active.
 	EndedAt *time.Time `json:"ended_at"`
 
 	// FencingToken Larger than every earlier one for this subscription.
 	FencingToken int64  `json:"fencing_token"`
 	Group        string `json:"group"`
 
-	// ID Names the claim.
+	// ID The claim's id.
 	ID string `json:"id"`
 
 	// InstanceID The holder.
 	InstanceID string `json:"instance_id"`
 
-	// NotBefore An estimate of when it will be ready (the old owner's drain deadline); null when it may start now, and while the old owner works on past its deadline.
+	// NotBefore An estimate of when the claim will be ready, from the old owner's drain deadline. Null if it is ready, or if the old owner is past that deadline.
 	NotBefore *time.Time `json:"not_before"`
 
-	// OrphanID The orphan it answers; null if there is none.
+	// OrphanID The claimed orphan; null if there is none.
 	OrphanID *string `json:"orphan_id"`
 
 	// Ready Whether the holder may start now.
 	Ready bool `json:"ready"`
 
-	// State `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-	// turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
+	// State An `active` claim is held. It is `done` when its holder reports the subscription, or `released` by its holder.
+	// It is `expired` if its holder left, turned stale or never sent a heartbeat. It is `revoked` if the orphan ended
+	// in another way.
 	State        ClaimState `json:"state"`
 	Subscription string     `json:"subscription"`
 }
@@ -550,18 +553,19 @@ type ClaimList struct {
 
 // ClaimRequest defines model for ClaimRequest.
 type ClaimRequest struct {
-	// Group The group of both.
+	// Group The group of the peer and the subscription.
 	Group *string `json:"group,omitempty"`
 
 	// InstanceID The peer that takes it over.
 	InstanceID string `json:"instance_id"`
 
-	// Subscription What to take over.
+	// Subscription The subscription to take over.
 	Subscription string `json:"subscription"`
 }
 
-// ClaimState `active` is held; `done` its holder reports the subscription; `released` by its holder; `expired` its holder left,
-// turned stale or never sent a heartbeat; `revoked` the orphan ended otherwise.
+// ClaimState An `active` claim is held. It is `done` when its holder reports the subscription, or `released` by its holder.
+// It is `expired` if its holder left, turned stale or never sent a heartbeat. It is `revoked` if the orphan ended
+// in another way.
 type ClaimState string
 
 // Delivery defines model for Delivery.
@@ -572,7 +576,7 @@ type Delivery struct {
 	// Attempts The newest hundred, oldest first.
 	Attempts []DeliveryAttempt `json:"attempts"`
 
-	// Cause Why it is dead - the retry schedule ran out, the queue was full when the event came, or the endpoint answered 410.
+	// Cause The reason for a dead delivery. The retry schedule ran out, the queue was full, or the endpoint returned 410.
 	Cause *string `json:"cause"`
 
 	// CreatedAt When the event was queued.
@@ -594,7 +598,7 @@ type Delivery struct {
 	// NextAttemptAt While pending.
 	NextAttemptAt *time.Time `json:"next_attempt_at"`
 
-	// Status `pending` due at `next_attempt_at`, held while the webhook is disabled; `delivered` got a 2xx; `dead` given up, can be retried by hand.
+	// Status A `pending` delivery is due at `next_attempt_at`, and waits while the webhook is disabled. A `delivered` one got a 2xx. A `dead` one was given up, and you can retry it.
 	Status DeliveryStatus `json:"status"`
 
 	// Test Whether it is a test send.
@@ -618,7 +622,7 @@ type DeliveryAttempt struct {
 	// Response The first kilobyte of the answer's body.
 	Response *string `json:"response"`
 
-	// RetryAfterSeconds What the receiver asked for.
+	// RetryAfterSeconds The wait that the receiver asked for.
 	RetryAfterSeconds *float64 `json:"retry_after_seconds"`
 
 	// Status The HTTP status; null when no answer came.
@@ -637,39 +641,39 @@ type DeliveryList struct {
 	Total int `json:"total"`
 }
 
-// DeliveryStatus `pending` due at `next_attempt_at`, held while the webhook is disabled; `delivered` got a 2xx; `dead` given up, can be retried by hand.
+// DeliveryStatus A `pending` delivery is due at `next_attempt_at`, and waits while the webhook is disabled. A `delivered` one got a 2xx. A `dead` one was given up, and you can retry it.
 type DeliveryStatus string
 
 // Directive defines model for Directive.
 type Directive struct {
-	// ExpiresAt Until when it is handed out.
+	// ExpiresAt When the directive expires.
 	ExpiresAt *time.Time `json:"expires_at,omitempty"`
 
-	// Reason The operator's words.
+	// Reason The operator's reason.
 	Reason *string `json:"reason,omitempty"`
 
 	// RequestedAt When the operator asked.
 	RequestedAt *time.Time `json:"requested_at,omitempty"`
 
-	// Type `drain` - announce a shutdown and leave. More may be added; ignore what you do not know.
+	// Type `drain` asks the worker to announce a shutdown and leave. Ignore types that you do not know.
 	Type string `json:"type"`
 }
 
 // DirectiveRequest defines model for DirectiveRequest.
 type DirectiveRequest struct {
-	// Reason Why; the worker receives it.
+	// Reason The reason, which the worker receives.
 	Reason *string `json:"reason,omitempty"`
 
-	// Type `drain` - announce a shutdown and leave. More may be added; ignore what you do not know.
+	// Type `drain` asks the worker to announce a shutdown and leave. Ignore types that you do not know.
 	Type DirectiveType `json:"type"`
 }
 
-// DirectiveType `drain` - announce a shutdown and leave. More may be added; ignore what you do not know.
+// DirectiveType `drain` asks the worker to announce a shutdown and leave. Ignore types that you do not know.
 type DirectiveType string
 
 // DismissRequest defines model for DismissRequest.
 type DismissRequest struct {
-	// Reason Why it needs no takeover; kept with the record.
+	// Reason The reason, which the service stores with the record.
 	Reason *string `json:"reason,omitempty"`
 }
 
@@ -697,17 +701,17 @@ type Election struct {
 	// Group The group that the election belongs to.
 	Group string `json:"group"`
 
-	// LeaseRemainingSeconds At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
-	// counts from when it sent its last request.
+	// LeaseRemainingSeconds The longest time until another identity can acquire the election. The holder must not use it, and must count
+	// from when it sent its request.
 	LeaseRemainingSeconds float64 `json:"lease_remaining_seconds"`
 
-	// Name Names the election within its group.
+	// Name The election's name within its group.
 	Name string `json:"name"`
 
 	// RenewedAt When its lease was last extended.
 	RenewedAt time.Time `json:"renewed_at"`
 
-	// State `held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.
+	// State A `held` election has a leader. A `released` one was given up by its holder. The lease of an `expired` one ran out.
 	State ElectionState `json:"state"`
 
 	// TTLSeconds The length of the lease.
@@ -719,32 +723,32 @@ type Election struct {
 
 // ElectionAttempt defines model for ElectionAttempt.
 type ElectionAttempt struct {
-	// CurrentLeader Who is.
+	// CurrentLeader The identity that leads.
 	CurrentLeader *string `json:"current_leader"`
 
-	// Epoch The number of the term of the current leader; its fencing token.
+	// Epoch The number of the current term. Use it as a fencing token.
 	Epoch int64 `json:"epoch"`
 
 	// Group The group that the election belongs to.
 	Group string `json:"group"`
 
-	// Identity Who asked.
+	// Identity The caller's identity.
 	Identity string `json:"identity"`
 
-	// IsLeader Whether that is the leader now.
+	// IsLeader Whether the caller leads now.
 	IsLeader bool `json:"is_leader"`
 
-	// LeaseRemainingSeconds At most so long until another identity can acquire it, by this replica's clock. Not for the holder: that
-	// counts from when it sent its request.
+	// LeaseRemainingSeconds The longest time until another identity can acquire the election. The holder must not use it, and must count
+	// from when it sent its request.
 	LeaseRemainingSeconds float64 `json:"lease_remaining_seconds"`
 
-	// Name Names the election within its group.
+	// Name The election's name within its group.
 	Name string `json:"name"`
 
 	// TTLSeconds The length of the current lease.
 	TTLSeconds float64 `json:"ttl_seconds"`
 
-	// Version For the parameter of the same name.
+	// Version Pass it as `version` to wait for a change.
 	Version string `json:"version"`
 }
 
@@ -760,13 +764,13 @@ type ElectionList struct {
 	Total int `json:"total"`
 }
 
-// ElectionState `held` it has a leader; `released` its holder gave it up; `expired` the lease ran out.
+// ElectionState A `held` election has a leader. A `released` one was given up by its holder. The lease of an `expired` one ran out.
 type ElectionState string
 
-// Event One object, the same wherever it shows - here, in the stream, on the dashboard, in a webhook's body, in the log.
+// Event An event has the same form in pages, streams, webhooks and the log.
 type Event = json.RawMessage
 
-// EventData What the type carries; absent keys do not apply. Every `orphan.*` event has `instance_id`, `cause`, `intent`, `subscriptions`, `uncovered`, `covered_by`, `deadline`, `last_seen` and `orphan_ids`, null or empty where they do not apply. Keys are only ever added.
+// EventData The payload. Keys that do not apply to the type are absent. Every `orphan.*` event has `instance_id`, `cause`, `intent`, `subscriptions`, `uncovered`, `covered_by`, `deadline`, `last_seen` and `orphan_ids`. These are null or empty if they do not apply. Later versions only add keys.
 type EventData struct {
 	// AssignmentID In `assignment.*`.
 	AssignmentID *string `json:"assignment_id,omitempty"`
@@ -784,13 +788,13 @@ type EventData struct {
 	// Claimant In `orphan.claimed` and `orphan.resolved`.
 	Claimant *string `json:"claimant,omitempty"`
 
-	// CoveredBy Subscription → the healthy peers that report it; at most 20, and fewer where there are many subscriptions.
+	// CoveredBy Maps a subscription to the healthy peers that report it. It names at most 20, and fewer if there are many subscriptions.
 	CoveredBy *map[string][]string `json:"covered_by,omitempty"`
 
 	// Deadline The end of the drain window.
 	Deadline *time.Time `json:"deadline,omitempty"`
 
-	// Epoch The term of the leader that raised it.
+	// Epoch The term of the leader that emitted the event.
 	Epoch        int64      `json:"epoch"`
 	FencingToken *int64     `json:"fencing_token,omitempty"`
 	Group        *string    `json:"group,omitempty"`
@@ -804,7 +808,7 @@ type EventData struct {
 	// Incarnations In `peer.id_conflict`.
 	Incarnations *[]string `json:"incarnations,omitempty"`
 
-	// InstanceID The peer it is about; for `orphan.*` the peer that left, null if none did.
+	// InstanceID The event's peer. In `orphan.*`, it is the peer that left, or null.
 	InstanceID *string `json:"instance_id,omitempty"`
 
 	// Intent Null in `orphan.*` of a peer that announced nothing.
@@ -833,13 +837,13 @@ type EventData struct {
 	// Position In `subscription.stalled`.
 	Position *int64 `json:"position,omitempty"`
 
-	// PreviousIdentity Who led before, in `leader.changed`.
+	// PreviousIdentity The previous leader, in `leader.changed`.
 	PreviousIdentity *string `json:"previous_identity,omitempty"`
 
-	// PreviousStatus `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// PreviousStatus A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	PreviousStatus *PeerStatus `json:"previous_status,omitempty"`
 	Priority       *int64      `json:"priority,omitempty"`
 
@@ -850,30 +854,31 @@ type EventData struct {
 	ProgressAt *time.Time `json:"progress_at,omitempty"`
 	Reason     *string    `json:"reason,omitempty"`
 
-	// Resolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
-	// `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
+	// Resolution With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
+	// an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+	// offered.
 	Resolution       *OrphanResolution `json:"resolution,omitempty"`
 	SourceInstanceID *string           `json:"source_instance_id,omitempty"`
 
 	// StaleCount In `group.mass_staleness`.
 	StaleCount *int `json:"stale_count,omitempty"`
 
-	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status *PeerStatus `json:"status,omitempty"`
 
 	// Subscription In `subscription.conflict`, `subscription.stalled` and their ends.
 	Subscription *string `json:"subscription,omitempty"`
 
-	// Subscriptions All of this event.
+	// Subscriptions All subscriptions of this event.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
-	// Swings Returns from staleness that led to it, in `peer.flapping`.
+	// Swings The number of recoveries from staleness, in `peer.flapping`.
 	Swings *int `json:"swings,omitempty"`
 
-	// Uncovered Those without a healthy co-owner.
+	// Uncovered The subscriptions that no healthy peer serves.
 	Uncovered *[]string `json:"uncovered,omitempty"`
 
 	// URL Without credentials and query.
@@ -883,7 +888,7 @@ type EventData struct {
 
 // EventList defines model for EventList.
 type EventList struct {
-	// Head The position of the newest event, to go on with as a stream (`last_event_id`).
+	// Head The position of the newest event. Pass it to the stream as `last_event_id`.
 	Head string `json:"head"`
 
 	// Items The records of this page.
@@ -908,10 +913,10 @@ type EventType = string
 
 // FieldError defines model for FieldError.
 type FieldError struct {
-	// Detail What is wrong with it.
+	// Detail The fault in this field.
 	Detail string `json:"detail"`
 
-	// Pointer JSON pointer (RFC 6901) into the body; for a parameter, a slash and its name.
+	// Pointer A JSON pointer (RFC 6901) into the body. For a parameter, it is a slash and the parameter's name.
 	Pointer string `json:"pointer"`
 }
 
@@ -942,13 +947,13 @@ type GroupSummary struct {
 	// Group The group's name.
 	Group string `json:"group"`
 
-	// HeartbeatTimeoutSeconds Silence for longer than this makes a peer stale.
+	// HeartbeatTimeoutSeconds A peer turns stale after this time without a heartbeat.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
-	// MassStalenessUntil At least half of four or more healthy peers turned stale at once. Further orphans are held until then. Else null.
+	// MassStalenessUntil The service holds further orphans until then, because at least half of four or more healthy peers turned stale together. Otherwise null.
 	MassStalenessUntil *time.Time `json:"mass_staleness_until"`
 
-	// OpenOrphans Open and held ones.
+	// OpenOrphans Open and held orphans.
 	OpenOrphans int        `json:"open_orphans"`
 	Peers       PeerCounts `json:"peers"`
 
@@ -965,16 +970,16 @@ type HandoffReply struct {
 
 // HeartbeatBatchReply defines model for HeartbeatBatchReply.
 type HeartbeatBatchReply struct {
-	// Accepted How many heartbeats count.
+	// Accepted The number of accepted heartbeats.
 	Accepted int `json:"accepted"`
 
-	// Rejected Which heartbeats were refused, and why.
+	// Rejected The refused heartbeats, with the reasons.
 	Rejected []RejectedHeartbeat `json:"rejected"`
 }
 
 // HeartbeatBatchRequest defines model for HeartbeatBatchRequest.
 type HeartbeatBatchRequest struct {
-	// Heartbeats In the order in which they are applied.
+	// Heartbeats The service applies them in this order.
 	Heartbeats []HeartbeatRequest `json:"heartbeats"`
 }
 
@@ -986,7 +991,7 @@ type HeartbeatMessage struct {
 	IsLeader      bool    `json:"is_leader"`
 	LoadFactor    float64 `json:"load_factor"`
 
-	// Progress Null of a peer that sends none.
+	// Progress Null if the peer sends none.
 	Progress *int64 `json:"progress"`
 
 	// ReceivedAt The service's clock.
@@ -999,64 +1004,68 @@ type HeartbeatMessage struct {
 
 // HeartbeatReply defines model for HeartbeatReply.
 type HeartbeatReply struct {
-	// Assignments What this peer was asked to take and has neither acknowledged nor reported.
+	// Assignments This peer's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
 	// Claims This peer's active claims.
 	Claims []Claim `json:"claims"`
 
-	// Directives What an operator asks of this peer.
+	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
 
 	// Etag In the answer to a held heartbeat. Send it as `seen` with the next one.
 	Etag *string `json:"etag,omitempty"`
 
-	// HeartbeatTimeoutSeconds Silence for longer than this makes the peer stale.
+	// HeartbeatTimeoutSeconds A peer turns stale after this time without a heartbeat.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
 	// Leader The identity of the replica that leads; null if there is no leader.
 	Leader *string `json:"leader"`
 
-	// Lost What this heartbeat reported although another process has taken it over. Stop that work, and stop reporting
-	// it. Absent if there is none.
+	// Lost Subscriptions of this heartbeat that another process has taken over. Stop that work, and stop reporting it.
+	// Absent if there are none.
 	Lost []Loss `json:"lost,omitempty"`
 
-	// NextHeartbeatSeconds When to send the next one; about a third of the timeout, jittered.
+	// NextHeartbeatSeconds The time until the next heartbeat is due. It is about a third of the timeout, with jitter.
 	NextHeartbeatSeconds float64 `json:"next_heartbeat_seconds"`
 
-	// Outcome `accepted` in full; `ignored_older` refreshed liveness but older than the content held; `ignored_stale` of a
-	// superseded incarnation, changed nothing; `rejoined` closed a shutdown notification.
+	// Outcome With `accepted`, the service applied the whole heartbeat. With `ignored_older`, it refreshed liveness but
+	// kept the newer content. With `ignored_stale`, the incarnation is superseded, and nothing changed. With
+	// `rejoined`, the heartbeat ended a shutdown notification.
 	Outcome HeartbeatReplyOutcome `json:"outcome"`
 
 	// ReceivedAt The service's clock.
 	ReceivedAt time.Time `json:"received_at"`
 
-	// Revision Comes with `serve`. Ignore a list with a lower one than you follow.
+	// Revision Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
 	Revision *int64 `json:"revision,omitempty"`
 
-	// Serve For a sender of `can_serve`, all that it is to run. Start what is missing and stop what is not listed. Restart
-	// what runs under another token. If the key is absent, go on as before.
+	// Serve For a sender of `can_serve`, the whole list that it should run. Start missing subscriptions, and stop
+	// unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
 	Serve *[]Grant `json:"serve,omitempty"`
 
-	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
-	// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
-	// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
+	// last heartbeat that was answered.
 	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
 }
 
-// HeartbeatReplyOutcome `accepted` in full; `ignored_older` refreshed liveness but older than the content held; `ignored_stale` of a
-// superseded incarnation, changed nothing; `rejoined` closed a shutdown notification.
+// HeartbeatReplyOutcome With `accepted`, the service applied the whole heartbeat. With `ignored_older`, it refreshed liveness but
+// kept the newer content. With `ignored_stale`, the incarnation is superseded, and nothing changed. With
+// `rejoined`, the heartbeat ended a shutdown notification.
 type HeartbeatReplyOutcome string
 
 // HeartbeatRequest defines model for HeartbeatRequest.
 type HeartbeatRequest struct {
-	// CanServe Asks the service for work: the answer then has `serve`. Names, or ranges such as `invoices-{0..15}`, for up
-	// to 10,000 names in 32 KiB. It needs `incarnation`. `subscriptions` and `pending` must list all that runs.
+	// CanServe The subscriptions that the worker could run. With it, the answer has `serve`. Send names, or ranges such as
+	// `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It requires `incarnation`. `subscriptions` and
+	// `pending` must list everything that runs.
 	CanServe *[]string `json:"can_serve,omitempty"`
 
 	// Cannot With `can_serve`, subscriptions that the worker refuses, each with a reason; 16 KiB in all. Another worker gets
@@ -1069,47 +1078,47 @@ type HeartbeatRequest struct {
 	// Follows With `can_serve`, the `revision` of the newest list that the worker has applied.
 	Follows *int64 `json:"follows,omitempty"`
 
-	// Group The workload; its peers share subscriptions.
+	// Group The group of peers that share subscriptions.
 	Group *string `json:"group,omitempty"`
 
 	// InFlightCount Units of work that the peer is busy with. Leave it out if unknown, because 0 can end a drain.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
-	// Incarnation New for every process start (a UUID, a start time); reveals a restart under the same id.
+	// Incarnation A value that is new at each start of the process, such as a UUID. It reveals a restart under the same id.
 	Incarnation *string `json:"incarnation,omitempty"`
 
 	// InstanceID The peer's id, unique within its group.
 	InstanceID string `json:"instance_id"`
 
-	// IsLeader Whether the worker leads its own workload; shown, not used.
+	// IsLeader Whether the worker leads its own group. The service only shows it.
 	IsLeader *bool `json:"is_leader,omitempty"`
 
-	// Labels Anything worth filtering by, such as version or zone.
+	// Labels Values to filter by, such as version or zone.
 	Labels *map[string]string `json:"labels,omitempty"`
 
-	// LoadFactor How loaded the peer is; 1 is full. Finite. Shown, not used.
+	// LoadFactor The peer's load, as a finite number where 1 is full. The service only shows it.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
 
-	// Pending What the peer is starting or still stopping. If a draining peer sends both lists, even empty ones, claims on
-	// what is in neither become ready. Without `pending` they wait for the end of the drain. The two lists share
-	// the limits of `subscriptions`.
+	// Pending The subscriptions that the peer is starting or stopping. If a draining peer sends both lists, even empty
+	// ones, claims on all other subscriptions become ready. Without `pending`, they wait for the end of the drain.
+	// The two lists share the limits of `subscriptions`.
 	Pending *[]string `json:"pending,omitempty"`
 
-	// Progress What the process has done so far, as a number that changes whenever work moves on, such as messages handled. Default -
-	// none. It decides `stuck`.
+	// Progress A number that changes whenever the process makes progress, such as the count of handled messages. Without
+	// it, a peer is never `stuck`.
 	Progress *int64 `json:"progress,omitempty"`
 
-	// Subscriptions What the peer serves now. Duplicates fold, first order kept. Default - none. Together at most 56 KiB.
+	// Subscriptions The subscriptions that the peer serves now, at most 56 KiB together. The service keeps the first of any duplicates. The default is none.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
-	// Timestamp The sender's clock, with an offset. Default - when the service received it.
+	// Timestamp The sender's clock, with an offset. The default is the time of arrival.
 	Timestamp *string `json:"timestamp,omitempty"`
 
-	// Work How far the worker is, by subscription. Names that are not in `subscriptions` are ignored.
+	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
 	Work *map[string]Work `json:"work,omitempty"`
 }
 
-// Intent Why a peer leaves, from least to most urgent.
+// Intent The reason for a shutdown, from least to most urgent.
 type Intent string
 
 // Leader defines model for Leader.
@@ -1117,7 +1126,7 @@ type Leader struct {
 	// Epoch The fencing token of the term; it only grows. 0 before the first.
 	Epoch int64 `json:"epoch"`
 
-	// Identity Who leads; null if there is no leader.
+	// Identity The leader's identity; null if there is no leader.
 	Identity *string `json:"identity"`
 
 	// IsLeader Whether this replica leads.
@@ -1155,7 +1164,7 @@ type Move struct {
 	To *string `json:"to"`
 }
 
-// NodeTermination What the guide's template makes of the handler's event.
+// NodeTermination The handler's event, in the form of the template in docs/guides/aws.md.
 type NodeTermination struct {
 	// Ec2InstanceID The EC2 instance; shown in the notifications' metadata.
 	Ec2InstanceID *string `json:"ec2_instance_id,omitempty"`
@@ -1172,7 +1181,7 @@ type NodeTermination struct {
 	// NodeName The node's name in Kubernetes, which its peers have as their label `node`.
 	NodeName string `json:"node_name"`
 
-	// StartTime When the instance will be interrupted or, from the handler's queue mode, when the notice was given. 0001-01-01T00:00:00Z is none.
+	// StartTime The time of the interruption. In the handler's queue mode, it is the time of the notice. 0001-01-01T00:00:00Z counts as absent.
 	StartTime *string `json:"start_time,omitempty"`
 }
 
@@ -1184,17 +1193,17 @@ type NodeTerminationReply struct {
 	// Drained The peers whose shutdown was announced.
 	Drained []DrainedPeer `json:"drained"`
 
-	// More There may be peers of the node that were not reached.
+	// More The node may have further peers.
 	More bool `json:"more"`
 
-	// Total Peers of the node that were found and not leaving.
+	// Total The number of the node's peers that were found, and were not already leaving.
 	Total int `json:"total"`
 }
 
 // Orphan defines model for Orphan.
 type Orphan struct {
-	// Cause What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
-	// claimed it and never began.
+	// Cause The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+	// and never started.
 	Cause OrphanCause `json:"cause"`
 	Claim *Claim      `json:"claim"`
 
@@ -1204,17 +1213,17 @@ type Orphan struct {
 	// Deadline The end of the drain window.
 	Deadline *time.Time `json:"deadline"`
 
-	// DismissReason What the one who dismissed it wrote.
+	// DismissReason The reason that the operator gave.
 	DismissReason *string `json:"dismiss_reason"`
 
-	// Episode Numbers this leaving of the peer; shared by all orphans of it.
+	// Episode The number of this absence of the peer. All its orphans share it.
 	Episode int64  `json:"episode"`
 	Group   string `json:"group"`
 
 	// HeldUntil When a held record is announced, if its peer is still stale.
 	HeldUntil *time.Time `json:"held_until"`
 
-	// ID Names the record.
+	// ID The record's id.
 	ID string `json:"id"`
 
 	// InstanceID The peer that left.
@@ -1228,17 +1237,17 @@ type Orphan struct {
 	OpenedAt   time.Time         `json:"opened_at"`
 	Resolution *OrphanResolution `json:"resolution"`
 
-	// ResolvedAt When it was over.
+	// ResolvedAt When it was resolved.
 	ResolvedAt *time.Time `json:"resolved_at"`
 
-	// State `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-	// has ended.
+	// State An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
+	// staleness or a flapping peer. A `resolved` one has ended.
 	State        OrphanState `json:"state"`
 	Subscription string      `json:"subscription"`
 }
 
-// OrphanCause What the peer's status was or became, or `dropped`: it stopped reporting the subscription while it lived, or
-// claimed it and never began.
+// OrphanCause The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+// and never started.
 type OrphanCause string
 
 // OrphanList defines model for OrphanList.
@@ -1256,12 +1265,13 @@ type OrphanList struct {
 	Version *string `json:"version,omitempty"`
 }
 
-// OrphanResolution `recovered` its peer came back; `taken_over` a healthy peer serves it; `dismissed` an operator dismissed it;
-// `removed` its peer was forgotten; `retired` it is neither declared nor offered any more; `paused` an operator paused it.
+// OrphanResolution With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
+// an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+// offered.
 type OrphanResolution string
 
-// OrphanState `open` waits for a successor; `held` is open but not yet announced (mass staleness, or a flapping peer), and not claimable; `resolved`
-// has ended.
+// OrphanState An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
+// staleness or a flapping peer. A `resolved` one has ended.
 type OrphanState string
 
 // OrphanedSubscriptions defines model for OrphanedSubscriptions.
@@ -1276,10 +1286,10 @@ type Part struct {
 	Name  string `json:"name"`
 	Ready bool   `json:"ready"`
 
-	// Reason What is wrong and what would help; null while ready.
+	// Reason The cause and a remedy; null while ready.
 	Reason *string `json:"reason"`
 
-	// Since When it became so.
+	// Since When its state last changed.
 	Since *time.Time `json:"since"`
 }
 
@@ -1294,7 +1304,7 @@ type Pause struct {
 
 // PauseRequest defines model for PauseRequest.
 type PauseRequest struct {
-	// DurationSeconds After this it resumes by itself. Default - never.
+	// DurationSeconds The service resumes the subscription after this time. The default is never.
 	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
 
 	// Reason Shown on the dashboard and in the event.
@@ -1306,16 +1316,16 @@ type Peer struct {
 	// ClockSkewSeconds The sender's clock minus the service's, as the last heartbeat showed; positive is ahead.
 	ClockSkewSeconds *float64 `json:"clock_skew_seconds"`
 
-	// Directives What an operator asks of this peer.
+	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
 
 	// FirstSeen When its first message arrived.
 	FirstSeen *time.Time `json:"first_seen"`
 
-	// Flapping Three times within ten minutes it turned stale and came back. What it leaves behind is held for a while then.
+	// Flapping The peer turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.
 	Flapping bool `json:"flapping"`
 
-	// FlappingUntil When it ceases to count as flapping, unless it turns stale and comes back again.
+	// FlappingUntil When the flag ends, unless the peer turns stale and recovers again.
 	FlappingUntil *time.Time        `json:"flapping_until"`
 	Group         string            `json:"group"`
 	Incarnation   *string           `json:"incarnation"`
@@ -1326,47 +1336,47 @@ type Peer struct {
 	// LastSeen When the service received the last heartbeat; null before the first.
 	LastSeen *time.Time `json:"last_seen"`
 
-	// Overdue Past its drain deadline and still reporting work: some in flight, or subscriptions and no count.
+	// Overdue The peer is past its drain deadline and still reports work. That is work in flight, or subscriptions without a count.
 	Overdue bool `json:"overdue"`
 
-	// ProgressAt When the count of progress last moved, or its work began; null without work in flight or without a count.
+	// ProgressAt When `progress` last changed, or the work began. Null without work in flight, or without `progress`.
 	ProgressAt *time.Time            `json:"progress_at"`
 	Shutdown   *ShutdownNotification `json:"shutdown"`
 
-	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
-	// Stuck Work is in flight, but for the group's `stuck_after` its count of progress did not move.
+	// Stuck The peer has work in flight, and its `progress` has not changed for the group's `stuck_after`.
 	Stuck bool `json:"stuck"`
 
-	// Subscriptions The shutdown notification's when it has any say, else the last heartbeat's.
+	// Subscriptions The list from the shutdown notification if that applies, otherwise from the last heartbeat.
 	Subscriptions []string `json:"subscriptions"`
 
-	// TimeRemainingSeconds Of the drain window; 0 after its end, null without one.
+	// TimeRemainingSeconds The rest of the drain window. It is 0 after the deadline, and null without a drain.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
 }
 
 // PeerCounts defines model for PeerCounts.
 type PeerCounts struct {
-	// Draining Peers that announced that they leave.
+	// Draining Peers that announced their shutdown.
 	Draining int `json:"draining"`
 
-	// Flapping Those that turned stale and came back again and again.
+	// Flapping Peers that repeatedly turned stale and recovered.
 	Flapping int `json:"flapping"`
 
 	// Healthy Peers that send heartbeats.
 	Healthy int `json:"healthy"`
 
-	// Overdue The terminated ones that still report work.
+	// Overdue Terminated peers that still report work.
 	Overdue int `json:"overdue"`
 
-	// Stale Peers silent for longer than the timeout.
+	// Stale Peers without a heartbeat for longer than the timeout.
 	Stale int `json:"stale"`
 
-	// Stuck Those whose work in flight makes no progress.
+	// Stuck Peers whose work in flight makes no progress.
 	Stuck int `json:"stuck"`
 
 	// Terminated Peers past their drain deadline or finished early.
@@ -1375,7 +1385,7 @@ type PeerCounts struct {
 	// Total All of these.
 	Total int `json:"total"`
 
-	// Unknown Not used any more: 0.
+	// Unknown Always 0.
 	Unknown int `json:"unknown"`
 }
 
@@ -1391,10 +1401,10 @@ type PeerList struct {
 	Total int `json:"total"`
 }
 
-// PeerStatus `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-// shutdown notification from the past, about a peer that is not held.
+// PeerStatus A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 type PeerStatus string
 
 // Placement defines model for Placement.
@@ -1405,7 +1415,7 @@ type Placement struct {
 	// Failure The reason of its newest refusal or failed start. Null again after it was served for ten minutes.
 	Failure *string `json:"failure"`
 
-	// FencingToken That of the newest owner; 0 before the first.
+	// FencingToken The token of the newest owner; 0 before the first.
 	FencingToken int64  `json:"fencing_token"`
 	Group        string `json:"group"`
 
@@ -1421,7 +1431,7 @@ type Placement struct {
 	// Pause Null unless it is paused.
 	Pause *Pause `json:"pause"`
 
-	// Phase One of `free`, `starting`, `serving` and `stopping`. What a worker without `can_serve` serves is `free`.
+	// Phase One of `free`, `starting`, `serving` and `stopping`. If a worker without `can_serve` serves the subscription, it is `free`.
 	Phase string `json:"phase"`
 
 	// Reason Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `resting`,
@@ -1441,7 +1451,7 @@ type Placement struct {
 	Stalled      bool   `json:"stalled"`
 	Subscription string `json:"subscription"`
 
-	// Work What the newest heartbeat said; null for nothing.
+	// Work The progress in the newest heartbeat; null if it has none.
 	Work *Work `json:"work"`
 }
 
@@ -1460,26 +1470,26 @@ type Plan struct {
 	// AppliedAt When it was turned into assignments.
 	AppliedAt *time.Time `json:"applied_at"`
 
-	// AssignmentIds What it was turned into.
+	// AssignmentIds The assignments that it created.
 	AssignmentIds []string `json:"assignment_ids"`
 
-	// Choices By subscription; empty where nothing is to be given away, or no peer could take it.
+	// Choices Ordered by subscription. Empty if there is no orphan to assign, or no peer to take one.
 	Choices   []PlanChoice `json:"choices"`
 	CreatedAt time.Time    `json:"created_at"`
 
-	// ExpiresAt Until when it can be applied.
+	// ExpiresAt When the plan expires.
 	ExpiresAt time.Time `json:"expires_at"`
 	Group     string    `json:"group"`
 
-	// ID Names the plan.
+	// ID The plan's id.
 	ID string `json:"id"`
 
 	// Omitted Subscriptions beyond what one plan takes. Above 500 it may include some that are assigned already.
 	Omitted int `json:"omitted"`
 
-	// Strategy `least_loaded`: the peer that serves the fewest subscriptions, counting those that the plan gives it. `rendezvous`: the
-	// peer whose hash with the subscription is the highest, so that who joins or leaves moves little. `sticky`: the peer that last
-	// claimed the subscription, else as `least_loaded`.
+	// Strategy `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
+	// `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
+	// `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
 	Strategy PlanStrategy `json:"strategy"`
 }
 
@@ -1488,11 +1498,11 @@ type PlanChoice struct {
 	// OrphanID The newest open orphan of the subscription.
 	OrphanID string `json:"orphan_id"`
 
-	// Reason Why that peer, for people.
+	// Reason The reason for the choice, as text for people.
 	Reason       string `json:"reason"`
 	Subscription string `json:"subscription"`
 
-	// TargetInstanceID Who is to take it over.
+	// TargetInstanceID The chosen peer.
 	TargetInstanceID string `json:"target_instance_id"`
 }
 
@@ -1516,9 +1526,9 @@ type PlanRequest struct {
 	Strategy *PlanStrategy `json:"strategy,omitempty"`
 }
 
-// PlanStrategy `least_loaded`: the peer that serves the fewest subscriptions, counting those that the plan gives it. `rendezvous`: the
-// peer whose hash with the subscription is the highest, so that who joins or leaves moves little. `sticky`: the peer that last
-// claimed the subscription, else as `least_loaded`.
+// PlanStrategy `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
+// `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
+// `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
 type PlanStrategy string
 
 // Problem An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1529,13 +1539,13 @@ type PlanStrategy string
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Problem struct {
-	// Detail What is wrong this time.
+	// Detail The cause in this request.
 	Detail *string `json:"detail,omitempty"`
 
 	// Errors The fields that are wrong.
 	Errors *[]FieldError `json:"errors,omitempty"`
 
-	// Holder At 409 the peer that holds the claim or serves the subscription, or the identity that holds the election.
+	// Holder With 409, the peer that holds the claim or serves the subscription, or the identity that holds the election.
 	Holder *string `json:"holder,omitempty"`
 
 	// Status The HTTP status.
@@ -1544,7 +1554,7 @@ type Problem struct {
 	// Title The kind of problem in words; the same for one `type`.
 	Title string `json:"title"`
 
-	// Type Names the kind of problem; stable.
+	// Type The kind of problem. It is stable.
 	Type string `json:"type"`
 }
 
@@ -1554,13 +1564,13 @@ type Readiness struct {
 	Parts *[]Part `json:"parts,omitempty"`
 	Ready bool    `json:"ready"`
 
-	// Reasons What is missing, ready or not.
+	// Reasons The unavailable parts. A ready replica can have some too.
 	Reasons []string `json:"reasons"`
 }
 
 // RejectedHeartbeat defines model for RejectedHeartbeat.
 type RejectedHeartbeat struct {
-	// Index The place in `heartbeats`, from 0.
+	// Index The position in `heartbeats`, from 0.
 	Index int `json:"index"`
 
 	// Problem An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -1578,7 +1588,7 @@ type Replica struct {
 	// Identity Its stable, unique name.
 	Identity string `json:"identity"`
 
-	// Leading It leads, as far as the replica that answers knows.
+	// Leading Whether it leads, as far as the answering replica knows.
 	Leading bool `json:"leading"`
 
 	// Parts The parts as that replica sees them.
@@ -1587,31 +1597,31 @@ type Replica struct {
 	// SeenAt When the answering replica last saw it.
 	SeenAt time.Time `json:"seen_at"`
 
-	// Self It is the one that answers.
+	// Self Whether it is the answering replica.
 	Self bool `json:"self"`
 
 	// StartedAt When it started, by its own clock.
 	StartedAt time.Time `json:"started_at"`
 
-	// URL Where it is found; null when it does not say.
+	// URL The replica's URL; null if it reports none.
 	URL *string `json:"url"`
 
-	// Version Which build it runs.
+	// Version Its build.
 	Version *string `json:"version"`
 }
 
 // RotateSecretRequest defines model for RotateSecretRequest.
 type RotateSecretRequest struct {
-	// OverlapSeconds How long the old secret goes on signing beside the new one; 0 is not at all.
+	// OverlapSeconds How long the service signs with the old secret too. 0 revokes it at once.
 	OverlapSeconds *float64 `json:"overlap_seconds,omitempty"`
 
-	// Secret `whsec_` and 24 to 64 bytes in base64. Default - made by the service.
+	// Secret `whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.
 	Secret *string `json:"secret,omitempty"`
 }
 
 // ShutdownNotification The original protocol's message, with its defaults filled in.
 type ShutdownNotification struct {
-	// Deadline The end of the drain window in the service's clock - corrected where the sender's was off by more than 2 s.
+	// Deadline The end of the drain window, by the service's clock. It is corrected if the sender's clock was off by more than 2 s.
 	Deadline time.Time `json:"deadline"`
 
 	// ExpectedCompletionAt The end of the drain window in the sender's clock.
@@ -1622,7 +1632,7 @@ type ShutdownNotification struct {
 	InitiatedAt          time.Time `json:"initiated_at"`
 	InstanceID           string    `json:"instance_id"`
 
-	// Intent Why a peer leaves, from least to most urgent.
+	// Intent The reason for a shutdown, from least to most urgent.
 	Intent   Intent          `json:"intent"`
 	Metadata json.RawMessage `json:"metadata"`
 
@@ -1636,20 +1646,22 @@ type ShutdownReply struct {
 	// Notification The original protocol's message, with its defaults filled in.
 	Notification ShutdownNotification `json:"notification"`
 
-	// Outcome `accepted` opened a drain; `merged` joined a live one; `ignored_stale` belongs to the past, recorded only.
+	// Outcome `accepted` began a drain. `merged` updated a running one. `ignored_stale` is outdated, and was only
+	// recorded.
 	Outcome ShutdownReplyOutcome `json:"outcome"`
 
-	// Status `healthy` sends heartbeats; `stale` has sent none for longer than the timeout; `draining` announced that it leaves;
-	// `terminated` is past its drain deadline, finished early, or sent `can_serve` and timed out in its drain. Over a
-	// restart of the service peers keep their status, and get a full timeout. `unknown` is only in the answer to a
-	// shutdown notification from the past, about a peer that is not held.
+	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
+	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
+	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
 	// TimeRemainingSeconds Until the deadline, in the service's clock; null when there is no drain.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
 }
 
-// ShutdownReplyOutcome `accepted` opened a drain; `merged` joined a live one; `ignored_stale` belongs to the past, recorded only.
+// ShutdownReplyOutcome `accepted` began a drain. `merged` updated a running one. `ignored_stale` is outdated, and was only
+// recorded.
 type ShutdownReplyOutcome string
 
 // ShutdownRequest defines model for ShutdownRequest.
@@ -1658,65 +1670,65 @@ type ShutdownRequest struct {
 	// `expected_completion_at` is given, the drain takes 30 s.
 	DrainTimeoutSeconds *float64 `json:"drain_timeout_seconds,omitempty"`
 
-	// ExpectedCompletionAt When the peer will be gone, in its own clock, with an offset. Not together with `drain_timeout_seconds`.
+	// ExpectedCompletionAt The end of the drain, by the peer's clock, with an offset. Do not send it with `drain_timeout_seconds`.
 	ExpectedCompletionAt *string `json:"expected_completion_at,omitempty"`
 
-	// Finished The process has stopped all its work. The drain ends, everything that it served and no other peer serves is an
-	// orphan, and claims on that are ready. No earlier notification is needed. Default - false.
+	// Finished The process has stopped all its work, so the drain ends. Its subscriptions become orphans, unless another
+	// peer serves them. Claims on them become ready. No earlier notification is needed. The default is false.
 	Finished *bool `json:"finished,omitempty"`
 
 	// Group The peer's group.
 	Group *string `json:"group,omitempty"`
 
-	// InFlightCount Units of work still to finish. Default - what its last heartbeat reported.
+	// InFlightCount Units of work still to finish. The default is the count in its last heartbeat.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
-	// Incarnation Which process leaves. Default - the last heartbeat's, unless that process sent its first heartbeat after
-	// `initiated_at`; the outcome is then `ignored_stale`.
+	// Incarnation The process that leaves. The default is the last heartbeat's incarnation. If that process sent its first
+	// heartbeat after `initiated_at`, the outcome is `ignored_stale` instead.
 	Incarnation *string `json:"incarnation,omitempty"`
 
-	// InitiatedAt When the peer began to leave, in its own clock. Default - on arrival.
+	// InitiatedAt The start of the drain, by the peer's clock. The default is the time of arrival.
 	InitiatedAt *string `json:"initiated_at,omitempty"`
 
 	// InstanceID The peer that leaves.
 	InstanceID string `json:"instance_id"`
 
-	// Intent Why a peer leaves, from least to most urgent.
+	// Intent The reason for a shutdown, from least to most urgent.
 	Intent Intent `json:"intent"`
 
-	// Metadata Anything else; kept and shown as it came. At most 16 KiB.
+	// Metadata Any other data, at most 16 KiB. The service stores and shows it unchanged.
 	Metadata *json.RawMessage `json:"metadata,omitempty"`
 
-	// Subscriptions What it leaves behind. Default - what its last heartbeat reported.
+	// Subscriptions The subscriptions that the peer leaves. The default is the list in its last heartbeat.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 }
 
 // Silence defines model for Silence.
 type Silence struct {
-	// Active It silences now.
+	// Active Whether the silence applies now.
 	Active    bool      `json:"active"`
 	CreatedAt time.Time `json:"created_at"`
 
-	// EndedAt When it was ended before its time.
+	// EndedAt When it was ended early.
 	EndedAt *time.Time `json:"ended_at"`
 
-	// Group Null: every group.
+	// Group Null means every group.
 	Group *string `json:"group"`
 
-	// ID Names the silence.
+	// ID The silence's id.
 	ID string `json:"id"`
 
-	// InstanceID A pattern. Null: any.
+	// InstanceID A pattern. Null means any.
 	InstanceID *string `json:"instance_id"`
 	Reason     string  `json:"reason"`
 
 	// SilencedDeliveries Deliveries that were not made because of it.
 	SilencedDeliveries int `json:"silenced_deliveries"`
 
-	// Subscription A pattern. Null: any.
+	// Subscription A pattern. Null means any.
 	Subscription *string `json:"subscription"`
 
-	// Until When it ends by itself.
+	// Until Its planned end.
 	Until time.Time `json:"until"`
 }
 
@@ -1736,16 +1748,16 @@ type SilenceRequest struct {
 	// DurationSeconds How long it lasts, above 0. Either this or `until`.
 	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
 
-	// Group Left out: every group.
+	// Group The default is every group.
 	Group *string `json:"group,omitempty"`
 
-	// InstanceID A pattern of instance ids. Left out: any.
+	// InstanceID A pattern of instance ids. The default is any.
 	InstanceID *string `json:"instance_id,omitempty"`
 
-	// Reason Why, for people.
+	// Reason The reason, as text for people.
 	Reason string `json:"reason"`
 
-	// Subscription A pattern of subscriptions. Left out: any.
+	// Subscription A pattern of subscriptions. The default is any.
 	Subscription *string `json:"subscription,omitempty"`
 
 	// Until When it ends, at most 30 days ahead. Either this or `duration_seconds`.
@@ -1771,26 +1783,26 @@ type Summary struct {
 	// OpenClaims Active claims of all groups.
 	OpenClaims int `json:"open_claims"`
 
-	// OpenOrphans Open and held ones of all groups.
+	// OpenOrphans Open and held orphans of all groups.
 	OpenOrphans int `json:"open_orphans"`
 
 	// Parts The store, the bus, the elector, and if configured the token file and the certificate.
 	Parts []Part     `json:"parts"`
 	Peers PeerCounts `json:"peers"`
 
-	// Replicas Those that are registered, ordered by identity; empty with the embedded store, which has one.
+	// Replicas The registered replicas, ordered by identity. Empty with the embedded store.
 	Replicas []Replica `json:"replicas"`
 }
 
 // TermRequest defines model for TermRequest.
 type TermRequest struct {
-	// Epoch What acquire answered. In a release, 0 means any term of the identity.
+	// Epoch The epoch that acquire returned. In a release, 0 means any term of the identity.
 	Epoch int64 `json:"epoch"`
 
 	// Group The election's group, unless the query names one.
 	Group *string `json:"group,omitempty"`
 
-	// Identity The holder, as it acquired.
+	// Identity The identity that acquired the election.
 	Identity string `json:"identity"`
 }
 
@@ -1814,37 +1826,37 @@ type Webhook struct {
 	// Enabled Whether deliveries are made.
 	Enabled bool `json:"enabled"`
 
-	// EventTypes Which types it gets; patterns such as `orphan.*`.
+	// EventTypes The event types that it receives, as patterns such as `orphan.*`.
 	EventTypes []string `json:"event_types"`
 
-	// Groups Whose events it gets; empty for every group's.
+	// Groups The groups whose events it receives; empty for all.
 	Groups []string `json:"groups"`
 
 	// Headers Sent with every attempt. Their values are not shown.
 	Headers map[string]string `json:"headers"`
 
-	// ID Names the webhook.
+	// ID The webhook's id.
 	ID string `json:"id"`
 
 	// OldSecretExpiresAt Until then each attempt is signed with the old secret too; null with one secret.
 	OldSecretExpiresAt *time.Time `json:"old_secret_expires_at"`
 
-	// Secret Present in the answers of registration and rotation only: store it.
+	// Secret Only the answers to a registration and a rotation have it, so store it.
 	Secret *string `json:"secret,omitempty"`
 
 	// UpdatedAt When it was last changed.
 	UpdatedAt time.Time `json:"updated_at"`
 
-	// URL Where events go; a password in it is not shown.
+	// URL The endpoint's URL. A password in it is not shown.
 	URL string `json:"url"`
 }
 
 // WebhookCounts Sums up the delivery log. Finished deliveries leave the log by age.
 type WebhookCounts struct {
-	// Dead Deliveries given up that the log still holds; they can be retried by hand.
+	// Dead Dead deliveries that the log still holds. You can retry them.
 	Dead int `json:"dead"`
 
-	// Delivered Deliveries made that the log still holds.
+	// Delivered Successful deliveries that the log still holds.
 	Delivered int `json:"delivered"`
 
 	// FailingSince The first failed attempt with no successful one after it; null when the last one succeeded.
@@ -1853,7 +1865,7 @@ type WebhookCounts struct {
 	// NextAttemptAt When the earliest pending delivery is due.
 	NextAttemptAt *time.Time `json:"next_attempt_at"`
 
-	// Pending Deliveries still to be made.
+	// Pending Pending deliveries.
 	Pending int `json:"pending"`
 }
 
@@ -1869,12 +1881,12 @@ type WebhookList struct {
 	Total int `json:"total"`
 }
 
-// WebhookPatch A url or header value sent back as it was shown stays as it is.
+// WebhookPatch If you send a URL or header value back as it was shown, the stored value stays.
 type WebhookPatch struct {
 	// Description A note for people.
 	Description *string `json:"description,omitempty"`
 
-	// Enabled true also clears what had disabled it.
+	// Enabled true also clears the failure state.
 	Enabled *bool `json:"enabled,omitempty"`
 
 	// EventTypes Replaces all of them.
@@ -1898,36 +1910,37 @@ type WebhookRequest struct {
 	// Enabled false registers it without delivering yet.
 	Enabled *bool `json:"enabled,omitempty"`
 
-	// EventTypes Patterns such as `orphan.*`; `*` is every type. Default - `orphan.*`.
+	// EventTypes Patterns such as `orphan.*` (the default). `*` matches every type.
 	EventTypes *[]string `json:"event_types,omitempty"`
 
-	// Groups Only events of these groups; those without a group always match. Default - all.
+	// Groups Only events of these groups. Events without a group always match. The default is all groups.
 	Groups *[]string `json:"groups,omitempty"`
 
 	// Headers Sent with every attempt; for the endpoint's own authentication.
 	Headers *map[string]string `json:"headers,omitempty"`
 
-	// Secret `whsec_` and 24 to 64 bytes in base64. Default - made by the service.
+	// Secret `whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.
 	Secret *string `json:"secret,omitempty"`
 
 	// URL http or https. Credentials in it are used and never shown again.
 	URL string `json:"url"`
 }
 
-// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
-// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
+// last heartbeat that was answered.
 type WhenCutOff string
 
 // Work defines model for Work.
 type Work struct {
-	// BehindSeconds The age of the oldest message that is not handled; 0 if there is none. Behind at one `position` for the
-	// group's `stuck_after`, the subscription is stalled.
+	// BehindSeconds The age of the oldest unhandled message, or 0. If a subscription is behind at one `position` for the group's
+	// `stuck_after`, it is stalled.
 	BehindSeconds *float64 `json:"behind_seconds,omitempty"`
 
 	// InFlight Messages being handled.
 	InFlight *int64 `json:"in_flight,omitempty"`
 
-	// Position A number that changes whenever the subscription moves on, such as an offset.
+	// Position A number that changes whenever the subscription makes progress, such as an offset.
 	Position *int64 `json:"position,omitempty"`
 }
 
@@ -1945,8 +1958,9 @@ type Workload struct {
 	// UpdatedAt Null if the group declares nothing.
 	UpdatedAt *time.Time `json:"updated_at"`
 
-	// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
-	// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
+	// last heartbeat that was answered.
 	WhenCutOff WhenCutOff `json:"when_cut_off"`
 }
 
@@ -1958,7 +1972,7 @@ type WorkloadChanges struct {
 	// Moves In a dry run, the subscriptions that would get another owner at once.
 	Moves []Move `json:"moves"`
 
-	// Removed Names that are no longer declared. They go on while a worker offers them.
+	// Removed Names that are no longer declared. They keep running while a worker offers them.
 	Removed []string `json:"removed"`
 }
 
@@ -1967,38 +1981,39 @@ type WorkloadCounts struct {
 	// Declared Subscriptions that the workload names or a healthy worker offers.
 	Declared int `json:"declared"`
 
-	// Missing Those that are neither served nor paused.
+	// Missing Declared subscriptions that are neither served nor paused.
 	Missing int `json:"missing"`
 
-	// Paused Those that an operator has paused.
+	// Paused Subscriptions that an operator has paused.
 	Paused int `json:"paused"`
 
-	// Served Those that a worker runs.
+	// Served Declared subscriptions that a worker runs.
 	Served int `json:"served"`
 
-	// Unserved The missing ones for which `subscription.unserved` was emitted.
+	// Unserved Missing subscriptions for which the service emitted `subscription.unserved`.
 	Unserved int `json:"unserved"`
 }
 
 // WorkloadRequest defines model for WorkloadRequest.
 type WorkloadRequest struct {
-	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. Default - 30.
+	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
 	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
 
-	// Place Whether the service gives work to senders of `can_serve`. With false it only watches. Default - true.
+	// Place Whether the service gives work to senders of `can_serve`. With false, it only watches. The default is true.
 	Place *bool `json:"place,omitempty"`
 
-	// ReturnWithinSeconds How long work waits for the same `instance_id` to come back. Default - 0.
+	// ReturnWithinSeconds How long work waits for the same `instance_id` to return. The default is 0.
 	ReturnWithinSeconds *float64 `json:"return_within_seconds,omitempty"`
 
-	// StartWithinSeconds How long a start may take before another worker is tried, and the alarm is raised. Default - 300.
+	// StartWithinSeconds How long a start may take. The service then tries another worker, and raises the alarm. The default is 300.
 	StartWithinSeconds *float64 `json:"start_within_seconds,omitempty"`
 
 	// Subscriptions Names, or ranges such as `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It may be empty.
 	Subscriptions []string `json:"subscriptions"`
 
-	// WhenCutOff What a worker does while its heartbeats get no answer. With `continue` (the default), the token protects the data.
-	// With `stop`, it stops everything one heartbeat timeout after it sent the last heartbeat that was answered.
+	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
+	// last heartbeat that was answered.
 	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
 }
 
@@ -2136,7 +2151,7 @@ type UnsupportedMediaType = Problem
 
 // GetReadyzParams defines parameters for GetReadyz.
 type GetReadyzParams struct {
-	// Verbose Present, with any value but `false` or `0` - list every part with its state.
+	// Verbose List every part with its state in `parts`. Any value but `false` or `0` turns this on.
 	Verbose *string `form:"verbose,omitempty" json:"verbose,omitempty"`
 }
 
@@ -2151,10 +2166,10 @@ type ListAssignmentsParams struct {
 	// TargetInstanceID Only assignments to this peer.
 	TargetInstanceID *string `form:"target_instance_id,omitempty" json:"target_instance_id,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2172,14 +2187,14 @@ type ListClaimsParams struct {
 	// InstanceID Only claims of this holder.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Wait Hold the answer back until a matching active claim is ready or ends, at most this long. The answer is the list
-	// as it is then. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+	// Wait Wait up to this long until a matching active claim is ready or ends. The service then returns the current
+	// list. Write seconds (`30`) or a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
@@ -2194,10 +2209,10 @@ type ListElectionsParams struct {
 	// State Only elections in one of these states. Repeat it for several.
 	State *[]ElectionState `form:"state,omitempty" json:"state,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2206,7 +2221,7 @@ type GetElectionParams struct {
 	// Wait How long to wait for a change. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Version The `version` that the caller knows; the one at the beginning of the request when absent.
+	// Version The `version` of the previous answer. The default is the version at the start of the request.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 
 	// Group The group that the name in the path belongs to.
@@ -2242,19 +2257,19 @@ type ListEventsParams struct {
 	// InstanceID Only events about this peer.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
-	// Limit Events a page. Without meaning for the stream.
+	// Limit The most events in a page. The stream ignores it.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Order Which events come first. Without meaning for the stream, which is oldest first.
+	// Order The order of a page; newest first by default. The stream is always oldest first.
 	Order *ListEventsParamsOrder `form:"order,omitempty" json:"order,omitempty"`
 
 	// LastEventID The same, for clients that cannot set the header. The header wins.
 	LastEventID *string `form:"last_event_id,omitempty" json:"last_event_id,omitempty"`
 
-	// LastEventIDHeader The stream's position to resume after; browsers send it by themselves.
+	// LastEventIDHeader The position after which the stream resumes. Browsers send it automatically.
 	LastEventIDHeader *string `json:"Last-Event-ID,omitempty"`
 }
 
@@ -2263,16 +2278,16 @@ type ListEventsParamsOrder string
 
 // ListGroupsParams defines parameters for ListGroups.
 type ListGroupsParams struct {
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // PostHeldHeartbeatParams defines parameters for PostHeldHeartbeat.
 type PostHeldHeartbeatParams struct {
-	// Seen The `etag` of the newest answer. Without it, the answer comes at once.
+	// Seen The `etag` of the newest answer. Without it, the service answers at once.
 	Seen *string `form:"seen,omitempty" json:"seen,omitempty"`
 }
 
@@ -2296,20 +2311,20 @@ type ListOrphansParams struct {
 	// Subscription Only records of this subscription.
 	Subscription *SubscriptionFilter `form:"subscription,omitempty" json:"subscription,omitempty"`
 
-	// InstanceID Only records of this peer, the one that left.
+	// InstanceID Only records that this peer left.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
 	// Claimable Only open, unclaimed records. `false` is the same as leaving it out.
 	Claimable *bool `form:"claimable,omitempty" json:"claimable,omitempty"`
 
-	// Wait With `claimable=true`: while nothing matches, hold the answer back this long, and answer as soon as something
-	// does. At the timeout, the list is empty. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
+	// Wait With `claimable=true`, wait up to this long for a match. At the timeout, the list is empty. Write seconds
+	// (`30`) or a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 
 	// Version With `wait`: the `version` of the previous answer, or `0` at first. The request also waits while the page has the
@@ -2328,9 +2343,9 @@ type ListPeersParams struct {
 	// Subscription Only peers that report this subscription.
 	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 
-	// Q Only peers whose instance id contains this text, case-insensitively. One request looks at 20,000 peers at most:
-	// over more, a page may hold fewer than `limit`, and `total` counts what this page's look found.
-	// A peer with exactly this id is on the first page.
+	// Q Only peers whose instance id contains this text, in any case. One request reads at most 20,000 peers. In a
+	// larger fleet, a page may have fewer records than `limit`, and `total` counts only the peers that it read. A
+	// peer with exactly this id is on the first page.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Label Only peers with this label, as `key=value`. Repeat it; all must match.
@@ -2342,13 +2357,13 @@ type ListPeersParams struct {
 	// Stuck Only peers whose work in flight makes no progress.
 	Stuck *bool `form:"stuck,omitempty" json:"stuck,omitempty"`
 
-	// Flapping Only peers that turned stale and came back again and again.
+	// Flapping Only peers that repeatedly turned stale and recovered.
 	Flapping *bool `form:"flapping,omitempty" json:"flapping,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2396,10 +2411,10 @@ type ListPlansParams struct {
 
 // ListWebhooksParams defines parameters for ListWebhooks.
 type ListWebhooksParams struct {
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2408,10 +2423,10 @@ type ListDeliveriesParams struct {
 	// Status Only deliveries with this status.
 	Status *DeliveryStatus `form:"status,omitempty" json:"status,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
@@ -2423,26 +2438,26 @@ type PutWorkloadParams struct {
 
 // ListPlacementsParams defines parameters for ListPlacements.
 type ListPlacementsParams struct {
-	// Condition Only those in one of these conditions.
+	// Condition Only subscriptions in one of these conditions.
 	Condition *[]PlacementCondition `form:"condition,omitempty" json:"condition,omitempty"`
 
-	// Limit Records a page.
+	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Cursor `next_cursor` of the page before.
+	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // DeliverEventParams defines parameters for DeliverEvent.
 type DeliverEventParams struct {
-	// WebhookID The event's and endpoint's, the same on every attempt. Deduplicate by it.
+	// WebhookID Identifies one event for one endpoint. It is the same on every attempt, so deduplicate by it.
 	WebhookID string `json:"webhook-id"`
 
-	// WebhookTimestamp Of this attempt, in seconds since 1970-01-01 UTC.
+	// WebhookTimestamp The time of this attempt, in seconds since 1970-01-01 UTC.
 	WebhookTimestamp int64 `json:"webhook-timestamp"`
 
-	// WebhookSignature `v1,` and the base64 HMAC-SHA256 over `id.timestamp.body`; two, separated by a space, while a secret
-	// is being rotated out.
+	// WebhookSignature `v1,` and the base64 HMAC-SHA256 over `id.timestamp.body`. During a rotation there are two,
+	// separated by a space.
 	WebhookSignature string `json:"webhook-signature"`
 }
 
@@ -2517,7 +2532,7 @@ type ServerInterface interface {
 	// GetHealthz The same as /livez
 	// (GET /healthz)
 	GetHealthz(ctx echo.Context) error
-	// GetLivez Is the process alive
+	// GetLivez Check that the process is alive
 	// (GET /livez)
 	GetLivez(ctx echo.Context) error
 	// GetMetrics Metrics for Prometheus
@@ -2526,7 +2541,7 @@ type ServerInterface interface {
 	// GetOpenAPI This contract
 	// (GET /openapi.yaml)
 	GetOpenAPI(ctx echo.Context) error
-	// GetReadyz Should this replica get traffic
+	// GetReadyz Check that this replica can take traffic
 	// (GET /readyz)
 	GetReadyz(ctx echo.Context, params GetReadyzParams) error
 	// ListAssignments List assignments
@@ -2556,7 +2571,7 @@ type ServerInterface interface {
 	// GetDelivery Read one delivery
 	// (GET /v1/deliveries/{id})
 	GetDelivery(ctx echo.Context, id IDPath) error
-	// RetryDelivery Try a delivery again now
+	// RetryDelivery Retry a delivery now
 	// (POST /v1/deliveries/{id}/retry)
 	RetryDelivery(ctx echo.Context, id IDPath) error
 	// ListElections List elections
@@ -2568,10 +2583,10 @@ type ServerInterface interface {
 	// AcquireElection Try to become the leader, once
 	// (POST /v1/elections/{name}/acquire)
 	AcquireElection(ctx echo.Context, name ElectionPath, params AcquireElectionParams) error
-	// ReleaseElection Give the leadership up
+	// ReleaseElection Release an election
 	// (POST /v1/elections/{name}/release)
 	ReleaseElection(ctx echo.Context, name ElectionPath, params ReleaseElectionParams) error
-	// RenewElection Extend one's lease
+	// RenewElection Extend a lease
 	// (POST /v1/elections/{name}/renew)
 	RenewElection(ctx echo.Context, name ElectionPath, params RenewElectionParams) error
 	// ListEvents Read events as a page or as a stream
@@ -2586,19 +2601,19 @@ type ServerInterface interface {
 	// PostHeartbeatBatch Report many heartbeats at once
 	// (POST /v1/heartbeats/batch)
 	PostHeartbeatBatch(ctx echo.Context) error
-	// PostHeldHeartbeat Report that a peer is alive, and wait for news
+	// PostHeldHeartbeat Report that a peer is alive, and wait for changes
 	// (POST /v1/heartbeats/held)
 	PostHeldHeartbeat(ctx echo.Context, params PostHeldHeartbeatParams) error
-	// PostNodeTermination Drain the peers of a node that AWS takes away
+	// PostNodeTermination Drain the peers of a node that AWS terminates
 	// (POST /v1/integrations/aws-nth)
 	PostNodeTermination(ctx echo.Context) error
-	// GetLeader Who leads
+	// GetLeader Read which replica leads
 	// (GET /v1/leader)
 	GetLeader(ctx echo.Context) error
-	// HandOffLeadership Give leadership up
+	// HandOffLeadership Hand leadership over
 	// (POST /v1/leader/handoff)
 	HandOffLeadership(ctx echo.Context) error
-	// GetOrphanedSubscriptions The original protocol's view of orphans
+	// GetOrphanedSubscriptions List orphans in the original protocol's format
 	// (GET /v1/orphaned-subscriptions)
 	GetOrphanedSubscriptions(ctx echo.Context, params GetOrphanedSubscriptionsParams) error
 	// ListOrphans List orphan records
@@ -2622,10 +2637,10 @@ type ServerInterface interface {
 	// CreateDirective Ask a peer to drain
 	// (POST /v1/peers/{instance_id}/directives)
 	CreateDirective(ctx echo.Context, instanceID InstanceIDPath, params CreateDirectiveParams) error
-	// WithdrawDirective Withdraw what a peer was asked to do
+	// WithdrawDirective Withdraw a peer's directive
 	// (DELETE /v1/peers/{instance_id}/directives/{type})
 	WithdrawDirective(ctx echo.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params WithdrawDirectiveParams) error
-	// GetDirective Read what a peer is asked to do
+	// GetDirective Read a peer's directive
 	// (GET /v1/peers/{instance_id}/directives/{type})
 	GetDirective(ctx echo.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params GetDirectiveParams) error
 	// CancelShutdown Cancel a drain
@@ -2652,13 +2667,13 @@ type ServerInterface interface {
 	// CreateSilence Silence deliveries for planned maintenance
 	// (POST /v1/silences)
 	CreateSilence(ctx echo.Context) error
-	// EndSilence End a silence before its time
+	// EndSilence End a silence early
 	// (DELETE /v1/silences/{id})
 	EndSilence(ctx echo.Context, id IDPath) error
 	// GetSilence Read one silence
 	// (GET /v1/silences/{id})
 	GetSilence(ctx echo.Context, id IDPath) error
-	// GetSummary Counts at a glance
+	// GetSummary Read the counts of all groups
 	// (GET /v1/summary)
 	GetSummary(ctx echo.Context) error
 	// ListWebhooks List webhooks
@@ -2694,7 +2709,7 @@ type ServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx echo.Context, group GroupPath, params PutWorkloadParams) error
-	// ListPlacements List what should run, with its owners
+	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx echo.Context, group GroupPath, params ListPlacementsParams) error
 	// ForceHandover Stop waiting for an owner that does not stop
@@ -4278,7 +4293,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 // callback echo.HandlerFunc returned by {Op}CallbackHandler at
 // whatever URL path they advertise to senders.
 type CallbackReceiverInterface interface {
-	// What your endpoint receives
+	// The request that your endpoint receives
 	// HandleDeliverEventCallback handles the POST callback for event.
 	HandleDeliverEventCallback(ctx echo.Context, params DeliverEventParams) error
 }
@@ -14462,7 +14477,7 @@ type StrictServerInterface interface {
 	// GetHealthz The same as /livez
 	// (GET /healthz)
 	GetHealthz(ctx context.Context, request GetHealthzRequestObject) (GetHealthzResponseObject, error)
-	// GetLivez Is the process alive
+	// GetLivez Check that the process is alive
 	// (GET /livez)
 	GetLivez(ctx context.Context, request GetLivezRequestObject) (GetLivezResponseObject, error)
 	// GetMetrics Metrics for Prometheus
@@ -14471,7 +14486,7 @@ type StrictServerInterface interface {
 	// GetOpenAPI This contract
 	// (GET /openapi.yaml)
 	GetOpenAPI(ctx context.Context, request GetOpenAPIRequestObject) (GetOpenAPIResponseObject, error)
-	// GetReadyz Should this replica get traffic
+	// GetReadyz Check that this replica can take traffic
 	// (GET /readyz)
 	GetReadyz(ctx context.Context, request GetReadyzRequestObject) (GetReadyzResponseObject, error)
 	// ListAssignments List assignments
@@ -14501,7 +14516,7 @@ type StrictServerInterface interface {
 	// GetDelivery Read one delivery
 	// (GET /v1/deliveries/{id})
 	GetDelivery(ctx context.Context, request GetDeliveryRequestObject) (GetDeliveryResponseObject, error)
-	// RetryDelivery Try a delivery again now
+	// RetryDelivery Retry a delivery now
 	// (POST /v1/deliveries/{id}/retry)
 	RetryDelivery(ctx context.Context, request RetryDeliveryRequestObject) (RetryDeliveryResponseObject, error)
 	// ListElections List elections
@@ -14513,10 +14528,10 @@ type StrictServerInterface interface {
 	// AcquireElection Try to become the leader, once
 	// (POST /v1/elections/{name}/acquire)
 	AcquireElection(ctx context.Context, request AcquireElectionRequestObject) (AcquireElectionResponseObject, error)
-	// ReleaseElection Give the leadership up
+	// ReleaseElection Release an election
 	// (POST /v1/elections/{name}/release)
 	ReleaseElection(ctx context.Context, request ReleaseElectionRequestObject) (ReleaseElectionResponseObject, error)
-	// RenewElection Extend one's lease
+	// RenewElection Extend a lease
 	// (POST /v1/elections/{name}/renew)
 	RenewElection(ctx context.Context, request RenewElectionRequestObject) (RenewElectionResponseObject, error)
 	// ListEvents Read events as a page or as a stream
@@ -14531,19 +14546,19 @@ type StrictServerInterface interface {
 	// PostHeartbeatBatch Report many heartbeats at once
 	// (POST /v1/heartbeats/batch)
 	PostHeartbeatBatch(ctx context.Context, request PostHeartbeatBatchRequestObject) (PostHeartbeatBatchResponseObject, error)
-	// PostHeldHeartbeat Report that a peer is alive, and wait for news
+	// PostHeldHeartbeat Report that a peer is alive, and wait for changes
 	// (POST /v1/heartbeats/held)
 	PostHeldHeartbeat(ctx context.Context, request PostHeldHeartbeatRequestObject) (PostHeldHeartbeatResponseObject, error)
-	// PostNodeTermination Drain the peers of a node that AWS takes away
+	// PostNodeTermination Drain the peers of a node that AWS terminates
 	// (POST /v1/integrations/aws-nth)
 	PostNodeTermination(ctx context.Context, request PostNodeTerminationRequestObject) (PostNodeTerminationResponseObject, error)
-	// GetLeader Who leads
+	// GetLeader Read which replica leads
 	// (GET /v1/leader)
 	GetLeader(ctx context.Context, request GetLeaderRequestObject) (GetLeaderResponseObject, error)
-	// HandOffLeadership Give leadership up
+	// HandOffLeadership Hand leadership over
 	// (POST /v1/leader/handoff)
 	HandOffLeadership(ctx context.Context, request HandOffLeadershipRequestObject) (HandOffLeadershipResponseObject, error)
-	// GetOrphanedSubscriptions The original protocol's view of orphans
+	// GetOrphanedSubscriptions List orphans in the original protocol's format
 	// (GET /v1/orphaned-subscriptions)
 	GetOrphanedSubscriptions(ctx context.Context, request GetOrphanedSubscriptionsRequestObject) (GetOrphanedSubscriptionsResponseObject, error)
 	// ListOrphans List orphan records
@@ -14567,10 +14582,10 @@ type StrictServerInterface interface {
 	// CreateDirective Ask a peer to drain
 	// (POST /v1/peers/{instance_id}/directives)
 	CreateDirective(ctx context.Context, request CreateDirectiveRequestObject) (CreateDirectiveResponseObject, error)
-	// WithdrawDirective Withdraw what a peer was asked to do
+	// WithdrawDirective Withdraw a peer's directive
 	// (DELETE /v1/peers/{instance_id}/directives/{type})
 	WithdrawDirective(ctx context.Context, request WithdrawDirectiveRequestObject) (WithdrawDirectiveResponseObject, error)
-	// GetDirective Read what a peer is asked to do
+	// GetDirective Read a peer's directive
 	// (GET /v1/peers/{instance_id}/directives/{type})
 	GetDirective(ctx context.Context, request GetDirectiveRequestObject) (GetDirectiveResponseObject, error)
 	// CancelShutdown Cancel a drain
@@ -14597,13 +14612,13 @@ type StrictServerInterface interface {
 	// CreateSilence Silence deliveries for planned maintenance
 	// (POST /v1/silences)
 	CreateSilence(ctx context.Context, request CreateSilenceRequestObject) (CreateSilenceResponseObject, error)
-	// EndSilence End a silence before its time
+	// EndSilence End a silence early
 	// (DELETE /v1/silences/{id})
 	EndSilence(ctx context.Context, request EndSilenceRequestObject) (EndSilenceResponseObject, error)
 	// GetSilence Read one silence
 	// (GET /v1/silences/{id})
 	GetSilence(ctx context.Context, request GetSilenceRequestObject) (GetSilenceResponseObject, error)
-	// GetSummary Counts at a glance
+	// GetSummary Read the counts of all groups
 	// (GET /v1/summary)
 	GetSummary(ctx context.Context, request GetSummaryRequestObject) (GetSummaryResponseObject, error)
 	// ListWebhooks List webhooks
@@ -14639,7 +14654,7 @@ type StrictServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx context.Context, request PutWorkloadRequestObject) (PutWorkloadResponseObject, error)
-	// ListPlacements List what should run, with its owners
+	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx context.Context, request ListPlacementsRequestObject) (ListPlacementsResponseObject, error)
 	// ForceHandover Stop waiting for an owner that does not stop

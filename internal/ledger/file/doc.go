@@ -1,4 +1,4 @@
-// Package file keeps the ledger in a file of its own, for a replica that needs nobody else.
+// Package file keeps the ledger in a file of its own, for a single replica.
 //
 // An entry is one transaction of bbolt, which is on disk before it is answered. A record stands with the entry that
 // wrote it and a checksum over both and its key; the head has the newest entry's number, how many records there are,

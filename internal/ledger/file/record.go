@@ -82,7 +82,7 @@ func headOf(tx *bolt.Tx) (head, error) {
 	bucket := tx.Bucket(headBucket)
 	if bucket == nil {
 		return head{},
-			fmt.Errorf("%w: it was written by an earlier format of coordsvc, which nothing was released with",
+			fmt.Errorf("%w: it has an unreleased, earlier format of coordsvc",
 				ledger.ErrCorrupt)
 	}
 	number, value, err := decode(headKey, bucket.Get(headKey))
@@ -91,7 +91,7 @@ func headOf(tx *bolt.Tx) (head, error) {
 	}
 	if len(value) != 16 {
 		return head{},
-			fmt.Errorf("%w: its head has another form than this program knows: use the one that wrote it, or a newer one",
+			fmt.Errorf("%w: its format is unknown to this version; use the version that wrote it, or a newer one",
 				ledger.ErrCorrupt)
 	}
 	return head{number, binary.BigEndian.Uint64(value), binary.BigEndian.Uint64(value[8:])}, nil

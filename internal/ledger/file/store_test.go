@@ -92,7 +92,7 @@ func TestLoad_ADamagedRecordIsRefusedAndLeftAsItIs(t *testing.T) {
 		"a record stands under another key": func(tx *bolt.Tx) error {
 			return tx.Bucket(recordsBucket).Put([]byte("c"), tx.Bucket(recordsBucket).Get([]byte("b")))
 		},
-		"an earlier format": func(tx *bolt.Tx) error { return tx.DeleteBucket(headBucket) },
+		"earlier format": func(tx *bolt.Tx) error { return tx.DeleteBucket(headBucket) },
 	} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()

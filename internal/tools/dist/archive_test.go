@@ -24,9 +24,10 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// contents is what every archive holds beside docs/.
+// contents is what every archive holds beside docs/ and deploy/examples/.
 var contents = []string{
 	"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md",
+	"clients/python/README.md", "clients/typescript/README.md",
 	"completions/_coordsvc", "completions/coordsvc.bash", "completions/coordsvc.fish",
 	"coordsvc",
 	"man/coordsvc-agent.1", "man/coordsvc-config-check.1", "man/coordsvc-config.1", "man/coordsvc-demo.1",
@@ -124,7 +125,9 @@ func TestArchivesHoldWhatBelongsInThem(t *testing.T) {
 				t.Errorf("%s: type %c, mode %o, %d bytes", h.Name, h.Typeflag, h.Mode, len(e.content))
 			}
 		}
-		files = slices.DeleteFunc(files, func(name string) bool { return strings.HasPrefix(name, "docs/") })
+		files = slices.DeleteFunc(files, func(name string) bool {
+			return strings.HasPrefix(name, "docs/") || strings.HasPrefix(name, "deploy/examples/")
+		})
 		if !slices.Equal(files, contents) {
 			t.Errorf("the archive for %s holds\n%q, not\n%q", platform, files, contents)
 		}

@@ -68,7 +68,7 @@ func decode(t *testing.T, text []byte) objects {
 	}
 	slices.Sort(all.names)
 	if len(all.names) != len(slices.Compact(slices.Clone(all.names))) {
-		t.Fatalf("something is there twice: %v", all.names)
+		t.Fatalf("something appears twice: %v", all.names)
 	}
 	return all
 }

@@ -128,7 +128,7 @@ func TestADrainIsCancelled(t *testing.T) {
 		b.click(`#part-drains a[href*="/actions/cancel-drain"]`)
 		b.confirm("Cancel the drain of worker-1?")
 		b.says("#result", "The drain of worker-1 is cancelled")
-		b.says("#part-drains", "Nobody is leaving")
+		b.says("#part-drains", "No peer is draining")
 		assert.Equal(t, "healthy", s.peer("worker-1").Status)
 	})
 }

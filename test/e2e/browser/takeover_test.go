@@ -70,7 +70,7 @@ func TestAPlanIsMadeLookedAtAndApplied(t *testing.T) {
 		require.Eventually(t, func() bool { return s.peer("gone").Status == "stale" }, patience, 50*time.Millisecond)
 		b.open(s.url("/assignments"))
 		b.click(`#part-plans a[href*="/actions/plan"]`)
-		b.confirm("Plan who takes over what nobody serves?")
+		b.confirm("Plan takeovers for the open orphans?")
 		b.says("#result", "Nothing is assigned yet")
 		b.says("#part-plan .state", "Proposed")
 		b.says("#part-choices tbody", "orders.a")

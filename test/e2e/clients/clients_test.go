@@ -53,8 +53,6 @@ func copyTo(t *testing.T, dir, language string) {
 	require.NoError(t, os.CopyFS(dir, os.DirFS(language)))
 }
 
-const guides = root + "/docs/guides/"
-
 // blocks are the fenced blocks of a page in a language.
 func blocks(t *testing.T, page, language string) (all [][]byte) {
 	t.Helper()
@@ -99,7 +97,7 @@ func TestAGeneratedTypeScriptClientLivesAWholeLife(t *testing.T) {
 	copyTo(t, dir, "typescript")
 	in(t, dir, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
 	in(t, dir, "npx", "openapi-typescript", contract(t), "--default-non-nullable", "false", "--output", "coordsvc.d.ts")
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "worker.ts"), blocks(t, guides+"typescript.md", "ts")[0], 0o600))
+	copyTo(t, dir, root+"/deploy/examples/typescript")
 	in(t, dir, "npx", "tsc")
 	require.Contains(t, in(t, dir, "node", "built/life.js", serve(t)), "a whole life")
 	checkWorker(t, plain("node", filepath.Join(dir, "built", "handover.js")))
@@ -136,9 +134,7 @@ func TestHandoverWithTheAgent(t *testing.T) {
 func TestHandoverWithTheJavaGuide(t *testing.T) {
 	dir := t.TempDir()
 	copyTo(t, dir, "java")
-	for i, name := range []string{"Processors.java", "CoordsvcWorker.java"} {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), blocks(t, guides+"java.md", "java")[i], 0o600))
-	}
+	copyTo(t, dir, root+"/deploy/examples/java")
 	const jackson = ":/usr/share/java/jackson-" // where scripts/install-test-deps puts it
 	path := dir + jackson + "core.jar" + jackson + "databind.jar" + jackson + "annotations.jar"
 	in(t, dir, "javac", "-cp", path, "Handover.java")

@@ -45,7 +45,7 @@ def run(
     ca_file: PEM certificates for https. Default: COORDSVC_TLS_CA_FILE, else the system's.
     signals: those that begin the drain. Pass () outside the main thread.
 
-    Raises Refused if the service refuses the first heartbeat. While the service is away, it waits and retries.
+    Raises Refused if the service refuses the first heartbeat. While the service is unavailable, it waits and retries.
     """
     with contextlib.suppress(RuntimeError):
         asyncio.get_running_loop()

@@ -51,7 +51,7 @@ class Worker:
         with coordsvc.Worker(group="orders", serves=["invoices"]):
             main()
 
-    A thread sends the heartbeats. The end of the block tells the service that the work has stopped, and an exception
+    A thread sends the heartbeats. The end of the block reports that the work has stopped, and an exception
     reports a failure. It handles no signals: let your SIGTERM handler call `drain`. See `run` for the options.
     """
 
@@ -73,7 +73,7 @@ class Worker:
 
     @property
     def serves(self) -> tuple[str, ...]:
-        """What the program serves. Assign to it, and the service is told at once."""
+        """What the program serves. Assign to it, and a heartbeat reports it at once."""
         return tuple(self._member.serves)
 
     @serves.setter
@@ -92,7 +92,7 @@ class Worker:
         return self._member.draining
 
     def start(self) -> Self:
-        """Begin the heartbeats, and wait for the first. Raises Refused, but goes on if the service is away."""
+        """Begin the heartbeats, and wait for the first. Raises Refused, but goes on if the service is unavailable."""
         if self._left or self._member.service.forked:
             raise RuntimeError("this Worker was started before, or created in another process; create a new one")
         self._left = self._member.start()

@@ -142,7 +142,7 @@ spec:
             - name: check
               containerPort: 8089
             {{- end }}
-          # It listens as soon as it has read its settings, and answers this also while Consul is away.
+          # It listens as soon as it has read its settings, and answers this also while the store is unavailable.
           startupProbe:
             httpGet:
               path: /livez

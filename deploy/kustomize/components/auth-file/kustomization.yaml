@@ -1,4 +1,4 @@
-# Who may do what: the Secret coordsvc-auth, key tokens.yaml. This is the only place that says so; ../no-auth does without.
+# The token file is the key tokens.yaml of the Secret coordsvc-auth. ../no-auth is the alternative.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

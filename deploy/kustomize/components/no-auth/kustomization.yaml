@@ -1,4 +1,4 @@
-# Nobody is asked for credentials: for a cluster whose network keeps strangers out. Instead of ../auth-file.
+# Turns authentication off, for a trusted network. Use it instead of ../auth-file.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

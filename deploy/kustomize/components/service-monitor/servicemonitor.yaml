@@ -16,7 +16,7 @@ spec:
     - port: http
       path: /metrics
       interval: 15s
-      # A viewer's token. Where nobody is asked for credentials, take this out.
+      # A viewer's token. Without authentication, remove this.
       authorization:
         credentials:
           name: coordsvc-metrics
