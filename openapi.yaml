@@ -1181,6 +1181,7 @@ paths:
 
         With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
         former owner flaps, the request gets 409 `held` with Retry-After.
+        So does a claim on a paused or resting subscription.
       requestBody:
         required: true
         content:
@@ -1500,7 +1501,8 @@ paths:
       summary: Propose a peer for each open orphan
       description: |
         The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
-        that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+        that are neither stuck nor asked to drain, and that send no `can_serve`.
+        It gives a reason for each choice. It assigns nothing, and moves no
         served subscription. The same state gives the same choices.
 
         A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
@@ -1674,7 +1676,7 @@ paths:
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: all}
       summary: List silences
-      description: All stored plans in one page, newest first.
+      description: All stored silences in one page, newest first.
       responses:
         '200':
           description: The silences.

@@ -2678,6 +2678,7 @@ type ClientInterface interface {
 	//
 	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
 	// former owner flaps, the request gets 409 `held` with Retry-After.
+	// So does a claim on a paused or resting subscription.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2698,6 +2699,7 @@ type ClientInterface interface {
 	//
 	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
 	// former owner flaps, the request gets 409 `held` with Retry-After.
+	// So does a claim on a paused or resting subscription.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3078,7 +3080,8 @@ type ClientInterface interface {
 	// CreatePlanWithBody Propose a peer for each open orphan
 	//
 	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
-	// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+	// that are neither stuck nor asked to drain, and that send no `can_serve`.
+	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
 	//
 	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
@@ -3092,7 +3095,8 @@ type ClientInterface interface {
 	// CreatePlan Propose a peer for each open orphan
 	//
 	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
-	// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+	// that are neither stuck nor asked to drain, and that send no `can_serve`.
+	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
 	//
 	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
@@ -3151,7 +3155,7 @@ type ClientInterface interface {
 
 	// ListSilences List silences
 	//
-	// All stored plans in one page, newest first.
+	// All stored silences in one page, newest first.
 	//
 	// Corresponds with GET /v1/silences (the `ListSilences` operationId).
 	ListSilences(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3547,6 +3551,7 @@ func (c *Client) ListClaims(ctx context.Context, params *ListClaimsParams, reqEd
 //
 // With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
 // former owner flaps, the request gets 409 `held` with Retry-After.
+// So does a claim on a paused or resting subscription.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3577,6 +3582,7 @@ func (c *Client) CreateClaimWithBody(ctx context.Context, contentType string, bo
 //
 // With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
 // former owner flaps, the request gets 409 `held` with Retry-After.
+// So does a claim on a paused or resting subscription.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4347,7 +4353,8 @@ func (c *Client) ListPlans(ctx context.Context, params *ListPlansParams, reqEdit
 // CreatePlanWithBody Propose a peer for each open orphan
 //
 // The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
-// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+// that are neither stuck nor asked to drain, and that send no `can_serve`.
+// It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
 //
 // A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
@@ -4371,7 +4378,8 @@ func (c *Client) CreatePlanWithBody(ctx context.Context, contentType string, bod
 // CreatePlan Propose a peer for each open orphan
 //
 // The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
-// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+// that are neither stuck nor asked to drain, and that send no `can_serve`.
+// It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
 //
 // A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
@@ -4480,7 +4488,7 @@ func (c *Client) PostShutdown(ctx context.Context, body PostShutdownJSONRequestB
 
 // ListSilences List silences
 //
-// All stored plans in one page, newest first.
+// All stored silences in one page, newest first.
 //
 // Corresponds with GET /v1/silences (the `ListSilences` operationId).
 func (c *Client) ListSilences(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8546,6 +8554,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
 	// former owner flaps, the request gets 409 `held` with Retry-After.
+	// So does a claim on a paused or resting subscription.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8566,6 +8575,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
 	// former owner flaps, the request gets 409 `held` with Retry-After.
+	// So does a claim on a paused or resting subscription.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8986,7 +8996,8 @@ type ClientWithResponsesInterface interface {
 	// CreatePlanWithBodyWithResponse Propose a peer for each open orphan
 	//
 	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
-	// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+	// that are neither stuck nor asked to drain, and that send no `can_serve`.
+	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
 	//
 	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
@@ -9000,7 +9011,8 @@ type ClientWithResponsesInterface interface {
 	// CreatePlanWithResponse Propose a peer for each open orphan
 	//
 	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
-	// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+	// that are neither stuck nor asked to drain, and that send no `can_serve`.
+	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
 	//
 	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
@@ -9063,7 +9075,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListSilencesWithResponse List silences
 	//
-	// All stored plans in one page, newest first.
+	// All stored silences in one page, newest first.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -16774,6 +16786,7 @@ func (c *ClientWithResponses) ListClaimsWithResponse(ctx context.Context, params
 //
 // With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
 // former owner flaps, the request gets 409 `held` with Retry-After.
+// So does a claim on a paused or resting subscription.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16800,6 +16813,7 @@ func (c *ClientWithResponses) CreateClaimWithBodyWithResponse(ctx context.Contex
 //
 // With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
 // former owner flaps, the request gets 409 `held` with Retry-After.
+// So does a claim on a paused or resting subscription.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17454,7 +17468,8 @@ func (c *ClientWithResponses) ListPlansWithResponse(ctx context.Context, params 
 // CreatePlanWithBodyWithResponse Propose a peer for each open orphan
 //
 // The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
-// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+// that are neither stuck nor asked to drain, and that send no `can_serve`.
+// It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
 //
 // A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
@@ -17474,7 +17489,8 @@ func (c *ClientWithResponses) CreatePlanWithBodyWithResponse(ctx context.Context
 // CreatePlanWithResponse Propose a peer for each open orphan
 //
 // The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
-// that are neither stuck nor asked to drain, and gives a reason for each choice. It assigns nothing, and moves no
+// that are neither stuck nor asked to drain, and that send no `can_serve`.
+// It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
 //
 // A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
@@ -17567,7 +17583,7 @@ func (c *ClientWithResponses) PostShutdownWithResponse(ctx context.Context, body
 
 // ListSilencesWithResponse List silences
 //
-// All stored plans in one page, newest first.
+// All stored silences in one page, newest first.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -80,7 +80,7 @@ func markdown(text string) string {
 }
 
 // settingRow is a setting as its reference page shows it.
-type settingRow struct{ Name, Form, Default, Usage string }
+type settingRow struct{ Name, Variable, Form, Default, Usage string }
 
 type settingSection struct {
 	Title string
@@ -100,7 +100,7 @@ func configurationPage() (any, error) {
 		}
 		last := &page.Sections[len(page.Sections)-1]
 		last.Rows = append(last.Rows,
-			settingRow{s.name, formName(s.kind), code(s.defaultText(&defaults)), cell(s.usage)})
+			settingRow{s.name, s.env(), formName(s.kind), code(s.defaultText(&defaults)), cell(s.usage)})
 	}
 	groups := groupSettings()
 	for _, key := range slices.Sorted(maps.Keys(groups)) {

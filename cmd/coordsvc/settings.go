@@ -264,7 +264,7 @@ func limitSettings() []*setting {
 			func(o *app.Options) *int { return &o.Limits.SSEClients }),
 		count("max-long-polls", "Waiting requests, apart from held heartbeats.",
 			func(o *app.Options) *int { return &o.Limits.LongPolls }),
-		count("max-elections", "Election names. Beyond it, each group may still reach 1% of it.",
+		count("max-elections", "Election names in all groups. Small groups may exceed it.",
 			func(o *app.Options) *int { return &o.Limits.Elections }),
 	}
 }

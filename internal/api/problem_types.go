@@ -82,7 +82,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"claim-held", http.StatusConflict, "Another peer holds the claim",
-			"Another worker claimed the subscription first. `holder` names it.",
+			"Another worker claimed the subscription first, or owns it by placement. `holder` names it.",
 			"When the orphan is claimable again.",
 		},
 		{
@@ -92,8 +92,8 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"held", http.StatusConflict, "Claims must wait",
-			"The former owner flaps, or its group is in mass staleness.",
-			"Yes, after `Retry-After`.",
+			"The subscription is paused or resting, its former owner flaps, or its group is in mass staleness.",
+			"Yes, after `Retry-After`. A pause lasts until it expires or is resumed.",
 		},
 		{
 			"ended", http.StatusConflict, "The record has already ended",
@@ -137,8 +137,8 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"limit-reached", http.StatusTooManyRequests, "A configured limit is reached",
-			"The request would exceed a [limit](operations.md#sizes).",
-			"Yes, after `Retry-After`. If it persists, raise the limit.",
+			"The request would exceed a [configured](configuration.md#limits) or [fixed](operations.md#sizes) limit.",
+			"Yes, after `Retry-After`. If it persists, raise the setting.",
 		},
 		{
 			"internal", http.StatusInternalServerError, "The service failed",

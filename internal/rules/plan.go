@@ -81,8 +81,8 @@ func canTakeOver(s *state.State, p *state.Peer) bool {
 		s.Directives.Get(state.Name(p.Group, p.ID, string(model.DirectiveDrain))) == nil
 }
 
-// Candidates lists who may take work over in a group, in the order of their ids: healthy, neither stuck nor
-// asked to drain.
+// Candidates lists the peers of a group that may take work over, by id. They are healthy, not stuck or asked to
+// drain, and send no can_serve.
 func Candidates(s *state.State, group string) (able []model.Candidate) {
 	for _, p := range s.Peers.All(group) {
 		if !canTakeOver(s, p) {

@@ -139,7 +139,7 @@ func TestTheReferenceOfSettingsHasThemAll(t *testing.T) {
 	}
 	for _, m := range flags {
 		name := string(m[1])
-		row := "| `--" + name + "` |"
+		row := "| `--" + name + "` | `COORDSVC_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_")) + "` |"
 		if name != "config" && !bytes.Contains(reference, []byte(row)) {
 			t.Errorf("docs/configuration.md has no row %s", row)
 		}

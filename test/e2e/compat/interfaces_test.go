@@ -107,33 +107,22 @@ func TestCompatCommandsAndFlags(t *testing.T) {
 // Other checks keep the two current files equal to what the program does.
 func TestCompatSettingsAndMetricTypes(t *testing.T) {
 	t.Parallel()
-	names := regexp.MustCompile("`(COORDSVC_\\w+)` \\| `(\\w+)` \\| [^|]+\\| (?:`([^`]+)`)?")
 	current, err := program.Coordsvc()
 	require.NoError(t, err)
-	check := exec.CommandContext(t.Context(), current, "config", "check")
-	var settings []string
-	for _, m := range names.FindAllStringSubmatch(read(t, "testdata/released/configuration.md"), -1) {
-		check.Env = append(check.Env, m[1]+"="+m[3])
-		origin := ""
-		if m[3] != "" {
-			origin = ".*" + m[1]
-		}
-		settings = append(settings, "(?m)^"+m[2]+":"+origin)
+	// The released page has a column of keys. The current program must still print each.
+	key := regexp.MustCompile("(`COORDSVC_\\w+` \\| )`(\\w+)` \\| ")
+	effective := run(t, ".", current, "config", "check")
+	keys := key.FindAllStringSubmatch(read(t, "testdata/released/configuration.md"), -1)
+	require.Greater(t, len(keys), 40)
+	for _, m := range keys {
+		assert.Regexp(t, "(?m)^"+m[2]+":", effective)
 	}
-	effective, err := check.CombinedOutput()
-	require.NoError(t, err, "%s", effective)
-	require.Greater(t, len(settings), 40)
-	for _, setting := range settings {
-		assert.Regexp(t, setting, string(effective), "the released key and variable")
-	}
-
-	variableAndKey := regexp.MustCompile("`COORDSVC_\\w+` \\| `\\w+` \\| ")
 	for current, promised := range map[string]*regexp.Regexp{
-		// All columns but the description: flag, form, default.
+		// All columns but the description: flag, variable, form, default.
 		"docs/configuration.md":                regexp.MustCompile("(?m)^\\| `[-a-z].* \\| "),
 		"internal/app/testdata/metrics.golden": regexp.MustCompile(`(?m)^# TYPE .*`),
 	} {
-		text := variableAndKey.ReplaceAllString(read(t, "testdata/released/"+filepath.Base(current)), "")
+		text := key.ReplaceAllString(read(t, "testdata/released/"+filepath.Base(current)), "$1")
 		released := promised.FindAllString(text, -1)
 		require.Greater(t, len(released), 20)
 		assert.Subset(t, promised.FindAllString(read(t, current), -1), released, current)
