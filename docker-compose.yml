@@ -137,7 +137,7 @@ services:
       start_period: 40s
       retries: 5
 
-  # Thirteen workers that roll, crash, come back and take over. Short timeouts show more:
+  # Simulated workers that restart, crash and take over work. Short timeouts show more:
   # HEARTBEAT_TIMEOUT=4s docker compose --profile demo up --build
   demo:
     <<: *hardened

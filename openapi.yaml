@@ -629,7 +629,7 @@ paths:
           in: query
           description: |
             Only peers whose instance id contains this text, in any case. One request reads at most 20,000 peers. In a
-            larger fleet, a page may have fewer records than `limit`, and `total` counts only the peers that it read. A
+            larger fleet, a page may have fewer records than `limit`, and `total` counts only the matches among those. A
             peer with exactly this id is on the first page.
           schema: {type: string}
           example: worker-
@@ -948,7 +948,7 @@ paths:
         - {$ref: '#/components/parameters/GroupOfPath'}
       responses:
         '200':
-          description: The map. It is empty if all peers are healthy.
+          description: The map. It is empty if no such peer has subscriptions.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OrphanedSubscriptions'}
@@ -3676,7 +3676,7 @@ components:
         group: {type: string}
         instance_id: {type: string}
         status: {$ref: '#/components/schemas/PeerStatus'}
-        overdue: {type: boolean, description: 'The peer is past its drain deadline and still reports work. That is work in flight, or subscriptions without a count.'}
+        overdue: {type: boolean, description: 'The peer is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.'}
         stuck: {type: boolean, description: 'The peer has work in flight, and its `progress` has not changed for the group''s `stuck_after`.'}
         progress_at:
           type: string
@@ -3835,8 +3835,8 @@ components:
           format: date-time
           nullable: true
           description: >-
-            An estimate of when the claim will be ready, from the old owner's drain deadline. Null if it is ready, or if
-            the old owner is past that deadline.
+            An estimate of when the claim will be ready, from the old owner's drain deadline. Null if it is ready, or
+            while the old owner is overdue.
         claimed_at: {type: string, format: date-time, description: 'When it was made.'}
         ended_at: {type: string, format: date-time, nullable: true, description: 'When it ended; null while active.'}
         orphan_id: {type: string, nullable: true, description: 'The claimed orphan; null if there is none.'}

@@ -167,7 +167,7 @@ func (e *Election) campaign(ctx context.Context, leading *leadRun) *leadRun {
 	switch {
 	case err != nil: // the lease so far goes on
 		if ctx.Err() == nil {
-			e.w.opts.Logger.Warn("election request failed: no server answered", "election", e.c.Name, "error", err)
+			e.w.opts.Logger.Warn("election request failed", "election", e.c.Name, "error", err)
 		}
 		return leading
 	case leading != nil && (!attempt.IsLeader || attempt.Epoch != leading.epoch):

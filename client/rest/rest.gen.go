@@ -523,7 +523,7 @@ type Claim struct {
 	// InstanceID The holder.
 	InstanceID string `json:"instance_id"`
 
-	// NotBefore An estimate of when the claim will be ready, from the old owner's drain deadline. Null if it is ready, or if the old owner is past that deadline.
+	// NotBefore An estimate of when the claim will be ready, from the old owner's drain deadline. Null if it is ready, or while the old owner is overdue.
 	NotBefore *time.Time `json:"not_before"`
 
 	// OrphanID The claimed orphan; null if there is none.
@@ -1336,7 +1336,7 @@ type Peer struct {
 	// LastSeen When the service received the last heartbeat; null before the first.
 	LastSeen *time.Time `json:"last_seen"`
 
-	// Overdue The peer is past its drain deadline and still reports work. That is work in flight, or subscriptions without a count.
+	// Overdue The peer is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.
 	Overdue bool `json:"overdue"`
 
 	// ProgressAt When `progress` last changed, or the work began. Null without work in flight, or without `progress`.
@@ -2344,7 +2344,7 @@ type ListPeersParams struct {
 	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 
 	// Q Only peers whose instance id contains this text, in any case. One request reads at most 20,000 peers. In a
-	// larger fleet, a page may have fewer records than `limit`, and `total` counts only the peers that it read. A
+	// larger fleet, a page may have fewer records than `limit`, and `total` counts only the matches among those. A
 	// peer with exactly this id is on the first page.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 

@@ -58,7 +58,7 @@ The program can report its work to the URL in ` + agent.EnvEndpoint + `:
   curl -X POST "$` + agent.EnvEndpoint + `/progress" -d 17
   curl "$` + agent.EnvEndpoint + `/status"
 
-It can also write this form to a file (--state-file), or a command can print it (--state-command):
+It can also write this JSON to a file (--state-file), or a command can print it (--state-command):
   {"subscriptions": ["orders"], "in_flight_count": 3, "progress": 17}
 
 With --watch-preemption, the agent watches the cloud's metadata service for a preemption notice. It then acts as on
@@ -67,9 +67,9 @@ SIGTERM, with the intent preemption. The program gets the remaining time or --dr
 With --each, the service spreads subscriptions over all agents, and each agent runs the program once for each that it
 gets. With --elect, the program runs only while this agent leads an election. {fencing_token} in its arguments is
 replaced, and with --each also {subscription} and {index}. They are in COORDSVC_FENCING_TOKEN, COORDSVC_SUBSCRIPTION
-and COORDSVC_INDEX too. These two modes have no endpoint.
+and COORDSVC_INDEX too. These two modes do not set COORDSVC_AGENT.
 
-In the other modes, a slow or unavailable service never delays the program.
+Without --each or --elect, a slow or unavailable service never delays the program.
 The agent exits with the program's code, or with 128 plus the number of the signal that ended it.
 It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it cannot find it.`,
 		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
@@ -96,7 +96,7 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 	flags.StringSliceVar(&o.Worker.Subscriptions, "subscriptions", nil, "the program's subscriptions, comma-separated")
 	flags.StringArrayVar(&f.labels, "label", nil, "a label as KEY=VALUE; repeat for more")
 	flags.StringVar(&o.Worker.TokenFile, "token-file", "",
-		"a file with the bearer token, or the token itself in ["+envToken+"]")
+		"a file with the bearer token; unset: the token is read from ["+envToken+"]")
 	flags.StringVar(&o.Worker.CAFile, "tls-ca-file", "",
 		"PEM file of the CAs that verify an https:// server ["+envCAFile+"] (default the system's)")
 	flags.DurationVar(&o.Worker.DrainTimeout, "drain-timeout", o.Worker.DrainTimeout,

@@ -46,10 +46,10 @@ type clientFlags struct {
 func (f *clientFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.server, "server", "", "the service's URL [COORDSVC_SERVER] (default "+defaultServer+")")
 	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
-		"a file with the bearer token, or the token itself in ["+envToken+"]")
+		"a file with the bearer token; unset: the token is read from ["+envToken+"]")
 	f.registerTrust(cmd)
 	cmd.Flags().DurationVar(&f.timeout, "timeout", 10*time.Second, "timeout of the call, including retries")
-	cmd.Flags().IntVar(&f.retries, "retries", 5, "retries while the service is unreachable or sends Retry-After")
+	cmd.Flags().IntVar(&f.retries, "retries", 5, "retries after no answer, 429, 502, 503 or 504")
 	cmd.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "do not print the answer")
 }
 

@@ -36,11 +36,12 @@ func demoCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Start the service with a simulated fleet",
-		Long: `Start the service and thirteen simulated workers in three groups. They restart, crash, recover and take over work,
+		Long: `Start the service and a fleet of simulated workers. They restart, crash, recover and take over work,
 so the dashboard shows every state within a minute. Ctrl-C stops them.
 
 With --server or --join the fleet joins a running service, at the pace of that service's heartbeat timeout. It claims
-orphans in the groups orders, billing and search, triggers webhooks and leaves orphans. Do not point it at production.`,
+and leaves orphans in the groups orders, billing, search and projections, and triggers webhooks.
+Do not point it at production.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.timeout < 500*time.Millisecond || f.timeout > time.Minute {
 				return usageError("--heartbeat-timeout: %s is out of range, it may be 500ms to 1m", f.timeout)
@@ -52,7 +53,7 @@ orphans in the groups orders, billing and search, triggers webhooks and leaves o
 		"URLs of the replicas of a running service to join, comma-separated, instead of starting one")
 	cmd.Flags().BoolVar(&f.join, "join", false, "if a service already runs at --listen, join it")
 	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
-		"when joining: a file with an admin's bearer token, or the token itself in ["+envToken+"]")
+		"when joining: a file with an admin's bearer token; unset: read from ["+envToken+"]")
 	cmd.Flags().StringVar(&f.receiveOn, "receive-on", "",
 		"host:port where the service reaches the fleet's webhook receiver; unset: a free port on loopback")
 	cmd.Flags().StringVar(&f.listen, "listen", "127.0.0.1:8080", "address of the service that is started")

@@ -17,7 +17,8 @@ func healthcheckCommand(s *streams) *cobra.Command {
 		Use:   "healthcheck",
 		Short: "Check that a service is alive, for container health checks",
 		Long: `Exit with 0 if a service is alive. With --ready, check whether it can take traffic.
-Without --url, the address comes from COORDSVC_LISTEN and COORDSVC_TLS_CERT_FILE. Probes need no base path.
+It calls --url, or else COORDSVC_LISTEN, or else COORDSVC_SERVER. COORDSVC_TLS_CERT_FILE selects HTTPS.
+You can omit the service's --base-path.
 The default is ` + defaultServer + `.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if client.server == "" {

@@ -118,7 +118,7 @@ func heartbeatCommand(s *streams) *cobra.Command {
 	cmd.Flags().StringVar(&timestamp, "timestamp", "",
 		"the worker's clock, RFC 3339 with offset; unset: the time of arrival")
 	cmd.Flags().BoolVar(&isLeader, "is-leader", false, "the worker leads its own group")
-	cmd.Flags().Float64Var(&loadFactor, "load-factor", 0, "how busy the worker is; 1 is its normal capacity")
+	cmd.Flags().Float64Var(&loadFactor, "load-factor", 0, "how busy the worker is; 1 is full")
 	cmd.Flags().Int64Var(&progress, "progress", 0,
 		"a count of finished work, such as handled messages; unset: not reported")
 	cmd.Flags().StringArrayVar(&labels, "label", nil, "a label as KEY=VALUE; repeat for more")

@@ -94,6 +94,8 @@ func rootCommand(s *streams) *cobra.Command {
 		Long: `coordsvc tracks worker processes that share subscriptions. It detects workers that crash or shut down.
 It lets exactly one survivor take over each subscription, and calls your webhooks.
 
+A subscription is a named unit of work. A peer is a worker process. To drain is to finish work before stopping.
+
   coordsvc serve                      starts the service on http://127.0.0.1:8080; needs no settings
   coordsvc demo                       starts it with a simulated fleet
   coordsvc heartbeat --instance-id w1 --subscription orders

@@ -140,7 +140,8 @@ const configUsage = "YAML file to read. [" + envPrefix + "CONFIG]"
 // layers tells how settings are given.
 func layers() string {
 	return `Every setting is a flag, an environment variable (COORDSVC_ and the flag's name, as in COORDSVC_DATA_DIR) and a
-key of the YAML file (data_dir). Flags override variables, which override the file. Only the file has
+key of the YAML file (data_dir). Flags override variables, which override the file.
+Only the file can set values for one group:
 groups: {NAME: {` + strings.Join(slices.Sorted(maps.Keys(groupSettings())), ", ") + `}}.`
 }
 

@@ -50,7 +50,7 @@ With --finished it reports that the worker has stopped, so that the next owner c
 	note.register(cmd)
 	cmd.Flags().BoolVar(&wait.wait, "wait", false, "return only when the drain has ended")
 	cmd.Flags().DurationVar(&wait.timeout, "wait-timeout", 0,
-		"longest time for --wait; 0: the drain window and 10s (exit code 5 when it runs out)")
+		"longest time for --wait; 0: the drain window plus 10s (exit code 5 when it runs out)")
 	client.register(cmd)
 	return cmd
 }

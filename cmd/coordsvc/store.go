@@ -60,10 +60,10 @@ func storeCopyCommand(s *streams) *cobra.Command {
 	}
 	flags.register(cmd, "")
 	cmd.SetHelpFunc(nil)
-	cmd.Long = `Copy the data of a stopped service to another store. Tokens, epochs and event ids keep growing.
+	cmd.Long = `Copy the data of a stopped service to another store. Fencing tokens, epochs and event ids keep growing.
 The source keeps its data. After an interruption, run the command again.
 
-Set both stores' addresses with the flags, variables or file of serve.`
+Set both stores' addresses as for serve: see coordsvc serve --help.`
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = true })
 	cmd.Flags().StringVar(&copying.From, "from", "", "the source: embedded, postgres or consul")
 	cmd.Flags().StringVar(&copying.To, "to", "", "the target: embedded, postgres or consul")

@@ -14,8 +14,8 @@ import (
 func workerCheckCommand(s *streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "worker-check -- COMMAND [ARGUMENT...]",
-		Short: "Run a worker through lost answers, an outage, a drain, a restart and a loss, and report its faults",
-		Long: `Run a worker through lost answers, an outage, a drain, a restart and a loss, and report its faults.
+		Short: "Test a worker against timeouts, an outage, a drain, a restart and a takeover",
+		Long: `Test a worker against timeouts, an outage, a drain, a restart and a takeover.
 
 It starts a service of its own. The program finds the URL in COORDSVC_SERVER, and in place of {server} in its
 arguments. The program really runs, so give it a test database. A check takes about half a minute.

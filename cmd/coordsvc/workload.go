@@ -25,8 +25,8 @@ func workloadCommand(s *streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(workloadApplyCommand(s), workloadShowCommand(s), workloadDeleteCommand(s), workloadPauseCommand(s),
-		subscriptionCommand(s, "resume", "End the pause or the rest of a subscription", nil),
-		subscriptionCommand(s, "force-handover", "Stop waiting for an owner that does not stop a subscription", nil))
+		subscriptionCommand(s, "resume", "Restart a subscription that is paused, or resting after crashes", nil),
+		subscriptionCommand(s, "force-handover", "Start the next owner, although the old one may still run", nil))
 	return cmd
 }
 

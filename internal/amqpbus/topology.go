@@ -132,7 +132,7 @@ func (b *Bus) declareExchange(conn *amqp.Connection, name string) error {
 		return fmt.Errorf("exchange %q exists as a headers exchange, which cannot route by topic: delete it, or choose another with --amqp-exchange (%s)",
 			name, conflict)
 	}
-	b.options.Logger.Warn("using the existing exchange", "exchange", name, "conflict", conflict)
+	b.options.Logger.Warn("cannot declare the exchange; using the existing one", "exchange", name, "conflict", conflict)
 	return nil
 }
 
@@ -150,7 +150,7 @@ func (b *Bus) declareQueue(conn *amqp.Connection, name string, arguments amqp.Ta
 		return fmt.Errorf("declare queue %q: %w", name, err)
 	}
 	if conflict != "" {
-		b.options.Logger.Warn("using the existing queue", "queue", name, "conflict", conflict)
+		b.options.Logger.Warn("cannot declare the queue; using the existing one", "queue", name, "conflict", conflict)
 	}
 	return nil
 }

@@ -1,7 +1,7 @@
 // Package demo drives a simulated fleet against a service, over HTTP like any other workers, so that a
 // newcomer sees within a minute every state that the service knows.
 //
-// Thirteen workers in three groups beat, roll (drain, finish early, start again under the same id as a new
+// The scripted workers send heartbeats, roll (drain, finish early, start again under the same id as a new
 // incarnation), crash, come back, drain longer than they announced, report one subscription twice, and take
 // over what others left: a survivor claims an orphan, waits until its claim reads ready, and then reports the
 // subscription. An operator's webhook receiver verifies every signature and tells what it was told.

@@ -52,7 +52,7 @@ func Run(ctx context.Context, o Options) error {
 
 // play starts everybody and then goes through the rounds.
 func (f *fleet) play(ctx context.Context) {
-	f.printf("%d workers in %d groups start, heartbeat timeout %s", len(f.order), len(plans()),
+	f.printf("the script starts %d workers in %d groups, heartbeat timeout %s", len(f.order), len(plans()),
 		f.options.HeartbeatTimeout)
 	for _, id := range f.order {
 		f.workers[id].begin()

@@ -154,7 +154,7 @@ func readings() []reading {
 			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Declared }),
 		},
 		{
-			"coordsvc_subscriptions_unserved", "Declared subscriptions without a worker for longer than alert_after, by group.",
+			"coordsvc_subscriptions_unserved", "Declared subscriptions whose alarm is raised, by group.",
 			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Unserved }),
 		},
 		{
