@@ -1,0 +1,45 @@
+package main
+
+import (
+	"bytes"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A package that is missing from its stage passes without running its tagged tests.
+func TestStagesListEveryPackageWithTaggedTests(t *testing.T) {
+	args := map[string][]string{}
+	for _, s := range stages() {
+		if i := slices.Index(s.args, "-tags"); i >= 0 {
+			args[s.args[i+1]] = append(args[s.args[i+1]], s.args...)
+		}
+	}
+	root, tagged := os.DirFS("../../.."), 0
+	for _, top := range []string{"client", "cmd", "internal", "test"} {
+		err := fs.WalkDir(root, top, func(name string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(name, "_test.go") {
+				return err
+			}
+			text, err := fs.ReadFile(root, name)
+			for tag, listed := range args {
+				if bytes.HasPrefix(text, []byte("//go:build "+tag+"\n")) {
+					tagged++
+					if !slices.Contains(listed, "./"+path.Dir(name)) {
+						t.Errorf("no stage runs %s", name)
+					}
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if tagged == 0 {
+		t.Fatal("found no tagged test")
+	}
+}
