@@ -32,8 +32,12 @@ var contents = []string{
 	"coordsvc",
 	"man/coordsvc-agent.1", "man/coordsvc-config-check.1", "man/coordsvc-config.1", "man/coordsvc-demo.1",
 	"man/coordsvc-healthcheck.1", "man/coordsvc-heartbeat.1", "man/coordsvc-install.1", "man/coordsvc-serve.1",
-	"man/coordsvc-shutdown.1", "man/coordsvc-token-list.1", "man/coordsvc-token-new.1", "man/coordsvc-token.1",
-	"man/coordsvc-version.1", "man/coordsvc.1", "openapi.yaml", "systemd/coordsvc.env", "systemd/coordsvc.service",
+	"man/coordsvc-shutdown.1", "man/coordsvc-store-copy.1", "man/coordsvc-store-schema.1", "man/coordsvc-store.1",
+	"man/coordsvc-token-list.1", "man/coordsvc-token-new.1", "man/coordsvc-token.1", "man/coordsvc-version.1",
+	"man/coordsvc-worker-check.1", "man/coordsvc-workload-apply.1", "man/coordsvc-workload-delete.1",
+	"man/coordsvc-workload-force-handover.1", "man/coordsvc-workload-pause.1", "man/coordsvc-workload-resume.1",
+	"man/coordsvc-workload-show.1", "man/coordsvc-workload.1", "man/coordsvc.1",
+	"openapi.yaml", "systemd/coordsvc.env", "systemd/coordsvc.service",
 }
 
 type entry struct {
