@@ -1505,8 +1505,8 @@ paths:
         It gives a reason for each choice. It assigns nothing, and moves no
         served subscription. The same state gives the same choices.
 
-        A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
-        fifteen minutes.
+        A plan has at most 500 subscriptions, and `omitted` counts the others. You can apply it for 15 minutes.
+        The service keeps up to 100 plans, for 30 minutes.
       requestBody:
         required: true
         content:

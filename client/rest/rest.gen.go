@@ -3084,8 +3084,8 @@ type ClientInterface interface {
 	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
 	//
-	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
-	// fifteen minutes.
+	// A plan has at most 500 subscriptions, and `omitted` counts the others. You can apply it for 15 minutes.
+	// The service keeps up to 100 plans, for 30 minutes.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3099,8 +3099,8 @@ type ClientInterface interface {
 	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
 	//
-	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
-	// fifteen minutes.
+	// A plan has at most 500 subscriptions, and `omitted` counts the others. You can apply it for 15 minutes.
+	// The service keeps up to 100 plans, for 30 minutes.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4357,8 +4357,8 @@ func (c *Client) ListPlans(ctx context.Context, params *ListPlansParams, reqEdit
 // It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
 //
-// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
-// fifteen minutes.
+// A plan has at most 500 subscriptions, and `omitted` counts the others. You can apply it for 15 minutes.
+// The service keeps up to 100 plans, for 30 minutes.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4382,8 +4382,8 @@ func (c *Client) CreatePlanWithBody(ctx context.Context, contentType string, bod
 // It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
 //
-// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
-// fifteen minutes.
+// A plan has at most 500 subscriptions, and `omitted` counts the others. You can apply it for 15 minutes.
+// The service keeps up to 100 plans, for 30 minutes.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -9000,8 +9000,8 @@ type ClientWithResponsesInterface interface {
 	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
 	//
-	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
-	// fifteen minutes.
+	// A plan has at most 500 subscriptions, and `omitted` counts the others. You can apply it for 15 minutes.
+	// The service keeps up to 100 plans, for 30 minutes.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9015,8 +9015,8 @@ type ClientWithResponsesInterface interface {
 	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
 	//
-	// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
-	// fifteen minutes.
+	// A plan has at most 500 subscriptions, and `omitted` counts the others. You can apply it for 15 minutes.
+	// The service keeps up to 100 plans, for 30 minutes.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -17472,8 +17472,8 @@ func (c *ClientWithResponses) ListPlansWithResponse(ctx context.Context, params 
 // It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
 //
-// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
-// fifteen minutes.
+// A plan has at most 500 subscriptions, and `omitted` counts the others. You can apply it for 15 minutes.
+// The service keeps up to 100 plans, for 30 minutes.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17493,8 +17493,8 @@ func (c *ClientWithResponses) CreatePlanWithBodyWithResponse(ctx context.Context
 // It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
 //
-// A plan has at most 500 subscriptions, and `omitted` counts the others. The service keeps up to 100 plans, for
-// fifteen minutes.
+// A plan has at most 500 subscriptions, and `omitted` counts the others. You can apply it for 15 minutes.
+// The service keeps up to 100 plans, for 30 minutes.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

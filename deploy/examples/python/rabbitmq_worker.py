@@ -17,12 +17,13 @@ signal.signal(signal.SIGTERM, lambda *_: stopping.set())
 
 
 def now(later=0):
-    return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=later)).isoformat()
+    return (datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=later)).isoformat()
 
 
 def publish(channel, topic, body, expiration=None, lasting=False):
     properties = pika.BasicProperties(
-        content_type="application/json", delivery_mode=2 if lasting else 1, expiration=expiration)
+        content_type="application/json", delivery_mode=2 if lasting else 1, expiration=expiration
+    )
     channel.basic_publish(EXCHANGE, TOPICS + topic, json.dumps({**ME, **body}), properties)
 
 
@@ -50,11 +51,19 @@ def live():
         beat(channel)
         for _ in range(20):  # four seconds, in steps, so that SIGTERM is noticed soon
             connection.process_data_events(time_limit=0 if stopping.is_set() else 0.2)
-    publish(channel, "shutdown", {
-        "intent": "graceful", "initiated_at": now(), "expected_completion_at": now(30), "subscriptions": serves}, lasting=True)
+    publish(
+        channel,
+        "shutdown",
+        {"intent": "graceful", "initiated_at": now(), "expected_completion_at": now(30), "subscriptions": serves},
+        lasting=True,
+    )
     # Finish the work here, and send heartbeats meanwhile. After the next message the next owners begin at once.
-    publish(channel, "shutdown", {
-        "intent": "graceful", "initiated_at": now(), "expected_completion_at": now(), "finished": True}, lasting=True)
+    publish(
+        channel,
+        "shutdown",
+        {"intent": "graceful", "initiated_at": now(), "expected_completion_at": now(), "finished": True},
+        lasting=True,
+    )
     connection.close()
 
 
