@@ -76,7 +76,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 			"No.",
 		},
 		{
-			"peer-leaving", http.StatusConflict, "The peer is already leaving",
+			"peer-leaving", http.StatusConflict, "The peer is leaving already",
 			"The peer has already announced its shutdown.",
 			"No.",
 		},
