@@ -91,8 +91,10 @@ func (s *schema) family(name string, types []string) eventFamily {
 	family := eventFamily{Name: name, Keys: strings.Join(shared, ", ")}
 	for _, t := range types {
 		own := slices.DeleteFunc(s.Defs[t].keys(), func(key string) bool { return slices.Contains(shared, key) })
-		event, action, _ := strings.Cut(s.Defs[t].Description, "\n\nWhat to do: ")
-		description := strings.TrimSpace(event + strings.TrimPrefix(" "+action, " Nothing."))
+		description, action, _ := strings.Cut(s.Defs[t].Description, "\n\nWhat to do: ")
+		if action != "Nothing." {
+			description += " " + action
+		}
 		family.Types = append(family.Types, eventType{t, description, strings.Join(own, ", ")})
 	}
 	return family

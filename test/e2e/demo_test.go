@@ -44,6 +44,7 @@ func TestTheDemonstrationShowsEverything(t *testing.T) {
 	require.NoError(t, err)
 	promptly(t, "the longest gap of a rollout", gap, time.Second)
 	assert.NotContains(t, out.String(), "signature is wrong")
+	assert.NotContains(t, out.String(), "does not answer")
 	assert.NotContains(t, out.String(), "the service failed")
 	assert.NotContains(t, errOut.String(), "level=ERROR")
 }

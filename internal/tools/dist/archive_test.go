@@ -24,12 +24,16 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// contents is what every archive holds beside docs/ and deploy/examples/.
+// contents is what every archive holds beside docs/.
 var contents = []string{
 	"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md",
 	"clients/python/README.md", "clients/typescript/README.md",
 	"completions/_coordsvc", "completions/coordsvc.bash", "completions/coordsvc.fish",
 	"coordsvc",
+	"deploy/examples/java/CoordsvcWorker.java", "deploy/examples/java/Processors.java",
+	"deploy/examples/kubernetes/worker-agent.yaml", "deploy/examples/kubernetes/worker-prestop.yaml",
+	"deploy/examples/python/election.py", "deploy/examples/python/rabbitmq_worker.py",
+	"deploy/examples/typescript/worker.ts",
 	"man/coordsvc-agent.1", "man/coordsvc-config-check.1", "man/coordsvc-config.1", "man/coordsvc-demo.1",
 	"man/coordsvc-healthcheck.1", "man/coordsvc-heartbeat.1", "man/coordsvc-install.1", "man/coordsvc-serve.1",
 	"man/coordsvc-shutdown.1", "man/coordsvc-store-copy.1", "man/coordsvc-store-schema.1", "man/coordsvc-store.1",
@@ -129,9 +133,7 @@ func TestArchivesHoldWhatBelongsInThem(t *testing.T) {
 				t.Errorf("%s: type %c, mode %o, %d bytes", h.Name, h.Typeflag, h.Mode, len(e.content))
 			}
 		}
-		files = slices.DeleteFunc(files, func(name string) bool {
-			return strings.HasPrefix(name, "docs/") || strings.HasPrefix(name, "deploy/examples/")
-		})
+		files = slices.DeleteFunc(files, func(name string) bool { return strings.HasPrefix(name, "docs/") })
 		if !slices.Equal(files, contents) {
 			t.Errorf("the archive for %s holds\n%q, not\n%q", platform, files, contents)
 		}

@@ -43,7 +43,7 @@ func stages() []stage {
 		// These wait more than they work, each for engines of its own.
 		{name: "integration", dir: ".", timeout: 3 * time.Minute, repeat: true, args: []string{
 			"-race", "-p", "4", "-tags", "integration",
-			"./internal/amqpbus", "./internal/consulelector", "./internal/ledger/postgres", "./internal/ledger/consul",
+			"./internal/ledger/postgres", "./internal/ledger/consul", "./internal/consulelector", "./internal/amqpbus",
 			"./test/engine", "./test/observability",
 		}},
 		// The program under test is another process: the race detector would only watch the tests. The browser is busy
