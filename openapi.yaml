@@ -2596,7 +2596,9 @@ paths:
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-local: true
       summary: Check that the process is alive
-      description: Does not check the parts. If it fails, restart the process.
+      description: |
+        Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
+        the other parts. If it fails, restart the process.
       responses:
         '200':
           description: Alive.
@@ -2606,6 +2608,7 @@ paths:
               examples:
                 alive:
                   value: {status: ok}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /healthz:
     get:
       tags: [operations]
@@ -2623,6 +2626,7 @@ paths:
               examples:
                 alive:
                   value: {status: ok}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /readyz:
     get:
       tags: [operations]
@@ -3496,7 +3500,9 @@ components:
           format: date-time
           nullable: true
           x-go-type: string
-          description: The end of the drain, by the peer's clock, with an offset. Do not send it with `drain_timeout_seconds`.
+          description: |
+            The end of the drain, by the peer's clock, with an offset. Do not send it with `drain_timeout_seconds`.
+            The drain ends at most `--max-drain` after the notification arrives.
         drain_timeout_seconds:
           type: number
           format: double

@@ -1671,6 +1671,7 @@ type ShutdownRequest struct {
 	DrainTimeoutSeconds *float64 `json:"drain_timeout_seconds,omitempty"`
 
 	// ExpectedCompletionAt The end of the drain, by the peer's clock, with an offset. Do not send it with `drain_timeout_seconds`.
+	// The drain ends at most `--max-drain` after the notification arrives.
 	ExpectedCompletionAt *string `json:"expected_completion_at,omitempty"`
 
 	// Finished The process has stopped all its work, so the drain ends. Its subscriptions become orphans, unless another
@@ -2602,7 +2603,8 @@ type ClientInterface interface {
 
 	// GetLivez Check that the process is alive
 	//
-	// Does not check the parts. If it fails, restart the process.
+	// Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
+	// the other parts. If it fails, restart the process.
 	//
 	// Corresponds with GET /livez (the `GetLivez` operationId).
 	GetLivez(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3395,7 +3397,8 @@ func (c *Client) GetHealthz(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // GetLivez Check that the process is alive
 //
-// Does not check the parts. If it fails, restart the process.
+// Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
+// the other parts. If it fails, restart the process.
 //
 // Corresponds with GET /livez (the `GetLivez` operationId).
 func (c *Client) GetLivez(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8466,7 +8469,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetLivezWithResponse Check that the process is alive
 	//
-	// Does not check the parts. If it fails, restart the process.
+	// Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
+	// the other parts. If it fails, restart the process.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9326,16 +9330,30 @@ type ClientWithResponsesInterface interface {
 	ResumeSubscriptionWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*ResumeSubscriptionResponse, error)
 }
 
+// GetHealthzResponse503Headers the declared response headers of an HTTP 503 response for GetHealthz
+type GetHealthzResponse503Headers struct {
+	RetryAfter *int
+}
+
 type GetHealthzResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Liveness
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetHealthzResponse503Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetHealthzResponse) GetJSON200() *Liveness {
 	return r.JSON200
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetHealthzResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
 }
 
 // GetBody returns the raw response body bytes
@@ -9367,16 +9385,30 @@ func (r GetHealthzResponse) ContentType() string {
 	return ""
 }
 
+// GetLivezResponse503Headers the declared response headers of an HTTP 503 response for GetLivez
+type GetLivezResponse503Headers struct {
+	RetryAfter *int
+}
+
 type GetLivezResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Liveness
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetLivezResponse503Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetLivezResponse) GetJSON200() *Liveness {
 	return r.JSON200
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetLivezResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
 }
 
 // GetBody returns the raw response body bytes
@@ -16650,7 +16682,8 @@ func (c *ClientWithResponses) GetHealthzWithResponse(ctx context.Context, reqEdi
 
 // GetLivezWithResponse Check that the process is alive
 //
-// Does not check the parts. If it fails, restart the process.
+// Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
+// the other parts. If it fails, restart the process.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18010,6 +18043,26 @@ func ParseGetHealthzResponse(rsp *http.Response) (*GetHealthzResponse, error) {
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 503:
+		var headers GetHealthzResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
 	}
 
 	return response, nil
@@ -18036,6 +18089,26 @@ func ParseGetLivezResponse(rsp *http.Response) (*GetLivezResponse, error) {
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 503:
+		var headers GetLivezResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
 	}
 
 	return response, nil

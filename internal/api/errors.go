@@ -50,6 +50,10 @@ func kinds() []kind {
 		},
 		{is: errTooManyStreams, slug: "limit-reached", retryAfter: 30 * time.Second},
 		{is: errTooManyPolls, slug: "limit-reached", retryAfter: 5 * time.Second},
+		{
+			is: errStuck, slug: "unavailable", retryAfter: time.Second,
+			detail: "The writer is stuck, so no change is stored. Restart the process.",
+		},
 		{is: context.DeadlineExceeded, slug: "unavailable", detail: unavailable, retryAfter: 5 * time.Second},
 		{is: context.Canceled, slug: "unavailable", detail: unavailable, retryAfter: time.Second},
 	}

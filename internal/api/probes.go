@@ -2,18 +2,27 @@ package api
 
 import (
 	"context"
+	"errors"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
+var errStuck = errors.New("the writer is stuck")
+
 func (h *handlers) GetLivez(context.Context, apigen.GetLivezRequestObject) (apigen.GetLivezResponseObject, error) {
+	if h.service.Stuck() {
+		return nil, errStuck
+	}
 	return apigen.GetLivez200JSONResponse{Status: apigen.Ok}, nil
 }
 
 func (h *handlers) GetHealthz(
 	context.Context, apigen.GetHealthzRequestObject,
 ) (apigen.GetHealthzResponseObject, error) {
+	if h.service.Stuck() {
+		return nil, errStuck
+	}
 	return apigen.GetHealthz200JSONResponse{Status: apigen.Ok}, nil
 }
 

@@ -157,7 +157,7 @@ func (v *validator) liveness(o *Options) {
 	v.stuckAfter("stuck-after", o.StuckAfter)
 	v.disconnectTimeout("disconnect-timeout", o.DisconnectTimeout)
 	v.between("peer-retention", o.PeerRetention, time.Second, 10*365*24*time.Hour)
-	v.between("max-drain", o.MaxDrain, time.Second, 365*24*time.Hour)
+	v.between("max-drain", o.MaxDrain, time.Second, model.MaxDrainSetting)
 	v.between("directive-ttl", o.DirectiveTTL, time.Second, 24*time.Hour)
 }
 

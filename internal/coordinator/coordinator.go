@@ -260,8 +260,9 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 // within milliseconds.
 func (c *Coordinator) untilDue() time.Duration {
 	wait, now := c.leases.UntilExpiry(c.presence.UntilExpiry(tick)), c.opts.Now()
-	if p := c.View().Peers.DrainExpired(now.Add(wait)); p != nil {
+	for p := range c.View().Peers.DrainExpired(now.Add(wait)) {
 		wait = p.Drain.Deadline.Sub(now)
+		break
 	}
 	return max(wait, time.Millisecond)
 }

@@ -75,7 +75,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 	} else { // it belongs to the past
 		end := n.ExpectedCompletionAt
 		if n.HasDrainTimeout {
-			end = cmp.Or(n.InitiatedAt, now).Add(n.DrainTimeout)
+			end = model.Representable(cmp.Or(n.InitiatedAt, now).Add(n.DrainTimeout))
 		}
 		reply.Notification = ShutdownView{
 			Group: n.Group, InstanceID: n.InstanceID, Intent: n.Intent, InitiatedAt: n.InitiatedAt, ReceivedAt: now,

@@ -14,6 +14,8 @@ func (c *Coordinator) Health() []model.PartHealth {
 	l := c.Leader()
 	if t := c.ledger.Trouble(); t != nil && (l.Identity == "" || l.Identity == l.Replica) {
 		store.Ready, store.Reason, store.Since = false, t.Reason.Error(), t.Since
+	} else if c.Stuck() {
+		store.Ready, store.Reason = false, "the writer is stuck; restart the process"
 	} else if c.Loading() {
 		store.Ready, store.Reason = false, "it is being loaded"
 	}
@@ -25,6 +27,12 @@ func (c *Coordinator) Health() []model.PartHealth {
 	}
 	return append([]model.PartHealth{store}, parts...)
 }
+
+// stuckAfter is the longest that the writer may compute one entry. A turn usually takes less than a millisecond.
+const stuckAfter = 10 * time.Second
+
+// Stuck reports whether the writer does not finish a turn, and is not waiting for the store. Only a restart helps.
+func (c *Coordinator) Stuck() bool { return c.ledger.Computing() > stuckAfter }
 
 const stepDownAfter = 10 * time.Second
 

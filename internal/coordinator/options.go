@@ -52,6 +52,7 @@ func (o *Options) setDefaults() {
 	o.Rules.AssignmentTTL, o.Rules.DirectiveTTL = cmp.Or(o.Rules.AssignmentTTL, 10*time.Minute),
 		cmp.Or(o.Rules.DirectiveTTL, 10*time.Minute)
 	o.Rules.MaxSubscriptions = o.Limits.Subscriptions
+	o.Rules.MaxDrain = o.Limits.MaxDrain
 	if o.Now == nil {
 		o.Now = time.Now
 	}

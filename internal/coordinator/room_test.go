@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -48,7 +49,7 @@ func TestTurn_WhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
 		}
 		turns(t, c, func() bool { return c.View().Conflicts.Len() == many })
 		*now = now.Add(time.Minute)
-		turns(t, c, func() bool { return c.View().Conflicts.Unannounced(*now) == nil })
+		turns(t, c, func() bool { return slices.Collect(c.View().Conflicts.Unannounced(*now)) == nil })
 	})
 	t.Run("groups that fall silent", func(t *testing.T) {
 		t.Parallel()

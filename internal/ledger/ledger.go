@@ -46,6 +46,23 @@ type Ledger struct {
 	verified time.Time
 	// trouble is what the store answered last, where that was no success.
 	trouble atomic.Pointer[Trouble]
+	// computing is since when the writer runs a turn's own code; nil while it waits for commands or for the store.
+	computing atomic.Pointer[time.Time]
+}
+
+// Computing is for how long the writer has been in one turn without waiting for the store.
+func (l *Ledger) Computing() time.Duration {
+	if since := l.computing.Load(); since != nil {
+		return time.Since(*since)
+	}
+	return 0
+}
+
+// awaitStore makes a call to the store, whose time does not count as Computing.
+func (l *Ledger) awaitStore(call func() error) error {
+	l.computing.Store(nil)
+	defer func() { l.computing.Store(new(time.Now())) }()
+	return call()
 }
 
 // Trouble is why changes are not stored now.
@@ -68,7 +85,7 @@ func (l *Ledger) TakeRollback() *Rollback {
 // store asks the store once.
 func (l *Ledger) store(ctx context.Context, e Entry) error {
 	began := time.Now()
-	err := l.opts.Store.Append(ctx, l.session, e)
+	err := l.awaitStore(func() error { return l.opts.Store.Append(ctx, l.session, e) })
 	l.opts.Appended(time.Since(began), err)
 	if errors.Is(err, ErrTooLarge) {
 		l.draft.Small = true
@@ -202,6 +219,8 @@ func (l *Ledger) Lead(ctx context.Context, untilDue func() time.Duration, now fu
 // Turn makes one entry of the commands that wait and of what they, time and silence led to, and answers
 // once it is stored.
 func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
+	l.computing.Store(new(time.Now()))
+	defer l.computing.Store(nil)
 	l.draft.Open(now)
 	var commands []command
 	var refusals []error
@@ -277,7 +296,7 @@ func (l *Ledger) verify(ctx context.Context) error {
 	l.verified = l.draft.Now
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
-	if err := store.Verify(ctx); errors.Is(err, ErrDeposed) {
+	if err := l.awaitStore(func() error { return store.Verify(ctx) }); errors.Is(err, ErrDeposed) {
 		return err
 	}
 	return nil

@@ -33,6 +33,9 @@ type Limits struct {
 	MaxPriority int64
 }
 
+// MaxDrainSetting is the largest value of Limits.MaxDrain.
+const MaxDrainSetting = 365 * 24 * time.Hour
+
 // DefaultLimits are the limits of a service that sets none.
 func DefaultLimits() Limits {
 	return Limits{

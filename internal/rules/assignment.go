@@ -112,7 +112,7 @@ func (*Rules) expirePlanned(d *state.Draft, name string, p *state.Peer) {
 }
 
 func (*Rules) expireAssignments(d *state.Draft) {
-	for a := d.Assignments.Expired(d.Now); a != nil && !d.Full(); a = d.Assignments.Expired(d.Now) {
+	for a := range state.WhileRoom(d, d.Assignments.Expired(d.Now)) {
 		endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
 	}
 }

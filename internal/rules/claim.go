@@ -198,7 +198,7 @@ func expireClaim(d *state.Draft, c *state.Claim) {
 // expireClaims ends the claims of holders that sent no first heartbeat in time. An orphan belongs to a peer, so the
 // holder is recorded as stale if it leaves one.
 func (r *Rules) expireClaims(d *state.Draft) {
-	for c := d.Claims.Expired(d.Now); c != nil && !d.Full(); c = d.Claims.Expired(d.Now) {
+	for c := range state.WhileRoom(d, d.Claims.Expired(d.Now)) {
 		p := &state.Peer{Group: c.Group, ID: c.Holder, FirstSeen: c.ClaimedAt, Status: model.StatusUnknown}
 		if c.OrphanID == "" && d.Peers.Get(p.Name()) == nil && r.admit(d, c.Group) == nil {
 			r.leave(d, p, model.StatusStale, model.EventPeerStale)

@@ -34,7 +34,7 @@ func (r *Rules) updateConflicts(d *state.Draft, group string, subs []string) {
 
 // announceConflicts announces those that lasted for longer than a timeout.
 func (*Rules) announceConflicts(d *state.Draft) {
-	for c := d.Conflicts.Unannounced(d.Now); c != nil && !d.Full(); c = d.Conflicts.Unannounced(d.Now) {
+	for c := range state.WhileRoom(d, d.Conflicts.Unannounced(d.Now)) {
 		announced := *c
 		announced.Announced = true
 		d.PutConflict(&announced)

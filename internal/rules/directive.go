@@ -68,7 +68,7 @@ func (*Rules) answer(d *state.Draft, name string, p *state.Peer) {
 }
 
 func (*Rules) expireDirectives(d *state.Draft) {
-	for ask := d.Directives.Expired(d.Now); ask != nil && !d.Full(); ask = d.Directives.Expired(d.Now) {
+	for ask := range state.WhileRoom(d, d.Directives.Expired(d.Now)) {
 		endDirective(d, ask, model.DirectiveExpired)
 	}
 }

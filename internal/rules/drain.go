@@ -44,7 +44,8 @@ func (r *Rules) Shutdown(
 	if r.isPast(&p, n, drain, lives, clock) {
 		return model.OutcomeIgnoredStale, nil
 	}
-	drain.Deadline = deadline(d, n, drain, clock).UTC()
+	// Validation cannot bound this deadline: initiated_at may be absent, or as far away as the end.
+	drain.Deadline = model.Representable(earlier(deadline(d, n, drain, clock), r.latestDeadline(d))).UTC()
 	// Without an incarnation, a notification right after a start may be the previous process's.
 	drain.Unconfirmed = n.OnBehalf || n.Incarnation == "" && d.Now.Sub(p.StartedAt) < r.Timeout(p.Group)
 	finished := finishes(&p, n, drain)
@@ -106,7 +107,7 @@ func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock model.Cloc
 		drain.InitiatedAt = d.Now.Add(-skewOf(&clock)).UTC() // as the sender's clock reads now
 	}
 	if n.HasDrainTimeout {
-		drain.ExpectedCompletionAt = drain.InitiatedAt.Add(n.DrainTimeout)
+		drain.ExpectedCompletionAt = model.Representable(drain.InitiatedAt.Add(n.DrainTimeout))
 	}
 	if drain.Incarnation == "" {
 		drain.Incarnation = p.Incarnation
@@ -156,6 +157,23 @@ func deadline(d *state.Draft, n *model.Shutdown, drain *state.Drain, clock model
 	return drain.ExpectedCompletionAt
 }
 
+// latestDeadline is the end of the longest drain that could begin now.
+func (r *Rules) latestDeadline(d *state.Draft) time.Time {
+	return d.Now.Add(cmp.Or(r.MaxDrain, model.DefaultLimits().MaxDrain)).UTC()
+}
+
+// shortenEndlessDrains repairs the records of version e4b7771, which stored any deadline. It leaves alone what some
+// value of --max-drain allows, so that a lower setting shortens no drain that was acknowledged.
+func (r *Rules) shortenEndlessDrains(d *state.Draft) {
+	beyondAnySetting := d.Now.Add(model.MaxDrainSetting + 24*time.Hour)
+	for old := range state.WhileRoom(d, d.Peers.DrainingBeyond(beyondAnySetting)) {
+		p := *old
+		p.Drain = new(*old.Drain)
+		p.Drain.Deadline = r.latestDeadline(d)
+		r.reviseEpisode(d, &p, nil)
+	}
+}
+
 // merged folds a notification into the drain that is live: the newest sets window and counts, the most
 // urgent intent stays.
 func merged(live, drain *state.Drain) *state.Drain {
@@ -200,7 +218,7 @@ func (r *Rules) peer(d *state.Draft, name string) *state.Peer {
 
 // expireDrains ends the drains whose time is up.
 func (r *Rules) expireDrains(d *state.Draft) {
-	for p := d.Peers.DrainExpired(d.Now); p != nil && !d.Full(); p = d.Peers.DrainExpired(d.Now) {
+	for p := range state.WhileRoom(d, d.Peers.DrainExpired(d.Now)) {
 		r.endDrain(d, p.Name())
 	}
 }

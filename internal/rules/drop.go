@@ -94,7 +94,7 @@ func forgetDrops(p *state.Peer, which func(state.Drop) bool) (subs []string) {
 
 // openDrops turns the drops that are due into orphans.
 func (*Rules) openDrops(d *state.Draft) {
-	for old := d.Peers.WithDueDrop(d.Now); old != nil && !d.Full(); old = d.Peers.WithDueDrop(d.Now) {
+	for old := range state.WhileRoom(d, d.Peers.WithDueDrop(d.Now)) {
 		p := *old
 		subs := forgetDrops(&p, func(drop state.Drop) bool { return !drop.Due.IsZero() && !d.Now.Before(drop.Due) })
 		subs = slices.DeleteFunc(subs, func(sub string) bool {

@@ -41,7 +41,7 @@ func (r *Rules) hold(d *state.Draft, p *state.Peer) (until time.Time) {
 
 // endFlapping ends the flapping of peers that did not swing for ten minutes.
 func (*Rules) endFlapping(d *state.Draft) {
-	for old := d.Peers.NoLongerFlapping(d.Now); old != nil && !d.Full(); old = d.Peers.NoLongerFlapping(d.Now) {
+	for old := range state.WhileRoom(d, d.Peers.NoLongerFlapping(d.Now)) {
 		p := *old
 		p.Flapping, p.Swings, p.Holds = false, nil, 0
 		d.PutPeer(&p)

@@ -49,7 +49,7 @@ func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t model.EventType) {
 
 // endMassStaleness ends the holds whose time is up, and forgets what came to no mass.
 func (r *Rules) endMassStaleness(d *state.Draft) {
-	for w := d.StaleGroups.Over(d.Now); w != nil && !d.Full(); w = d.StaleGroups.Over(d.Now) {
+	for w := range state.WhileRoom(d, d.StaleGroups.Over(d.Now)) {
 		if !w.HeldUntil.IsZero() {
 			emitMassStaleness(d, w, model.EventGroupMassStalenessEnded)
 		}
@@ -62,7 +62,7 @@ func isOnHold(d *state.Draft, p *state.Peer) bool { return d.Now.Before(p.Episod
 
 // openHeld opens what is held no longer.
 func (*Rules) openHeld(d *state.Draft) {
-	for old := d.Peers.NoLongerHeld(d.Now); old != nil && !d.Full(); old = d.Peers.NoLongerHeld(d.Now) {
+	for old := range state.WhileRoom(d, d.Peers.NoLongerHeld(d.Now)) {
 		p := *old
 		p.Episode = clone(p.Episode)
 		for o := range p.Episode.Open() {

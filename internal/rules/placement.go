@@ -57,13 +57,14 @@ func (r *Rules) Place(d *state.Draft) {
 
 func reconcileFleets(d *state.Draft) (done bool) {
 	for !d.Full() {
-		if c, found := d.PopFleetChange(); found {
-			changeFleet(d, c)
-		} else if f := d.Fleets.Due(d.Now); f != nil {
-			putFleet(d, *f)
-		} else {
+		c, found := d.PopFleetChange()
+		if !found {
 			break
 		}
+		changeFleet(d, c)
+	}
+	for f := range state.WhileRoom(d, d.Fleets.Due(d.Now)) {
+		putFleet(d, *f)
 	}
 	if d.Full() {
 		return false

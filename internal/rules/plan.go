@@ -187,7 +187,7 @@ func targets(choices []model.Choice) (all []target) {
 
 // assignPlanned makes the assignments of the plans that were applied.
 func (r *Rules) assignPlanned(d *state.Draft) {
-	for old := d.Plans.ToAssign(); old != nil && !d.Full(); old = d.Plans.ToAssign() {
+	for old := range state.WhileRoom(d, slices.Values(d.Plans.ToAssign())) {
 		p := *old
 		for _, to := range targets(p.Choices)[p.Assigned:] {
 			r.assign(d, p.AssignmentIDs[p.Assigned], &model.Assignment{
@@ -245,9 +245,8 @@ func (r *Rules) AssignVacant(d *state.Draft, group string, choices []model.Choic
 
 // forgetPlans removes those that are of no use any more.
 func (*Rules) forgetPlans(d *state.Draft) {
-	for !d.Full() {
-		oldest := d.Plans.Oldest()
-		if oldest == nil || d.Plans.Len() <= maxPlans && d.Now.Before(oldest.ExpiresAt.Add(planTTL)) {
+	for oldest := range state.Consume(d, d.Plans.Oldest) {
+		if d.Plans.Len() <= maxPlans && d.Now.Before(oldest.ExpiresAt.Add(planTTL)) {
 			return
 		}
 		d.ForgetPlan(oldest.ID)

@@ -20,23 +20,30 @@ func byteBudget(events int) int { return max(events*4<<10, 4<<20) }
 // forget removes what nobody needs any more: peers that have been gone for the retention and left nothing open, and the
 // oldest of what ended.
 func (r *Rules) forget(d *state.Draft) {
-	for p := d.Peers.LongestGone(""); p != nil && !d.Full() &&
-		d.Now.Sub(p.Since) > r.PeerRetention; p = d.Peers.LongestGone("") {
+	for p := range state.Consume(d, func() *state.Peer { return d.Peers.LongestGone("") }) {
+		if d.Now.Sub(p.Since) <= r.PeerRetention {
+			break
+		}
 		r.Remove(d, p.Name(), "retention")
 	}
-	for !d.Full() {
+	for c := range state.Consume(d, d.Claims.OldestEnded) {
 		// The next claim's token must be larger than the one that nobody remembers.
-		c := d.Claims.OldestEnded()
 		if d.Claims.Ended() <= keptEnded || c.Token >= d.Number {
 			break
 		}
 		d.ForgetClaim(c.Name())
 	}
-	for (d.Assignments.Ended() > keptEnded || d.Assignments.EndedSubscriptions() > keptNames) && !d.Full() {
-		d.ForgetAssignment(d.Assignments.OldestEnded().ID)
+	for a := range state.Consume(d, d.Assignments.OldestEnded) {
+		if d.Assignments.Ended() <= keptEnded && d.Assignments.EndedSubscriptions() <= keptNames {
+			break
+		}
+		d.ForgetAssignment(a.ID)
 	}
-	for (d.Past.Len() > keptEnded || d.Past.Orphans() > keptNames) && !d.Full() {
-		d.ForgetOldestPast()
+	for name := range state.Consume(d, d.Past.Oldest) {
+		if d.Past.Len() <= keptEnded && d.Past.Orphans() <= keptNames {
+			break
+		}
+		d.ForgetPast(name)
 	}
 }
 

@@ -16,6 +16,8 @@ type Rules struct {
 	Sending                     Sending
 	// MaxSubscriptions is how many one peer may serve.
 	MaxSubscriptions int
+	// MaxDrain is the longest drain; 0 stands for the default.
+	MaxDrain time.Duration
 }
 
 func (r *Rules) settings(group string) *model.GroupSettings {
@@ -41,6 +43,7 @@ func (r *Rules) DisconnectTimeout(group string) time.Duration {
 
 // Conclude draws the conclusions that are due, until the entry is full.
 func (r *Rules) Conclude(d *state.Draft) {
+	r.shortenEndlessDrains(d)
 	r.expireDrains(d)
 	for _, step := range []func(*state.Draft){
 		r.reconcilePeers, r.reconcileOrphans, r.reconcileClaims, r.expireClaims, r.Place, r.openDrops,

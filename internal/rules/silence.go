@@ -82,11 +82,12 @@ const silenceRetention = 24 * time.Hour
 
 // endSilences sends what silences withheld that are over, where an orphan is still open.
 func (r *Rules) endSilences(d *state.Draft) {
-	for s := d.Silences.Ended(d.Now); s != nil && !d.Full(); s = d.Silences.Ended(d.Now) {
-		for w := d.Withheld.First(s.ID); w != nil; w = d.Withheld.First(s.ID) {
-			if r.release(d, w); d.Full() {
-				return
-			}
+	for s := range state.WhileRoom(d, d.Silences.Ended(d.Now)) {
+		for w := range state.Consume(d, func() *state.Withheld { return d.Withheld.First(s.ID) }) {
+			r.release(d, w)
+		}
+		if d.Full() {
+			return
 		}
 		over := *d.Silences.Get(s.ID)
 		over.Over = true
@@ -95,8 +96,7 @@ func (r *Rules) endSilences(d *state.Draft) {
 			d.ExpiredSilences = append(d.ExpiredSilences, &over)
 		}
 	}
-	for s := d.Silences.OverBefore(d.Now.Add(-silenceRetention)); s != nil &&
-		!d.Full(); s = d.Silences.OverBefore(d.Now.Add(-silenceRetention)) {
+	for s := range state.WhileRoom(d, d.Silences.OverBefore(d.Now.Add(-silenceRetention))) {
 		d.ForgetSilence(s.ID)
 	}
 }

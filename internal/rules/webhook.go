@@ -239,14 +239,17 @@ func PublicURL(raw string) string {
 // forgetWebhooks removes what is left of endpoints that are gone.
 func (*Rules) forgetWebhooks(d *state.Draft) {
 	for _, id := range slices.Collect(d.Webhooks.Deleted()) {
-		for d.Dues.Count(id) > 0 && !d.Full() {
+		firstDue := func() string {
 			for place := range d.Dues.For(id) {
-				d.RemoveDue(place, id)
-				break
+				return place
 			}
+			return ""
+		}
+		for place := range state.Consume(d, firstDue) {
+			d.RemoveDue(place, id)
 		}
 		oldest := func() *state.Delivery { return d.Deliveries.Oldest(id, "pending", "delivered", "dead") }
-		for one := oldest(); one != nil && !d.Full(); one = oldest() {
+		for one := range state.Consume(d, oldest) {
 			d.ForgetDelivery(one.ID)
 		}
 		if d.Full() {
@@ -259,8 +262,10 @@ func (*Rules) forgetWebhooks(d *state.Draft) {
 // ForgetEvents removes the oldest until at most so many are left. What is still to be sent becomes a delivery
 // with its own copy.
 func (r *Rules) ForgetEvents(d *state.Draft, most int) {
-	for (d.Events.Count() > most || d.Events.Bytes() > byteBudget(most)) && !d.Full() {
-		number := d.Events.Oldest()
+	for number := range state.Consume(d, d.Events.Oldest) {
+		if d.Events.Count() <= most && d.Events.Bytes() <= byteBudget(most) {
+			return
+		}
 		for place := range d.Dues.Of(number) {
 			for webhook := range d.Dues.To(place) {
 				d.RemoveDue(place, webhook)

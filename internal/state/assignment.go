@@ -123,8 +123,8 @@ func (d *Draft) ForgetAssignment(id string) { put(d, &d.Assignments.Table, id, n
 // For are the ids of the open assignments of a peer.
 func (t *Assignments) For(group, id string) iter.Seq[string] { return t.listed(byTarget, group, id) }
 
-// Expired is the first open assignment whose time is up; nil for none.
-func (t *Assignments) Expired(now time.Time) *Assignment {
+// Expired yields the open assignments whose time is up.
+func (t *Assignments) Expired(now time.Time) iter.Seq[*Assignment] {
 	return due(&t.Table, assignmentsByDeadline, now)
 }
 

@@ -92,9 +92,13 @@ type Move struct {
 // DirtyPeers pops the changed peers, each with what it began or ceased to serve. The rest stays for the next entry.
 func (d *Draft) DirtyPeers() iter.Seq[Move] {
 	return func(yield func(Move) bool) {
-		for len(d.moves) > 0 {
+		for range len(d.moves) + maxRemarked {
+			if len(d.moves) == 0 {
+				return
+			}
 			next := d.moves[0]
-			if d.moves = d.moves[1:]; !yield(next) {
+			d.moves = d.moves[1:]
+			if !yield(next) {
 				return
 			}
 		}
@@ -115,17 +119,6 @@ func (d *Draft) Move(name string, served []string) {
 
 // DirtyClaims pops the names of the claims that must be re-evaluated.
 func (d *Draft) DirtyClaims() iter.Seq[string] { return taken(&d.dirtyClaims) }
-
-func taken(from *btree.Set[string]) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for {
-			name, some := from.PopMin()
-			if !some || !yield(name) {
-				return
-			}
-		}
-	}
-}
 
 // Moved are the names of the peers that the entry wrote of, or forgot.
 func (d *Draft) Moved() []string { return d.moved }

@@ -137,8 +137,8 @@ func newFleets() Fleets {
 	return Fleets{t}
 }
 
-// Due is the first fleet whose deadline has come; nil for none.
-func (t *Fleets) Due(now time.Time) *Fleet { return due(&t.Table, 0, now) }
+// Due yields the fleets whose deadline has come.
+func (t *Fleets) Due(now time.Time) iter.Seq[*Fleet] { return due(&t.Table, 0, now) }
 
 // PutFleet writes a fleet's record; nil removes it.
 func (d *Draft) PutFleet(group string, f *Fleet) {

@@ -34,8 +34,8 @@ func newStaleGroups() StaleGroups {
 // Held are the groups in mass staleness.
 func (t *StaleGroups) Held() iter.Seq[string] { return t.listed(1) }
 
-// Over is the first one that is over; nil for none.
-func (t *StaleGroups) Over(now time.Time) *StaleGroup { return due(&t.Table, 0, now) }
+// Over yields the records whose window has ended.
+func (t *StaleGroups) Over(now time.Time) iter.Seq[*StaleGroup] { return due(&t.Table, 0, now) }
 
 // PutStaleGroup writes such a record.
 func (d *Draft) PutStaleGroup(w *StaleGroup) { put(d, &d.StaleGroups.Table, w.Group, w) }
@@ -71,10 +71,11 @@ func (d *Draft) PutPast(p *Past) {
 	put(d, &d.Past.Table, Name(EventName(d.Number), EventName(uint64(d.named))), p)
 }
 
-// ForgetOldestPast forgets the oldest one.
-func (d *Draft) ForgetOldestPast() {
-	for name := range d.Past.All() {
-		put(d, &d.Past.Table, name, nil)
-		return
-	}
+// Oldest is the name of the oldest one; "" for none.
+func (t *PastEpisodes) Oldest() string {
+	name, _, _ := t.rows.Min()
+	return name
 }
+
+// ForgetPast removes an episode's record.
+func (d *Draft) ForgetPast(name string) { put(d, &d.Past.Table, name, nil) }

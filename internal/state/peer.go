@@ -362,6 +362,3 @@ func (p *Peer) left() (subs []string) {
 	}
 	return subs
 }
-
-// dueKey orders instants as text.
-func dueKey(at time.Time) string { return EventName(uint64(at.UnixNano())) }

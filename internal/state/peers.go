@@ -58,7 +58,7 @@ func newPeers() Peers {
 			end = p.Since
 		}
 		for _, sub := range p.mayRun() {
-			list(p.Group, sub, string(p.Status), EventName(math.MaxUint64-uint64(end.UnixNano())))
+			list(p.Group, sub, string(p.Status), EventName(math.MaxUint64-unixNano(end)))
 		}
 	})
 	t.by(func(p *Peer, list func(key ...string)) { // byDeadline
@@ -269,9 +269,14 @@ func (t *Peers) LastToLeave(group, subscription string, as model.Status) *Peer {
 	return first(&t.Table, byLeaving, group, subscription, string(as))
 }
 
-// DrainExpired is the first peer whose drain is over at an instant, and was not concluded; nil for none.
-func (t *Peers) DrainExpired(now time.Time) *Peer {
+// DrainExpired yields the draining peers whose deadline has come, the earliest first.
+func (t *Peers) DrainExpired(now time.Time) iter.Seq[*Peer] {
 	return due(&t.Table, byDeadline, now)
+}
+
+// DrainingBeyond yields the draining peers whose deadline is at or after an instant.
+func (t *Peers) DrainingBeyond(at time.Time) iter.Seq[*Peer] {
+	return byKey(&t.Table, byDeadline, dueKey(at), EventName(math.MaxUint64))
 }
 
 // LongestGone is the peer of a group, "" for all, that has been gone for longest of those who left nothing
@@ -280,14 +285,16 @@ func (t *Peers) LongestGone(group string) *Peer {
 	return first(&t.Table, byGone, group)
 }
 
-// NoLongerHeld is the first peer of whose orphans nobody was told yet, and everybody may be; nil for none.
-func (t *Peers) NoLongerHeld(now time.Time) *Peer { return due(&t.Table, byHeld, now) }
+// NoLongerHeld yields the peers whose orphans are held, and whose hold has ended.
+func (t *Peers) NoLongerHeld(now time.Time) iter.Seq[*Peer] { return due(&t.Table, byHeld, now) }
 
-// WithDueDrop is the first peer with a drop that is due; nil for none.
-func (t *Peers) WithDueDrop(now time.Time) *Peer { return due(&t.Table, byDropDue, now) }
+// WithDueDrop yields the peers with a drop that is due.
+func (t *Peers) WithDueDrop(now time.Time) iter.Seq[*Peer] { return due(&t.Table, byDropDue, now) }
 
-// NoLongerFlapping is the first flapping peer that has not swung for long enough; nil for none.
-func (t *Peers) NoLongerFlapping(now time.Time) *Peer { return due(&t.Table, byFlapping, now) }
+// NoLongerFlapping yields the flapping peers that have not swung for long enough.
+func (t *Peers) NoLongerFlapping(now time.Time) iter.Seq[*Peer] {
+	return due(&t.Table, byFlapping, now)
+}
 
 // In counts the peers of a group. Like the other counts it takes "" for all groups.
 func (t *Peers) In(group string) int { return t.counted(countStatuses, group, "") }

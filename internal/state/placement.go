@@ -266,19 +266,23 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 // MarkPlacement has the rules look at a subscription.
 func (d *Draft) MarkPlacement(name string) { d.dirtyPlacements.Insert(name) }
 
-// DirtyPlacements pops the names of the subscriptions that changed or are due.
+// DirtyPlacements pops the names of the subscriptions that changed, and then yields those that are due. The caller must
+// bound how many it takes.
 func (d *Draft) DirtyPlacements() iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for {
-			name, some := d.popPlacement()
-			if !some {
-				x := due(&d.Placements.Table, placementsByDue, d.Now)
-				if x == nil {
-					return
+		popAll := func() bool {
+			for name, some := d.popPlacement(); some; name, some = d.popPlacement() {
+				if !yield(name) {
+					return false
 				}
-				name = x.Name()
 			}
-			if !yield(name) {
+			return true
+		}
+		if !popAll() {
+			return
+		}
+		for x := range due(&d.Placements.Table, placementsByDue, d.Now) {
+			if !yield(x.Name()) || !popAll() {
 				return
 			}
 		}

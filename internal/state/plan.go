@@ -61,12 +61,12 @@ func (t *Plans) Oldest() *Plan {
 	return t.Get(name)
 }
 
-// ToAssign is a plan that was applied, and of which assignments are still to be made; nil for none.
-func (t *Plans) ToAssign() *Plan {
+// ToAssign lists the plans that were applied, and of which assignments are still to be made.
+func (t *Plans) ToAssign() (plans []*Plan) {
 	for name := range t.listed(plansToAssign) {
-		return t.Get(name)
+		plans = append(plans, t.Get(name))
 	}
-	return nil
+	return plans
 }
 
 // PutPlan writes a plan's record.

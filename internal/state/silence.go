@@ -2,6 +2,7 @@ package state
 
 import (
 	"encoding/json"
+	"iter"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -57,11 +58,13 @@ func newSilences() Silences {
 	return Silences{t}
 }
 
-// Ended is the first silence that is over, where that was not concluded; nil for none.
-func (t *Silences) Ended(now time.Time) *Silence { return due(&t.Table, silencesByEnd, now) }
+// Ended yields the silences that have ended and are not marked Over yet.
+func (t *Silences) Ended(now time.Time) iter.Seq[*Silence] { return due(&t.Table, silencesByEnd, now) }
 
-// OverBefore is the first of those that ended before an instant; nil for none.
-func (t *Silences) OverBefore(then time.Time) *Silence { return due(&t.Table, silencesOver, then) }
+// OverBefore yields the silences that ended before an instant.
+func (t *Silences) OverBefore(then time.Time) iter.Seq[*Silence] {
+	return due(&t.Table, silencesOver, then)
+}
 
 // PutSilence writes a silence's record.
 func (d *Draft) PutSilence(s *Silence) { put(d, &d.Silences.Table, s.ID, s) }

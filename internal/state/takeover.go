@@ -123,20 +123,8 @@ func first[R any](t *Table[R], index int, parts ...string) *R {
 // ForgetClaim removes a claim's record.
 func (d *Draft) ForgetClaim(name string) { put(d, &d.Claims.Table, name, nil) }
 
-// Expired is the first claim whose holder was to be heard by an instant; nil for none.
-func (t *Claims) Expired(now time.Time) *Claim { return due(&t.Table, claimsByDeadline, now) }
-
-// due is the first record of an index of deadlines that is due; nil for none.
-func due[R any](t *Table[R], index int, now time.Time) *R {
-	for entry := range t.listed(index) {
-		at, name, _ := strings.Cut(entry, sep)
-		if at > dueKey(now) {
-			return nil
-		}
-		return t.Get(name)
-	}
-	return nil
-}
+// Expired yields the claims whose holders sent no first heartbeat before their deadline.
+func (t *Claims) Expired(now time.Time) iter.Seq[*Claim] { return due(&t.Table, claimsByDeadline, now) }
 
 // PutClaim writes a claim's record.
 func (d *Draft) PutClaim(c *Claim) {
@@ -173,8 +161,8 @@ func newDirectives() Directives {
 	return Directives{t}
 }
 
-// Expired is the first directive whose time is up; nil for none.
-func (t *Directives) Expired(now time.Time) *Directive { return due(&t.Table, 0, now) }
+// Expired yields the directives whose time is up.
+func (t *Directives) Expired(now time.Time) iter.Seq[*Directive] { return due(&t.Table, 0, now) }
 
 // PutDirective writes a directive's record.
 func (d *Draft) PutDirective(r *Directive) {
@@ -221,8 +209,8 @@ func newConflicts() Conflicts {
 	return Conflicts{t}
 }
 
-// Unannounced is the first conflict that has lasted for its timeout and was not announced; nil for none.
-func (t *Conflicts) Unannounced(now time.Time) *Conflict { return due(&t.Table, 0, now) }
+// Unannounced yields the conflicts that have lasted for their timeout and were not announced.
+func (t *Conflicts) Unannounced(now time.Time) iter.Seq[*Conflict] { return due(&t.Table, 0, now) }
 
 // In counts the conflicts of a group that were announced.
 func (t *Conflicts) In(group string) int { return t.Announced(group).Len }

@@ -86,7 +86,7 @@ func (w *world) checkOrphans(s *state.State) {
 			}
 		}
 	}
-	if p := s.Peers.WithDueDrop(time.Now()); p != nil {
+	for p := range s.Peers.WithDueDrop(time.Now()) {
 		w.failf("%s dropped %v, and there is no orphan", p.ID, p.Drops)
 	}
 }

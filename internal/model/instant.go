@@ -1,0 +1,19 @@
+package model
+
+import "time"
+
+// Representable returns the nearest instant that RFC 3339 and JSON can express. A sender's time lies in the years 1 to
+// 9999, but adding a window or a clock's offset can move it out of them.
+func Representable(t time.Time) time.Time {
+	first := time.Time{}.Add(time.Microsecond) // the zero time means "absent"
+	last := time.Date(9999, time.December, 31, 23, 59, 59, 999_999_000, time.UTC)
+	switch {
+	case t.Before(first):
+		return first
+	case t.After(last):
+		return last
+	case t.Year() != t.UTC().Year(): // its own zone may be in the year 0 or 10000
+		return t.UTC()
+	}
+	return t
+}
