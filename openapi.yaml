@@ -3814,6 +3814,10 @@ components:
           maxLength: 255
           default: default
           description: The group of the peer and the subscription.
+        starting:
+          type: boolean
+          nullable: true
+          description: Send `true` to get a new `fencing_token` for your own claim that is `inherited`.
     ClaimState:
       type: string
       description: |
@@ -3836,6 +3840,11 @@ components:
           description: Larger than every earlier one for this subscription.
         state: {$ref: '#/components/schemas/ClaimState'}
         ready: {type: boolean, description: 'Whether the holder may start now.'}
+        inherited:
+          type: boolean
+          description: |
+            Present if the claim is active, and older than the service's last restart or failover. After a restore of
+            the store, its token can be below one that is in use. Before you start, repeat the claim with `starting`.
         not_before:
           type: string
           format: date-time
@@ -4032,6 +4041,12 @@ components:
           minimum: 1
           maximum: 3600
           description: How long the lease lasts from each acquire and renew.
+        starting:
+          type: boolean
+          nullable: true
+          description: |
+            Send `true` while the candidate does not lead. It then never wins an epoch from before the service's last
+            restart or failover. After a restore of the store, such an epoch can be below one that is in use.
         group:
           type: string
           nullable: true

@@ -126,6 +126,10 @@ func (w *Worker) note(reply *answer, err error, sent time.Time) {
 func (w *Worker) message() *rest.HeartbeatRequest {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	// After a pause, the timer may not have fired yet. The heartbeat must not report work that is about to stop.
+	if w.shares != nil && w.shares.stopWhenCutOff && w.shares.listed != nil {
+		w.checkCutOff()
+	}
 	s := &w.state
 	m := &rest.HeartbeatRequest{Progress: s.progress}
 	m.Group, m.InstanceID, m.Incarnation = &w.opts.Group, w.opts.InstanceID, &w.opts.Incarnation

@@ -16,9 +16,13 @@ import (
 // Claim asks for the exclusive right to take a subscription over. A repeat returns the same token. A *RefusedError
 // with status 409 names another holder. Start the work only in OnClaim, because the old owner may still be running.
 func (w *Worker) Claim(ctx context.Context, subscription string) (Claim, error) {
+	return w.claim(ctx, subscription, nil)
+}
+
+func (w *Worker) claim(ctx context.Context, subscription string, starting *bool) (Claim, error) {
 	made, err := ask[Claim](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.CreateClaim(ctx, rest.ClaimRequest{
-			Group: &w.opts.Group, InstanceID: w.opts.InstanceID, Subscription: subscription,
+			Group: &w.opts.Group, InstanceID: w.opts.InstanceID, Subscription: subscription, Starting: starting,
 		})
 	})
 	if err != nil {

@@ -159,7 +159,7 @@ func (e *Election) campaign(ctx context.Context, leading *leadRun) *leadRun {
 	attempt, err := ask[rest.ElectionAttempt](ctx, e.w.replicas,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.AcquireElection(ctx, e.c.Name, &rest.AcquireElectionParams{Group: &e.w.opts.Group},
-				rest.AcquireRequest{Identity: e.identity, TTLSeconds: e.c.TTL.Seconds()})
+				rest.AcquireRequest{Identity: e.identity, TTLSeconds: e.c.TTL.Seconds(), Starting: new(leading == nil)})
 		})
 	e.mu.Lock()
 	e.err = err

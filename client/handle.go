@@ -129,7 +129,7 @@ func (h *handling) notifyClaims(ctx context.Context, claims []Claim) {
 // begin starts what was claimed, once.
 func (h *handling) begin(ctx context.Context, known *ownClaim) {
 	call := h.w.opts.OnClaim
-	if call == nil || !known.Ready || known.begun {
+	if call == nil || !known.Ready || known.begun || !h.replaceInheritedToken(ctx, known) {
 		return
 	}
 	h.w.edit(func(s *state) { s.starting = []string{known.Subscription} })
@@ -150,6 +150,23 @@ func (h *handling) begin(ctx context.Context, known *ownClaim) {
 	if err := h.w.Release(ctx, known.ID); err != nil { // with the next answer again
 		h.w.opts.Logger.Warn("a claim could not be released", "subscription", known.Subscription, "error", err)
 	}
+}
+
+// replaceInheritedToken reports whether the claim's token is fit for a start. If not, the next answer tries again.
+func (h *handling) replaceInheritedToken(ctx context.Context, known *ownClaim) bool {
+	if known.Inherited == nil || !*known.Inherited || known.refused {
+		return true
+	}
+	renewed, err := h.w.claim(ctx, known.Subscription, new(true))
+	if err != nil {
+		h.w.opts.Logger.Warn("claim not confirmed", "subscription", known.Subscription, "error", err)
+		return false
+	}
+	if renewed.ID != known.ID { // it has ended meanwhile, and this is a new one
+		return false
+	}
+	known.Claim = renewed
+	return true
 }
 
 // over looks at a claim that an answer did not have any more: another replica may be a moment behind, so its

@@ -17,7 +17,7 @@ func (h *handlers) CreateClaim(
 	var wrong wire.Fields
 	asked := coordinator.ClaimRequest{
 		Group: wrong.Group(r.Body.Group), Subscription: r.Body.Subscription,
-		InstanceID: r.Body.InstanceID,
+		InstanceID: r.Body.InstanceID, Starting: wire.Value(r.Body.Starting),
 	}
 	if err := wrong.Err(); err != nil {
 		return nil, err
@@ -86,6 +86,7 @@ func claim(c coordinator.Claim) apigen.Claim {
 		ClaimedAt:    shown(c.ClaimedAt),
 		EndedAt:      timeOrNull(c.EndedAt),
 		OrphanID:     orNull(c.OrphanID),
+		Inherited:    orNull(c.Inherited),
 	}
 }
 

@@ -18,6 +18,7 @@ func (h *handlers) AcquireElection(
 		return nil, err
 	}
 	t.TTL = duration(b.TTLSeconds)
+	t.Starting = wire.Value(b.Starting)
 	e, won, err := h.service.AcquireElection(ctx, t)
 	return apigen.AcquireElection200JSONResponse(electionAttempt(e, b.Identity, won)), err
 }

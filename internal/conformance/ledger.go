@@ -35,6 +35,7 @@ func Ledger(t *testing.T, factory func(t *testing.T) LedgerBackend) {
 		{"whoever led before writes nothing", exLeadersWriteNothing},
 		{"an entry is all or nothing, and none is larger than said", largestEntriesFit},
 		{"numbers of a term are above all before", numbersOnlyGrow},
+		{"a load names the newest entry, however many loads followed it", loadsNameTheNewestEntry},
 		{"numbers need more than 32 bits", numbersAreLarge},
 		{"keys and values are what they were", keysAndValuesAreKept},
 	} {
@@ -139,6 +140,22 @@ func numbersOnlyGrow(t *testing.T, b LedgerBackend) {
 		w := b.lead(t)
 		assert.Greater(t, w.next, last)
 		last = w.next // given out, and never written
+	}
+}
+
+func loadsNameTheNewestEntry(t *testing.T, b LedgerBackend) {
+	t.Helper()
+	resumed := func(w *writer) uint64 {
+		store, is := w.store.(ledger.Resumer)
+		require.True(t, is, "a store that skips numbers is a Resumer")
+		return store.Resumed()
+	}
+	w := b.lead(t)
+	assert.Zero(t, resumed(w))
+	w.write(map[string][]byte{"a": []byte("1")})
+	e := w.write(map[string][]byte{"a": nil})
+	for range 2 {
+		assert.Equal(t, e.Number, resumed(b.lead(t)))
 	}
 }
 

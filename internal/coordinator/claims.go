@@ -11,7 +11,7 @@ import (
 )
 
 func (c *Coordinator) claim(v *state.State, r *state.Claim) Claim {
-	return Claim{Claim: *r, NotBefore: c.rules.NotBefore(v, r)}
+	return Claim{Claim: *r, NotBefore: c.rules.NotBefore(v, r), Inherited: r.Active() && v.Terms.Inherited(r.Token)}
 }
 
 // watchedClaim is claim with what an operator needs besides. A holder has two timeouts to begin.
@@ -39,6 +39,9 @@ func (c *Coordinator) Claim(
 			model.SubscriptionKey{Group: r.Group, Subscription: r.Subscription}, r.InstanceID)
 		if refused != nil {
 			return made[Claim]{}, refused
+		}
+		if r.Starting {
+			given = c.rules.ReplaceInheritedToken(d, given)
 		}
 		return made[Claim]{c.claim(&d.State, given), is}, nil
 	})

@@ -39,6 +39,9 @@ func (c *Coordinator) onStored(d *state.Draft) {
 	for _, e := range d.Emitted() {
 		c.log(&e)
 	}
+	for _, group := range d.Restored {
+		c.opts.Logger.Warn("store was restored: the group's subscriptions restart with new fencing tokens", "group", group)
+	}
 	for _, x := range d.Granted() {
 		c.opts.Logger.Info("subscription placed", "group", x.Group, "subscription", x.Subscription,
 			"instance_id", x.Owner.ID, "fencing_token", x.Token)
@@ -71,6 +74,7 @@ func (c *Coordinator) conclude(d *state.Draft) {
 		d.Emit(model.EventLeaderChanged, model.EventData{
 			Identity: c.opts.Elector.Identity(), PreviousIdentity: lastLeader(&d.State),
 		})
+		d.RecordTerm()
 		c.term.announced = d.Epoch
 	}
 	if r := c.ledger.TakeRollback(); r != nil {

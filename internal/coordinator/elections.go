@@ -32,6 +32,8 @@ type Lease struct {
 	// TTL is for acquiring, Epoch for renewing and releasing.
 	TTL   time.Duration
 	Epoch uint64
+	// Starting is for acquiring: the candidate does not lead now.
+	Starting bool
 	// GroupInBody: only the body of the request named Group. See rules.ElectionOf.
 	GroupInBody bool
 }
@@ -106,13 +108,16 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e Election,
 	}
 	k := c.ElectionOf(t)
 	name := state.Name(k.Group, k.Name)
-	if current := c.View().Elections.Get(name); current.Active() && current.Identity == t.Identity &&
-		current.TTL == t.TTL &&
-		c.renew(current) {
+	current := c.View().Elections.Get(name)
+	holds := current.Active() && current.Identity == t.Identity && current.TTL == t.TTL
+	if holds && !t.Starting && c.renew(current) {
 		c.opts.Metrics.Acquire("renewed")
 		return c.election(current), true, nil
 	}
 	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Election], error) {
+		if t.Starting {
+			c.rules.EndInheritedTerm(d, electionOf(&d.State, &t), t.Identity)
+		}
 		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
 		return made[*state.Election]{is, leads}, refused
 	})

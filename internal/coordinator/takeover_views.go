@@ -81,6 +81,8 @@ type Claim struct {
 	NotBefore time.Time
 	// IdleAt is when the holder of a ready claim is late to begin. It is zero while the holder starts.
 	IdleAt time.Time
+	// Inherited: it is active, and an earlier leader granted its token.
+	Inherited bool
 }
 
 // ClaimRequest asks for the right to take over one subscription.
@@ -88,6 +90,8 @@ type ClaimRequest struct {
 	Group        string
 	Subscription string
 	InstanceID   string
+	// Starting replaces the token of an inherited claim.
+	Starting bool
 }
 
 // ClaimQuery filters and pages claims.

@@ -184,6 +184,11 @@ func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err e
 	}
 	l.draft.Number, l.draft.Small = newest, small
 	l.draft.Epoch = newest + 1
+	gap := state.Gap{After: newest, Began: newest}
+	if store, skips := l.opts.Store.(Resumer); skips {
+		gap.After = store.Resumed()
+	}
+	l.draft.BeginTerm(gap)
 	l.draft.MarkAllDirty()
 	l.publish()
 	l.queue.setOpen(true)

@@ -42,6 +42,12 @@ type Store interface {
 	Append(ctx context.Context, session string, e Entry) error
 }
 
+// Resumer is a Store whose Load skips numbers.
+type Resumer interface {
+	// Resumed is the newest entry that the last Load found; 0 for none. An earlier Load is no entry.
+	Resumed() uint64
+}
+
 // Verifier is a Store that an operator can restore while the leader runs.
 type Verifier interface {
 	// Verify returns ErrDeposed if the newest entry is not this writer's. It writes nothing.

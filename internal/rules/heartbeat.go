@@ -42,6 +42,9 @@ func (r *Rules) Heartbeat(
 	if err != nil {
 		return "", err
 	}
+	if gap, revealed := revealedRestore(&d.State, hb); revealed {
+		d.VoidTokens(hb.Group, gap.Began)
+	}
 	outcome, err := r.heartbeat(d, hb, lives, seen)
 	if p := d.Peers.Get(state.Name(hb.Group, hb.InstanceID)); offer != nil && p.Placed() && !p.Gone() &&
 		p.Worker.Offer == offer.ID {

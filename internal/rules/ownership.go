@@ -120,6 +120,8 @@ func (o *ownership) checkOwner() {
 		o.fail(reason)
 	case o.Pause != nil, o.unfit(p), p.Gone() && o.Phase == model.PhaseServing && !reported:
 		o.revoke("")
+	case needsNewToken(&o.d.State, o.Placement, p, reported):
+		o.replaceToken(p)
 	case p.Gone() && o.handOver():
 	case o.Phase == model.PhaseStarting && informed && reported:
 		o.enter(model.PhaseServing)

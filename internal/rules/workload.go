@@ -130,11 +130,15 @@ func (r *Rules) maxServed() int {
 	return model.DefaultLimits().Subscriptions
 }
 
-// OfferKnown is Known for the keys of placement. A newer revision is news only if it confirms a start or a stop.
+// OfferKnown is Known for the keys of placement. A newer revision is news only if it confirms a start or a stop,
+// or proves a restore.
 func (r *Rules) OfferKnown(s *state.State, p *state.Peer, hb *model.Heartbeat) bool {
 	w := r.workerOf(hb)
 	if w == nil || !w.Same(p.Worker) {
 		return w == p.Worker
+	}
+	if _, revealed := revealedRestore(s, hb); revealed {
+		return false
 	}
 	return (p.Gone() || s.Offers.Get(state.Name(p.Group, w.Offer)) != nil) &&
 		!s.Placements.Confirms(p.Group, p.ID, p.Worker.Follows, w.Follows)
@@ -153,28 +157,36 @@ func newOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
 }
 
 // Serve is the whole list of a process. It is nil if placement is off, and while the rules have yet to look at what
-// the process runs already: a list without that would stop it.
+// the process runs already: a list without that would stop it. It is also nil while they have yet to replace a token.
 func (r *Rules) Serve(s *state.State, now time.Time, who model.PeerKey, incarnation string) *model.ServeList {
 	w, p := s.Workloads.Of(who.Group), s.Peers.Get(state.Name(who.Group, who.InstanceID))
-	if w.WatchOnly || p == nil {
+	// Before a term's first entry, the number lies in a gap: as a revision it would suggest a restore.
+	if w.WatchOnly || p == nil || s.Number == s.Terms.Began() {
 		return nil
 	}
 	list := &model.ServeList{Revision: s.Number, StopWhenCutOff: w.StopWhenCutOff}
 	if !p.Placed() || p.Incarnation != incarnation {
 		return list
 	}
-	owned := map[string]bool{}
+	unowned := state.Set(p.Reported)
 	for _, x := range s.Placements.OwnedBy(p.Group, p.ID) {
 		if x.Owner != p.Process() {
 			continue
 		}
-		owned[x.Subscription], list.Changed = true, max(list.Changed, x.Listed)
+		reported := unowned[x.Subscription]
+		delete(unowned, x.Subscription)
+		if needsNewToken(s, x, p, reported) {
+			return nil
+		}
+		list.Changed = max(list.Changed, x.Listed)
 		if x.Phase != model.PhaseStopping {
 			list.Grants = append(list.Grants, model.Grant{Subscription: x.Subscription, Token: x.Token})
 		}
 	}
-	if slices.ContainsFunc(p.Reported, func(sub string) bool { return !owned[sub] && r.willAdopt(s, now, p, sub) }) {
-		return nil
+	for sub := range unowned {
+		if r.willAdopt(s, now, p, sub) {
+			return nil
+		}
 	}
 	return list
 }

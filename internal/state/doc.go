@@ -29,6 +29,7 @@
 //	secret/placement/   a declared subscription: its owner, token, pause and alarm
 //	secret/fleet/       when the placed workers of a group last changed
 //	secret/stall/       a subscription that is stalled on a peer
+//	secret/terms/       the numbers that the newest leaders skipped
 //
-// The last five are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md how to add a family.
+// The last six are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md how to add a family.
 package state

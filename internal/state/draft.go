@@ -69,6 +69,8 @@ type results struct {
 	// Silenced counts deliveries that a silence kept from being made, Refused those for which an endpoint's
 	// queue had no room.
 	Silenced, Refused int
+	// Restored are the groups in which a worker has proved that the store was restored.
+	Restored []string
 	// ExpiredSilences are the silences that reached their time.
 	ExpiredSilences []*Silence
 }

@@ -122,6 +122,8 @@ type Fleet struct {
 	// Newest is the version of the worker that joined last.
 	Newest string    `json:"newest,omitempty"`
 	Due    time.Time `json:"due,omitzero"`
+	// VoidTokens: the store was restored, so the group's tokens up to this one may have been overtaken.
+	VoidTokens uint64 `json:"void_tokens,omitempty"`
 }
 
 // Fleets are keyed by group.
@@ -144,6 +146,17 @@ func (t *Fleets) Due(now time.Time) iter.Seq[*Fleet] { return due(&t.Table, 0, n
 func (d *Draft) PutFleet(group string, f *Fleet) {
 	put(d, &d.Fleets.Table, group, f)
 	d.dirtyBalance.Insert(group)
+}
+
+// VoidTokens has the rules replace the tokens of a group, up to one. The group must have a fleet.
+func (d *Draft) VoidTokens(group string, upTo uint64) {
+	f := *d.Fleets.Get(group)
+	f.VoidTokens = upTo
+	d.PutFleet(group, &f)
+	for name := range d.Placements.All(group) {
+		d.dirtyPlacements.Insert(name)
+	}
+	d.Restored = append(d.Restored, group)
 }
 
 // seatKeys lists an eligible worker by its load: among all of its group, and while it has room, among those with its

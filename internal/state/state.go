@@ -21,6 +21,7 @@ type State struct {
 	Events Events
 	Notifications
 	Secrets Secrets
+	Terms   TermLog
 	Placing
 
 	// orphans indexes those of Peers and Past, by whether Claims has an active claim on them. See orphanClass.
@@ -67,6 +68,7 @@ func New() State {
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
 		unserved: new(btree.Set[string]), seats: new(btree.Set[string]), groups: new(btree.Set[string]),
+		Terms: newTermLog(),
 		Placing: Placing{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(),
@@ -94,7 +96,7 @@ func (s *State) tables() []table {
 	return []table{
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Dues, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
-		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls,
+		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Terms,
 	}
 }
 

@@ -33,6 +33,7 @@ func TestMistakesAreCaught(t *testing.T) {
 				suites = [][2]string{
 					{".", "Scenario"},
 					{".", "OneOwner"},
+					{".", "Restored"},
 					{"../../internal/rules", "Place"},
 					{"../../internal/coordinator", "HeldHeartbeat"},
 				}

@@ -21,8 +21,10 @@ type process struct {
 	canServe []string
 	follows  uint64
 	listed   map[string]uint64
-	running  map[string]*handler
-	cannot   map[string]uint64
+	// floors are the largest tokens that had started when its list was asked for.
+	floors  map[string]uint64
+	running map[string]*handler
+	cannot  map[string]uint64
 	// answered is when the newest heartbeat was sent that got an answer.
 	answered time.Time
 	// goneAt is the newest entry in which the service gave up on it.
@@ -44,6 +46,7 @@ type letter struct {
 	sent   time.Time
 	hb     *model.Heartbeat
 	list   *model.ServeList
+	floors map[string]uint64
 }
 
 // fleet is a group whose work the service places, and the network between them.
@@ -63,6 +66,8 @@ type fleet struct {
 	grants map[string]int
 	// position counts the writes that the database has accepted.
 	position map[string]int
+	// restoredAt is the highest number that was given out before the newest restore.
+	restoredAt uint64
 	// poison kills the process that starts it, if fatal says so.
 	poison string
 	fatal  func(*process) bool
@@ -90,6 +95,7 @@ func (f *fleet) kill(p *process) {
 
 // send puts a heartbeat on its way.
 func (f *fleet) send(p *process) {
+	f.stopIfCutOff(p)
 	f.posted++
 	hb := &model.Heartbeat{
 		Group: "g", InstanceID: p.ID, Incarnation: p.Incarnation, CanServe: p.canServe, Follows: int64(p.follows),
@@ -121,12 +127,13 @@ func (f *fleet) deliver(at int) {
 	switch {
 	case l.of.cut, f.faults.Load() && f.chance(3):
 	case l.hb != nil:
+		floors := maps.Clone(f.fence)
 		f.ask(&l.of.route, func(ctx context.Context, r *replica) error {
 			reply, err := r.Heartbeat(ctx, *l.hb)
 			if err == nil {
 				f.inbox.Lock()
 				defer f.inbox.Unlock()
-				f.inbox.answers = append(f.inbox.answers, letter{l.number, l.of, l.sent, nil, reply.List})
+				f.inbox.answers = append(f.inbox.answers, letter{l.number, l.of, l.sent, nil, reply.List, floors})
 			}
 			return err
 		})
@@ -152,6 +159,7 @@ func (f *fleet) receive(l letter) {
 		return
 	}
 	p.follows, p.listed = l.list.Revision, map[string]uint64{}
+	p.floors = l.floors
 	for _, g := range l.list.Grants {
 		p.listed[g.Subscription] = g.Token
 	}
@@ -184,6 +192,9 @@ func (f *fleet) begin(p *process, sub string) {
 	token := p.listed[sub]
 	f.once("the token of "+sub, token, fmt.Sprint(p.Process))
 	f.logf("%v begins %s with %d", p.Process, sub, token)
+	if token < p.floors[sub] {
+		f.failf("%v starts %s with the token %d, after %d", p.Process, sub, token, p.floors[sub])
+	}
 	for _, other := range f.processes {
 		f.stopIfCutOff(other)
 		h := other.running[sub]
@@ -193,6 +204,9 @@ func (f *fleet) begin(p *process, sub string) {
 		older, olderToken := other, h.token
 		if token < h.token {
 			older, olderToken = p, token
+		}
+		if olderToken <= f.restoredAt { // the service may know nothing of that owner
+			continue
 		}
 		if older.goneAt <= olderToken || f.workload.StopWhenCutOff && !older.everFroze {
 			f.failf("%v and %v both run %s, with the tokens %d and %d", p.Process, other.Process, sub, token, h.token)
@@ -265,5 +279,25 @@ func (f *fleet) checkEntry(before, after *state.State) {
 		if f.grants[x.Subscription]++; old != nil && x.Token <= old.Token {
 			f.failf("%v got %s with the token %d, after %d", x.Owner, x.Subscription, x.Token, old.Token)
 		}
+	}
+}
+
+// recover ends all faults, and all pauses and rests.
+func (f *fleet) recover() {
+	f.heal()
+	ids := map[string]bool{}
+	for _, p := range slices.Backward(f.living()) {
+		if p.frozen, p.cut, p.version = false, false, "last"; ids[p.ID] || p.leaving {
+			f.kill(p)
+		}
+		ids[p.ID] = true
+	}
+	f.spawn("spare", "last")
+	f.pass(25 * time.Second)
+	for _, x := range f.stored().Placements.All() {
+		f.operate(func(ctx context.Context, r *replica) error {
+			_, err := r.Resume(ctx, model.SubscriptionKey{Group: "g", Subscription: x.Subscription})
+			return err
+		})
 	}
 }

@@ -143,22 +143,7 @@ func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
 		for range 3000 {
 			f.world.step()
 		}
-		f.heal()
-		ids := map[string]bool{}
-		for _, p := range slices.Backward(f.living()) {
-			if p.frozen, p.cut, p.version = false, false, "last"; ids[p.ID] || p.leaving {
-				f.kill(p)
-			}
-			ids[p.ID] = true
-		}
-		f.spawn("spare", "last")
-		f.pass(25 * time.Second)
-		for _, x := range f.stored().Placements.All() {
-			f.operate(func(ctx context.Context, r *replica) error {
-				_, err := r.Resume(ctx, model.SubscriptionKey{Group: "g", Subscription: x.Subscription})
-				return err
-			})
-		}
+		f.recover()
 		f.pass(45 * time.Second)
 		f.checkServed()
 		if loads := f.loads(); loads[len(loads)-1]-loads[0] > 1 {

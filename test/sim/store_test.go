@@ -20,13 +20,19 @@ type engine struct {
 	leader  text
 	// ever has the newest version of every record that there ever was.
 	ever state.State
+	// highest stands for the clock: no number above it was given out. entry is the newest one with records.
+	highest, entry uint64
 }
 
 // Load implements ledger.Store.
 func (s *engine) Load(context.Context, string) (map[string][]byte, uint64, error) {
-	s.newest++ // a term's numbers are above all before
+	s.highest += 100 // a term's numbers are above all before, and a token can be ahead of its entry
+	s.newest = s.highest
 	return maps.Clone(s.records), s.newest, nil
 }
+
+// Resumed implements ledger.Resumer.
+func (s *engine) Resumed() uint64 { return s.entry }
 
 // Append implements ledger.Store. It is where everything can go wrong: others go on meanwhile, and answers are lost.
 func (s *engine) Append(_ context.Context, term string, e ledger.Entry) error {
@@ -56,7 +62,7 @@ func (s *engine) Append(_ context.Context, term string, e ledger.Entry) error {
 	if len(e.Writes) > ledger.MostRecords || size > ledger.MostBytes {
 		s.w.failf("entry %d has %d records and %d bytes", e.Number, len(e.Writes), size)
 	}
-	s.newest, s.last = e.Number, e
+	s.newest, s.entry, s.highest, s.last = e.Number, e.Number, e.Number, e
 	s.remember(e)
 	if s.w.faults.Load() && s.w.chance(3) {
 		return ledger.ErrUnavailable // after it was written

@@ -79,7 +79,7 @@ export class Elector {
       try {
         signal?.throwIfAborted();
         const sent = clock();
-        const attempt = await this.#call("acquire", { ttl_seconds: this.#ttl });
+        const attempt = await this.#call("acquire", { ttl_seconds: this.#ttl, starting: true });
         if (away) this.#service.logger.warn("coordsvc answers again");
         away = false;
         signal?.throwIfAborted();

@@ -107,7 +107,11 @@ final class CoordsvcWorker {
         for (JsonNode claim : reply.path("claims")) {
             String name = claim.path("subscription").asText();
             if (claim.path("ready").asBoolean() && !before.contains(name)) {
-                processors.start(name, claim.path("fencing_token").asLong());
+                JsonNode current = claim.path("inherited").asBoolean() // its token may be from before a restore
+                        ? ask("POST", "/v1/claims", who("subscription", name, "starting", true)) : claim;
+                if (current != null && current.path("ready").asBoolean()) {
+                    processors.start(name, current.path("fencing_token").asLong());
+                }
             }
         }
         for (JsonNode assignment : reply.path("assignments")) {

@@ -24,14 +24,15 @@ class Election:
     def campaign(self):
         """Asks once, or renews. Call it every third of the lease."""
         sent = time.monotonic()  # before sending: the lease is counted from here
+        body = {"identity": self.identity, "ttl_seconds": self.ttl, "starting": not self.leads()}
         try:
-            answer = post(self.path + "/acquire", {"identity": self.identity, "ttl_seconds": self.ttl})
+            answer = post(self.path + "/acquire", body)
         except OSError:
             return  # no answer, or a 503: the deadline so far goes on
-        if answer["is_leader"]:
+        if answer["is_leader"] and (body["starting"] or answer["epoch"] == self.epoch):
             self.epoch, self.deadline = answer["epoch"], sent + self.ttl
         else:
-            self.deadline = 0.0  # another worker leads
+            self.deadline = 0.0  # the term is over
 
     def leads(self):
         """Ask before each step that only the leader may do. A twentieth is kept for clocks of different rates."""

@@ -162,6 +162,12 @@ export class Worker {
 
   private follow(claims: Claim[], assignments: Assignment[]) {
     for (const claim of claims.filter((c) => c.ready && !this.known.has(c.id))) {
+      if (claim.inherited) {
+        const { group, instance_id, subscription } = claim; // its token may be from before a restore: ask for a new one
+        const body = { group, instance_id, subscription, starting: true };
+        this.api.POST("/v1/claims", { body }).then(() => this.wake.abort()).catch(() => {}); // the next answer has it
+        continue;
+      }
       this.known.add(claim.id);
       this.hooks.begin?.(claim);
       this.serve(claim.subscription); // reported from now on: with that the claim is done

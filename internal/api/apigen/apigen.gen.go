@@ -434,6 +434,10 @@ type AcquireRequest struct {
 	// count as one candidate.
 	Identity string `json:"identity"`
 
+	// Starting Send `true` while the candidate does not lead. It then never wins an epoch from before the service's last
+	// restart or failover. After a restore of the store, such an epoch can be below one that is in use.
+	Starting *bool `json:"starting,omitempty"`
+
 	// TTLSeconds How long the lease lasts from each acquire and renew.
 	TTLSeconds float64 `json:"ttl_seconds"`
 }
@@ -520,6 +524,10 @@ type Claim struct {
 	// ID The claim's id.
 	ID string `json:"id"`
 
+	// Inherited Present if the claim is active, and older than the service's last restart or failover. After a restore of
+	// the store, its token can be below one that is in use. Before you start, repeat the claim with `starting`.
+	Inherited *bool `json:"inherited,omitempty"`
+
 	// InstanceID The holder.
 	InstanceID string `json:"instance_id"`
 
@@ -558,6 +566,9 @@ type ClaimRequest struct {
 
 	// InstanceID The peer that takes it over.
 	InstanceID string `json:"instance_id"`
+
+	// Starting Send `true` to get a new `fencing_token` for your own claim that is `inherited`.
+	Starting *bool `json:"starting,omitempty"`
 
 	// Subscription The subscription to take over.
 	Subscription string `json:"subscription"`

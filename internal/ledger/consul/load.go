@@ -35,11 +35,15 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 		return nil, 0, err
 	}
 	number := ledger.NextNumber(stored, time.Now())
-	if err := s.write(ctx, session, head{number, ledger.Entry{Number: number}.Hash(session)}, nil); err != nil {
+	next := head{Number: number, Hash: ledger.Entry{Number: number}.Hash(session), Loaded: true, Resumed: s.resumed}
+	if err := s.write(ctx, session, next, nil); err != nil {
 		return nil, 0, err
 	}
 	return loaded, number, nil
 }
+
+// Resumed implements ledger.Resumer.
+func (s *Store) Resumed() uint64 { return s.resumed }
 
 // list returns the highest number that may have been given out, and the keys of the records.
 func (s *Store) list(ctx context.Context, session string) (stored uint64, keys []string, err error) {
@@ -64,6 +68,7 @@ func (s *Store) list(ctx context.Context, session string) (stored uint64, keys [
 		}
 		s.seen = found.ModifyIndex
 	}
+	s.resumed = newest.newestEntry()
 	if keys, _, err = kv.Keys(s.opts.Prefix, "", consistent(ctx)); err != nil {
 		return 0, nil, unavailable(err)
 	}

@@ -35,6 +35,8 @@ type Store struct {
 	// there was none.
 	last head
 	seen uint64
+	// resumed is the newest entry that the last load found.
+	resumed uint64
 }
 
 var _ ledger.Store = (*Store)(nil)
@@ -68,6 +70,16 @@ const (
 type head struct {
 	Number uint64 `json:"number"`
 	Hash   string `json:"hash"`
+	// Loaded: a load wrote this head, and Resumed is the newest entry before it.
+	Loaded  bool   `json:"loaded,omitempty"`
+	Resumed uint64 `json:"resumed,omitempty"`
+}
+
+func (h head) newestEntry() uint64 {
+	if h.Loaded {
+		return h.Resumed
+	}
+	return h.Number
 }
 
 // Append implements ledger.Store.

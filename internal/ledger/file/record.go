@@ -10,11 +10,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-// The buckets, and the only key of the second. The earlier format has others.
+// The buckets, and the keys of the second. The earlier format has others.
 var (
 	recordsBucket = []byte("ledger")     //nolint:gochecknoglobals // a constant, but for its type
 	headBucket    = []byte("ledgerHead") //nolint:gochecknoglobals // likewise
 	headKey       = []byte("head")       //nolint:gochecknoglobals // likewise
+	loadKey       = []byte("load")       //nolint:gochecknoglobals // likewise
 )
 
 // A stored record is a CRC-32C over its key and the rest (4 bytes), the number of the entry that wrote it
@@ -95,4 +96,18 @@ func headOf(tx *bolt.Tx) (head, error) {
 				ledger.ErrCorrupt)
 	}
 	return head{number, binary.BigEndian.Uint64(value), binary.BigEndian.Uint64(value[8:])}, nil
+}
+
+// putLoad notes the number that a load gave to the head, and the newest entry before it.
+func putLoad(tx *bolt.Tx, number, entry uint64) error {
+	return tx.Bucket(headBucket).Put(loadKey, encode(loadKey, number, binary.BigEndian.AppendUint64(nil, entry)))
+}
+
+// newestEntry is the head's number, unless that is a load's. Versions up to e4b7771 did not note their loads.
+func newestEntry(tx *bolt.Tx, h head) uint64 {
+	loaded, entry, err := decode(loadKey, tx.Bucket(headBucket).Get(loadKey))
+	if err != nil || loaded != h.number || len(entry) != 8 {
+		return h.number
+	}
+	return binary.BigEndian.Uint64(entry)
 }

@@ -28,6 +28,8 @@ type Store struct {
 	dir     Directory
 	db      *bolt.DB
 	session string
+	// resumed is the newest entry that the last load found.
+	resumed uint64
 	// moved: the file was replaced, and the directory has not been synced since. cramped: compacting failed.
 	moved, cramped bool
 }
@@ -116,8 +118,9 @@ func (s *Store) Load(_ context.Context, session string) (records map[string][]by
 		if records, found, err = read(tx); err != nil {
 			return damaged(s.dir.Database(), err)
 		}
+		s.resumed = newestEntry(tx, found)
 		found.number = ledger.NextNumber(found.number, time.Now())
-		return found.put(tx)
+		return errors.Join(found.put(tx), putLoad(tx, found.number, s.resumed))
 	})
 	if err != nil {
 		return nil, 0, classify(err)
@@ -126,6 +129,9 @@ func (s *Store) Load(_ context.Context, session string) (records map[string][]by
 	s.compact(math.MaxInt64)
 	return records, found.number, nil
 }
+
+// Resumed implements ledger.Resumer.
+func (s *Store) Resumed() uint64 { return s.resumed }
 
 // read checks everything that is stored.
 func read(tx *bolt.Tx) (map[string][]byte, head, error) {

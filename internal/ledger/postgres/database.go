@@ -52,6 +52,8 @@ type Database struct {
 	witness
 	// head is the hash that this writer stored last.
 	head string
+	// resumed is the newest entry that the last load found.
+	resumed uint64
 }
 
 // Open connects at the first request, so a replica can start while the database is away.

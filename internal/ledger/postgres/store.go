@@ -12,6 +12,7 @@ import (
 
 var _ interface {
 	ledger.Store
+	ledger.Resumer
 	ledger.Verifier
 	ledger.Witness
 } = (*Database)(nil)
@@ -32,6 +33,9 @@ func (d *Database) Load(ctx context.Context, session string) (map[string][]byte,
 	return records, number, d.Verify(ctx) // so all pages are of one history
 }
 
+// Resumed implements ledger.Resumer.
+func (d *Database) Resumed() uint64 { return d.resumed }
+
 // fence writes the term into the head, with a number above all that were given out.
 func (d *Database) fence(ctx context.Context, session string) (number uint64, err error) {
 	for {
@@ -44,6 +48,7 @@ func (d *Database) fence(ctx context.Context, session string) (number uint64, er
 		}
 		number = ledger.NextNumber(max(r.number, r.witnessed), time.Now())
 		d.head = ledger.Entry{Number: number}.Hash(session)
+		d.resumed = r.entry
 		done, err := d.exec(ctx, `UPDATE {heads} SET term = $2, server = pg_postmaster_start_time(), number = $4,
 				hash = $5, began = $4, resumed = entry, resumed_at = entry_at
 			WHERE cluster = $1 AND number = $3 AND EXISTS (SELECT FROM {leases} WHERE cluster = $1 AND term = $2)`,

@@ -100,10 +100,8 @@ class Elector:
         """Try once to become the leader. Raises Unreachable, which is a ConnectionError, or Refused."""
         try:
             async with asyncio.timeout(timeout), self._asking:
-                sent, self._unanswered = clock(), in_thread("acquire", self._acquire)
-                answer = await asyncio.wrap_future(self._unanswered)
-                self._unanswered, self._version = None, answer["version"]
-                self._adopt(answer, sent)
+                if not self.is_leader or not await self._acquire(starting=False):
+                    await self._acquire(starting=True)
         except TimeoutError:
             raise Unreachable(f"coordsvc did not answer within {timeout:g} s") from None
         await self._announce()
@@ -195,8 +193,14 @@ class Elector:
         path = f"{self._path}/{verb}{self._query}"
         return self._service.call(path, {"identity": self._identity, **body}, timeout=min(TIMEOUT, self._ttl / 3))
 
-    def _acquire(self) -> Json:
-        return self._call("acquire", {"ttl_seconds": self._ttl})
+    async def _acquire(self, starting: bool) -> bool:
+        """Return whether it leads afterwards."""
+        sent, body = clock(), {"ttl_seconds": self._ttl, "starting": starting}
+        self._unanswered = in_thread("acquire", lambda: self._call("acquire", body))
+        answer = await asyncio.wrap_future(self._unanswered)
+        self._unanswered, self._version = None, answer["version"]
+        self._adopt(answer, sent, starting)
+        return self.is_leader
 
     def _watch(self) -> None:
         try:
@@ -208,14 +212,14 @@ class Elector:
     def _lease_from(self, sent: float) -> float:
         return sent + self._ttl * 0.95  # the rest is for clocks of different rates
 
-    def _adopt(self, answer: Json, sent: float) -> None:
+    def _adopt(self, answer: Json, sent: float, starting: bool) -> None:
         term, won = self._term, answer["is_leader"]
         self._other = None if won else answer["current_leader"]
         if won and term.left() > 0 and term.epoch == answer["epoch"]:
             term.deadline = max(term.deadline, self._lease_from(sent))
             return
         term.ended.set()
-        if won:
+        if won and starting:  # after a restore, any other answer may have an epoch that was overtaken
             loop = asyncio.get_running_loop()
             self._term = term = _Term(answer["epoch"], self._lease_from(sent))
             in_thread("lease", lambda: self._keep(term, loop))
