@@ -154,6 +154,7 @@ func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, 
 	c.disconnects.Forget()
 	c.stalls.Forget()
 	c.lags.Forget()
+	c.owed.take() // these lists would answer heartbeats that the reloaded store may lack
 	c.term.silent = nil
 	c.term.peers.update(func(all map[string]*state.Peer) { clear(all) })
 	if epoch, err = c.ledger.Begin(ctx, session); err != nil {

@@ -42,9 +42,11 @@ func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 	group := groupOf(hb)
 	reply.Claims, reply.Assignments = c.activeClaimsOf(group, hb.InstanceID), c.handOut(group, hb.InstanceID)
 	reply.Directives = c.directives(c.View(), group, hb.InstanceID)
-	if hb.CanServe != nil {
+	reply.List = nil
+	// A held heartbeat can outlast a reload of the store. After a restore, the peer's record is then older than it.
+	if v := c.View(); hb.CanServe != nil && v.Terms.Began() == reply.term {
 		who := model.PeerKey{Group: group, InstanceID: hb.InstanceID}
-		reply.List = c.rules.Serve(c.View(), c.opts.Now(), who, hb.Incarnation)
+		reply.List = c.rules.Serve(v, c.opts.Now(), who, hb.Incarnation)
 	}
 }
 
@@ -93,7 +95,7 @@ func (c *Coordinator) receive(
 	now, timeout := c.opts.Now(), c.rules.Timeout(hb.Group)
 	reply = HeartbeatReply{
 		ReceivedAt: now, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(timeout),
-		Leader: c.opts.Elector.CurrentLeader(),
+		Leader: c.opts.Elector.CurrentLeader(), term: c.View().Terms.Began(),
 	}
 	name := state.Name(hb.Group, hb.InstanceID)
 	p := c.term.peers.get(name)

@@ -27,6 +27,8 @@ type HeartbeatReply struct {
 	List *model.ServeList
 	// ETag is set for a held heartbeat.
 	ETag string
+	// term names the term that received the heartbeat.
+	term uint64
 }
 
 // BatchItem is the fate of one heartbeat of a batch: Err nil means accepted.

@@ -71,7 +71,10 @@ func (c *contest) start(what string, token, floor uint64) {
 // step has a contender make its next call, unless it waits for an answer.
 func (c *contest) step() {
 	k, leaves := c.contenders[c.rnd.IntN(len(c.contenders))], c.chance(30)
-	call := []func(context.Context, *replica, *contender, bool, map[string]uint64) error{c.stand, c.claim}[c.rnd.IntN(2)]
+	call := c.stand
+	if c.chance(50) {
+		call = c.claim
+	}
 	c.mu.Lock()
 	floors := maps.Clone(c.started)
 	c.mu.Unlock()
@@ -109,23 +112,21 @@ func (c *contest) stand(ctx context.Context, r *replica, k *contender, leaves bo
 
 // claim starts the work of a claim, and stops it at once, so that the claim stays active.
 func (c *contest) claim(ctx context.Context, r *replica, k *contender, leaves bool, floors map[string]uint64) error {
-	held, err := r.Claims(coordinator.ClaimQuery{InstanceID: k.id, State: []model.ClaimState{model.ClaimActive}})
+	reply, err := r.Heartbeat(ctx, model.Heartbeat{Group: "c", InstanceID: k.id})
 	request := coordinator.ClaimRequest{Group: "c", Subscription: "work", InstanceID: k.id}
 	switch {
 	case err != nil:
 		return err
-	case len(held.Items) == 0:
+	case len(reply.Claims) == 0:
 		_, _, err = r.Claim(ctx, request)
 	case leaves:
-		c.once("the release of work", held.Items[0].Token, k.id)
-		_, err = r.ReleaseClaim(ctx, held.Items[0].ID)
-	case held.Items[0].Inherited:
+		c.once("the release of work", reply.Claims[0].Token, k.id)
+		_, err = r.ReleaseClaim(ctx, reply.Claims[0].ID)
+	case reply.Claims[0].Inherited:
 		request.Starting = true
 		_, _, err = r.Claim(ctx, request)
-	case r.term.get() != c.store.leader.get(): // the replica around it would refuse the read
-		return model.ErrNotLeading
 	default:
-		c.start("the claim", held.Items[0].Token, floors["the claim"])
+		c.start("the claim", reply.Claims[0].Token, floors["the claim"])
 	}
 	return err
 }
@@ -181,8 +182,24 @@ func TestScenarioAnOwnerThatMissedWhatARestoreUndidGetsANewToken(t *testing.T) {
 		f.pass(3 * timeout)
 		f.restore(before)
 		f.heal()
+		f.turn()
+		f.elect() // the proof may arrive only in a later term
 		away.cut = false
 		f.pass(5 * time.Second)
+		f.checkServed()
+	})
+}
+
+func TestScenarioAnOwnerThatStoppedItselfStartsWithANewTokenAfterARestore(t *testing.T) {
+	scenario(t, 2, 2, func(w *model.Workload) { w.StopWhenCutOff = true }, func(_ *testing.T, f *fleet) {
+		before, away := f.backUp(), f.processes[0]
+		away.cut = true
+		f.pass(3 * timeout)
+		f.kill(f.processes[1]) // so no worker proves the restore
+		f.restore(before)
+		f.heal()
+		away.cut = false
+		f.pass(3 * timeout)
 		f.checkServed()
 	})
 }
