@@ -18,7 +18,8 @@ type Candidacy struct {
 	// TTL is the lease, 1 s to 1 h: how long the election has no leader after a crash. 0: 15 s.
 	TTL time.Duration
 	// Lead is called when this worker leads, with the epoch for whatever it writes. It stops when its context ends,
-	// which is before another worker can lead. When it returns by itself, the term is given up.
+	// which is before another worker can lead. After a drain or Resign, the lease is renewed until it has returned.
+	// When it returns by itself, the term is given up.
 	Lead func(ctx context.Context, epoch int64)
 	// Once makes one attempt, for a job that cron starts on several machines. The candidacy ends if another process
 	// leads, if no server answers, or after one term. That term is not given up but runs out, so that a machine whose
@@ -33,6 +34,8 @@ type Election struct {
 	identity string
 	resign   context.CancelFunc
 	done     chan struct{}
+	// answered is when the newest request ended. Only run uses it.
+	answered time.Time
 
 	mu    sync.Mutex
 	epoch int64
@@ -115,104 +118,102 @@ func (e *Election) set(epoch int64, sent time.Time) {
 
 // leadRun is one run of Lead.
 type leadRun struct {
-	epoch    int64
-	stop     context.CancelFunc
-	returned chan struct{}
+	epoch int64
+	stop  context.CancelFunc
+	// running ends when Lead has returned.
+	running context.Context //nolint:containedctx // the lifetime of the term's requests
 	// expiry stops it at the end of the lease, also while an answer is waited for.
 	expiry *time.Timer
 }
 
 // run asks every third of the lease until the candidacy ends.
 func (e *Election) run(ctx context.Context) {
-	var leading *leadRun
-	defer func() { e.step(leading) }()
-	due := time.NewTimer(0)
-	defer due.Stop()
-	for {
-		var returned <-chan struct{}
-		if leading != nil {
-			returned = leading.returned
+	for ctx.Err() == nil {
+		if epoch, won := e.acquire(ctx); won {
+			e.hold(e.lead(ctx, epoch))
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-returned: // by itself, or because it was stopped
-			e.step(leading)
-			leading = nil
-		case <-due.C:
-			leading = e.campaign(ctx, leading)
-			due.Reset(e.c.TTL / 3)
-		}
-		if e.c.Once && leading == nil {
+		if e.c.Once || !wait(ctx, e.untilNextRequest()) {
 			return
 		}
 	}
 }
 
-// campaign asks once, or renews. While a Lead that was stopped has not returned, it does not ask: two
-// would run at once.
-func (e *Election) campaign(ctx context.Context, leading *leadRun) *leadRun {
-	if leading != nil && e.left() <= 0 {
-		return leading
+func (e *Election) untilNextRequest() time.Duration { return time.Until(e.answered.Add(e.c.TTL / 3)) }
+
+// hold renews the lease until Lead has returned, also after the candidacy has ended. Then it ends the term.
+func (e *Election) hold(leading *leadRun) {
+	for wait(leading.running, e.untilNextRequest()) && e.Leads() {
+		e.renew(leading)
 	}
+	leading.stop()
+	<-leading.running.Done() // the next term must not begin before that, or two would run in this process
+	leading.expiry.Stop()
+	e.release(leading.epoch)
+}
+
+// acquire makes one attempt to begin a term.
+func (e *Election) acquire(ctx context.Context) (epoch int64, won bool) {
 	sent := time.Now()
+	attempt := e.request(ctx, true)
+	if attempt == nil || !attempt.IsLeader {
+		return 0, false
+	}
+	e.set(attempt.Epoch, sent)
+	return attempt.Epoch, e.Leads()
+}
+
+// renew extends the term, or ends it if the service has. Without an answer, the lease so far goes on.
+func (e *Election) renew(leading *leadRun) {
+	sent := time.Now()
+	switch attempt := e.request(leading.running, false); {
+	case attempt == nil:
+	case attempt.IsLeader && attempt.Epoch == leading.epoch:
+		e.set(leading.epoch, sent)
+		leading.expiry.Reset(e.left())
+	default:
+		e.set(leading.epoch, time.Time{})
+		leading.stop()
+	}
+}
+
+// request returns nil if no server answers.
+func (e *Election) request(ctx context.Context, starting bool) *rest.ElectionAttempt {
 	attempt, err := ask[rest.ElectionAttempt](ctx, e.w.replicas,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.AcquireElection(ctx, e.c.Name, &rest.AcquireElectionParams{Group: &e.w.opts.Group},
-				rest.AcquireRequest{Identity: e.identity, TTLSeconds: e.c.TTL.Seconds(), Starting: new(leading == nil)})
+				rest.AcquireRequest{Identity: e.identity, TTLSeconds: e.c.TTL.Seconds(), Starting: &starting})
 		})
+	e.answered = time.Now()
+	if err != nil && ctx.Err() == nil {
+		e.w.opts.Logger.Warn("election request failed", "election", e.c.Name, "error", err)
+	}
 	e.mu.Lock()
+	defer e.mu.Unlock()
 	e.err = err
-	e.mu.Unlock()
-	switch {
-	case err != nil: // the lease so far goes on
-		if ctx.Err() == nil {
-			e.w.opts.Logger.Warn("election request failed", "election", e.c.Name, "error", err)
-		}
-		return leading
-	case leading != nil && (!attempt.IsLeader || attempt.Epoch != leading.epoch):
-		e.set(leading.epoch, time.Time{})
-		leading.stop()
-		return leading
-	case !attempt.IsLeader:
-		return nil
-	}
-	e.set(attempt.Epoch, sent)
-	switch {
-	case leading != nil:
-		leading.expiry.Reset(e.left())
-	case e.Leads():
-		leading = e.lead(ctx, attempt.Epoch)
-	}
-	return leading
+	return attempt
 }
 
 // lead calls Lead on a goroutine of its own.
 func (e *Election) lead(ctx context.Context, epoch int64) *leadRun {
 	ctx, stop := context.WithCancel(ctx)
-	t := &leadRun{epoch: epoch, stop: stop, returned: make(chan struct{})}
+	running, returned := context.WithCancel(context.WithoutCancel(ctx))
+	t := &leadRun{epoch: epoch, stop: stop, running: running}
 	t.expiry = time.AfterFunc(e.left(), func() {
 		if e.left() <= 0 { // not renewed meanwhile
 			stop()
 		}
 	})
 	go func() {
-		defer close(t.returned)
+		defer returned()
 		e.w.callback("Lead", func() { e.c.Lead(ctx, epoch) })
 	}()
 	return t
 }
 
-// step ends a term: Lead first, then the election, so that nobody else leads before it has returned.
-func (e *Election) step(leading *leadRun) {
-	if leading == nil {
-		return
-	}
-	leading.stop()
-	leading.expiry.Stop()
-	<-leading.returned
-	leads := e.left() > 0
-	e.set(leading.epoch, time.Time{})
+// release ends a term whose Lead has returned.
+func (e *Election) release(epoch int64) {
+	leads := e.Leads()
+	e.set(epoch, time.Time{})
 	if !leads || e.c.Once {
 		return
 	}
@@ -220,7 +221,7 @@ func (e *Election) step(leading *leadRun) {
 	defer cancel()
 	_, err := ask[rest.Election](ctx, e.w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.ReleaseElection(ctx, e.c.Name, &rest.ReleaseElectionParams{Group: &e.w.opts.Group},
-			rest.ReleaseElectionJSONRequestBody{Identity: e.identity, Epoch: leading.epoch})
+			rest.ReleaseElectionJSONRequestBody{Identity: e.identity, Epoch: epoch})
 	})
 	if err != nil {
 		e.w.opts.Logger.Warn("election not released; it ends with its lease", "election", e.c.Name, "error", err)

@@ -198,3 +198,57 @@ func TestCampaign_WrongCandidaciesAreRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestCampaign_TheLeaseIsRenewedUntilASlowLeadHasReturned(t *testing.T) {
+	for name, end := range map[string]func(*client.Worker, *client.Election){
+		"drain":   func(w *client.Worker, _ *client.Election) { w.Drain(client.Departure{}) },
+		"resign":  func(_ *client.Worker, e *client.Election) { e.Resign() },
+		"abandon": func(w *client.Worker, _ *client.Election) { w.Abandon() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n, u, l := newNetwork(), &urn{}, &leading{}
+				n.set("a", u.answer)
+				slow, _ := n.worker(t, client.Options{}, "a")
+				e, err := slow.Campaign(client.Candidacy{
+					Name: "e", TTL: 3 * time.Second,
+					Lead: func(ctx context.Context, _ int64) { <-ctx.Done(); time.Sleep(20 * time.Second) },
+				})
+				require.NoError(t, err)
+				pass(500 * time.Millisecond)
+				rival, _ := n.worker(t, client.Options{}, "a")
+				_, err = rival.Campaign(client.Candidacy{Name: "e", TTL: 3 * time.Second, Lead: l.lead})
+				require.NoError(t, err)
+				pass(200 * time.Millisecond)
+				end(slow, e)
+				pass(20*time.Second - 1)
+				assert.True(t, e.Leads())
+				l.mu.Lock()
+				assert.Empty(t, l.epochs)
+				l.mu.Unlock()
+				pass(time.Second)
+				assert.Equal(t, []int64{2}, l.epochs, "it follows a release, and does not wait for the lease")
+			})
+		})
+	}
+}
+
+func TestCampaign_OnlyACandidateThatDoesNotLeadIsStarting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, u, l := newNetwork(), &urn{epoch: 6}, &leading{}
+		n.set("a", u.answer)
+		w, _ := n.worker(t, client.Options{}, "a")
+		_, err := w.Campaign(client.Candidacy{Name: "e", TTL: 3 * time.Second, Lead: l.lead})
+		require.NoError(t, err)
+		pass(1500 * time.Millisecond)
+		u.mu.Lock()
+		u.epoch = 3 // a restore
+		u.mu.Unlock()
+		pass(2 * time.Second)
+		var starting []any
+		for _, r := range n.to("/v1/elections/e/acquire") {
+			starting = append(starting, r.body["starting"])
+		}
+		assert.Equal(t, []any{true, false, false, true}, starting)
+	})
+}

@@ -176,31 +176,25 @@ func (m *managed) serve(ctx context.Context, share *client.Share) error {
 	return nil
 }
 
-// campaign runs the command in each term, until it ends by itself or ctx does. The lease is renewed while the child
-// stops after a signal, so it has the whole drain timeout.
+// campaign runs the command in each term, until it ends by itself or the agent leaves. The client renews the lease
+// while the child stops, so it has the whole drain timeout.
 func (m *managed) campaign(ctx context.Context) (code int, err error) {
 	var e *client.Election
-	ready, term := make(chan struct{}), make(chan struct{}, 1)
+	ready := make(chan struct{})
 	lead := func(leading context.Context, epoch int64) {
 		<-ready
-		select {
-		case term <- struct{}{}:
-			defer func() { <-term }()
-		default: // the agent is leaving
+		if leading.Err() != nil {
 			return
 		}
-		running, stop := context.WithCancel(leading)
-		defer stop()
-		defer context.AfterFunc(ctx, stop)()
 		c, failed := m.start(map[string]string{"fencing_token": strconv.FormatInt(epoch, 10)})
 		if err = failed; err == nil {
 			// The client gives a twentieth of the lease back, and the child is killed within half of that.
-			code = m.await(running, c, e.Leads, m.opts.Lease/40).passed()
+			code = m.await(leading, c, e.Leads, m.opts.Lease/40).passed()
 		}
 		if leading.Err() == nil {
 			e.Resign()
-		} else if !m.opts.Once {
-			code = 0 // it lost the lease, and stands again
+		} else if ctx.Err() == nil && !m.opts.Once {
+			code = 0 // it lost the lease or was asked to drain, which is no failure of the program
 		}
 	}
 	candidacy := client.Candidacy{Name: m.opts.Elect, TTL: m.opts.Lease, Once: m.opts.Once, Lead: lead}
@@ -208,13 +202,8 @@ func (m *managed) campaign(ctx context.Context) (code int, err error) {
 	if close(ready); refused != nil {
 		return 0, refused
 	}
-	select {
-	case <-e.Done():
-	case <-ctx.Done():
-		term <- struct{}{}
-		e.Resign()
-		<-e.Done()
-	}
+	defer context.AfterFunc(ctx, e.Resign)()
+	<-e.Done()
 	if m.opts.Once && e.Epoch() == 0 {
 		if e.Err() != nil {
 			return 0, fmt.Errorf("%w: %w", ErrUnanswered, e.Err())

@@ -57,3 +57,17 @@ func TestASecondSignalEndsTheWaitForASuccessor(t *testing.T) {
 	code, _ := last.awaitExit()
 	assert.Zero(t, code)
 }
+
+func TestAnElectedProgramGetsItsDrainTimeoutAfterARequestToDrain(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	job := `exec 9>` + t.TempDir() + `/lock; if flock -n 9; then echo runs alone; else echo runs twice; fi; ` +
+		`trap "sleep 7; echo finished; exit" TERM; sleep 120 & wait`
+	first := wrap(t, s.url, "a", job, "--elect", "chief", "--lease", "3s")
+	first.awaitLine("runs alone")
+	second := wrap(t, s.url, "b", job, "--elect", "chief", "--lease", "3s")
+	awaitJoin(s, "a")
+	s.post(http.StatusCreated, "/v1/peers/a/directives", object{"type": "drain"})
+	first.awaitLine("finished")
+	second.awaitLine("runs alone")
+}
