@@ -64,7 +64,8 @@ type Options struct {
 	Token, TokenFile string
 	// CAFile holds the PEM certificates that the servers' are checked against; empty: the system's.
 	CAFile string
-	// HTTPClient makes the requests; nil: one of the worker's own. Its redirects are not followed.
+	// HTTPClient makes the requests; nil: one of the worker's own. Its redirects are not followed. If a request
+	// times out, the worker closes that connection and the idle ones.
 	HTTPClient *http.Client
 	// RequestTimeout is how long one server has to answer.
 	RequestTimeout time.Duration

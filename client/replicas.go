@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"strconv"
@@ -16,10 +17,13 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/redial"
 )
 
 // maxAnswer bounds what is read of an answer: a peer's claims and assignments are a few KiB.
 const maxAnswer = 8 << 20
+
+const connectTimeout = 30 * time.Second
 
 // RefusedError is an error response of the service.
 type RefusedError struct {
@@ -59,14 +63,20 @@ func newReplicas(o Options) (*replicas, error) {
 		if err != nil {
 			return nil, err
 		}
+		// With HTTP/2, giving up one request's connection would also break the held heartbeat.
+		var http1 http.Protocols
+		http1.SetHTTP1(true)
 		base = &http.Client{Transport: &http.Transport{
 			TLSClientConfig: trust, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 4,
-			IdleConnTimeout: time.Minute, ForceAttemptHTTP2: true,
+			IdleConnTimeout: time.Minute, Protocols: &http1,
+			// net/http goes on connecting after a request has timed out.
+			DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout,
 		}}
 	}
 	// A copy: the host's client is not changed. A redirect is refused, for it would carry the worker's word
 	// to somebody else.
 	own := *base
+	own.Transport = redial.Transport{Next: base.Transport}
 	own.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	r := &replicas{names: o.Servers, timeout: o.RequestTimeout, http: &own}
 	for _, server := range o.Servers {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/consul/api"
+
+	"github.com/coordsvc/coordsvc/internal/redial"
 )
 
 // newConsulTransport has a connection for every request that store and elector make at a time, so that a renewal waits
@@ -34,8 +36,12 @@ func newConsulClient(o *Options, transport *http.Transport) (*api.Client, *api.C
 		TLSConfig: api.TLSConfig{CAFile: o.Consul.CAFile, CertFile: o.Consul.CertFile, KeyFile: o.Consul.KeyFile},
 	}
 	client, err := api.NewClient(config)
-	if err != nil || o.Consul.TokenFile == "" {
-		return client, config, err
+	if err != nil {
+		return nil, nil, err
+	}
+	config.HttpClient.Transport = redial.Transport{Next: config.HttpClient.Transport}
+	if o.Consul.TokenFile == "" {
+		return client, config, nil
 	}
 	token := &consulToken{file: o.Consul.TokenFile, next: config.HttpClient.Transport}
 	config.HttpClient.Transport = token

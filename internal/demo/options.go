@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/redial"
 )
 
 // Options configure Run.
@@ -50,7 +52,7 @@ func (o Options) withDefaults() (Options, error) {
 		o.Out = io.Discard
 	}
 	if o.Client == nil {
-		o.Client = &http.Client{Timeout: 5 * time.Second}
+		o.Client = &http.Client{Timeout: 5 * time.Second, Transport: redial.Transport{}}
 	}
 	return o, nil
 }

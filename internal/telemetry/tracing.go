@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -47,7 +48,9 @@ func NewTracing(ctx context.Context, o TracingOptions) (*Tracing, error) {
 	env.choice(log, []string{"otlp"}, "OTEL_TRACES_EXPORTER")
 	protocol := env.choice(log, []string{"http/protobuf", "grpc"},
 		"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL")
-	exporter, err := newExporter(ctx, env, protocol)
+	exporter, err := newRenewing(ctx, func(ctx context.Context) (sdktrace.SpanExporter, error) {
+		return newExporter(ctx, env, protocol)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +99,8 @@ func newExporter(ctx context.Context, env environment, protocol string) (sdktrac
 	if protocol == "grpc" {
 		exporter, err = otlptracegrpc.New(ctx)
 	} else {
-		exporter, err = otlptracehttp.New(ctx)
+		// With this option the exporter has connections of its own, which its successor does not inherit.
+		exporter, err = otlptracehttp.New(ctx, otlptracehttp.WithProxy(http.ProxyFromEnvironment))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("send traces to OTEL_EXPORTER_OTLP_ENDPOINT %q: %w", env.endpoint(), err)

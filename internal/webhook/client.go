@@ -80,6 +80,8 @@ func newClient(o *Options, g guard) *client {
 		IdleConnTimeout:        90 * time.Second,
 		TLSHandshakeTimeout:    o.Timeout,
 		MaxResponseHeaderBytes: maxAnswerHeaders,
+		// Endpoints share a connection, so one slow endpoint must not close it. Pings find a silent one.
+		HTTP2: &http.HTTP2Config{SendPingTimeout: o.Timeout / 2, PingTimeout: o.Timeout / 2},
 	}
 	if o.Proxy != nil {
 		transport.Proxy = http.ProxyURL(o.Proxy)
@@ -130,6 +132,9 @@ func (c *client) exchange(
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			c.http.CloseIdleConnections() // they may be as silent as this one, and each would cost an attempt
+		}
 		return state.Attempt{}, verdict{outcome: failureOutcome(ctx, err)}, cause(ctx, err, timeout)
 	}
 	defer resp.Body.Close()

@@ -57,6 +57,15 @@ func (p *Proxy) Cut() {
 	p.cut = true
 }
 
+// Silence turns the open connections into black holes for good, as the loss of a NAT entry does. New ones pass.
+func (p *Proxy) Silence() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for ends := range p.open {
+		ends.silent = true
+	}
+}
+
 // Reset ends all connections with RST at both ends. New ones are treated as before.
 func (p *Proxy) Reset() {
 	p.mu.Lock()
@@ -159,7 +168,7 @@ func (p *Proxy) resetAll() {
 func (p *Proxy) passes(ends *pair) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for p.cut && p.open[ends] {
+	for (p.cut || ends.silent) && p.open[ends] {
 		p.changed.Wait()
 	}
 	return p.open[ends]
@@ -234,7 +243,10 @@ func (p *Proxy) breakOff(ends *pair) {
 }
 
 // pair is a connection from a client and the one to the target that continues it; server is nil until it is dialled.
-type pair struct{ client, server net.Conn }
+type pair struct {
+	client, server net.Conn
+	silent         bool
+}
 
 func (e *pair) close() {
 	for _, conn := range []net.Conn{e.client, e.server} {

@@ -1,6 +1,7 @@
 import http from "node:http";
 import https from "node:https";
 import { readFileSync } from "node:fs";
+import type { Socket } from "node:net";
 import { hostname } from "node:os";
 import { text } from "node:stream/consumers";
 import { Refused, Unreachable } from "./errors.js";
@@ -92,7 +93,10 @@ export class Service {
   ): Promise<[number, Record<string, unknown> | undefined]> {
     const options = { method: body ? "POST" : "GET", headers: this.#headers, ca: this.#ca, signal };
     const request = (url.startsWith("https:") ? https : http).request(url, options);
-    const timer = setTimeout(() => request.destroy(new Error("timed out")), seconds * 1000);
+    const timer = setTimeout(() => {
+      closeIdleBeside(request.socket);
+      request.destroy(new Error("timed out"));
+    }, seconds * 1000);
     try {
       const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
         request
@@ -109,6 +113,14 @@ export class Service {
     } finally {
       clearTimeout(timer);
     }
+  }
+}
+
+/** The idle connections to the server of a silent one may be as silent, and each would cost a timeout. */
+function closeIdleBeside(silent: Socket | null): void {
+  const pools = [http.globalAgent, https.globalAgent].flatMap((agent) => Object.values(agent.freeSockets));
+  for (const idle of pools.flat()) {
+    if (idle && idle.remoteAddress === silent?.remoteAddress && idle.remotePort === silent?.remotePort) idle.destroy();
   }
 }
 

@@ -24,7 +24,9 @@ final class CoordsvcWorker {
     private final List<String> servers;
     private final String group, instance, incarnation = UUID.randomUUID().toString(), token;
     private final Processors processors;
-    private final HttpClient http = HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
+    // With HTTP/2, a request that times out would leave its dead connection to the next one.
+    private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(Duration.ofSeconds(1)).build();
     private final ScheduledExecutorService beats = Executors.newSingleThreadScheduledExecutor(r -> {
         Thread t = new Thread(r, "coordsvc");
         t.setDaemon(true); // heartbeats end with the process

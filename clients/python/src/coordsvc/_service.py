@@ -66,7 +66,9 @@ class _Replica:
                 answer = response.status, response.read()
         except (OSError, http.client.HTTPException) as error:
             connection.close()
-            if reused and not isinstance(error, TimeoutError):  # the server had closed the idle connection
+            if isinstance(error, TimeoutError):  # the idle ones may be as silent, and each would cost a timeout
+                self._close_idle()
+            elif reused:  # the server had closed the idle connection
                 return self.request(method, path, body, headers, hold, timeout)
             raise
         if connection.sock is not None:
@@ -82,6 +84,9 @@ class _Replica:
 
     def close(self) -> None:
         self._closed = True
+        self._close_idle()
+
+    def _close_idle(self) -> None:
         with contextlib.suppress(IndexError):
             while True:
                 self._idle.pop().close()
