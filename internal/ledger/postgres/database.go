@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -17,7 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-// Options configures Open. All are required.
+// Options configures Open. All but Logger are required.
 type Options struct {
 	// URL is asked again for each new connection, so that user and password can be rotated.
 	URL             func() (string, error)
@@ -25,7 +26,8 @@ type Options struct {
 	// Identity names the connections in pg_stat_activity.
 	Identity string
 	// Lease is how long a silent leader keeps its place.
-	Lease time.Duration
+	Lease  time.Duration
+	Logger *slog.Logger
 }
 
 // trust is how long a leader answers after a renewal: it stops a fifth of the lease before a follower may take it.
@@ -62,6 +64,7 @@ func Open(ctx context.Context, o Options) (*Database, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	d := &Database{opts: o, names: names(o.Schema, "")}
 	params := config.ConnConfig.RuntimeParams
 	params["application_name"] = cmp.Or(params["application_name"], "coordsvc "+o.Identity)

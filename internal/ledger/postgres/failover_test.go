@@ -87,7 +87,18 @@ func TestLoadStaysAboveLostEntriesThoughItsClockIsBehind(t *testing.T) {
 // A statement that is cancelled while it waits for the standby is committed on the primary alone.
 func TestAppendIsNotAcknowledgedBeforeASynchronousStandbyHasIt(t *testing.T) {
 	t.Parallel()
+	for _, setting := range []string{"on", "local", "off"} {
+		t.Run("synchronous_commit = "+setting, func(t *testing.T) {
+			t.Parallel()
+			awaitsTheStandby(t, setting)
+		})
+	}
+}
+
+func awaitsTheStandby(t *testing.T, setting string) {
+	t.Helper()
 	server := engine.StartPostgres(t, 1)
+	server.SQL(1, "ALTER ROLE admin SET synchronous_commit = "+setting)
 	w := lead(t, newPlace(t, direct(server)).open())
 	standby := func(name string) {
 		server.SQL(1, "ALTER SYSTEM SET synchronous_standby_names = '"+name+"'")

@@ -8,6 +8,10 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
+const caution = `-- Run this in a database without a publication FOR ALL TABLES, and without other change feeds.
+-- These tables hold secrets, and a subscriber that lacks them stops replicating.
+`
+
 const createSchema = "CREATE SCHEMA IF NOT EXISTS {schema};\n"
 
 // The fill factor leaves room for the next version of a row on its page, so that updates need no vacuum.
@@ -47,7 +51,7 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON {records} TO {role};
 
 // Statements create the tables, and grant a role the least that it needs.
 func Statements(schema, role string) string {
-	return names(schema, role).Replace(createSchema + createTables + grants)
+	return names(schema, role).Replace(caution + createSchema + createTables + grants)
 }
 
 func names(schema, role string) *strings.Replacer {
@@ -58,6 +62,9 @@ func names(schema, role string) *strings.Replacer {
 
 // create makes the tables. CREATE SCHEMA needs its privilege even if the schema exists.
 func (d *Database) create(ctx context.Context) error {
+	if err := d.refuseFeeds(ctx); err != nil {
+		return err
+	}
 	var exists bool
 	if err := d.query(ctx, `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1)`, []any{d.opts.Schema},
 		&exists); err != nil {

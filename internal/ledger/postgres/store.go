@@ -24,6 +24,7 @@ func (d *Database) Load(ctx context.Context, session string) (map[string][]byte,
 	if err != nil {
 		return nil, 0, err
 	}
+	d.warnOfFeeds(ctx)
 	records := map[string][]byte{}
 	for after, more := "", true; more; {
 		if after, more, err = d.page(ctx, after, records); err != nil {
@@ -85,6 +86,7 @@ func (d *Database) page(
 
 // appendEntry writes an entry that is there already once more. An attempt that was cancelled while it waited for a
 // synchronous standby is visible but not replicated, and only another commit waits for that again.
+// With a weaker synchronous_commit than on, a commit would not wait for the disk of that standby.
 const appendEntry = `WITH head AS (
 	UPDATE {heads} SET number = $3, entry = $3, entry_at = now(), hash = $4
 	WHERE cluster = $1 AND term = $2 AND server = pg_postmaster_start_time()
@@ -98,7 +100,8 @@ const appendEntry = `WITH head AS (
 	ON CONFLICT (cluster, key) DO UPDATE SET value = excluded.value
 )
 SELECT EXISTS (SELECT FROM head),
-	CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`
+	CASE WHEN current_setting('synchronous_commit') NOT IN ('on', 'remote_apply')
+		THEN set_config('synchronous_commit', 'on', true) END`
 
 // Append implements ledger.Store.
 func (d *Database) Append(ctx context.Context, session string, e ledger.Entry) error {

@@ -1,0 +1,58 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+)
+
+// The change feeds that receive every new table. A slot of pgoutput receives only what a publication lists.
+const (
+	slots = `SELECT 'the replication slot ' || quote_ident(slot_name) FROM pg_replication_slots
+		WHERE database = current_database() AND plugin <> 'pgoutput'`
+	publicationsOfAllTables = ` UNION SELECT 'the publication ' || quote_ident(pubname) FROM pg_publication
+		WHERE puballtables`
+	publicationsOfTheSchema = ` UNION SELECT 'the publication ' || quote_ident(pubname) FROM pg_publication p
+		JOIN pg_publication_namespace ON pnpubid = p.oid JOIN pg_namespace n ON n.oid = pnnspid WHERE nspname = $1::text`
+)
+
+// feeds names the change feeds that receive the tables; "" for none.
+func (d *Database) feeds(ctx context.Context) (string, error) {
+	var version int
+	if err := d.query(ctx, `SELECT current_setting('server_version_num')::int / 10000`, nil, &version); err != nil {
+		return "", err
+	}
+	all := slots
+	var args []any
+	if version >= 10 {
+		all += publicationsOfAllTables
+	}
+	if version >= 15 {
+		all += publicationsOfTheSchema
+		args = append(args, d.opts.Schema)
+	}
+	var names []string
+	err := d.query(ctx, `SELECT ARRAY (`+all+` ORDER BY 1)`, args, &names)
+	return strings.Join(names, " and "), err
+}
+
+// refuseFeeds keeps new tables out of change feeds. A subscriber that lacks a table stops for all tables.
+func (d *Database) refuseFeeds(ctx context.Context) error {
+	feeds, err := d.feeds(ctx)
+	if err != nil || feeds == "" {
+		return err
+	}
+	return fmt.Errorf("%w: PostgreSQL: no tables were created, because %s would receive them. That can stop "+
+		"its subscribers, and shows them the replicas' secret. Give coordsvc a database of its own",
+		ledger.ErrUnavailable, feeds)
+}
+
+// warnOfFeeds is for tables that exist already. A refusal would protect nothing, and stop all coordination.
+func (d *Database) warnOfFeeds(ctx context.Context) {
+	if feeds, _ := d.feeds(ctx); feeds != "" { // the load reports an outage
+		d.opts.Logger.Warn("a change feed receives the store's tables and their secrets; "+
+			"move the store to a database of its own", "feeds", feeds)
+	}
+}
