@@ -208,11 +208,13 @@ func (x *extremist) checkWorks(operations []operation) {
 	}
 	for _, path := range strings.Fields("/ /peers /drains /orphans /subscriptions /subscriptions/x /events /peers/" + x.peer) {
 		page := httptest.NewRecorder()
-		x.pages.ServeHTTP(page, httptest.NewRequestWithContext(x.t.Context(), http.MethodGet, path+"?group=orders", nil))
+		request := httptest.NewRequestWithContext(x.t.Context(), http.MethodGet, path+"?group=orders", nil)
+		x.pages.ServeHTTP(page, request)
 		require.Less(x.t, page.Code, 500, path)
 	}
 	x.others++
-	x.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", fields{"group": "other", "instance_id": fmt.Sprint(x.others)})
+	x.want(http.StatusOK, http.MethodPost, "/v1/heartbeats",
+		fields{"group": "other", "instance_id": fmt.Sprint(x.others)})
 }
 
 func startExtremist(t *testing.T) (*extremist, []operation) {
@@ -222,7 +224,8 @@ func startExtremist(t *testing.T) (*extremist, []operation) {
 	require.NoError(t, err)
 	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/orders", fields{"subscriptions": []string{"x"}})
 	var webhook struct{ ID string }
-	h.want(http.StatusCreated, http.MethodPost, "/v1/webhooks", fields{"url": h.url, "enabled": false}).decode(t, &webhook)
+	h.want(http.StatusCreated, http.MethodPost, "/v1/webhooks", fields{"url": h.url, "enabled": false}).
+		decode(t, &webhook)
 	operations := slices.DeleteFunc(operationsOf(h.contract.doc), func(op operation) bool {
 		// A handoff would end the term, and a webhook would send events to the address of its example.
 		sends := strings.HasPrefix(op.template, "/v1/webhooks") && op.method != http.MethodGet &&

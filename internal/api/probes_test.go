@@ -17,14 +17,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// slowStore answers each entry after a minute.
-type slowStore struct{}
+// slowStore lets the test decide when an entry is stored.
+type slowStore struct{ answer func() error }
 
 func (slowStore) Load(context.Context, string) (map[string][]byte, uint64, error) { return nil, 1, nil }
 
-func (slowStore) Append(context.Context, string, ledger.Entry) error {
-	time.Sleep(time.Minute)
-	return nil
+func (s slowStore) Append(context.Context, string, ledger.Entry) error {
+	return s.answer()
 }
 
 type onlyReplica struct{ coordinator.Elector }
@@ -36,7 +35,8 @@ func TestGetLivez_FailsWhileTheWriterIsStuckButNotWhileItWaitsForTheStore(t *tes
 	t.Parallel()
 	spec := readContract(t).raw
 	synctest.Test(t, func(t *testing.T) {
-		c := coordinator.New(coordinator.Options{Store: slowStore{}, Elector: onlyReplica{}, Patience: time.Hour})
+		store := slowStore{func() error { time.Sleep(time.Minute); return nil }}
+		c := coordinator.New(coordinator.Options{Store: store, Elector: onlyReplica{}, Patience: time.Hour})
 		a, err := New(Options{Service: c, Webhooks: webhook.New(c, webhook.Options{}), Spec: spec})
 		require.NoError(t, err)
 		probe := func(after time.Duration) (statuses []int) {

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -33,6 +32,8 @@ type engines struct {
 
 	// storeKind names the store.
 	storeKind string
+	// replicaURL says where the other replicas reach this one; nil for the embedded store.
+	replicaURL func(context.Context) string
 	// takeEpoch begins a term on the ledger; set before the elector runs.
 	takeEpoch coordinator.EpochSource
 	// closeStore is called last; nil when there is nothing to close.
@@ -130,11 +131,15 @@ func (e *engines) openConsul(_ context.Context, o *Options, listen net.Addr, log
 	if err != nil {
 		return fmt.Errorf("build the store: %w", err)
 	}
+	e.replicaURL = func(ctx context.Context) string {
+		if o.ReplicaURL != "" {
+			return bracketed(o.ReplicaURL)
+		}
+		return replicaURL(ctx, o.scheme(), listen, local, client, log)
+	}
 	elector, err := consulelector.New(consulelector.Options{
 		Client: client, Key: root + "leader", Identity: o.Identity, Epoch: e.epoch,
-		URL: func(ctx context.Context) string {
-			return cmp.Or(bracketed(o.ReplicaURL), replicaURL(ctx, o.scheme(), listen, local, client, log))
-		},
+		URL:        e.replicaURL,
 		SessionTTL: o.Consul.SessionTTL, RenewEvery: o.Consul.RenewInterval, TrustWindow: o.Consul.TrustWindow,
 		LockDelay: o.Consul.LockDelay, CheckListen: o.Consul.CheckListen,
 		CheckAddress: bracketed(o.Consul.CheckAddress), Logger: log,

@@ -82,7 +82,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	p.buildCoordinator()
 	p.replica = cluster.New(cluster.Options{
 		Elector: p.elector, Coordinator: p.coordinator, Contract: p.contract, BasePath: o.BasePath,
-		Clustered: p.clustered(), ReadOnly: o.ReadOnly, Wait: o.LeaderWait, DialTLS: p.dialTLS,
+		Clustered: p.clustered(), ReadOnly: o.ReadOnly, Wait: o.LeaderWait, DialTLS: p.dialTLS, URL: p.replicaURL,
 		Logger: log.With("component", "standby"), Tracer: p.tracing.Tracer(), Forwarded: p.metrics.Forwarded,
 		Self: cluster.Status{
 			Identity: o.Identity, Run: rand.Text(), Version: o.Build.Version, StartedAt: time.Now().UTC(),

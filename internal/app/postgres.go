@@ -17,18 +17,16 @@ import (
 func (e *engines) openPostgres(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
 	db, err := postgres.Open(ctx, postgres.Options{
 		URL: o.Postgres.url, Schema: o.Postgres.Schema, Cluster: o.Cluster, Identity: o.Identity,
-		Lease: o.Postgres.Lease,
+		Lease: o.Postgres.Lease, Logger: log.With("component", "store"),
 	})
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
 	e.ledger, e.storeKind, e.closeStore = db, StorePostgres, db.Close
-	e.elector = db.Elector(elector.Options{
-		Identity: o.Identity, Epoch: e.epoch, Logger: log,
-		URL: func(context.Context) string {
-			return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, db.LocalIP()))
-		},
-	})
+	e.replicaURL = func(context.Context) string {
+		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, db.LocalIP()))
+	}
+	e.elector = db.Elector(elector.Options{Identity: o.Identity, Epoch: e.epoch, Logger: log, URL: e.replicaURL})
 	return nil
 }
 

@@ -2,6 +2,7 @@
 //
 // Without a leader, a request waits for Options.Wait and then gets 503. If an answer is lost, only the calls that the
 // contract marks as repeatable are retried. Others are retried only if they were certainly not executed.
+// A replica that alone cannot reach the leader turns unready: see contact.go.
 //
 // A forwarded request names its caller, signed with a secret that only replicas know. A replica that does not lead
 // refuses it, so requests never loop. A paused replica discards its backlog, or a dead worker would seem to recover.

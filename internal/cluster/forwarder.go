@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -21,13 +22,19 @@ type forwarder struct {
 	opts      Options
 	buffers   sync.Pool
 	transport http.RoundTripper
-	close     func()
-	pauses    pauses
+	// probes has no pool: those requests are rare, and go to any replica.
+	probes http.RoundTripper
+	close  func()
+	pauses pauses
 	// waiting counts the requests that wait for a leader, up to maxWaiting.
 	waiting    atomic.Int64
 	maxWaiting int64
 	// leader is nil while there is none. last is the newest that there was: it may still answer.
-	leader, last     atomic.Pointer[leader]
+	leader, last atomic.Pointer[leader]
+	// fallback is last while the store is away and last still leads.
+	fallback atomic.Pointer[leader]
+	// isolation is nil unless other replicas have a leader that this one cannot reach.
+	isolation        atomic.Pointer[suspicion]
 	changes          coordinator.Broadcast
 	unreachableSince atomic.Pointer[time.Time]
 	// failures counts requests since the last log line. Without a leader, every request fails.
@@ -50,7 +57,10 @@ type leader struct {
 func newForwarder(o Options) *forwarder {
 	s := &forwarder{opts: o, maxWaiting: 10_000}
 	s.pauses.began, s.logFailures.Interval = time.Now(), 10*time.Second
-	pool := &connections{dialTLS: o.DialTLS, repeatable: s.repeatable, idle: make(chan *connection, maxIdle)}
+	// Status reports use the pool too, so that they find silent connections before a caller does.
+	mayReuse := func(r *http.Request) bool { return r.URL.Path == statusPath || s.repeatable(r) }
+	pool := &connections{dialTLS: o.DialTLS, repeatable: mayReuse, idle: make(chan *connection, maxIdle)}
+	s.probes = &connections{dialTLS: o.DialTLS, repeatable: mayReuse}
 	s.transport, s.close = pool, pool.closeIdle
 	s.buffers.New = func() any { return new([32 << 10]byte) }
 	s.stopping, s.Stop = context.WithCancel(context.Background())
@@ -76,6 +86,20 @@ func (s *forwarder) setLeader(address coordinator.Address) {
 	if s.leader.Swap(l) != l {
 		s.changes.Notify()
 	}
+}
+
+func (s *forwarder) setFallback(l *leader) {
+	if s.fallback.Swap(l) != l {
+		s.changes.Notify()
+	}
+}
+
+// target is where requests go now; nil if they must wait.
+func (s *forwarder) target() (*leader, error) {
+	if s.isolated() {
+		return nil, errIsolated
+	}
+	return cmp.Or(s.leader.Load(), s.fallback.Load()), nil
 }
 
 // LeaderChanged returns a channel that is closed when requests next go to another leader, or to none.

@@ -14,6 +14,7 @@ var (
 	errNoLeader = errors.New("there is no leader")
 	errTooMany  = errors.New("too many requests wait for a leader")
 	errPaused   = errors.New("this replica was paused and discarded the request")
+	errIsolated = errors.New("this replica is isolated from the store or the leader; another one may work")
 	errStopping = errors.New("this replica is stopping")
 	// errLost: the leader may have executed the request.
 	errLost = errors.New("the leader was lost before it answered")
@@ -47,6 +48,7 @@ func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
 func refuse(w http.ResponseWriter, r *http.Request, detail string) {
 	h := w.Header()
 	h.Set("Retry-After", "1")
+	h.Set("Connection", "close") // a balancer of connections may lead the next one to another replica
 	h.Set("Cache-Control", "no-store")
 	if strings.Contains(r.Header.Get("Accept"), "text/html") {
 		h.Set("Content-Type", "text/html; charset=utf-8")

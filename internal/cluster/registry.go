@@ -7,10 +7,12 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Status is what a replica sends to the leader every few seconds.
+// Status is what a replica sends to the leader every second.
 type Status struct {
 	Identity string `json:"identity"`
 	// Run names the process.
@@ -19,6 +21,8 @@ type Status struct {
 	Version   string             `json:"version,omitempty"`
 	StartedAt time.Time          `json:"started_at"`
 	Parts     []model.PartHealth `json:"parts"`
+	// ReplicaURL is where the other replicas reach it; URL is for people.
+	ReplicaURL string `json:"replica_url,omitempty"`
 	// SentAt is by its own clock.
 	SentAt time.Time `json:"said_at"`
 }
@@ -26,6 +30,8 @@ type Status struct {
 // statusReply is the leader's answer.
 type statusReply struct {
 	Replicas int `json:"replicas"`
+	// URLs are where the standbys are reached.
+	URLs []string `json:"urls,omitempty"`
 	// Twin is where another process answers to the same identity; nil: there is none.
 	Twin *string `json:"twin,omitempty"`
 }
@@ -48,6 +54,9 @@ type registry struct {
 	// reply is what the leader said last, at.
 	reply statusReply
 	at    time.Time
+	// urls are those of the newest reply that this replica sent or received. They outlast its term.
+	urls    []string
+	logSkew rate.Sometimes
 }
 
 type received struct {
@@ -56,26 +65,29 @@ type received struct {
 }
 
 func newRegistry(self Status, log *slog.Logger) *registry {
-	return &registry{self: self, log: log, others: map[string]received{}}
+	return &registry{
+		self: self, log: log, others: map[string]received{}, logSkew: rate.Sometimes{Interval: time.Minute},
+	}
 }
 
 // receive records another replica's status, while this one leads.
 func (r *registry) receive(w Status) statusReply {
 	now, self := time.Now(), r.self
 	if skew := now.Sub(w.SentAt).Abs(); skew > maxSkew {
-		r.log.Warn("the clocks of two replicas differ", "replica", w.Identity, "by_seconds", skew.Seconds())
+		r.logSkew.Do(func() {
+			r.log.Warn("the clocks of two replicas differ", "replica", w.Identity, "by_seconds", skew.Seconds())
+		})
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if w.Run == self.Run { // the leader reports to itself too
-		return statusReply{Replicas: len(r.others) + 1}
+		return r.list(now)
 	}
 	if _, known := r.others[w.Run]; !known {
 		r.log.Info("replica joined", "replica", w.Identity, "its_url", w.URL)
 	}
 	r.others[w.Run] = received{w, now}
-	r.forget(now)
-	a := statusReply{Replicas: len(r.others) + 1}
+	a := r.list(now)
 	if w.Identity == self.Identity {
 		a.Twin = &self.URL
 	}
@@ -85,6 +97,24 @@ func (r *registry) receive(w Status) statusReply {
 		}
 	}
 	return a
+}
+
+// list counts and names the replicas that have reported lately.
+func (r *registry) list(now time.Time) statusReply {
+	r.forget(now)
+	r.urls = nil
+	for _, other := range r.others {
+		if other.ReplicaURL != "" {
+			r.urls = append(r.urls, other.ReplicaURL)
+		}
+	}
+	return statusReply{Replicas: len(r.others) + 1, URLs: r.urls}
+}
+
+func (r *registry) knownURLs() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.urls)
 }
 
 func (r *registry) forget(now time.Time) {
@@ -105,6 +135,7 @@ func (r *registry) recordReply(a statusReply) {
 			"identity", r.self.Identity, "its_url", *a.Twin)
 	}
 	r.reply, r.at = a, time.Now()
+	r.urls = a.URLs
 }
 
 // reset forgets earlier terms. Living replicas report within seconds.

@@ -18,7 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Options configures New. Tracer and DialTLS may be nil.
+// Options configures New. Tracer, DialTLS and URL may be nil.
 type Options struct {
 	Elector     coordinator.Elector
 	Coordinator *coordinator.Coordinator
@@ -26,6 +26,8 @@ type Options struct {
 	BasePath    string
 	// Self describes this replica to the leader.
 	Self Status
+	// URL says where the other replicas reach this one.
+	URL func(context.Context) string
 	// Clustered is false for a single replica on the embedded store.
 	Clustered bool
 	// ReadOnly hides the dashboard's actions from the callers of this replica.
@@ -52,6 +54,10 @@ type Replica struct {
 	term   atomic.Pointer[context.Context]
 	// doubtedAt is when an active replica stopped leading; nil while it leads.
 	doubtedAt atomic.Pointer[time.Time]
+	// contactAt is when the leader last accepted a status; nil if the newest one failed.
+	contactAt atomic.Pointer[time.Time]
+	// replicaURL is the result of Options.URL. Only keepContact uses it.
+	replicaURL string
 }
 
 // New returns a replica that knows no leader before Run runs.
@@ -69,6 +75,9 @@ func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	case IsForwarded(in):
 		r.serveForwarded(w, in, path)
 	case r.opts.Contract.Local(path) || strings.HasPrefix(path, "/static/"):
+		if path == "/readyz" && r.opts.Clustered && r.hasContact() {
+			w.Header().Set(headerContact, "true")
+		}
 		r.Handler.ServeHTTP(w, in)
 	case r.opts.Clustered && r.pauses.recent():
 		refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
@@ -116,7 +125,7 @@ func (r *Replica) Run(ctx context.Context, lead func() (stop func())) error {
 	defer beside.Wait()
 	defer ending.Wait()
 	beside.Go(func() { r.pauses.run(ctx) })
-	beside.Go(func() { r.reportStatus(ctx) })
+	beside.Go(func() { r.keepContact(ctx) })
 	for {
 		var fence model.Fence
 		r.trackUntil(ctx, func() (leads bool) {
@@ -161,8 +170,8 @@ func (r *Replica) trackUntil(ctx context.Context, done func() bool) {
 	}
 }
 
-// Ready reports whether this replica should get traffic. It stays ready if Consul fails later. Without any ready
-// replica, callers would get no Retry-After and operators no dashboard.
+// Ready reports whether this replica should get traffic. It stays ready if all replicas lose the store. Without any
+// ready replica, callers would get no Retry-After and operators no dashboard.
 func (r *Replica) Ready() (bool, []string) {
 	switch since := r.unreachableSince.Load(); {
 	case r.stopping.Err() != nil:
@@ -171,6 +180,8 @@ func (r *Replica) Ready() (bool, []string) {
 		return false, []string{"starting: the store is not loaded yet"}
 	case r.last.Load() == nil:
 		return false, []string{"starting: no leader has answered yet"}
+	case r.isolated():
+		return false, []string{errIsolated.Error()}
 	case since != nil && time.Since(*since) > replicaTimeout:
 		return false, []string{"the leader has not been reached for " + time.Since(*since).Round(time.Second).String()}
 	}

@@ -28,7 +28,7 @@ func alone(t *testing.T, test func(t *testing.T, r *rig, running *atomic.Int64))
 		o.Logger)
 	o.Coordinator = coordinator.New(coordinator.Options{Store: store, Elector: o.Elector})
 	r.network = &network{replicas: map[string]http.HandlerFunc{"a": r.ServeHTTP}}
-	r.transport, r.Handler = r.network, answers("here")
+	r.transport, r.probes, r.Handler = r.network, r.network, answers("here")
 	hasLeader := r.LeaderChanged()
 	var running atomic.Int64
 	var parts sync.WaitGroup

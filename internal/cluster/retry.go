@@ -92,8 +92,8 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 
 // await returns the leader as soon as there is one.
 func (s *forwarder) await(ctx context.Context, until time.Time) (*leader, error) {
-	if l := s.leader.Load(); l != nil {
-		return l, nil
+	if l, err := s.target(); l != nil || err != nil {
+		return l, err
 	}
 	defer s.waiting.Add(-1)
 	if s.waiting.Add(1) > s.maxWaiting {
@@ -103,8 +103,8 @@ func (s *forwarder) await(ctx context.Context, until time.Time) (*leader, error)
 	defer cancel()
 	for {
 		changed := s.LeaderChanged()
-		if l := s.leader.Load(); l != nil {
-			return l, nil
+		if l, err := s.target(); l != nil || err != nil {
+			return l, err
 		}
 		select {
 		case <-changed:

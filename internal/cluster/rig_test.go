@@ -27,6 +27,14 @@ import (
 type network struct {
 	mu       sync.Mutex
 	replicas map[string]http.HandlerFunc
+	deposed  string
+}
+
+// depose has a replica refuse the status of others.
+func (n *network) depose(host string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.deposed = host
 }
 
 func (n *network) set(host string, replica http.HandlerFunc) {
@@ -38,13 +46,16 @@ func (n *network) set(host string, replica http.HandlerFunc) {
 // RoundTrip implements http.RoundTripper. A handler that panics breaks the connection.
 func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	n.mu.Lock()
-	replica := n.replicas[r.URL.Host]
+	replica, deposed := n.replicas[r.URL.Host], n.deposed == r.URL.Host
 	n.mu.Unlock()
 	if replica == nil {
 		return nil, &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 	}
 	if r.URL.Path == statusPath { // what replicas tell one another is no request of a caller
-		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"replicas":7}`))}, nil
+		replica = answers(`{"replicas":7,"urls":["http://c"]}`)
+		if deposed {
+			replica = func(w http.ResponseWriter, _ *http.Request) { refuseNotExecuted(w) }
+		}
 	}
 	in := r.Clone(r.Context())
 	in.RequestURI = r.URL.RequestURI()
@@ -115,7 +126,7 @@ func bubble(t *testing.T, test func(t *testing.T, r *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		r.network = &network{replicas: map[string]http.HandlerFunc{}}
-		r.transport, r.maxWaiting = r.network, 3
+		r.transport, r.probes, r.maxWaiting = r.network, r.network, 3
 		r.run()
 		test(t, r)
 	})

@@ -6,40 +6,26 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 )
 
 const (
 	// statusPath is where the leader receives the status of other replicas.
-	statusPath                 = "/replica"
-	statusEvery, statusTimeout = 5 * time.Second, 3 * time.Second
+	statusPath    = "/replica"
+	statusTimeout = 2 * time.Second
 )
 
-// reportStatus sends this replica's status to the leader, and so learns whether the leader is reachable.
-func (r *Replica) reportStatus(ctx context.Context) {
-	for ticks := time.Tick(statusEvery); ctx.Err() == nil; {
-		changed := r.LeaderChanged()
-		if l := r.leader.Load(); l == nil || r.sendStatus(ctx, l) == nil {
-			r.unreachableSince.Store(nil)
-		} else if ctx.Err() == nil && r.unreachableSince.CompareAndSwap(nil, new(time.Now())) {
-			r.log.Warn("cannot reach leader; check its --replica-url and the network", "url", l.URL)
-		}
-		select {
-		case <-ctx.Done():
-		case <-ticks:
-		case <-changed:
-		}
-	}
-}
-
-func (r *Replica) sendStatus(ctx context.Context, l *leader) error {
+// sendStatus returns an error if l does not answer. It is not accepted if l does not lead.
+func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	status := r.self
+	status.ReplicaURL = r.ownURL(ctx)
 	status.Parts, status.SentAt = r.opts.Coordinator.Health(), time.Now()
 	text, err := json.Marshal(status)
 	if err != nil {
-		return err
+		return false, err
 	}
 	out := &http.Request{
 		Method: http.MethodPost, URL: &url.URL{Path: statusPath},
@@ -47,14 +33,33 @@ func (r *Replica) sendStatus(ctx context.Context, l *leader) error {
 	}
 	resp, err := r.transport.RoundTrip(r.addressed(out.WithContext(ctx), l, text, true))
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer resp.Body.Close()
 	var reply statusReply
-	if resp.StatusCode == http.StatusOK && json.NewDecoder(io.LimitReader(resp.Body, maxKept)).Decode(&reply) == nil {
+	text, err = io.ReadAll(io.LimitReader(resp.Body, maxKept))
+	accepted = err == nil && resp.StatusCode == http.StatusOK && json.Unmarshal(text, &reply) == nil
+	if accepted {
 		r.recordReply(reply)
 	}
-	return nil
+	return accepted, nil
+}
+
+// ownURL asks only once, because that can take a request to the engine.
+func (r *Replica) ownURL(ctx context.Context) string {
+	if r.replicaURL == "" && r.opts.URL != nil {
+		r.replicaURL = r.opts.URL(ctx)
+	}
+	return r.replicaURL
+}
+
+// otherURLs are those of the replicas that the leader listed last. A leader of version e4b7771 lists none.
+func (r *Replica) otherURLs() []string {
+	urls := r.knownURLs()
+	if last := r.last.Load(); last != nil && !slices.Contains(urls, last.URL) {
+		urls = append(urls, last.URL)
+	}
+	return slices.DeleteFunc(urls, func(url string) bool { return url == r.replicaURL })
 }
 
 func (r *Replica) serveStatus(w http.ResponseWriter, in *http.Request) {

@@ -22,11 +22,13 @@ func TestShutdown_NoDrainEndsLaterThanMaxDrainFromNow(t *testing.T) {
 		stamped time.Time
 		want    time.Time
 	}{
-		"1 ns below":       {n: model.Shutdown{ExpectedCompletionAt: latest.Add(-1)}, want: latest.Add(-1)},
-		"at the limit":     {n: model.Shutdown{ExpectedCompletionAt: latest}, want: latest},
-		"1 ns above":       {n: model.Shutdown{ExpectedCompletionAt: latest.Add(1)}, want: latest},
-		"beyond UnixNano":  {n: model.Shutdown{ExpectedCompletionAt: newYear(2600)}, want: latest},
-		"a far start too":  {n: model.Shutdown{InitiatedAt: newYear(2600), ExpectedCompletionAt: newYear(2600).Add(1)}, want: latest},
+		"1 ns below":      {n: model.Shutdown{ExpectedCompletionAt: latest.Add(-1)}, want: latest.Add(-1)},
+		"at the limit":    {n: model.Shutdown{ExpectedCompletionAt: latest}, want: latest},
+		"1 ns above":      {n: model.Shutdown{ExpectedCompletionAt: latest.Add(1)}, want: latest},
+		"beyond UnixNano": {n: model.Shutdown{ExpectedCompletionAt: newYear(2600)}, want: latest},
+		"a far start too": {
+			n: model.Shutdown{InitiatedAt: newYear(2600), ExpectedCompletionAt: newYear(2600).Add(1)}, want: latest,
+		},
 		"a clock far back": {n: model.Shutdown{ExpectedCompletionAt: start}, stamped: newYear(1970), want: latest},
 		"an end in the year 10000": {
 			n:    model.Shutdown{InitiatedAt: lastSecond, DrainTimeout: time.Minute, HasDrainTimeout: true},

@@ -13,7 +13,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -31,8 +30,8 @@ import (
 // shard prints its subscription, and runs until it is stopped.
 const shard = `echo "{subscription} {index} $COORDSVC_SUBSCRIPTION"; exec sleep 600`
 
-// behindHAProxy runs the shipped configuration with one replica as its backend.
-func behindHAProxy(t *testing.T, s *service) (url string) {
+// behindHAProxy runs the shipped configuration with replicas as its backends.
+func behindHAProxy(t *testing.T, replicas ...*service) (url string) {
 	t.Helper()
 	shipped, err := os.ReadFile("../../deploy/haproxy.cfg")
 	require.NoError(t, err)
@@ -40,9 +39,12 @@ func behindHAProxy(t *testing.T, s *service) (url string) {
 	require.NoError(t, err)
 	socket, err := listener.(*net.TCPListener).File()
 	require.NoError(t, err)
-	config := regexp.MustCompile(`(?s)\tdefault-server .*`).ReplaceAllString(
-		strings.Replace(string(shipped), "bind :8080", "bind fd@3", 1),
-		"\tserver one "+strings.TrimPrefix(s.url, "http://")+"\n")
+	rules, _, _ := strings.Cut(string(shipped), " init-addr") // the rest is for Docker's names
+	lines := []string{strings.Replace(rules, "bind :8080", "bind fd@3", 1)}
+	for i, s := range replicas {
+		lines = append(lines, "\tserver "+identity(i)+" "+strings.TrimPrefix(s.url, "http://"))
+	}
+	config := strings.Join(lines, "\n") + "\n"
 	file := filepath.Join(t.TempDir(), "haproxy.cfg")
 	require.NoError(t, os.WriteFile(file, []byte(config), 0o600))
 	program, err := exec.LookPath("haproxy")

@@ -1,0 +1,170 @@
+package cluster
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+)
+
+// A replica without contact to the leader must find out whether it is the only one:
+//
+//	its store   the leader                 the other replicas      the replica
+//	works       answers                                            forwards
+//	is away     the last one still leads                           forwards to that one
+//	any         is unknown or silent       one has a leader        is isolated
+//	is away     is unknown or silent       one does not answer     is isolated
+//	any         is unknown or silent       none has a leader       stays ready, and requests wait
+//
+// An isolated replica is not ready, and refuses requests at once. Otherwise workers would wait there until the leader
+// marks them stale.
+
+const (
+	// statusEvery is the pause between two status reports, and searchEvery the pause while there is no contact.
+	statusEvery, searchEvery = time.Second, 250 * time.Millisecond
+	// isolatedAfter outlasts the time in which replicas disagree during a failover.
+	isolatedAfter = 2 * time.Second
+	probeTimeout  = time.Second
+	// headerContact is in the answers to /readyz of a replica that leads, or has just reached the leader.
+	headerContact = "Coordsvc-Leader-Contact"
+)
+
+// suspicion says that other replicas have had a leader since an instant, and this one has not.
+type suspicion struct {
+	since time.Time
+	// leader is the one that this replica could not reach; nil if it knew none.
+	leader *leader
+}
+
+// keepContact sends this replica's status to the leader, and so learns whether the leader is reachable.
+func (r *Replica) keepContact(ctx context.Context) {
+	var suspected *suspicion
+	for ctx.Err() == nil {
+		changed, named, began := r.LeaderChanged(), r.leader.Load(), time.Now()
+		pause := statusEvery
+		if r.reachLeader(ctx, named) {
+			r.contactAt.Store(&began)
+			suspected = nil
+		} else {
+			r.contactAt.Store(nil)
+			suspected = r.suspect(ctx, suspected, named)
+			pause = searchEvery
+		}
+		r.setIsolation(suspected)
+		select {
+		case <-ctx.Done():
+		case <-time.After(pause):
+		case <-changed:
+		}
+	}
+}
+
+// reachLeader reports whether a leader accepted the status. named is the one that the store names, or nil.
+func (r *Replica) reachLeader(ctx context.Context, named *leader) bool {
+	if named == nil {
+		r.unreachableSince.Store(nil)
+		return r.reachLastLeader(ctx)
+	}
+	r.setFallback(nil)
+	accepted, err := r.sendStatus(ctx, named)
+	if err == nil {
+		r.unreachableSince.Store(nil)
+	} else if ctx.Err() == nil && r.unreachableSince.CompareAndSwap(nil, new(time.Now())) {
+		r.log.Warn("cannot reach leader; check its --replica-url and the network", "url", named.URL)
+	}
+	return accepted
+}
+
+// reachLastLeader keeps a standby working without its store. That is safe: a replica that does not lead refuses
+// forwarded requests.
+func (r *Replica) reachLastLeader(ctx context.Context) (accepted bool) {
+	last := r.last.Load()
+	if last != nil && !r.Active() && !r.opts.Elector.Health().Ready {
+		accepted, _ = r.sendStatus(ctx, last) // the elector has logged the cause
+	}
+	if !accepted {
+		last = nil
+	}
+	r.setFallback(last)
+	return accepted
+}
+
+// suspect asks the other replicas, and returns the suspicion that holds afterwards, or nil.
+func (r *Replica) suspect(ctx context.Context, before *suspicion, named *leader) *suspicion {
+	storeAway := !r.opts.Elector.Health().Ready
+	if r.Leads() || named == nil && !storeAway { // in the second case the store itself says that no replica leads
+		return nil
+	}
+	answers := r.probeOthers(ctx, named)
+	switch {
+	case !slices.Contains(answers, hasLeader) && (!storeAway || !slices.Contains(answers, noAnswer)):
+		return nil
+	case before != nil && before.leader == named:
+		return before
+	}
+	return &suspicion{since: time.Now(), leader: named}
+}
+
+type probeAnswer int
+
+const (
+	noAnswer probeAnswer = iota
+	hasLeader
+	hasNoLeader
+)
+
+func (r *Replica) probeOthers(ctx context.Context, named *leader) []probeAnswer {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	urls := slices.DeleteFunc(r.otherURLs(), func(url string) bool { return named != nil && url == named.URL })
+	answers := make([]probeAnswer, len(urls))
+	var asking sync.WaitGroup
+	for i, url := range urls {
+		asking.Go(func() { answers[i] = r.probe(ctx, url) })
+	}
+	asking.Wait()
+	return answers
+}
+
+// probe uses /readyz, because it needs no secret: a replica without its store does not know the present leader's.
+func (r *Replica) probe(ctx context.Context, url string) probeAnswer {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", http.NoBody)
+	if err != nil {
+		return noAnswer
+	}
+	resp, err := r.probes.RoundTrip(request)
+	if err != nil {
+		return noAnswer
+	}
+	defer resp.Body.Close()
+	if resp.Header.Get(headerContact) == "" {
+		return hasNoLeader
+	}
+	return hasLeader
+}
+
+// hasContact reports whether this replica leads, or has just reached the leader.
+func (r *Replica) hasContact() bool {
+	at := r.contactAt.Load()
+	return r.Leads() || !r.Active() && at != nil && time.Since(*at) < statusEvery*3/2
+}
+
+func (r *Replica) setIsolation(s *suspicion) {
+	if s != nil && time.Since(s.since) < isolatedAfter {
+		s = nil
+	}
+	switch was := r.isolation.Swap(s); {
+	case was == nil && s != nil:
+		r.log.Warn("replica is isolated: it refuses requests until it reaches the leader again")
+		r.changes.Notify() // requests that wait for a leader give up
+	case was != nil && s == nil:
+		r.log.Info("replica is no longer isolated")
+	}
+}
+
+// isolated ends as soon as the store names another leader.
+func (s *forwarder) isolated() bool {
+	is := s.isolation.Load()
+	return is != nil && is.leader == s.leader.Load()
+}

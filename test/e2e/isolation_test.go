@@ -1,0 +1,113 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/engine"
+)
+
+// outlives waits until a peer has sent a heartbeat more than a timeout after an instant.
+func (s *service) outlives(id string, since time.Time, timeout time.Duration) {
+	s.t.Helper()
+	eventually(s.t, id+" sends heartbeats for a timeout", func() bool {
+		status, peer, _ := s.try(http.MethodGet, "/v1/peers/"+id, nil)
+		return status == http.StatusOK && moment(s.t, peer["last_seen"]).After(since.Add(timeout))
+	})
+}
+
+func (s *service) ready() bool {
+	status, _, _ := s.try(http.MethodGet, "/readyz", nil)
+	return status == http.StatusOK
+}
+
+// through returns the address of a store behind a new proxy.
+func through(t *testing.T, store string) (string, *engine.Proxy) {
+	t.Helper()
+	host := store
+	if strings.Contains(store, "://") {
+		u, err := url.Parse(store)
+		require.NoError(t, err)
+		host = u.Host
+	}
+	proxy := engine.NewProxy(t, host)
+	return strings.Replace(store, host, proxy.Addr(), 1), proxy
+}
+
+func TestNoWorkMovesWhenOneReplicaOfThreeLosesTheStore(t *testing.T) {
+	t.Parallel()
+	const timeout, workers = 12 * time.Second, 4
+	for name, c := range map[string]struct {
+		store string
+		loser int // the first replica leads
+	}{
+		"the leader loses PostgreSQL": {"PostgreSQL", 0},
+		"a standby loses PostgreSQL":  {"PostgreSQL", 1},
+		"the leader loses Consul":     {"Consul", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			store := stores[c.store](t)
+			all := newCluster(t, store, "--heartbeat-timeout", timeout.String())
+			var paths []*engine.Proxy
+			for i := range 3 {
+				var path *engine.Proxy
+				all.store, path = through(t, store)
+				paths = append(paths, path)
+				all.replicas = append(all.replicas, all.start(i))
+				require.Zero(t, all.leader())
+			}
+			front, witness := behindHAProxy(t, all.replicas...), all.replicas[2]
+			for i := range workers {
+				wrap(t, front, fmt.Sprint("w", i), shard, "--each", fmt.Sprint("s-", i))
+			}
+			eventually(t, "all work runs", func() bool {
+				_, list, _ := witness.try(http.MethodGet, "/v1/workloads/default/subscriptions", nil)
+				return strings.Count(fmt.Sprint(list), "phase:serving") == workers
+			})
+
+			paths[c.loser].Refuse()
+			if c.store == "Consul" { // or the test waits for twice the session's TTL
+				all.destroySession(consulOf(t))
+			}
+			if c.loser == 0 {
+				eventually(t, "it turns unready", func() bool { return !all.replicas[0].ready() })
+			}
+			lost := time.Now()
+			for i := range workers {
+				witness.outlives(fmt.Sprint("w", i), lost, timeout)
+			}
+			assert.Empty(t, witness.events("peer.stale"))
+			assert.Equal(t, c.loser != 0, all.replicas[c.loser].ready(), "a standby keeps forwarding")
+			paths[c.loser].Restore()
+			all.replicas[c.loser].takes("/v1/heartbeats", object{"instance_id": "back"})
+			eventually(t, "it is ready again", all.replicas[c.loser].ready)
+		})
+	}
+}
+
+func TestAnAgentOverTLSReplacesConnectionsThatHaveGoneSilent(t *testing.T) {
+	t.Parallel()
+	const timeout = 12 * time.Second
+	cert, key := certificate(t)
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", timeout.String(), "--tls-cert-file", cert, "--tls-key-file", key)
+	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+	s.secure(cert)
+	wrap(t, "https://"+proxy.Addr(), "held", shard, "--tls-ca-file", cert, "--each", "s").awaitLine("s  s")
+	wrap(t, "https://"+proxy.Addr(), "plain", "exec sleep 600", "--tls-ca-file", cert)
+	awaitJoin(s, "plain")
+	proxy.Silence()
+	silenced := time.Now()
+	s.outlives("held", silenced, timeout)
+	s.outlives("plain", silenced, timeout)
+	assert.Empty(t, s.events("peer.stale"))
+}
