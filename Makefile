@@ -168,7 +168,7 @@ lint: $(BIN)/golangci-lint $(BIN)/openapilint ## go vet, staticcheck, golangci-l
 	$(BIN)/openapilint openapi.yaml
 	scripts/install-python
 	cd clients/python && PATH=$(CURDIR)/$(BIN)/python/bin:$$PATH && ruff check -q . ../../deploy/examples/python && ruff format -q --check && \
-	  if python -c 'import eventsource' 2>/dev/null; then mypy; else mypy --exclude eventsource; fi
+	  if python -c 'import eventsource' 2>/dev/null; then mypy; else mypy --exclude 'eventsource|_feed|_fence'; fi
 	for script in .ci/run $$(find scripts -type f); do bash -n "$$script"; done
 
 .PHONY: fmt

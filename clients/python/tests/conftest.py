@@ -22,7 +22,7 @@ PACKAGE = Path(__file__).parent.parent
 BINARY = os.environ.get("COORDSVC_BINARY", str(PACKAGE / "../../bin/coordsvc"))
 PATIENCE = 30
 
-collect_ignore = [] if importlib.util.find_spec("eventsource") else ["test_eventsource.py"]
+collect_ignore = [] if importlib.util.find_spec("eventsource") else ["test_eventsource.py", "test_postgres.py"]
 
 
 def pytest_terminal_summary(terminalreporter):

@@ -1,10 +1,16 @@
-"""A process with six projections. Each writes one row for each event, and does not look for duplicates."""
+"""A process with six projections. Each writes one row for each event, and does not look for duplicates.
+
+After SIGUSR1, the process freezes inside its next transaction.
+"""
 
 import asyncio
+import os
+import signal
 import sys
 import time
 
 from eventsource import DomainEvent, register_event
+from eventsource.adapters.postgresql import PostgreSQLEventStore
 from eventsource.adapters.sqlite import SQLiteEventStore
 from sqlalchemy import text
 from sqlalchemy.ext.asyncio import create_async_engine
@@ -12,6 +18,7 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from coordsvc.eventsource import run_projections, transaction
 
 NAMES = [f"p{number}" for number in range(6)]
+freezing = []
 
 
 @register_event
@@ -31,10 +38,17 @@ class Rows:
         row = {"name": self.share.subscription, "n": event.n, "by": sys.argv[2], "at": time.time()}
         async with transaction(event) as connection:
             await connection.execute(text("INSERT INTO rows VALUES (:name, :n, :by, :at)"), row)
+            if freezing and freezing.pop():
+                os.kill(os.getpid(), signal.SIGSTOP)
 
 
 async def main(database, instance_id):
-    store, engine = SQLiteEventStore(database), create_async_engine(f"sqlite+aiosqlite:///{database}")
+    signal.signal(signal.SIGUSR1, lambda *_: freezing.append(True))
+    if database.startswith("postgresql"):
+        engine = create_async_engine(database)
+        store = PostgreSQLEventStore(engine)
+    else:
+        store, engine = SQLiteEventStore(database), create_async_engine(f"sqlite+aiosqlite:///{database}")
     try:
         await run_projections(dict.fromkeys(NAMES, Rows), store=store, checkpoints=engine, instance_id=instance_id)
     finally:

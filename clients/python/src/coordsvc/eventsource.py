@@ -15,24 +15,17 @@ from eventsource.domain.event import DomainEvent
 from eventsource.ports.envelopes import EventEnvelope, FeedReadOptions
 from eventsource.ports.positions import Position
 from eventsource.ports.store import GlobalEventFeed
-from sqlalchemy import text
-from sqlalchemy.exc import DBAPIError
 from sqlalchemy.ext.asyncio import AsyncConnection, AsyncEngine
 
+from . import _fence
 from ._errors import Lost
+from ._feed import Feed, feed_of
 from ._member import log
 from ._run import serve
 from ._share import Share
 from ._threads import outlast_cancellation
 
 __all__ = ["run_projections", "transaction"]
-
-# The library keys checkpoints by name alone, so the fences do too.
-_TABLE = "CREATE TABLE IF NOT EXISTS coordsvc_fences (subscription TEXT PRIMARY KEY, token BIGINT NOT NULL)"
-_FENCE = text("""
-    INSERT INTO coordsvc_fences (subscription, token) VALUES (:subscription, :token)
-    ON CONFLICT (subscription) DO UPDATE SET token = excluded.token WHERE coordsvc_fences.token <= excluded.token
-""")
 
 _current: contextvars.ContextVar["_Projection"] = contextvars.ContextVar("coordsvc_projection")
 
@@ -49,9 +42,11 @@ async def run_projections(
     """Run the projections that the service gives to this process, until SIGTERM or SIGINT.
 
     projections: for each name, a class or function that creates the subscriber from its Share.
-    store: the event store. Give it a `store_id` if processes address it by different paths.
+    store: the event store. Give it a `store_id` if processes address it by different paths. On PostgreSQL, pass
+        the PostgreSQLEventStore itself and connect it to the primary, or overlapping appends can be skipped.
     checkpoints: the engine of the SQLite or PostgreSQL database with the library's table projection_checkpoints.
         The table coordsvc_fences is created there, and refuses the checkpoints of an owner that was replaced.
+        On PostgreSQL, a new owner ends the session of a former owner that is frozen inside a transaction.
     config: by default a projection stops at an event that fails, and the service retries it. Set
         continue_on_error=False in your own config too, or even a database's brief failure skips an event.
     poll: seconds between two looks for new events. It needs no event bus.
@@ -66,10 +61,11 @@ async def run_projections(
         raise ValueError("config.start_from would apply at each handover; leave it at 'checkpoint'")
     await store.current_position()  # the SQLite store creates its tables at the first use
     await SQLCheckpointRepository(checkpoints, enable_tracing=False).get_position("")  # fails without the table
-    await _create_table(checkpoints)
+    await _fence.create_table(checkpoints)
+    feed = feed_of(store)
 
     async def project(share: Share) -> None:
-        projection = _Projection(share, store, checkpoints)
+        projection = _Projection(share, feed, checkpoints)
         _current.set(projection)
         # A cancellation would cut a transaction. The projection stops by running out of events instead.
         running = asyncio.create_task(projection.run(projections[share.subscription], config, poll))
@@ -97,15 +93,6 @@ async def transaction(event: DomainEvent) -> AsyncIterator[AsyncConnection]:
         yield writes
 
 
-async def _create_table(engine: AsyncEngine) -> None:
-    try:
-        async with engine.begin() as connection:
-            await connection.execute(text(_TABLE))
-    except DBAPIError:  # another process was faster, or an administrator had to create it
-        async with engine.connect() as connection:
-            await connection.execute(text("SELECT 1 FROM coordsvc_fences WHERE 1 = 0"))
-
-
 class _Projection:
     """The feed, the bus and the checkpoints of one SubscriptionManager, which lives as long as one Share.
 
@@ -113,8 +100,8 @@ class _Projection:
     it reads the feed for each wake-up without a lock. So this wakes it one at a time, and stops it by an empty feed.
     """
 
-    def __init__(self, share: Share, store: GlobalEventFeed, engine: AsyncEngine) -> None:
-        self._share, self._store, self._engine = share, store, engine
+    def __init__(self, share: Share, feed: Feed, engine: AsyncEngine) -> None:
+        self._share, self._feed, self._engine = share, feed, engine
         self._stopped = asyncio.Event()
         self._wake: list[Any] = []
         self._saved: Position | None = None
@@ -124,8 +111,9 @@ class _Projection:
         self._stopped.set()
 
     async def run(self, create: Callable[[Share], Any], config: SubscriptionConfig, poll: float) -> None:
-        async with self._fenced():  # before the position is read, or the old owner's last write could follow it
-            pass
+        # Before the position is read, or the old owner's last write could follow it.
+        if not await _fence.take(self._engine, self._share):
+            raise self._lose()
         manager = SubscriptionManager(self, self, self, enable_tracing=False)
         await manager.subscribe(create(self._share), config=config, name=self._share.subscription)
         try:
@@ -135,10 +123,10 @@ class _Projection:
                     raise error
             seen = None
             while not self._stopped.is_set():
-                if (newest := await self._store.current_position()) != seen and self._wake:
+                if (newest := await self._feed.current_position()) != seen and self._wake:
                     await self._wake[0].handle(None)  # any handler reads the whole feed
                     seen = newest
-                self._share.progress(0, behind=0)
+                self._share.progress(0, behind=self._feed.withheld_for())
                 with contextlib.suppress(TimeoutError):
                     await asyncio.wait_for(self._stopped.wait(), poll)
             self._share.check()
@@ -147,14 +135,15 @@ class _Projection:
 
     @contextlib.asynccontextmanager
     async def _fenced(self) -> AsyncIterator[AsyncConnection]:
-        share = self._share
         async with self._engine.begin() as connection:
-            if (await connection.execute(_FENCE, {"subscription": share.subscription, "token": share.token})).rowcount:
-                yield connection
-                return
-        share.lost.set()
+            if not await _fence.hold(connection, self._share):
+                raise self._lose()
+            yield connection
+
+    def _lose(self) -> Lost:
+        self._share.lost.set()
         self.stop()
-        raise Lost(f"coordsvc_fences has a larger token than {share.token} for {share.subscription}")
+        return Lost(f"coordsvc_fences has a larger token than {self._share.token} for {self._share.subscription}")
 
     @contextlib.asynccontextmanager
     async def checkpoint(self, position: Position, event_id: UUID, event_type: str) -> AsyncIterator[AsyncConnection]:
@@ -181,12 +170,12 @@ class _Projection:
                 pass
 
     async def current_position(self) -> Position | None:
-        return await self._store.current_position()
+        return await self._feed.current_position()
 
     async def read_all(
         self, from_position: Position | None = None, options: FeedReadOptions | None = None
     ) -> AsyncIterator[EventEnvelope]:
-        page = [envelope async for envelope in self._store.read_all(from_position, options)]
+        page = await self._feed.read(from_position, options)
         self.positions = {envelope.event.event_id: envelope.position for envelope in page if envelope.position}
         for envelope in page:
             if self._stopped.is_set() or self._share.lost.is_set():
