@@ -214,7 +214,7 @@ func (x *extremist) checkWorks(operations []operation) {
 	}
 	x.others++
 	x.want(http.StatusOK, http.MethodPost, "/v1/heartbeats",
-		fields{"group": "other", "instance_id": fmt.Sprint(x.others)})
+		fields{"group": "other", "instance_id": fmt.Sprint("w", x.others)})
 }
 
 func startExtremist(t *testing.T) (*extremist, []operation) {
