@@ -75,22 +75,25 @@ func TestNoWorkMovesWhenOneReplicaOfThreeLosesTheStore(t *testing.T) {
 				return strings.Count(fmt.Sprint(list), "phase:serving") == workers
 			})
 
+			loser := all.replicas[c.loser]
 			paths[c.loser].Refuse()
 			if c.store == "Consul" { // or the test waits for twice the session's TTL
 				all.destroySession(consulOf(t))
 			}
 			if c.loser == 0 {
-				eventually(t, "it turns unready", func() bool { return !all.replicas[0].ready() })
+				eventually(t, "it turns unready", func() bool { return !loser.ready() })
 			}
 			lost := time.Now()
 			for i := range workers {
 				witness.outlives(fmt.Sprint("w", i), lost, timeout)
 			}
 			assert.Empty(t, witness.events("peer.stale"))
-			assert.Equal(t, c.loser != 0, all.replicas[c.loser].ready(), "a standby keeps forwarding")
+			status, _, _ := loser.try(http.MethodPost, "/v1/heartbeats", object{"instance_id": "direct"})
+			assert.Equal(t, c.loser != 0, status == http.StatusOK, "a standby keeps forwarding")
+			assert.Equal(t, c.loser != 0, loser.ready())
 			paths[c.loser].Restore()
-			all.replicas[c.loser].takes("/v1/heartbeats", object{"instance_id": "back"})
-			eventually(t, "it is ready again", all.replicas[c.loser].ready)
+			loser.takes("/v1/heartbeats", object{"instance_id": "back"})
+			eventually(t, "it is ready again", loser.ready)
 		})
 	}
 }

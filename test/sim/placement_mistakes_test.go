@@ -48,7 +48,7 @@ var placementMistakes = []mistake{
 	{"an inherited token starts again", "rules/restore.go", "return !reported &&", "return false &&"},
 	{"a lost revision proves nothing", "rules/restore.go", "if !lost ||", "if true || !lost ||"},
 	{"an inherited epoch starts again", "coordinator/elections.go", "if t.Starting {", "if false {"},
-	{"an inherited claim keeps its token", "coordinator/claims.go", "&& v.Terms.Inherited(r.Token)", ""},
+	{"an inherited claim keeps its token", "coordinator/claims.go", "v.Terms.Inherited(r.Token)", "false"},
 	{"a term forgets the gaps before it", "state/term.go", "append(slices.Clone(kept), g)", "append(kept[:0:0], g)"},
 	{"breaks with one cause count each", "coordinator/breaks.go", "b.name == name ||", "true ||"},
 }
