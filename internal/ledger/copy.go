@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // copying is a record of a store whose copy has begun and not ended.
@@ -44,6 +46,11 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 	case number+1 < last: // both follow this machine's clock, unless the source is ahead of it
 		return 0, fmt.Errorf("this machine's clock is %v behind the source's last leader, so tokens would repeat",
 			time.Duration(last-number)*numberEvery)
+	}
+	if source, skips := from.Store.(Resumer); skips { // the source may be a backup
+		if err := state.AddGap(records, state.Gap{After: source.Resumed(), Began: number}); err != nil {
+			return 0, fmt.Errorf("read the source: %w", err)
+		}
 	}
 	for key := range old {
 		old[key] = nil

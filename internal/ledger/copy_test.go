@@ -50,3 +50,26 @@ func TestCopyRefusesATargetWhoseNumbersAreBehind(t *testing.T) {
 	require.ErrorContains(t, err, "clock is 1m0s behind")
 	assert.Zero(t, target.asked)
 }
+
+type backup struct {
+	memory
+
+	entry uint64
+}
+
+func (b *backup) Resumed() uint64 { return b.entry }
+
+func TestCopyKeepsTheGapThatProvesARestore(t *testing.T) {
+	t.Parallel()
+	source := &backup{memory{records: map[string][]byte{"secret/a": []byte("{}")}, newest: 900}, 100}
+	target := &memory{records: map[string][]byte{}, newest: 1000}
+	_, err := Copy(t.Context(), Term{Store: source}, Term{Store: target}, false)
+	require.NoError(t, err)
+	l := New(Options{Store: target})
+	_, err = l.Begin(t.Context(), "")
+	require.NoError(t, err)
+	for revision, want := range map[uint64]bool{100: false, 101: true, 1000: true} {
+		_, lost := l.View().Terms.GapOf(revision)
+		assert.Equal(t, want, lost, revision)
+	}
+}

@@ -60,5 +60,19 @@ func (d *Draft) BeginTerm(g Gap) {
 	d.Terms.set(&d.State, termsName, &Terms{Gaps: append(slices.Clone(kept), g)})
 }
 
+// AddGap adds a gap to stored records. A copy needs that: its own entries would hide the source's last gap.
+func AddGap(records map[string][]byte, g Gap) error {
+	d := Draft{State: New()}
+	stored := key(d.Terms.family, termsName)
+	if value, exists := records[stored]; exists {
+		if err := d.Load(map[string][]byte{stored: value}); err != nil {
+			return err
+		}
+	}
+	d.BeginTerm(g)
+	records[stored] = d.codec.pack(d.Terms.Get(termsName))
+	return nil
+}
+
 // RecordTerm adds what BeginTerm has noted to the entry.
 func (d *Draft) RecordTerm() { put(d, &d.Terms.Table, termsName, d.Terms.Get(termsName)) }
