@@ -203,6 +203,12 @@ func (e *Election) lead(ctx context.Context, epoch int64) *leadRun {
 			stop()
 		}
 	})
+	context.AfterFunc(ctx, func() {
+		if wait(running, e.w.opts.DrainTimeout) && e.Leads() {
+			e.w.opts.Logger.Warn("the leader has not stopped within the drain timeout; it keeps the election",
+				"election", e.c.Name)
+		}
+	})
 	go func() {
 		defer returned()
 		e.w.callback("Lead", func() { e.c.Lead(ctx, epoch) })

@@ -2581,7 +2581,7 @@ func NewClient(server string, opts ...ClientOption) (*Client, error) {
 	}
 	// create httpClient, if not already present
 	if client.Client == nil {
-		client.Client = &http.Client{}
+		client.Client = defaultClient()
 	}
 	return &client, nil
 }
@@ -2623,7 +2623,7 @@ type ClientInterface interface {
 	// GetReadyz Check that this replica can take traffic
 	//
 	// Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-	// without reaching the leader. `reasons` lists unavailable parts.
+	// without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
 	//
 	// Corresponds with GET /readyz (the `GetReadyz` operationId).
 	GetReadyz(ctx context.Context, params *GetReadyzParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3427,7 +3427,7 @@ func (c *Client) GetLivez(ctx context.Context, reqEditors ...RequestEditorFn) (*
 // GetReadyz Check that this replica can take traffic
 //
 // Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-// without reaching the leader. `reasons` lists unavailable parts.
+// without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
 //
 // Corresponds with GET /readyz (the `GetReadyz` operationId).
 func (c *Client) GetReadyz(ctx context.Context, params *GetReadyzParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8491,7 +8491,7 @@ type ClientWithResponsesInterface interface {
 	// GetReadyzWithResponse Check that this replica can take traffic
 	//
 	// Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-	// without reaching the leader. `reasons` lists unavailable parts.
+	// without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -16710,7 +16710,7 @@ func (c *ClientWithResponses) GetLivezWithResponse(ctx context.Context, reqEdito
 // GetReadyzWithResponse Check that this replica can take traffic
 //
 // Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-// without reaching the leader. `reasons` lists unavailable parts.
+// without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -25286,7 +25286,7 @@ func NewCallbackInitiator(opts ...CallbackInitiatorOption) (*CallbackInitiator, 
 		}
 	}
 	if initiator.Client == nil {
-		initiator.Client = &http.Client{}
+		initiator.Client = defaultClient()
 	}
 	return &initiator, nil
 }
