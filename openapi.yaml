@@ -2637,7 +2637,7 @@ paths:
       summary: Check that this replica can take traffic
       description: |
         Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-        without reaching the leader. If other replicas have a leader, that takes about 3 s. `reasons` lists unavailable parts.
+        without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
       parameters:
         - name: verbose
           in: query

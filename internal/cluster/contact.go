@@ -10,12 +10,13 @@ import (
 
 // A replica without contact to the leader must find out whether it is the only one:
 //
-//	its store   the leader                 the other replicas      the replica
-//	works       answers                                            forwards
-//	is away     the last one still leads                           forwards to that one
-//	any         is unknown or silent       one has a leader        is isolated
-//	is away     is unknown or silent       one does not answer     is isolated
-//	any         is unknown or silent       none has a leader       stays ready, and requests wait
+//	its store   the leader                   the other replicas   the replica
+//	works       answers                                           forwards
+//	is away     the last one still leads                          forwards to that one
+//	works       is silent, but renews                             is isolated
+//	any         is unknown or silent         one has a leader     is isolated
+//	is away     is unknown or silent         none answers         is isolated
+//	any         is unknown or silent         otherwise            stays ready, and requests wait
 //
 // An isolated replica is not ready, and refuses requests at once. Otherwise workers would wait there until the leader
 // marks them stale.
@@ -90,20 +91,37 @@ func (r *Replica) reachLastLeader(ctx context.Context) (accepted bool) {
 	return accepted
 }
 
-// suspect asks the other replicas, and returns the suspicion that holds afterwards, or nil.
+// suspect returns the suspicion that holds now, or nil.
 func (r *Replica) suspect(ctx context.Context, before *suspicion, named *leader) *suspicion {
-	storeAway := !r.opts.Elector.Health().Ready
-	if r.Leads() || named == nil && !storeAway { // in the second case the store itself says that no replica leads
-		return nil
-	}
-	answers := r.probeOthers(ctx, named)
 	switch {
-	case !slices.Contains(answers, hasLeader) && (!storeAway || !slices.Contains(answers, noAnswer)):
+	case !r.seemsAlone(ctx, named):
 		return nil
 	case before != nil && before.leader == named:
 		return before
 	}
 	return &suspicion{since: time.Now(), leader: named}
+}
+
+// seemsAlone reports whether a leader may be working that this replica cannot reach.
+func (r *Replica) seemsAlone(ctx context.Context, named *leader) bool {
+	storeAway := !r.opts.Elector.Health().Ready
+	if r.Leads() || named == nil && !storeAway { // in the second case the store itself says that no replica leads
+		return false
+	}
+	if r.unreachableLeaderRenews() {
+		return true
+	}
+	answers := r.probeOthers(ctx, named)
+	noneAnswers := len(answers) > 0 && !slices.Contains(answers, hasNoLeader)
+	return slices.Contains(answers, hasLeader) || storeAway && noneAnswers
+}
+
+// unreachableLeaderRenews needs no third replica, but only PostgreSQL shows renewals.
+func (r *Replica) unreachableLeaderRenews() bool {
+	elector, shows := r.opts.Elector.(interface{ LeaderRenewedAt() time.Time })
+	since := r.unreachableSince.Load()
+	// A follower reads the last renewal of a dead leader a little after its death.
+	return shows && since != nil && elector.LeaderRenewedAt().After(since.Add(searchEvery))
 }
 
 type probeAnswer int

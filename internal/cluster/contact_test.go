@@ -34,11 +34,17 @@ func TestKeepContact_IsolatesOnlyAReplicaThatMayBeTheOnlyOneWithoutALeader(t *te
 		"no store, and no replica has a leader": {
 			func(r *rig) { r.depose("a"); r.set("c", answers("")); r.losesStore() }, false,
 		},
-		"no store, and c is silent":   {func(r *rig) { r.depose("a"); r.set("c", hangs); r.losesStore() }, true},
-		"no store, and a still leads": {(*rig).losesStore, false},
-		"only c reaches a":            {func(r *rig) { r.set("a", nil) }, true},
-		"neither reaches a":           {func(r *rig) { r.set("a", nil); r.set("c", answers("")) }, false},
-		"the store names no leader":   {func(r *rig) { r.leads("") }, false},
+		"no store, a is dead, and c has no leader": {
+			func(r *rig) { r.set("a", nil); r.set("c", answers("")); r.losesStore() }, false,
+		},
+		"a is unreachable, but renews": {
+			func(r *rig) { r.set("a", nil); r.set("c", nil); r.elector.renews.Store(true) }, true,
+		},
+		"no store, and no replica answers": {func(r *rig) { r.set("a", nil); r.set("c", hangs); r.losesStore() }, true},
+		"no store, and a still leads":      {(*rig).losesStore, false},
+		"only c reaches a":                 {func(r *rig) { r.set("a", nil) }, true},
+		"neither reaches a":                {func(r *rig) { r.set("a", nil); r.set("c", answers("")) }, false},
+		"the store names no leader":        {func(r *rig) { r.leads("") }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, r *rig) {

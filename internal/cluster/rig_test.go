@@ -93,6 +93,14 @@ type follower struct {
 	*Standalone
 
 	leader atomic.Pointer[coordinator.Address]
+	renews atomic.Bool
+}
+
+func (f *follower) LeaderRenewedAt() (at time.Time) {
+	if f.renews.Load() {
+		at = time.Now()
+	}
+	return at
 }
 
 func (f *follower) Address() coordinator.Address { return *f.leader.Load() }

@@ -127,6 +127,9 @@ func (e *Elector) observe(seen Sight) {
 	if e.term != nil {
 		return
 	}
+	if seen.Renewal != "" && seen.Renewal != e.renewal {
+		e.renewal, e.renewedAt = seen.Renewal, time.Now()
+	}
 	leader, address, epoch := e.leader, e.address, e.epoch
 	e.leader, e.address = "", coordinator.Address{}
 	if seen.Session != "" {

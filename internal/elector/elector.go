@@ -41,6 +41,9 @@ type Elector struct {
 	leader  string
 	epoch   uint64
 	address coordinator.Address
+	// renewal is that of the newest Sight, and renewedAt when it was first read.
+	renewal   string
+	renewedAt time.Time
 	// cancelAttempt ends the running TryAcquire; nil when there is none.
 	cancelAttempt context.CancelCauseFunc
 	// abstainUntil is when Run may compete again after a release.
@@ -101,6 +104,13 @@ func (e *Elector) Address() coordinator.Address {
 		return coordinator.Address{}
 	}
 	return e.address
+}
+
+// LeaderRenewedAt is when this follower last saw the leader renew its lock; zero if the engine does not show that.
+func (e *Elector) LeaderRenewedAt() time.Time {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.renewedAt
 }
 
 // Epoch implements coordinator.Elector.

@@ -42,6 +42,8 @@ type Sight struct {
 	Session string
 	Holder  Holder
 	Index   uint64
+	// Renewal changes whenever the holder renews the lock; "" if the engine does not show that.
+	Renewal string
 }
 
 // Options configures New. Logger and URL may be nil.

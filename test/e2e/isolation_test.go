@@ -114,3 +114,19 @@ func TestAnAgentOverTLSReplacesConnectionsThatHaveGoneSilent(t *testing.T) {
 	s.outlives("plain", silenced, timeout)
 	assert.Empty(t, s.events("peer.stale"))
 }
+
+func TestOneOfTwoReplicasOnPostgresIsIsolatedWhenItCannotReachTheLeader(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, postgresURL(t), 1)
+	address := strings.TrimPrefix(c.replicas[0].url, "http://")
+	c.replicas[0].terminate()
+	path := engine.NewProxy(t, address)
+	c.replicas[0] = c.start(0, "--listen", address, "--replica-url", "http://"+path.Addr())
+	c.leader()
+	standby := c.start(1)
+	standby.takes("/v1/heartbeats", object{"instance_id": "w"})
+	path.Refuse()
+	eventually(t, "it is isolated", func() bool { return strings.Contains(standby.reasons(), "isolated") })
+	path.Restore()
+	eventually(t, "it is ready again", standby.ready)
+}

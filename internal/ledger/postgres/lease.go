@@ -52,7 +52,7 @@ func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.Si
 	if err != nil {
 		return elector.Sight{}, err
 	}
-	s := elector.Sight{Session: r.leaseTerm}
+	s := elector.Sight{Session: r.leaseTerm, Renewal: r.renewal}
 	if l.expired {
 		s.Session = ""
 	}
