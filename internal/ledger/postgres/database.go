@@ -42,6 +42,8 @@ const patience, loadPatience = 2 * time.Second, 30 * time.Second
 // The SQLSTATE codes that need more than a retry.
 const noTable, noSchema, denied, readOnly = "42P01", "3F000", "42501", "25006"
 
+var errNoAnswer = errors.New("no answer")
+
 // Database is one cluster's part of a database. It is the ledger.Store of one writer, and Lease returns its lock.
 type Database struct {
 	opts  Options
@@ -107,7 +109,7 @@ func (d *Database) LocalIP() net.IP { return cmp.Or(d.local.Load(), &net.TCPAddr
 
 // use runs requests on one connection, and explains their failure.
 func (d *Database) use(ctx context.Context, limit time.Duration, run func(context.Context, *pgx.Conn) error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %v", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w within %v", errNoAnswer, limit))
 	defer cancel()
 	conn, err := d.pool.Acquire(ctx)
 	if err == nil {

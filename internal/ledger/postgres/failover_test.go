@@ -114,7 +114,9 @@ func awaitsTheStandby(t *testing.T, setting string) {
 	w.number++
 	replicated(t, server, 1, w) // it is visible
 	w.number--
-	require.ErrorIs(t, w.write("a"), ledger.ErrUnavailable)
+	err := w.write("a")
+	require.ErrorIs(t, err, ledger.ErrUnavailable)
+	require.ErrorContains(t, err, "check that the standby runs")
 	standby("")
 	assert.NoError(t, settles(t, func() error { return w.write("a") }))
 }

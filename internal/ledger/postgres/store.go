@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -119,6 +120,8 @@ func (d *Database) Append(ctx context.Context, session string, e ledger.Entry) e
 	switch {
 	case code(err) == noTable:
 		return fmt.Errorf("%w: its tables were dropped", ledger.ErrDeposed)
+	case errors.Is(err, errNoAnswer):
+		return fmt.Errorf("%w; if synchronous_standby_names is set, check that the standby runs", err)
 	case err != nil:
 		return err
 	case !done:
