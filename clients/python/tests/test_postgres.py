@@ -121,27 +121,47 @@ async def test_run_projections_waits_for_an_append_with_a_lower_position(service
     await database.check_each_event_once(NAMES)
 
 
+async def test_run_projections_reads_up_to_what_an_open_transaction_hides(service, database, python, server):
+    """Position 2 is committed and hidden, because its transaction is newer than an open one. Position 3 is not."""
+    await database.append()
+    early, batch = await asyncpg.connect("postgresql" + server), await asyncpg.connect("postgresql" + server)
+    await early.execute("BEGIN; SELECT pg_current_xact_id()")
+    await batch.execute("BEGIN; SELECT pg_current_xact_id()")
+    await database.append(2)
+    await early.execute("UPDATE events SET txid = pg_current_xact_id() WHERE global_position = 3; COMMIT")
+    python(PACKAGE / "tests/projector.py", database.url, "a")
+    await database.all_work_after(0, NAMES)
+    await batch.execute("COMMIT")
+    await database.check_each_event_once(NAMES)
+    await asyncio.gather(early.close(), batch.close())
+
+
 # The guide's SQL in a worker of its own. Like the projections, it handles each event in one transaction.
 GUIDE = """
-    import asyncio, os, re, signal, sys, time
+    import asyncio, os, signal, sys, time
     import coordsvc
     from sqlalchemy import text
     from sqlalchemy.ext.asyncio import create_async_engine
 
-    url, me, *fence = sys.argv[1:]
+    url, me, start, fence = sys.argv[1:]
     engine, freezing = create_async_engine(url), []
     signal.signal(signal.SIGUSR1, lambda *_: freezing.append(True))
     NEXT = '''INSERT INTO rows SELECT :subscription, n, :me, :at FROM (SELECT count(*) AS n FROM rows
               WHERE name = CAST(:subscription AS text)) AS next WHERE n::text IN (SELECT payload->>'n' FROM events)'''
 
+    async def passes(connection, statements, values):
+        for statement in filter(str.strip, statements.split(";")):
+            result = await connection.execute(text(statement), values)
+        if not result.rowcount:
+            raise coordsvc.Lost("replaced")
+
     async def project(share):
         values = {"work_group": "default", "subscription": share.subscription, "token": share.token, "me": me}
+        async with engine.begin() as connection:
+            await passes(connection, start, values)
         while True:
             async with engine.begin() as connection:
-                for statement in fence:
-                    result = await connection.execute(text(statement), values)
-                if not result.rowcount:
-                    raise coordsvc.Lost("replaced")
+                await passes(connection, fence, values)
                 handled = (await connection.execute(text(NEXT), values | {"at": time.time()})).rowcount
                 if freezing and freezing.pop():
                     os.kill(os.getpid(), signal.SIGSTOP)
@@ -153,10 +173,10 @@ GUIDE = """
 
 async def guide_worker(database):
     page = (ROOT / "docs/guides/takeover.md").read_text()
-    table, fence = re.findall(r"```sql\n(.*?)```", page, re.S)
-    [before] = re.findall(r"```pgsql\n(.*?)```", page, re.S)
+    table, insert = re.findall(r"```sql\n(.*?)```", page, re.S)
+    start, fence = re.findall(r"```pgsql\n(.*?)```", page, re.S)
     await database.connection.execute(table)
-    return lambda me: (GUIDE, database.url, me, *filter(str.strip, (before + fence).split(";")))
+    return lambda me: (GUIDE, database.url, me, start + insert, fence)
 
 
 async def projections_worker(database):

@@ -1,14 +1,16 @@
 """A feed of eventsource-py in which no event can appear behind a reader's position."""
 
 import asyncio
+import dataclasses
 import time
+from collections.abc import Mapping
+from typing import Any
 
 from eventsource.adapters.postgresql import PostgreSQLEventStore
 from eventsource.ports.envelopes import EventEnvelope, FeedReadOptions
 from eventsource.ports.positions import Position
 from eventsource.ports.store import GlobalEventFeed
-from sqlalchemy import text
-from sqlalchemy.ext.asyncio import AsyncConnection
+from sqlalchemy import TextClause, text
 
 _NEWEST = text("SELECT max(global_position) FROM events")
 # An append holds this lock from before it draws a position until after its commit. It has no transaction id at first.
@@ -17,6 +19,10 @@ _APPENDS = text("""
     AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
 """)
 _HORIZONS = text("SELECT pg_snapshot_xmin(s)::text, pg_snapshot_xmax(s)::text FROM pg_current_snapshot() AS s")
+_FIRST_HIDDEN = text("""
+    SELECT min(global_position) FROM events
+    WHERE global_position > :after AND global_position <= :last AND txid >= CAST(:horizon AS text)::xid8
+""")
 
 
 class Feed:
@@ -32,39 +38,30 @@ class Feed:
     async def current_position(self) -> Position | None:
         return await self._store.current_position()
 
+    async def version(self) -> object:
+        """A value that changes when there is more to read."""
+        return await self.current_position()
+
     async def read(self, after: Position | None, options: FeedReadOptions | None) -> list[EventEnvelope]:
         return [envelope async for envelope in self._store.read_all(after, options)]
 
 
+@dataclasses.dataclass
 class _Candidate:
-    """A committed position, on its way to being settled.
+    """A committed position on its way to being complete, and then visible."""
 
-    First all appends must end that were open when it was seen: only they can have a lower position. Then the library's
-    horizon must pass them, because it hides the events of transactions that are newer than the oldest open one.
-    """
-
-    def __init__(self, position: int) -> None:
-        self.position, self.seen_at = position, time.monotonic()
-        self._appends: set[str] | None = None
-        self._horizon: int | None = None
-
-    async def is_settled(self, connection: AsyncConnection) -> bool:
-        if self._horizon is None:
-            running = set((await connection.execute(_APPENDS)).scalars())
-            self._appends = running if self._appends is None else self._appends & running
-            if self._appends:
-                return False
-        oldest_open, next_to_end = map(int, (await connection.execute(_HORIZONS)).one())
-        if self._horizon is None:
-            self._horizon = next_to_end
-        return oldest_open >= self._horizon
+    position: int
+    seen_at: float
+    appends: set[str]  # those that were open then, and still are: only they can have a lower position
+    horizon: int | None = None  # above the transaction ids of all events up to it; None while there are appends
 
 
 class PostgresFeed(Feed):
-    """Ends at the newest settled position.
+    """Ends before the first position that may still get an event, or whose event the library hides.
 
     Appends draw positions before they commit. So the library's feed can show 2 and 4 while 3 is still uncommitted, and
-    a projection that stores 4 would never see 3.
+    a projection that stores 4 would never see 3. The library also hides a committed event while an older transaction
+    is open.
     """
 
     def __init__(self, store: PostgreSQLEventStore) -> None:
@@ -72,7 +69,8 @@ class PostgresFeed(Feed):
         # Each statement needs a snapshot of its own, whatever the engine's isolation level is.
         self._engine = store._engine.execution_options(isolation_level="AUTOCOMMIT")
         self._store_id = store.store_id
-        self._settled: Position | None = None
+        self._complete = 0  # all events up to it are committed
+        self._visible = 0  # and the library shows all up to this one
         self._candidate: _Candidate | None = None
         self._advancing = asyncio.Lock()
 
@@ -80,23 +78,54 @@ class PostgresFeed(Feed):
         return time.monotonic() - self._candidate.seen_at if self._candidate else 0.0
 
     async def current_position(self) -> Position | None:
-        async with self._advancing, self._engine.connect() as connection:
-            if self._candidate is None:
-                newest = await connection.scalar(_NEWEST)
-                if newest is not None and self._position(newest) != self._settled:
-                    self._candidate = _Candidate(newest)
-            if self._candidate and await self._candidate.is_settled(connection):
-                self._settled, self._candidate = self._position(self._candidate.position), None
-        return self._settled
+        await self._advance()
+        return Position(self._store_id, (self._visible,)) if self._visible else None
+
+    async def version(self) -> object:
+        await self._advance()
+        return self._complete, self._visible
 
     async def read(self, after: Position | None, options: FeedReadOptions | None) -> list[EventEnvelope]:
-        settled = self._settled  # taken before the read, which may not see what is settled later
-        if settled is None:
-            return []
-        return [each for each in await super().read(after, options) if each.position and each.position <= settled]
+        complete = self._complete  # like the horizon, it is taken before the read, which sees at least as much
+        horizon = None if self._visible == complete else (await self._ask(_HORIZONS))[0][0]
+        page = [each for each in await super().read(after, options) if _number(each.position) <= complete]
+        if not page or horizon is None:
+            return page
+        span = {"after": _number(after), "last": _number(page[-1].position), "horizon": horizon}
+        [(hidden,)] = await self._ask(_FIRST_HIDDEN, span)
+        return [each for each in page if hidden is None or _number(each.position) < hidden]
 
-    def _position(self, number: int) -> Position:
-        return Position(self._store_id, (number,))
+    async def _advance(self) -> None:
+        async with self._advancing:
+            candidate = self._candidate = self._candidate or await self._next_candidate()
+            if candidate is None:
+                return
+            if candidate.appends:
+                candidate.appends &= await self._open_appends()
+            if candidate.appends:
+                return
+            oldest_open, next_to_end = map(int, (await self._ask(_HORIZONS))[0])
+            candidate.horizon = candidate.horizon or next_to_end
+            self._complete = candidate.position
+            if oldest_open >= candidate.horizon:
+                self._visible, self._candidate = candidate.position, None
+
+    async def _next_candidate(self) -> _Candidate | None:
+        [(newest,)] = await self._ask(_NEWEST)
+        if newest in (None, self._visible):
+            return None
+        return _Candidate(newest, time.monotonic(), await self._open_appends())
+
+    async def _open_appends(self) -> set[str]:
+        return {transaction for (transaction,) in await self._ask(_APPENDS)}
+
+    async def _ask(self, query: TextClause, values: Mapping[str, object] | None = None) -> list[tuple[Any, ...]]:
+        async with self._engine.connect() as connection:
+            return [tuple(row) for row in await connection.execute(query, values)]
+
+
+def _number(position: Position | None) -> int:
+    return int(position.key[0]) if position else 0
 
 
 def feed_of(store: GlobalEventFeed) -> Feed:

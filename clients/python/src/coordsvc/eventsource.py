@@ -123,7 +123,7 @@ class _Projection:
                     raise error
             seen = None
             while not self._stopped.is_set():
-                if (newest := await self._feed.current_position()) != seen and self._wake:
+                if (newest := await self._feed.version()) != seen and self._wake:
                     await self._wake[0].handle(None)  # any handler reads the whole feed
                     seen = newest
                 self._share.progress(0, behind=self._feed.withheld_for())
