@@ -20,7 +20,8 @@ func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported b
 	if f := s.Fleets.Get(x.Group); f != nil && x.Token <= f.VoidTokens {
 		return true
 	}
-	if p.Worker.Follows < x.Listed {
+	// With an older list it runs under an older token, and restarts. A worker that sends no follows cannot show that.
+	if p.Worker.Follows != 0 && p.Worker.Follows < x.Listed {
 		return true
 	}
 	// A worker that stops when it is cut off lists in pending what it is stopping, and would then start it again.

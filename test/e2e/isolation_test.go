@@ -30,6 +30,17 @@ func (s *service) ready() bool {
 	return status == http.StatusOK
 }
 
+// awaitIsolation returns the reasons of /readyz once it fails for that cause.
+func (s *service) awaitIsolation() (reasons string) {
+	s.t.Helper()
+	eventually(s.t, "it is isolated", func() bool {
+		status, answer, _ := s.try(http.MethodGet, "/readyz", nil)
+		reasons = fmt.Sprint(answer["reasons"])
+		return status == http.StatusServiceUnavailable && strings.Contains(reasons, "isolated")
+	})
+	return reasons
+}
+
 // through returns the address of a store behind a new proxy.
 func through(t *testing.T, store string) (string, *engine.Proxy) {
 	t.Helper()
@@ -81,7 +92,7 @@ func TestNoWorkMovesWhenOneReplicaOfThreeLosesTheStore(t *testing.T) {
 				all.destroySession(consulOf(t))
 			}
 			if c.loser == 0 {
-				eventually(t, "it turns unready", func() bool { return !loser.ready() })
+				loser.awaitIsolation()
 			}
 			lost := time.Now()
 			for i := range workers {
@@ -126,7 +137,7 @@ func TestOneOfTwoReplicasOnPostgresIsIsolatedWhenItCannotReachTheLeader(t *testi
 	standby := c.start(1)
 	standby.takes("/v1/heartbeats", object{"instance_id": "w"})
 	path.Refuse()
-	eventually(t, "it is isolated", func() bool { return strings.Contains(standby.reasons(), "isolated") })
+	standby.awaitIsolation()
 	path.Restore()
 	eventually(t, "it is ready again", standby.ready)
 }

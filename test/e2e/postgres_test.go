@@ -76,7 +76,7 @@ func TestALeaderCutOffFromPostgresStopsBeforeAnotherLeadsBehindPgBouncer(t *test
 	promptly(t, "from the cut to the next leader", time.Since(began), 3500*time.Millisecond)
 	c.acts(other, epoch)
 	cutOff.call(http.StatusServiceUnavailable, http.MethodPost, "/v1/shutdowns", draining("w1"))
-	assert.Contains(t, cutOff.reasons(), "PostgreSQL")
+	assert.Contains(t, cutOff.awaitIsolation(), "PostgreSQL")
 
 	proxy.Restore()
 	cutOff.takes("/v1/shutdowns", draining("w1"))
