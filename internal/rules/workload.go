@@ -160,11 +160,10 @@ func newOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
 // the process runs already: a list without that would stop it. It is also nil while they have yet to replace a token.
 func (r *Rules) Serve(s *state.State, now time.Time, who model.PeerKey, incarnation string) *model.ServeList {
 	w, p := s.Workloads.Of(who.Group), s.Peers.Get(state.Name(who.Group, who.InstanceID))
-	// Before a term's first entry, the number lies in a gap: as a revision it would suggest a restore.
-	if w.WatchOnly || p == nil || s.Number == s.Terms.Began() {
+	if w.WatchOnly || p == nil {
 		return nil
 	}
-	list := &model.ServeList{Revision: s.Number, StopWhenCutOff: w.StopWhenCutOff}
+	list := &model.ServeList{Revision: s.NewestEntry(), StopWhenCutOff: w.StopWhenCutOff}
 	if !p.Placed() || p.Incarnation != incarnation {
 		return list
 	}

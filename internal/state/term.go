@@ -53,6 +53,14 @@ func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
 	return Gap{}, false
 }
 
+// NewestEntry is Number, except before a term's first entry: then Number lies in a gap, and no entry has it.
+func (s *State) NewestEntry() uint64 {
+	if gap, within := s.Terms.GapOf(s.Number); within {
+		return gap.After
+	}
+	return s.Number
+}
+
 // BeginTerm notes the gap before a new term in memory. RecordTerm stores it.
 func (d *Draft) BeginTerm(g Gap) {
 	earlier := d.Terms.gaps()

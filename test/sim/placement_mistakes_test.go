@@ -50,5 +50,6 @@ var placementMistakes = []mistake{
 	{"an inherited epoch starts again", "coordinator/elections.go", "if t.Starting {", "if false {"},
 	{"an inherited claim keeps its token", "coordinator/claims.go", "v.Terms.Inherited(r.Token)", "false"},
 	{"a term forgets the gaps before it", "state/term.go", "append(slices.Clone(kept), g)", "append(kept[:0:0], g)"},
+	{"a revision lies in a gap", "rules/workload.go", "s.NewestEntry()", "s.Number"},
 	{"breaks with one cause count each", "coordinator/breaks.go", "b.name == name ||", "true ||"},
 }

@@ -206,8 +206,11 @@ func TestScenarioAnOwnerThatStoppedItselfStartsWithANewTokenAfterARestore(t *tes
 
 func TestScenarioChangesOfLeaderRestartNothing(t *testing.T) {
 	scenario(t, 2, 4, defaults, func(t *testing.T, f *fleet) {
-		for turns := range 3 { // a term may end before its first entry, and before any heartbeat
+		for turns := range 3 { // a term may end before its first entry, and may answer a heartbeat before it
 			f.elect()
+			f.send(f.processes[0])
+			f.deliver(len(f.letters) - 1)
+			f.collect()
 			for range turns {
 				f.turn()
 			}
