@@ -15,8 +15,10 @@ import (
 
 // LedgerBackend is one empty store of a ledger under test.
 type LedgerBackend struct {
-	// Open returns a client of the store; the one before is not used any more.
+	// Open returns another client of the store.
 	Open func(t *testing.T) ledger.Store
+	// OneClient: the store admits one client at a time, so Open closes the one before.
+	OneClient bool
 	// Term makes a new term lead, ending any earlier one.
 	Term func(t *testing.T) string
 }
@@ -108,15 +110,19 @@ func takenNumbersAreRefused(t *testing.T, b LedgerBackend) {
 	assert.Equal(t, map[string][]byte{"a": []byte("1")}, b.lead(t).found)
 }
 
+// The successor is another client, so that only the store itself can refuse: the former leader knows of no change.
 func exLeadersWriteNothing(t *testing.T, b LedgerBackend) {
 	t.Helper()
 	w := b.lead(t)
 	w.write(map[string][]byte{"a": []byte("1")})
-	old := w.term
-	_, _, err := w.store.Load(t.Context(), b.Term(t))
+	successor := w.store
+	if !b.OneClient {
+		successor = b.Open(t)
+	}
+	_, _, err := successor.Load(t.Context(), b.Term(t))
 	require.NoError(t, err)
 	e := ledger.Entry{Number: w.next, Writes: map[string][]byte{"a": []byte("late")}}
-	require.ErrorIs(t, w.store.Append(t.Context(), old, e), ledger.ErrDeposed)
+	require.ErrorIs(t, w.store.Append(t.Context(), w.term, e), ledger.ErrDeposed)
 	require.ErrorIs(t, w.store.Append(t.Context(), "", e), ledger.ErrDeposed)
 	assert.Equal(t, []byte("1"), b.lead(t).found["a"])
 }

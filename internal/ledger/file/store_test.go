@@ -40,6 +40,8 @@ func TestConformance(t *testing.T) {
 				return last
 			},
 			Term: func(*testing.T) string { terms++; return strconv.Itoa(terms) },
+			// Its lock on the directory is the fence between processes.
+			OneClient: true,
 		}
 	})
 }
