@@ -229,7 +229,7 @@ func badInputs() map[string]badInput {
 		},
 		"webhook: missing url":            {hooks, `{}`, 422, "/url"},
 		"webhook: not http":               {hooks, `{"url":"ftp://example.test/"}`, 422, "/url"},
-		"webhook: a link-local address":   {hooks, `{"url":"http://169.254.169.254/latest"}`, 422, "/url"},
+		"webhook: a link-local address":   {hooks, `{"url":"http://169.254.0.1/","enabled":false}`, 422, "/url"},
 		"webhook: wrong type of a header": {hooks, `{"url":"http://127.0.0.1/","headers":{"X":1}}`, 400, "/headers/X"},
 		"webhook: enabled as a string":    {hooks, `{"url":"http://127.0.0.1/","enabled":"no"}`, 400, "/enabled"},
 		"webhook: a bad secret":           {hooks, `{"url":"http://127.0.0.1/","secret":"short"}`, 422, "/secret"},

@@ -181,9 +181,10 @@ func TestAttempt_DialRefusesAfterDNS(t *testing.T) {
 	a, v := sendOnce(t, name, func(o *Options) { o.DenyNetworks = parsePrefixes("127.0.0.0/8", "::1/128") })
 	assert.Equal(t, OutcomeRefused, v.outcome)
 	assert.Contains(t, a.Error, "may not be called")
-	a, v = sendOnce(t, "http://169.254.169.254/latest/meta-data", nil)
-	assert.Equal(t, OutcomeRefused, v.outcome)
-	assert.Contains(t, a.Error, "169.254.169.254 may not be called")
+	// Linux connects this address to loopback, so a broken guard reaches only the receiver.
+	a, v = sendOnce(t, strings.Replace(rc.URL, "127.0.0.1", "0.0.0.0", 1), nil)
+	assert.Equal(t, OutcomeRefused, v.outcome, "the built-in networks are denied too")
+	assert.Contains(t, a.Error, "0.0.0.0 may not be called")
 	assert.Len(t, rc.requests, 1)
 }
 
@@ -202,9 +203,9 @@ func TestAttempt_EnvironmentProxyIsIgnored(t *testing.T) {
 func TestAttempt_ConfiguredProxyIsUsed(t *testing.T) {
 	t.Parallel()
 	proxy := newReceiver(t, nil)
-	_, v := sendOnce(t, "http://receiver.invalid/hook", func(o *Options) { o.Proxy = mustURL(t, proxy.URL) })
+	_, v := sendOnce(t, "http://localhost:1/hook", func(o *Options) { o.Proxy = mustURL(t, proxy.URL) })
 	assert.True(t, v.success)
-	assert.Equal(t, "http://receiver.invalid/hook", proxy.next(t).path)
+	assert.Equal(t, "http://localhost:1/hook", proxy.next(t).path)
 }
 
 func TestAttempt_CutAttemptWasNotMade(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
 	"net/netip"
 	"strings"
 	"testing"
@@ -37,10 +38,19 @@ func pointers(err error) []string {
 	return list
 }
 
+// nowhere is the network of tests that register addresses beyond this machine.
+type nowhere struct{ t *testing.T }
+
+func (n nowhere) RoundTrip(r *http.Request) (*http.Response, error) {
+	n.t.Errorf("a request went to %s", r.URL)
+	return nil, http.ErrNotSupported
+}
+
 func TestCreate_RegistrationRefusesWhatCannotWork(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, func(o *Options) {
 		o.Resolver = fakeResolver{"metadata.internal": "169.254.169.254", "good.internal": "10.0.0.1"}
+		o.Transport = nowhere{t}
 	})
 	long := strings.Repeat("x", 5000)
 	many := func(n int) []string { return strings.Split(strings.Repeat("peer.*,", n-1)+"peer.*", ",") }
@@ -128,7 +138,10 @@ func TestCreate_RegistrationRefusesWhatCannotWork(t *testing.T) {
 
 func TestCreate_RegistrationAccepts(t *testing.T) {
 	t.Parallel()
-	r := newRig(t, func(o *Options) { o.Resolver = fakeResolver{"good.internal": "10.0.0.1"} })
+	r := newRig(t, func(o *Options) {
+		o.Resolver = fakeResolver{"good.internal": "10.0.0.1"}
+		o.Transport = nowhere{t}
+	})
 	for _, url := range []string{
 		"http://127.0.0.1:1/", "https://[::1]:8443/x?y=z", "http://192.168.1.1", "http://good.internal/",
 		"HTTPS://good.internal/", "https://user:pass@good.internal/a", "https://not-resolvable.invalid/",
