@@ -172,9 +172,8 @@ func TestPostNodeTermination_WhatIsNotDurableIsNotAnswered(t *testing.T) {
 	assert.NotEmpty(t, r.header.Get("Retry-After"))
 	assert.Equal(t, apigen.PeerStatusHealthy, h.peer("orders", "a").Status)
 	h.store.goAway(nil)
-	var reply apigen.NodeTerminationReply
-	h.want(202, "POST", nth, spot).decode(t, &reply)
-	assert.Len(t, reply.Drained, 1)
+	h.want(202, "POST", nth, spot) // it drains no peer if the entry in doubt was stored first
+	assert.Equal(t, apigen.PeerStatusDraining, h.peer("orders", "a").Status)
 }
 
 func TestPostNodeTerminationFallsBackToTheInstanceID(t *testing.T) {

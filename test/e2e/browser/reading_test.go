@@ -122,8 +122,7 @@ func TestItWorksWithoutScript(t *testing.T) {
 
 	b.do(chromedp.SendKeys(chromedp.CSS(`#q`), "alp"), chromedp.Click(chromedp.CSS(`.filter button.go`)),
 		chromedp.WaitReady(chromedp.CSS(`a.clear`)))
-	rows, err := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS("#part-peers tbody")))
-	require.NoError(t, err)
+	rows := b.textOf("#part-peers tbody")
 	assert.Contains(t, rows, "alpha")
 	assert.NotContains(t, rows, "beta")
 	b.do(chromedp.Click(chromedp.CSS(`#part-peers .who a`)), chromedp.WaitReady(chromedp.CSS(`#part-peer`)))
@@ -152,25 +151,28 @@ func TestItWorksWithoutScript(t *testing.T) {
 	// It reloads itself: a peer that comes later appears.
 	b.open(s.url("/"))
 	s.keepAlive("gamma", nil)
-	require.Eventually(t, func() bool {
-		// A look that the reload cuts short is no failure.
-		text, err := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS("body")))
-		return err == nil && strings.Contains(text, "gamma")
-	}, patience, 500*time.Millisecond)
+	require.Eventually(t, func() bool { return strings.Contains(b.text(), "gamma") }, patience, 500*time.Millisecond)
 }
 
-// text is what the page says; it is read without the page's script.
+// textOf reads an element without the page's script. It reads again if the browser replaces the document meanwhile.
+func (b *tab) textOf(selector string) (text string) {
+	b.t.Helper()
+	require.EventuallyWithT(b.t, func(t *assert.CollectT) {
+		var err error
+		text, err = chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS(selector)))
+		require.NoError(t, err)
+	}, patience, 30*time.Millisecond)
+	return text
+}
+
+// text is what the page says.
 func (b *tab) text() string {
 	b.t.Helper()
-	text, err := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS("body")))
-	require.NoError(b.t, err)
-	return text
+	return b.textOf("body")
 }
 
 // listed is what the list of events says.
 func (b *tab) listed() string {
 	b.t.Helper()
-	text, err := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS("#part-events")))
-	require.NoError(b.t, err)
-	return text
+	return b.textOf("#part-events")
 }
