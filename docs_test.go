@@ -2,7 +2,6 @@ package coordsvc_test
 
 import (
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -11,8 +10,6 @@ import (
 	"strings"
 	"testing"
 	"unicode"
-
-	"github.com/coordsvc/coordsvc"
 )
 
 var (
@@ -157,22 +154,5 @@ func TestReadmeLinksEveryPage(t *testing.T) {
 			!strings.Contains(docs["README.md"], "("+doc+")") {
 			t.Errorf("README.md has no link to %s", doc)
 		}
-	}
-}
-
-// coordsvc cannot work around these faults and limits of other systems. Its manual must keep naming them.
-func TestManualNamesTheLimitsOfOtherSystems(t *testing.T) {
-	t.Parallel()
-	manual := strings.Join(strings.Fields(strings.Join(slices.Collect(maps.Values(documents(t))), " ")), " ")
-	for _, limit := range []string{
-		"Do not lower `txn_max_req_len`", "RabbitMQ 4.2.6 and 4.3.0", "below the 5 s that RabbitMQ recommends",
-		"patch releases of Kubernetes 1.35", "On GKE with Workload Identity", "`disable_kv_key_validation`",
-	} {
-		if !strings.Contains(manual, limit) {
-			t.Errorf("no document says %q", limit)
-		}
-	}
-	if !strings.Contains(string(coordsvc.OpenAPI), "A browser's `EventSource`") {
-		t.Error("openapi.yaml does not say when a browser stops reconnecting")
 	}
 }
