@@ -12,6 +12,9 @@ BIN   := bin
 TOOLS := internal/tools
 GO    ?= go
 
+# Without paths in them, the packages of all checkouts share Go's build cache.
+export GOFLAGS := $(strip $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath)
+
 # A version for `coordsvc version`; outside a git checkout it says so.
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unversioned)
 LDFLAGS := -X main.version=$(VERSION)
@@ -56,6 +59,10 @@ dist: ## Archives for linux and darwin and the Python package in dist/, with che
 	cd dist && sha256sum coordsvc-* >>SHA256SUMS
 
 ##@ Test
+
+.PHONY: quick
+quick: ## The unit tests that a change affects, and a few seeds; needs only Go, and takes about a minute
+	SIM_SEEDS=8 $(GO) test -vet=off -parallel 8 ./...
 
 .PHONY: test
 test: ## The tests that CI runs, including lint and compat
