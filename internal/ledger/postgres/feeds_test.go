@@ -20,12 +20,12 @@ func TestCreateMakesNoTablesThatAChangeFeedWouldReceive(t *testing.T) {
 	version, err := strconv.Atoi(shared.SQL(1, "SELECT current_setting('server_version_num')::int / 10000"))
 	require.NoError(t, err)
 	for name, c := range map[string]struct {
-		since      int
+		since      int // publications came with 10, and our build of 9.5 lacks test_decoding
 		sql, named string
 	}{
 		"all tables":     {10, "CREATE PUBLICATION everything FOR ALL TABLES", "the publication everything"},
 		"its schema":     {15, "CREATE PUBLICATION ours FOR TABLES IN SCHEMA coordsvc", "the publication ours"},
-		"a decoder":      {9, "SELECT pg_create_logical_replication_slot('cdc', 'test_decoding')", "slot cdc"},
+		"a decoder":      {10, "SELECT pg_create_logical_replication_slot('cdc', 'test_decoding')", "slot cdc"},
 		"another schema": {15, "CREATE PUBLICATION theirs FOR TABLES IN SCHEMA public", ""},
 		"no table":       {10, "SELECT pg_create_logical_replication_slot('listed', 'pgoutput')", ""},
 	} {
