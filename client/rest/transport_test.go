@@ -3,7 +3,6 @@ package rest_test
 import (
 	"context"
 	"net/http"
-	"net/http/httptest"
 	"testing"
 	"time"
 
@@ -14,14 +13,10 @@ import (
 )
 
 func TestNewClient_GivesUpAnHTTP2ConnectionThatHasGoneSilent(t *testing.T) {
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	server.EnableHTTP2 = true
-	server.StartTLS()
-	t.Cleanup(server.Close)
+	server, proxy := engine.NewTLSServer(t, true, func(http.ResponseWriter, *http.Request) {})
 	standard := http.DefaultTransport
 	http.DefaultTransport = server.Client().Transport // it trusts the server
 	t.Cleanup(func() { http.DefaultTransport = standard })
-	proxy := engine.NewProxy(t, server.Listener.Addr().String())
 	client, err := rest.NewClient("https://" + proxy.Addr())
 	require.NoError(t, err)
 	answered := func() bool {

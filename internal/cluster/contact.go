@@ -31,7 +31,7 @@ const (
 	headerContact = "Coordsvc-Leader-Contact"
 )
 
-// suspicion says that other replicas have had a leader since an instant, and this one has not.
+// suspicion says since when a leader may be working that this replica cannot reach.
 type suspicion struct {
 	since time.Time
 	// leader is the one that this replica could not reach; nil if it knew none.

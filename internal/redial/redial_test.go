@@ -3,7 +3,6 @@ package redial_test
 import (
 	"context"
 	"net/http"
-	"net/http/httptest"
 	"sync"
 	"testing"
 	"time"
@@ -23,7 +22,7 @@ func TestTransport_OneTimeoutGivesUpAllSilentConnections(t *testing.T) {
 			const callers = 3
 			var arrived sync.WaitGroup
 			arrived.Add(callers)
-			server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			server, proxy := engine.NewTLSServer(t, http2, func(w http.ResponseWriter, r *http.Request) {
 				switch r.URL.Path {
 				case "/together":
 					arrived.Done()
@@ -32,11 +31,7 @@ func TestTransport_OneTimeoutGivesUpAllSilentConnections(t *testing.T) {
 					_ = http.NewResponseController(w).Flush()
 					<-r.Context().Done()
 				}
-			}))
-			server.EnableHTTP2 = http2
-			server.StartTLS()
-			t.Cleanup(server.Close)
-			proxy := engine.NewProxy(t, server.Listener.Addr().String())
+			})
 			pool := server.Client().Transport.(*http.Transport)
 			pool.MaxIdleConnsPerHost = callers
 			client := &http.Client{Transport: redial.Transport{Next: pool}}

@@ -3,7 +3,6 @@ package telemetry
 import (
 	"encoding/pem"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
@@ -18,21 +17,17 @@ func TestNewTracing_SpansArriveAfterAConnectionHasGoneSilent(t *testing.T) {
 	for _, protocol := range []string{"http/protobuf", "grpc"} {
 		t.Run(protocol, func(t *testing.T) {
 			arrived := make(chan bool, 100)
-			collector := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			collector, proxy := engine.NewTLSServer(t, true, func(w http.ResponseWriter, _ *http.Request) {
 				arrived <- true
 				if protocol == "grpc" { // an empty message, and the status OK
 					w.Header().Set("Content-Type", "application/grpc")
 					_, _ = w.Write(make([]byte, 5))
 					w.Header().Set(http.TrailerPrefix+"Grpc-Status", "0")
 				}
-			}))
-			collector.EnableHTTP2 = true
-			collector.StartTLS()
-			t.Cleanup(collector.Close)
+			})
 			ca := filepath.Join(t.TempDir(), "ca.pem")
 			require.NoError(t, os.WriteFile(ca,
 				pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: collector.Certificate().Raw}), 0o600))
-			proxy := engine.NewProxy(t, collector.Listener.Addr().String())
 			tracing, err := tracingOf(t, map[string]string{
 				"OTEL_EXPORTER_OTLP_ENDPOINT": "https://" + proxy.Addr(), "OTEL_EXPORTER_OTLP_PROTOCOL": protocol,
 				"OTEL_EXPORTER_OTLP_CERTIFICATE": ca, "OTEL_EXPORTER_OTLP_TIMEOUT": "500",

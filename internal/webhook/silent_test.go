@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"sync"
 	"testing"
 	"time"
@@ -22,16 +21,12 @@ func TestSend_SilentConnectionsCostOneAttempt(t *testing.T) {
 			const together = 3
 			var arrived sync.WaitGroup
 			arrived.Add(together)
-			server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			server, proxy := engine.NewTLSServer(t, http2, func(_ http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == "/together" {
 					arrived.Done()
 					arrived.Wait()
 				}
-			}))
-			server.EnableHTTP2 = http2
-			server.StartTLS()
-			t.Cleanup(server.Close)
-			proxy := engine.NewProxy(t, server.Listener.Addr().String())
+			})
 			trust := server.Client().Transport.(*http.Transport).TLSClientConfig
 			opts := Options{Timeout: 3 * time.Second, TLS: trust}.withDefaults()
 			c := newClient(&opts, newGuard(nil, nil))
