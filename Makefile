@@ -12,6 +12,8 @@ BIN   := bin
 TOOLS := internal/tools
 GO    ?= go
 
+RELEASED := $(patsubst testdata/%,$(BIN)/%/coordsvc,$(wildcard testdata/released/*))
+
 # Without paths in them, the packages of all checkouts share Go's build cache.
 export GOFLAGS := $(strip $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath)
 
@@ -86,7 +88,7 @@ e2e: test-deps $(BIN)/suite ## End-to-end tests: the real binary, a real browser
 	$(BIN)/suite e2e clients
 
 .PHONY: compat
-compat: test-consul compat-deps ## Compare with the release in testdata/released: contract, Go API, settings, metrics, events, stores, a rolling upgrade
+compat: test-consul compat-deps ## Compare with the releases in testdata/released: contract, packages, settings, chart, metrics, events, stores, upgrades
 	$(GO) test -tags e2e -count=1 -run '^TestCompat' ./test/e2e ./test/e2e/compat
 
 .PHONY: postgres-versions
@@ -214,9 +216,18 @@ test-consul:
 	scripts/services install consul
 
 .PHONY: compat-deps
-compat-deps: $(BIN)/oasdiff $(BIN)/apidiff $(BIN)/released/coordsvc
+compat-deps: $(BIN)/oasdiff $(BIN)/apidiff $(RELEASED) $(BIN)/node/node_modules test-python
 
-$(BIN)/released/coordsvc: testdata/released/source.tar.gz
+.PHONY: test-python
+test-python:
+	scripts/install-python
+
+# The tools that check and build clients/typescript.
+$(BIN)/node/node_modules: clients/typescript/package.json clients/typescript/package-lock.json
+	mkdir -p $(@D) && cp $^ $(@D)
+	cd $(@D) && npm ci --no-audit --no-fund --ignore-scripts --loglevel error
+
+$(BIN)/released/%/coordsvc: testdata/released/%/source.tar.gz
 	rm -rf $(@D) && mkdir -p $(@D) && tar -xzf $< -C $(@D)
 	$(GO) -C $(@D) build -buildvcs=false -o coordsvc ./cmd/coordsvc
 

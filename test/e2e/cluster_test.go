@@ -58,7 +58,8 @@ var clusters atomic.Int64
 // newCluster has no replicas yet. args are given to each.
 func newCluster(t *testing.T, store string, args ...string) *cluster {
 	t.Helper()
-	return &cluster{t: t, name: fmt.Sprintf("%s-%d", t.Name(), clusters.Add(1)), store: store, args: args}
+	test, _, _ := strings.Cut(t.Name(), "/")
+	return &cluster{t: t, name: fmt.Sprintf("%s-%d", test, clusters.Add(1)), store: store, args: args}
 }
 
 // startCluster starts replicas a, b, c and waits until one of them leads.

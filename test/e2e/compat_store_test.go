@@ -9,102 +9,162 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/consul/api"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 var recordRelease = flag.Bool("record-release", false, "write the stores in testdata/released with the released program")
 
-// The Makefile builds the program.
-const releasedData, releasedProgram = "../../testdata/released/", "../../bin/released/coordsvc"
-
-// timeless are settings under which a store does not change for ten years.
-var timeless = []string{"--heartbeat-timeout", "1h", "--peer-retention", "87600h"}
-
-func (s *service) post(want int, path string, body object) object {
-	s.t.Helper()
-	return s.call(want, http.MethodPost, path, body)
+// storeCopy is an empty store that belongs to one test.
+type storeCopy struct {
+	// flags make the service use the store.
+	flags []string
+	// save writes the store into a file, and load reads it from one.
+	save, load func(file string)
 }
 
-// fillStore writes records of many kinds, a compressed one among them.
-func fillStore(s *service) {
-	s.post(201, "/v1/webhooks", object{"url": "http://127.0.0.1:1/", "event_types": []string{"orphan.*"}})
-	s.post(201, "/v1/silences", object{"instance_id": "back", "duration_seconds": 60, "reason": "maintenance"})
-	many := []string{"twice"}
-	for i := range 200 {
-		many = append(many, fmt.Sprint("partition-", i))
+func embeddedCopy(t *testing.T, _ program.Release) storeCopy {
+	t.Helper()
+	dir := t.TempDir()
+	tar := func(mode, file string) {
+		out, err := exec.CommandContext(t.Context(), "tar", mode, file, "-C", dir, ".").CombinedOutput()
+		require.NoError(t, err, "%s", out)
 	}
-	s.beat("large/ü", object{"subscriptions": many, "labels": object{"zone": "a"}})
-	s.beat("survivor", object{"subscriptions": []string{"twice"}})
-	for _, id := range []string{"back", "gone"} {
-		s.beat(id, object{"subscriptions": []string{id + "-1", id + "-2"}, "incarnation": "1"})
-		s.post(202, "/v1/shutdowns", object{"instance_id": id, "intent": "preemption", "metadata": object{"node": 7}})
-		s.beat(id, object{"subscriptions": []string{}, "in_flight_count": 0})
+	return storeCopy{
+		flags: []string{"--data-dir", dir},
+		save:  func(file string) { tar("-czf", file) },
+		load:  func(file string) { tar("-xzf", file) },
 	}
-	s.beat("back", object{"subscriptions": []string{"back-1", "back-2"}, "incarnation": "2"})
-	s.post(201, "/v1/claims", object{"instance_id": "survivor", "subscription": "gone-1"})
-	s.post(200, fmt.Sprint("/v1/plans/", s.post(201, "/v1/plans", object{})["id"], "/apply"), object{})
-	s.post(201, "/v1/peers/back/directives", object{"type": "drain"})
-	s.post(200, "/v1/elections/report/acquire", object{"identity": "survivor", "ttl_seconds": 3600})
 }
 
-// contents is what the API shows of a store, without the fields that follow the clock or the newest heartbeat.
-func contents(s *service) map[string][]object {
-	all := map[string][]object{}
-	for list, fields := range map[string]string{
-		"peers":                     "instance_id status subscriptions labels incarnation shutdown first_seen",
-		"orphans":                   "id subscription instance_id cause state resolution opened_at",
-		"claims":                    "id subscription instance_id fencing_token state ready",
-		"elections":                 "name current_leader epoch state",
-		"assignments":               "id target_instance_id subscriptions",
-		"webhooks":                  "id url event_types",
-		"events?type=peer.draining": "id timestamp data",
-	} {
-		for _, item := range items(s.t, s.get("/v1/"+list)) {
-			kept := object{}
-			for field := range strings.FieldsSeq(fields) {
-				require.Contains(s.t, item, field)
-				kept[field] = item[field]
+func consulCopy(t *testing.T, _ program.Release) storeCopy {
+	t.Helper()
+	address, cluster := consulOf(t).Addr(1), fmt.Sprint("released-", clusters.Add(1))
+	consul, err := api.NewClient(&api.Config{Address: address, HttpClient: http.DefaultClient})
+	require.NoError(t, err)
+	prefix := "coordsvc/" + cluster + "/store/"
+	return storeCopy{
+		flags: []string{"--consul-addr", address, "--cluster", cluster},
+		save: func(file string) {
+			pairs, _, err := consul.KV().List(prefix, nil)
+			require.NoError(t, err)
+			exported := map[string][]byte{}
+			for _, p := range pairs {
+				exported[strings.TrimPrefix(p.Key, prefix)] = p.Value
 			}
-			all[list] = append(all[list], kept)
-		}
-		require.NotEmpty(s.t, all[list], list)
+			writeJSON(t, file, exported)
+		},
+		load: func(file string) {
+			for key, value := range readJSON[map[string][]byte](t, file) {
+				set := &api.KVTxnOp{Verb: api.KVSet, Key: prefix + key, Value: value}
+				_, _, _, err := consul.Txn().Txn(api.TxnOps{{KV: set}}, nil)
+				require.NoError(t, err)
+			}
+		},
 	}
-	return all
 }
 
-func writeReleased(t *testing.T, name string, value any) {
+// postgresCopy has the tables as the release creates them.
+func postgresCopy(t *testing.T, release program.Release) storeCopy {
+	t.Helper()
+	db, schema := postgresOf(t), fmt.Sprint("released_", clusters.Add(1))
+	statements, err := exec.CommandContext(t.Context(), release.Coordsvc(t),
+		"store", "schema", "--postgres-schema", schema, "--role", "admin").Output()
+	require.NoError(t, err)
+	db.SQL(1, string(statements))
+	return storeCopy{
+		flags: []string{"--postgres-url", postgresURL(t), "--postgres-schema", schema, "--cluster", "released"},
+		save: func(file string) {
+			exported := map[string]json.RawMessage{}
+			for _, table := range []string{"coordsvc_leases", "coordsvc_heads", "coordsvc_records"} {
+				exported[table] = []byte(db.SQL(1, "SELECT json_agg(t) FROM "+schema+"."+table+" t"))
+			}
+			writeJSON(t, file, exported)
+		},
+		load: func(file string) {
+			for table, rows := range readJSON[map[string]json.RawMessage](t, file) {
+				db.SQL(1, fmt.Sprintf("INSERT INTO %[1]s SELECT * FROM json_populate_recordset(NULL::%[1]s, $$%s$$)",
+					schema+"."+table, rows))
+			}
+		},
+	}
+}
+
+func writeJSON(t *testing.T, file string, value any) {
 	t.Helper()
 	text, err := json.MarshalIndent(value, "", " ")
 	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(releasedData+name, append(text, '\n'), 0o600))
+	require.NoError(t, os.WriteFile(file, append(text, '\n'), 0o600))
 }
 
-func readReleased[T any](t *testing.T, name string) (value T) {
+func readJSON[T any](t *testing.T, file string) (value T) {
 	t.Helper()
-	text, err := os.ReadFile(releasedData + name)
+	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &value))
 	return value
 }
 
-// checkReleasedStore opens a store with this build, changes it, and opens it with the release again.
-func checkReleasedStore(t *testing.T, start func(program string) *service) {
+func (c storeCopy) serve(t *testing.T, build string, flags ...string) *service {
 	t.Helper()
-	reopen := func(s *service, program string) *service {
-		before, epoch := contents(s), epochOf(s)
+	flags = slices.Concat(c.flags, timeless, []string{"--identity", "a", "--leader-wait", "1m"}, flags)
+	s, err := tryServeWith(t, build, nil, t.TempDir(), flags...)
+	require.NoError(t, err)
+	return s
+}
+
+func TestCompatReleasedStore(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		release program.Release
+		file    string
+		create  func(*testing.T, program.Release) storeCopy
+	}{
+		{program.Oldest, "file-store.tar.gz", embeddedCopy},
+		{program.Oldest, "consul-store.json", consulCopy},
+		{program.Baseline, "file-store.tar.gz", embeddedCopy},
+		{program.Baseline, "consul-store.json", consulCopy},
+		{program.Baseline, "postgres-store.json", postgresCopy},
+	} {
+		t.Run(string(c.release)+" "+c.file, func(t *testing.T) {
+			t.Parallel()
+			file := c.release.Store(t, c.file)
+			if *recordRelease {
+				store := c.create(t, c.release)
+				s := store.serve(t, c.release.Coordsvc(t), "--stuck-after", "2s")
+				fillWorkload(s)
+				fillStore(s)
+				s.terminate()
+				store.save(file)
+			}
+			store := c.create(t, c.release)
+			store.load(file)
+			checkReleasedStore(t, c.release, store)
+		})
+	}
+}
+
+// checkReleasedStore opens a store with this build, changes it, and opens it with the release again.
+func checkReleasedStore(t *testing.T, release program.Release, store storeCopy) {
+	t.Helper()
+	reopen := func(s *service, build string) *service {
+		before, epoch := contents(s, release), epochOf(s)
 		s.terminate()
-		s = start(program)
-		require.Equal(t, before, contents(s))
+		s = store.serve(t, build)
+		require.Equal(t, before, contents(s, release))
 		assert.Greater(t, epochOf(s), epoch)
 		return s
 	}
-	s := reopen(start(releasedProgram), binary)
-	claim, term := contents(s)["claims"][0], contents(s)["elections"][0]
+	s := reopen(store.serve(t, release.Coordsvc(t)), binary)
+	stored := contents(s, release)
+	claim, term := stored["claims"][0], stored["elections"][0]
 	s.call(200, http.MethodDelete, fmt.Sprint("/v1/claims/", claim["id"]), nil)
 	next := s.post(201, "/v1/claims", object{"instance_id": "back", "subscription": claim["subscription"]})
 	assert.Greater(t, next["fencing_token"], claim["fencing_token"])
@@ -112,68 +172,16 @@ func checkReleasedStore(t *testing.T, start func(program string) *service) {
 	next = s.post(200, "/v1/elections/report/acquire", object{"identity": "back", "ttl_seconds": 3600})
 	assert.Greater(t, next["epoch"], term["epoch"])
 	s.beat("gone", object{"incarnation": "2"}) // restarted without its subscriptions
-	reopen(s, releasedProgram)
-}
-
-func TestCompatReleasedStoreInAFile(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	start := func(program string) *service {
-		s, err := tryServeWith(t, program, nil, dir, append([]string{"--identity", "a"}, timeless...)...)
-		require.NoError(t, err)
-		return s
+	if release != program.Oldest {
+		continueWorkload(s)
 	}
-	tar := func(mode string) {
-		out, err := exec.CommandContext(t.Context(), "tar", mode, releasedData+"file-store.tar.gz", "-C", dir, ".").
-			CombinedOutput()
-		require.NoError(t, err, "%s", out)
-	}
-	if *recordRelease {
-		s := start(releasedProgram)
-		fillStore(s)
-		s.terminate()
-		tar("-czf")
-	}
-	tar("-xzf")
-	checkReleasedStore(t, start)
-}
-
-func TestCompatReleasedStoreOnConsul(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, consulOf(t).Addr(1), timeless...)
-	start := func(program string) *service {
-		c.program = program
-		c.replicas = []*service{c.start(0)}
-		return c.replicas[c.leader()]
-	}
-	consul, err := api.NewClient(&api.Config{Address: c.store, HttpClient: http.DefaultClient})
-	require.NoError(t, err)
-	prefix := "coordsvc/" + c.name + "/store/"
-	if *recordRelease {
-		s := start(releasedProgram)
-		fillStore(s)
-		s.terminate()
-		pairs, _, err := consul.KV().List(prefix, nil)
-		require.NoError(t, err)
-		exported := map[string][]byte{}
-		for _, p := range pairs {
-			exported[strings.TrimPrefix(p.Key, prefix)] = p.Value
-		}
-		writeReleased(t, "consul-store.json", exported)
-	}
-	for key, value := range readReleased[map[string][]byte](t, "consul-store.json") {
-		_, _, _, err := consul.Txn().Txn(api.TxnOps{
-			{KV: &api.KVTxnOp{Verb: api.KVSet, Key: prefix + key, Value: value}},
-		}, nil)
-		require.NoError(t, err)
-	}
-	checkReleasedStore(t, start)
+	reopen(s, release.Coordsvc(t))
 }
 
 func TestCompatElectionStaysInTheDefaultGroupUntilItIsFree(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	s, err := tryServeWith(t, releasedProgram, nil, dir)
+	s, err := tryServeWith(t, program.Oldest.Coordsvc(t), nil, dir)
 	require.NoError(t, err)
 	acquire := func(identity string, ttl int) object {
 		return s.post(200, "/v1/elections/e/acquire", object{"group": "g", "identity": identity, "ttl_seconds": ttl})
@@ -189,4 +197,26 @@ func TestCompatElectionStaysInTheDefaultGroupUntilItIsFree(t *testing.T) {
 	next := acquire("rival", 600)
 	assert.Equal(t, []any{"g", true}, []any{next["group"], next["is_leader"]})
 	assert.Greater(t, next["epoch"], term["epoch"])
+}
+
+func TestCompatTheOldestReleaseLeadsOnAStoreWithPlacementsAndKeepsThem(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	beat := func(s *service) object {
+		return s.beat("w", object{"incarnation": "1", "can_serve": []string{"s"}, "subscriptions": []string{"s"}})
+	}
+	s := serve(t, dir, timeless...)
+	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default", object{"subscriptions": []string{"s", "u"}})
+	list := beat(s)["serve"]
+	require.Len(t, list, 1)
+	s.terminate()
+
+	s, err := tryServeWith(t, program.Oldest.Coordsvc(t), nil, dir, timeless...)
+	require.NoError(t, err)
+	assert.Equal(t, "healthy", beat(s)["status"])
+	s.terminate()
+
+	s = serve(t, dir, timeless...)
+	assert.Equal(t, list, beat(s)["serve"])
+	assert.Equal(t, []any{"s", "u"}, s.get("/v1/workloads/default")["subscriptions"])
 }

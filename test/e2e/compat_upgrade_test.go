@@ -16,6 +16,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // balanced sends a request as a worker with a list of replicas does: to the next one if one is unavailable.
@@ -31,9 +33,22 @@ func balanced(replicas []*service, first int, path string, body object) (status 
 
 func TestCompatRollingUpgradeUnderLoad(t *testing.T) {
 	t.Parallel()
+	for _, c := range []struct {
+		release program.Release
+		store   string
+	}{{program.Oldest, "Consul"}, {program.Baseline, "Consul"}, {program.Baseline, "PostgreSQL"}} {
+		t.Run(string(c.release)+" on "+c.store, func(t *testing.T) {
+			t.Parallel()
+			checkRollingUpgrade(t, c.release, stores[c.store](t))
+		})
+	}
+}
+
+func checkRollingUpgrade(t *testing.T, release program.Release, store string) {
+	t.Helper()
 	const workers, writers = 200, 4
-	c := newCluster(t, consulOf(t).Addr(1), "--heartbeat-timeout", "15s", "--leader-wait", "1m")
-	c.program = releasedProgram
+	c := newCluster(t, store, "--heartbeat-timeout", "15s", "--leader-wait", "1m")
+	c.program = release.Coordsvc(t)
 	addresses := []*service{c.start(0), c.start(1), c.start(2)} // they stay the same
 	c.replicas = append(c.replicas, addresses...)
 	first := c.leader()
@@ -94,13 +109,14 @@ func TestCompatRollingUpgradeUnderLoad(t *testing.T) {
 func TestCompatMetricSeries(t *testing.T) {
 	t.Parallel()
 	name := regexp.MustCompile(`(?m)^coordsvc_\w+(\{.*\})?`)
-	series := func(program string) []string {
-		s, err := tryServeWith(t, program, nil, t.TempDir(), timeless...)
+	series := func(build string) []string {
+		s, err := tryServeWith(t, build, nil, t.TempDir(), append([]string{"--stuck-after", "2s"}, timeless...)...)
 		require.NoError(t, err)
 		s.beat("a", object{"subscriptions": []string{"a"}})
 		s.drain("a")
 		s.post(201, "/v1/claims", object{"instance_id": "b", "subscription": "a"})
 		s.post(200, "/v1/elections/e/acquire", object{"identity": "b", "ttl_seconds": 60})
+		fillWorkload(s)
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/metrics", http.NoBody)
 		require.NoError(t, err)
 		resp, err := s.client.Do(req)
@@ -110,7 +126,7 @@ func TestCompatMetricSeries(t *testing.T) {
 		require.NoError(t, err)
 		return name.FindAllString(string(text), -1)
 	}
-	released := series(releasedProgram)
+	released := series(program.Baseline.Coordsvc(t))
 	require.Greater(t, len(released), 50)
 	assert.Subset(t, series(binary), released)
 }

@@ -25,6 +25,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // shard prints its subscription, and runs until it is stopped.
@@ -33,6 +34,7 @@ const shard = `echo "{subscription} {index} $COORDSVC_SUBSCRIPTION"; exec sleep 
 // behindHAProxy runs the shipped configuration with replicas as its backends.
 func behindHAProxy(t *testing.T, replicas ...*service) (url string) {
 	t.Helper()
+	haproxy := program.Need(t, "haproxy")
 	shipped, err := os.ReadFile("../../deploy/haproxy.cfg")
 	require.NoError(t, err)
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -47,11 +49,7 @@ func behindHAProxy(t *testing.T, replicas ...*service) (url string) {
 	config := strings.Join(lines, "\n") + "\n"
 	file := filepath.Join(t.TempDir(), "haproxy.cfg")
 	require.NoError(t, os.WriteFile(file, []byte(config), 0o600))
-	program, err := exec.LookPath("haproxy")
-	if err != nil {
-		program = "/usr/sbin/haproxy"
-	}
-	cmd := exec.CommandContext(t.Context(), program, "-n", "100", "-db", "-f", file)
+	cmd := exec.CommandContext(t.Context(), haproxy, "-n", "100", "-db", "-f", file)
 	cmd.ExtraFiles = []*os.File{socket}
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() { _, _, _ = cmd.Wait(), socket.Close(), listener.Close() })
@@ -321,26 +319,4 @@ func TestAnAgentRunsItsProgramOnlyWhileItIsElected(t *testing.T) {
 	first.signal(syscall.SIGHUP)
 	code, _ = first.awaitExit()
 	assert.Equal(t, 128+int(syscall.SIGHUP), code, "the agent ends with its program")
-}
-
-func TestCompatTheReleaseLeadsOnAStoreWithPlacementsAndKeepsThem(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	beat := func(s *service) object {
-		return s.beat("w", object{"incarnation": "1", "can_serve": []string{"s"}, "subscriptions": []string{"s"}})
-	}
-	s := serve(t, dir, timeless...)
-	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default", object{"subscriptions": []string{"s", "u"}})
-	list := beat(s)["serve"]
-	require.Len(t, list, 1)
-	s.terminate()
-
-	s, err := tryServeWith(t, releasedProgram, nil, dir, timeless...)
-	require.NoError(t, err)
-	assert.Equal(t, "healthy", beat(s)["status"])
-	s.terminate()
-
-	s = serve(t, dir, timeless...)
-	assert.Equal(t, list, beat(s)["serve"])
-	assert.Equal(t, []any{"s", "u"}, s.get("/v1/workloads/default")["subscriptions"])
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // sharedPostgres serves all tests that do not break it.
@@ -165,7 +166,8 @@ func TestARoleWithoutPrivilegesIsToldWhatAnAdministratorMustRun(t *testing.T) {
 func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
 	t.Parallel()
 	dir, cluster := t.TempDir(), fmt.Sprintf("copy-%d", time.Now().UnixNano())
-	unpack := exec.CommandContext(t.Context(), "tar", "-xzf", releasedData+"file-store.tar.gz", "-C", dir)
+	archive := program.Baseline.Store(t, "file-store.tar.gz")
+	unpack := exec.CommandContext(t.Context(), "tar", "-xzf", archive, "-C", dir)
 	require.NoError(t, unpack.Run())
 	where := map[string][]string{
 		"embedded": nil, "postgres": {"--postgres-url", postgresURL(t)},
@@ -194,7 +196,7 @@ func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
 	s, from := start("embedded"), "embedded"
 	refused("in use", 1, from, "postgres")
 	for i, to := range []string{"postgres", "consul", "embedded"} {
-		token, before, epoch := s.token(identity(i)), contents(s), epochOf(s)
+		token, before, epoch := s.token(identity(i)), contents(s, program.Baseline), epochOf(s)
 		var more []string
 		if to == "consul" {
 			refused("stop all replicas", 1, from, to)
@@ -209,7 +211,7 @@ func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
 		out, code := copyStore(from, to, more...)
 		require.Zero(t, code, out)
 		s, from = start(to), to
-		assert.Equal(t, before, contents(s), to)
+		assert.Equal(t, before, contents(s, program.Baseline), to)
 		assert.Greater(t, epochOf(s), max(epoch, token))
 	}
 }

@@ -6,17 +6,29 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 )
 
-// Coordsvc builds the service and answers the path of its program.
-func Coordsvc() (path string, err error) {
-	found, err := exec.Command("go", "env", "GOMOD").Output() //nolint:noctx // quick, and before any test
+// Root returns the root of the checkout, above the directory in which a test runs.
+func Root() (string, error) {
+	dir, err := os.Getwd()
 	if err != nil {
-		return "", fmt.Errorf("find the module: %w", err)
+		return "", err
 	}
-	root := filepath.Dir(strings.TrimSpace(string(found)))
+	for at := dir; at != filepath.Dir(at); at = filepath.Dir(at) {
+		if _, err := os.Stat(filepath.Join(at, "go.mod")); err == nil {
+			return at, nil
+		}
+	}
+	return "", fmt.Errorf("there is no go.mod in %s or above it", dir)
+}
+
+// Coordsvc builds the service and returns the path of its program.
+func Coordsvc() (path string, err error) {
+	root, err := Root()
+	if err != nil {
+		return "", err
+	}
 	path = filepath.Join(root, "bin", "test", "coordsvc")
 	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		return "", err

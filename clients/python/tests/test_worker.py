@@ -86,8 +86,12 @@ def test_worker_ends_within_a_second_when_the_service_hangs(network):
     assert time.monotonic() - began < 1.9
 
 
-def test_worker_runs_on_the_released_service(closing, tmp_path):
-    released = closing(Service(tmp_path, binary=str(PACKAGE / "../../bin/released/coordsvc")))
+@pytest.mark.parametrize("commit", sorted(os.listdir(PACKAGE / "../../testdata/released")))
+def test_worker_runs_on_the_released_service(closing, tmp_path, commit):
+    binary = PACKAGE / f"../../bin/released/{commit}/coordsvc"
+    if not binary.exists():
+        pytest.skip(f"left out: bin/released/{commit}/coordsvc is not installed")
+    released = closing(Service(tmp_path, binary=str(binary)))
     with coordsvc.Worker(url=released.url, instance_id="a", serves="s"):
         assert released.peer("a")["status"] == "healthy"
     assert released.peer("a")["status"] == "terminated"

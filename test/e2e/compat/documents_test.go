@@ -4,19 +4,11 @@ package compat
 
 import (
 	"encoding/json"
-	"iter"
-	"net/url"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
-	"github.com/klauspost/compress/zstd"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/internal/state"
+	"go.yaml.in/yaml/v3"
 )
 
 func parse(t *testing.T, text string) (document any) {
@@ -49,84 +41,21 @@ func missing(at string, released, current any) (paths []string) {
 	return paths
 }
 
-func TestCompatEventSchema(t *testing.T) {
-	t.Parallel()
-	prose := regexp.MustCompile(`"description": ".*"`)
-	schema := func(text string) any { return parse(t, prose.ReplaceAllString(text, `"description": ""`)) }
-	released := schema(read(t, "testdata/released/event.schema.json"))
-	current := read(t, "internal/webhook/schema/event.schema.json")
-	assert.Empty(t, missing("", released, schema(current)))
-	for _, name := range []string{"peer.stale", "uncovered"} {
-		assert.NotEmpty(t, missing("", released, schema(strings.ReplaceAll(current, name, "renamed"))), name)
-	}
-}
-
-// encode adds the records of one family to all, under their stored keys.
-func encode[R any](t *testing.T, all map[string]any, family string, records iter.Seq2[string, *R]) {
+// parseYAML returns a YAML document in the form of a parsed JSON one.
+func parseYAML(t *testing.T, text string) any {
 	t.Helper()
-	for name, record := range records {
-		key := []string{family}
-		for _, part := range state.Parts(name) {
-			key = append(key, url.PathEscape(part))
-		}
-		text, err := json.Marshal(record)
-		require.NoError(t, err)
-		all[strings.Join(key, "/")] = parse(t, string(text))
-	}
-}
-
-func TestCompatRecordsLoadWithEveryField(t *testing.T) {
-	t.Parallel()
-	var exported map[string][]byte
-	require.NoError(t, json.Unmarshal([]byte(read(t, "testdata/released/consul-store.json")), &exported))
-	unpacker, err := zstd.NewReader(nil)
+	var document any
+	require.NoError(t, yaml.Unmarshal([]byte(text), &document))
+	asJSON, err := json.Marshal(document)
 	require.NoError(t, err)
-	defer unpacker.Close()
-	records, released := map[string][]byte{}, map[string]any{}
-	for key, value := range exported {
-		if key, is := strings.CutPrefix(key, "record/"); is {
-			if records[key] = value; value[0] != '{' {
-				value, err = unpacker.DecodeAll(value, nil)
-				require.NoError(t, err)
-			}
-			released[key] = parse(t, string(value))
-		}
-	}
-	s, current := state.New(), map[string]any{}
-	require.NoError(t, s.Load(records))
-	encode(t, current, "peer", s.Peers.All())
-	encode(t, current, "past", s.Past.All())
-	encode(t, current, "claim", s.Claims.All())
-	encode(t, current, "assignment", s.Assignments.All())
-	encode(t, current, "plan", s.Plans.All())
-	encode(t, current, "conflict", s.Conflicts.All())
-	encode(t, current, "election", s.Elections.All())
-	encode(t, current, "directive", s.Directives.All())
-	encode(t, current, "event", s.Events.All())
-	encode(t, current, "webhook", s.Webhooks.All())
-	encode(t, current, "due", s.Dues.All())
-	encode(t, current, "delivery", s.Deliveries.All())
-	encode(t, current, "silence", s.Silences.All())
-	encode(t, current, "withheld", s.Withheld.All())
-	encode(t, current, "secret", s.Secrets.All())
-	require.Greater(t, len(released), 20)
-	assert.Empty(t, missing("", released, current))
+	return parse(t, string(asJSON))
 }
 
-func TestCompatReleaseKnowsEveryRecordFamily(t *testing.T) {
-	t.Parallel()
-	table := regexp.MustCompile(`newTable\[\w+\]\("([a-z-]+)"\)`)
-	families := func(dir string) (all []string) {
-		files, err := filepath.Glob(path(t, dir+"/*.go"))
-		require.NoError(t, err)
-		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
-			for _, m := range table.FindAllStringSubmatch(read(t, dir+"/"+filepath.Base(file)), -1) {
-				all = append(all, m[1])
-			}
-		}
-		require.Contains(t, all, "peer")
-		return all
+// lookUp follows keys into a document. It returns nil if one is absent.
+func lookUp(document any, keys ...string) any {
+	for _, key := range keys {
+		members, _ := document.(map[string]any)
+		document = members[key]
 	}
-	assert.ElementsMatch(t, families("bin/released/internal/state"), families("internal/state"),
-		"a released replica cannot lead with a record of a new family; see docs/compatibility.md")
+	return document
 }

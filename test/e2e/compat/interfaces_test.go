@@ -25,19 +25,31 @@ func path(t *testing.T, name string) string {
 	return abs
 }
 
-func read(t *testing.T, name string) string {
+func read(t *testing.T, file string) string {
 	t.Helper()
-	text, err := os.ReadFile(path(t, name))
+	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	return string(text)
 }
 
-// run returns the output of a program that runs in a directory of the repository.
+// versions returns the text of a file in the baseline, and in this tree.
+func versions(t *testing.T, name string) (released, current string) {
+	t.Helper()
+	return read(t, program.Baseline.Source(t, name)), read(t, path(t, name))
+}
+
+// changed replaces every occurrence of a text, and fails if there is none.
+func changed(t *testing.T, text, old, replacement string) string {
+	t.Helper()
+	require.True(t, strings.Contains(text, old), "there is no %q to replace", old)
+	return strings.ReplaceAll(text, old, replacement)
+}
+
+// run returns the output of a program that runs in a directory.
 func run(t *testing.T, dir, name string, args ...string) string {
 	t.Helper()
-	require.FileExists(t, name, "run make compat-deps")
 	cmd := exec.CommandContext(t.Context(), name, args...)
-	cmd.Dir = path(t, dir)
+	cmd.Dir = dir
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -45,29 +57,15 @@ func run(t *testing.T, dir, name string, args ...string) string {
 	return string(out)
 }
 
-func TestCompatHTTPContract(t *testing.T) {
-	t.Parallel()
-	breaks := func(contract string) string {
-		return strings.TrimSpace(run(t, ".", path(t, "bin/oasdiff"), "breaking", "--format", "json", "--flatten-params",
-			"--severity-levels", "test/e2e/compat/testdata/severity.txt", "testdata/released/openapi.yaml", contract))
-	}
-	assert.Equal(t, "[]", breaks("openapi.yaml"))
-
-	broken := filepath.Join(t.TempDir(), "openapi.yaml")
-	renamed := strings.ReplaceAll(read(t, "openapi.yaml"), "load_factor", "load")
-	require.NoError(t, os.WriteFile(broken, []byte(renamed), 0o600))
-	assert.Contains(t, breaks(broken), "load_factor", "the check detects a renamed field")
-}
-
 func TestCompatGoAPI(t *testing.T) {
 	t.Parallel()
 	// Only the generated client implements these interfaces.
 	allowed := regexp.MustCompile(`(?m)^- Client(WithResponses)?Interface\.\w+: added\n`)
-	apidiff := path(t, "bin/apidiff")
+	apidiff := program.Built(t, "apidiff")
 	for _, pkg := range []string{"", "/client", "/client/rest"} {
 		pkg = "github.com/coordsvc/coordsvc" + pkg
 		released := filepath.Join(t.TempDir(), "api")
-		run(t, "bin/released", apidiff, "-w", released, pkg)
+		run(t, program.Baseline.Source(t, "."), apidiff, "-w", released, pkg)
 		assert.Empty(t, allowed.ReplaceAllString(run(t, ".", apidiff, "-incompatible", released, pkg), ""), pkg)
 	}
 }
@@ -99,7 +97,7 @@ func TestCompatCommandsAndFlags(t *testing.T) {
 	t.Parallel()
 	current, err := program.Coordsvc()
 	require.NoError(t, err)
-	released := flags(t, path(t, "bin/released/coordsvc"))
+	released := flags(t, program.Baseline.Coordsvc(t))
 	require.Subset(t, released, []string{"token new", "shutdown --drain-timeout duration(default 30s)"})
 	assert.Subset(t, flags(t, current), released)
 }
@@ -107,24 +105,26 @@ func TestCompatCommandsAndFlags(t *testing.T) {
 // Other checks keep the two current files equal to what the program does.
 func TestCompatSettingsAndMetricTypes(t *testing.T) {
 	t.Parallel()
-	current, err := program.Coordsvc()
-	require.NoError(t, err)
-	// The released page has a column of keys. The current program must still print each.
-	key := regexp.MustCompile("(`COORDSVC_\\w+` \\| )`(\\w+)` \\| ")
-	effective := run(t, ".", current, "config", "check")
-	keys := key.FindAllStringSubmatch(read(t, "testdata/released/configuration.md"), -1)
-	require.Greater(t, len(keys), 40)
-	for _, m := range keys {
-		assert.Regexp(t, "(?m)^"+m[2]+":", effective)
-	}
-	for current, promised := range map[string]*regexp.Regexp{
+	for file, promised := range map[string]*regexp.Regexp{
 		// All columns but the description: flag, variable, form, default.
 		"docs/configuration.md":                regexp.MustCompile("(?m)^\\| `[-a-z].* \\| "),
 		"internal/app/testdata/metrics.golden": regexp.MustCompile(`(?m)^# TYPE .*`),
 	} {
-		text := key.ReplaceAllString(read(t, "testdata/released/"+filepath.Base(current)), "$1")
-		released := promised.FindAllString(text, -1)
-		require.Greater(t, len(released), 20)
-		assert.Subset(t, promised.FindAllString(read(t, current), -1), released, current)
+		released, current := versions(t, file)
+		rows := promised.FindAllString(released, -1)
+		require.Greater(t, len(rows), 20)
+		assert.Subset(t, promised.FindAllString(current, -1), rows, file)
 	}
+}
+
+func TestCompatKeysOfTheSettingsFile(t *testing.T) {
+	t.Parallel()
+	keys := func(binary string) []string {
+		return regexp.MustCompile(`(?m)^\w+:`).FindAllString(run(t, ".", binary, "config", "check"), -1)
+	}
+	current, err := program.Coordsvc()
+	require.NoError(t, err)
+	released := keys(program.Baseline.Coordsvc(t))
+	require.Greater(t, len(released), 40)
+	assert.Subset(t, keys(current), released)
 }

@@ -1,0 +1,104 @@
+//go:build e2e
+
+package compat
+
+import (
+	"encoding/json"
+	"iter"
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+// encode adds the records of one family to all, under their stored keys.
+func encode[R any](t *testing.T, all map[string]any, family string, records iter.Seq2[string, *R]) {
+	t.Helper()
+	for name, record := range records {
+		key := []string{family}
+		for _, part := range state.Parts(name) {
+			key = append(key, url.PathEscape(part))
+		}
+		text, err := json.Marshal(record)
+		require.NoError(t, err)
+		all[strings.Join(key, "/")] = parse(t, string(text))
+	}
+}
+
+func TestCompatRecordsLoadWithEveryField(t *testing.T) {
+	t.Parallel()
+	for _, release := range []program.Release{program.Oldest, program.Baseline} {
+		t.Run(string(release), func(t *testing.T) { checkRecords(t, release.Store(t, "consul-store.json")) })
+	}
+}
+
+func checkRecords(t *testing.T, store string) {
+	t.Helper()
+	var exported map[string][]byte
+	require.NoError(t, json.Unmarshal([]byte(read(t, store)), &exported))
+	unpacker, err := zstd.NewReader(nil)
+	require.NoError(t, err)
+	defer unpacker.Close()
+	records, released := map[string][]byte{}, map[string]any{}
+	for key, value := range exported {
+		if key, is := strings.CutPrefix(key, "record/"); is {
+			if records[key] = value; value[0] != '{' {
+				value, err = unpacker.DecodeAll(value, nil)
+				require.NoError(t, err)
+			}
+			released[key] = parse(t, string(value))
+		}
+	}
+	s, current := state.New(), map[string]any{}
+	require.NoError(t, s.Load(records))
+	encode(t, current, "peer", s.Peers.All())
+	encode(t, current, "past", s.Past.All())
+	encode(t, current, "claim", s.Claims.All())
+	encode(t, current, "assignment", s.Assignments.All())
+	encode(t, current, "plan", s.Plans.All())
+	encode(t, current, "conflict", s.Conflicts.All())
+	encode(t, current, "election", s.Elections.All())
+	encode(t, current, "directive", s.Directives.All())
+	encode(t, current, "event", s.Events.All())
+	encode(t, current, "webhook", s.Webhooks.All())
+	encode(t, current, "due", s.Dues.All())
+	encode(t, current, "delivery", s.Deliveries.All())
+	encode(t, current, "silence", s.Silences.All())
+	encode(t, current, "withheld", s.Withheld.All())
+	encode(t, current, "secret", s.Secrets.All())
+	encode(t, current, "secret/workload", s.Workloads.All())
+	encode(t, current, "secret/offer", s.Offers.All())
+	encode(t, current, "secret/placement", s.Placements.All())
+	encode(t, current, "secret/fleet", s.Fleets.All())
+	encode(t, current, "secret/stall", s.Stalls.All())
+	encode(t, current, "secret/terms", s.Terms.All())
+	require.Greater(t, len(released), 20)
+	assert.Empty(t, missing("", released, current))
+}
+
+func TestCompatReleaseKnowsEveryRecordFamily(t *testing.T) {
+	t.Parallel()
+	table := regexp.MustCompile(`newTable\[\w+\]\("([a-z-]+)"\)`)
+	families := func(dir string) (all []string) {
+		files, err := filepath.Glob(dir + "/*.go")
+		require.NoError(t, err)
+		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
+			for _, m := range table.FindAllStringSubmatch(read(t, file), -1) {
+				all = append(all, m[1])
+			}
+		}
+		require.Contains(t, all, "peer")
+		return all
+	}
+	assert.ElementsMatch(t, families(program.Oldest.Source(t, "internal/state")), families(path(t, "internal/state")),
+		"a released replica cannot lead with a record of a new family; see docs/compatibility.md")
+}
