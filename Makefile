@@ -12,7 +12,13 @@ BIN   := bin
 TOOLS := internal/tools
 GO    ?= go
 
+SUITE    := $(BIN)/suite $(BIN)/gotestsum
 RELEASED := $(patsubst testdata/%,$(BIN)/%/coordsvc,$(wildcard testdata/released/*))
+
+PYTHON_PROGRAMS := $(addprefix ../../,deploy/examples/python test/e2e/compat/testdata test/e2e/testdata)
+
+# Programs that run only briefly compile faster without inlining. The standard library keeps it, to share the cache.
+QUICK_BUILD := -gcflags=all=-l -gcflags=std= -ldflags=-s
 
 # Without paths in them, the packages of all checkouts share Go's build cache.
 export GOFLAGS := $(strip $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath)
@@ -67,29 +73,36 @@ quick: ## The unit tests that a change affects, and a few seeds; needs only Go, 
 	SIM_SEEDS=8 $(GO) test -vet=off -parallel 8 ./...
 
 .PHONY: test
-test: ## The tests that CI runs, including lint and compat
-	@# One build begins beside the packages, and leaves the standard library to the others.
-	$(MAKE) --no-print-directory -j2 test-packages $(BIN)/suite tools test-consul compat-deps
-	$(BIN)/suite -beside '$(MAKE) --no-print-directory -j2 --output-sync lint verify' unit sim tools integration e2e clients
+test: export MAY_LEAVE_OUT ?= yes
+test: ## Install what the tests need, and run them with lint and compat; lists what this machine had to leave out
+	@# The packages install beside the first build. The other builds then share its standard library.
+	-$(MAKE) --no-print-directory -k -j2 test-packages compile
+	-$(MAKE) --no-print-directory -k -j3 test-deps-built tools $(SUITE)
+	$(MAKE) --no-print-directory -s $(SUITE)
+	$(BIN)/suite lint unit pure scale tools integration e2e clients sim compat
+
+.PHONY: compile
+compile:
+	$(GO) build ./...
 
 .PHONY: test-all
 test-all: test kubernetes-check dist-test compose-check postgres-versions fuzz-short ## Those, and the tests of releases and manifests
 
 .PHONY: unit
-unit: $(BIN)/suite ## Unit tests, with the race detector, in random order
-	$(BIN)/suite unit tools
+unit: $(SUITE) ## Unit tests in random order, with the race detector where there are goroutines
+	$(BIN)/suite unit pure scale tools
 
 .PHONY: integration
-integration: test-deps $(BIN)/suite ## Tests on a real PostgreSQL, Consul, RabbitMQ and promtool
+integration: test-deps $(SUITE) ## Tests on a real PostgreSQL, Consul, RabbitMQ and promtool
 	$(BIN)/suite integration
 
 .PHONY: e2e
-e2e: test-deps $(BIN)/suite ## End-to-end tests: the real binary, a real browser, a real Prometheus
+e2e: test-deps $(SUITE) ## End-to-end tests: the real binary, a real browser, a real Prometheus
 	$(BIN)/suite e2e clients
 
 .PHONY: compat
-compat: test-consul compat-deps ## Compare with the releases in testdata/released: contract, packages, settings, chart, metrics, events, stores, upgrades
-	$(GO) test -tags e2e -count=1 -run '^TestCompat' ./test/e2e ./test/e2e/compat
+compat: test-deps ## Compare with the releases in testdata/released: contract, packages, settings, chart, metrics, events, stores, upgrades
+	$(GO) test -tags e2e -count=1 -parallel 6 -run '^TestCompat' ./test/e2e ./test/e2e/compat
 
 .PHONY: postgres-versions
 postgres-versions: test-deps ## The tests of PostgreSQL on conda-forge's oldest and newest; needs micromamba
@@ -101,8 +114,8 @@ postgres-versions: test-deps ## The tests of PostgreSQL on conda-forge's oldest 
 	done
 
 .PHONY: stress
-stress: test-deps $(BIN)/suite ## Repeat the tests on engines and in the browser for STRESS_TIME under CPU load, and count the failures
-	$(BIN)/suite -stress $(STRESS_TIME) -timeout 10m integration e2e
+stress: test-deps $(SUITE) ## Repeat the tests on engines and in the browser for STRESS_TIME under CPU load, and count the failures
+	$(BIN)/suite -stress $(STRESS_TIME) integration e2e
 
 .PHONY: pictures
 pictures: test-deps ## A picture of every state of every page, wide and light, narrow and dark, into artefacts/pictures
@@ -150,7 +163,7 @@ crash: test-deps ## kill -9 at 200 random instants under load, and of 100 leader
 .PHONY: chaos
 chaos: test-deps ## End to end in full, one test after the other: twenty stops, ten kills, a minute of outage; fails if a time misses its target
 	COORDSVC_FULL=1 $(GO) test -timeout 60m -count=1 -v -parallel 1 -tags e2e ./test/e2e
-	COORDSVC_FULL=1 $(GO) test -count=1 -run LossOfAQueuesNode -tags integration ./internal/amqpbus
+	COORDSVC_FULL=1 $(GO) test -count=1 -run LossOfAQueuesNode -tags integration,chaos ./internal/amqpbus
 
 .PHONY: agent-cycles
 agent-cycles: ## The agent in full: 1,000 starts and stops without a lost signal, a minute of its memory
@@ -170,14 +183,21 @@ bench-parts: ## Benchmark the coordinator, the store and the API separately
 
 ##@ Keep clean
 
-.PHONY: lint
-lint: $(BIN)/golangci-lint $(BIN)/openapilint ## go vet, staticcheck, golangci-lint, shell scripts, the OpenAPI document
-	$(BIN)/golangci-lint run --build-tags e2e,integration,load,reference,mistakes ./...
+.PHONY: lint lint-go lint-contract lint-python lint-shell
+lint: lint-go lint-contract lint-python lint-shell ## golangci-lint, the OpenAPI document, ruff and mypy, shell scripts
+
+lint-go: $(BIN)/golangci-lint
+	$(BIN)/golangci-lint run --build-tags chaos,e2e,integration,lint,load,mistakes,reference ./...
 	cd $(TOOLS) && $(CURDIR)/$(BIN)/golangci-lint run ./...
+
+lint-contract: $(BIN)/openapilint
 	$(BIN)/openapilint openapi.yaml
-	scripts/install-python
-	cd clients/python && PATH=$(CURDIR)/$(BIN)/python/bin:$$PATH && ruff check -q . ../../deploy/examples/python && ruff format -q --check && \
+
+lint-python: test-python
+	cd clients/python && PATH=$(CURDIR)/$(BIN)/python/bin:$$PATH && ruff check -q . $(PYTHON_PROGRAMS) && ruff format -q --check && \
 	  if python -c 'import eventsource' 2>/dev/null; then mypy; else mypy --exclude 'eventsource|_feed|_fence'; fi
+
+lint-shell:
 	for script in .ci/run $$(find scripts -type f); do bash -n "$$script"; done
 
 .PHONY: fmt
@@ -204,39 +224,47 @@ clean: ## Remove what was built (tools included) and the test cache
 tools: $(BIN)/golangci-lint $(BIN)/oapi-codegen $(BIN)/templ $(BIN)/openapilint ## Build the pinned tools into bin/
 
 .PHONY: test-deps
-test-deps: test-packages test-consul compat-deps ## Install what the tests need (a browser, Prometheus, RabbitMQ, …) and build Consul; quick if already done
+test-deps: test-packages test-deps-built ## Install what the tests need (a browser, Prometheus, RabbitMQ, …) and build Consul; quick if already done
 
 .PHONY: test-packages
 test-packages:
-	scripts/install-test-deps
-	scripts/services install rabbitmq
+	scripts/install-test-deps || failed=1; scripts/services install rabbitmq; exit $${failed:-0}
+
+.PHONY: test-deps-built
+test-deps-built: test-consul test-python $(RELEASED) $(BIN)/oasdiff $(BIN)/apidiff
+test-deps-built: $(BIN)/node/node_modules $(BIN)/generators/typescript/node_modules $(BIN)/generators/python
 
 .PHONY: test-consul
 test-consul:
 	scripts/services install consul
 
-.PHONY: compat-deps
-compat-deps: $(BIN)/oasdiff $(BIN)/apidiff $(RELEASED) $(BIN)/node/node_modules test-python
-
 .PHONY: test-python
 test-python:
 	scripts/install-python
 
-# The tools that check and build clients/typescript.
-$(BIN)/node/node_modules: clients/typescript/package.json clients/typescript/package-lock.json
+$(BIN)/node/node_modules: $(wildcard clients/typescript/package*.json)
+$(BIN)/generators/typescript/node_modules: $(wildcard test/e2e/clients/typescript/package*.json)
+$(BIN)/node/node_modules $(BIN)/generators/typescript/node_modules:
 	mkdir -p $(@D) && cp $^ $(@D)
-	cd $(@D) && npm ci --no-audit --no-fund --ignore-scripts --loglevel error
+	cd $(@D) && npm ci --no-audit --no-fund --ignore-scripts --loglevel error || { rm -rf node_modules; exit 1; }
+
+$(BIN)/generators/python: test/e2e/clients/python/requirements.txt
+	rm -rf $@ $@.new
+	PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip install -q --disable-pip-version-check --target $@.new -r $<
+	mv $@.new $@
 
 $(BIN)/released/%/coordsvc: testdata/released/%/source.tar.gz
 	rm -rf $(@D) && mkdir -p $(@D) && tar -xzf $< -C $(@D)
-	$(GO) -C $(@D) build -buildvcs=false -o coordsvc ./cmd/coordsvc
+	$(GO) -C $(@D) build -buildvcs=false -gcflags=./...=-l -ldflags=-s -o coordsvc ./cmd/coordsvc
 
 $(BIN)/oasdiff: PKG := github.com/oasdiff/oasdiff
 $(BIN)/apidiff: PKG := golang.org/x/exp/cmd/apidiff
 $(BIN)/oasdiff $(BIN)/apidiff: $(TOOLS)/compat/go.mod $(TOOLS)/compat/go.sum
-	$(GO) -C $(TOOLS)/compat build -ldflags '-s -w' -o $(CURDIR)/$@ $(PKG)
+	$(GO) -C $(TOOLS)/compat build $(QUICK_BUILD) -o $(CURDIR)/$@ $(PKG)
 
 $(BIN)/golangci-lint: PKG := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+$(BIN)/golangci-lint: QUICK_BUILD := -ldflags=-s
+$(BIN)/gotestsum: PKG := gotest.tools/gotestsum
 $(BIN)/oapi-codegen: PKG := github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen
 $(BIN)/templ: PKG := github.com/a-h/templ/cmd/templ
 $(BIN)/openapilint: PKG := ./openapilint
@@ -244,10 +272,10 @@ $(BIN)/openapilint: $(filter-out %_test.go,$(wildcard $(TOOLS)/openapilint/*.go)
 $(BIN)/suite: PKG := ./suite
 $(BIN)/suite: $(filter-out %_test.go,$(wildcard $(TOOLS)/suite/*.go))
 
-$(BIN)/golangci-lint $(BIN)/oapi-codegen $(BIN)/templ $(BIN)/openapilint $(BIN)/suite: $(TOOLS)/go.mod $(TOOLS)/go.sum
-	@mkdir -p $(BIN)
-	@echo "building $@ (once; golangci-lint takes about two minutes)"
-	@cd $(TOOLS) && GOGC=400 $(GO) build -ldflags '-s -w' -o $(CURDIR)/$@ $(PKG)
+$(BIN)/golangci-lint $(BIN)/oapi-codegen $(BIN)/templ $(BIN)/openapilint $(SUITE): $(TOOLS)/go.mod $(TOOLS)/go.sum
+	@echo "building $@"
+	@$(GO) -C $(TOOLS) build $(QUICK_BUILD) -o $(CURDIR)/$@ $(PKG)
+	@touch $@
 
 .PHONY: help
 help: ## List the targets

@@ -24,7 +24,7 @@ func alarm(t *testing.T, broker *engine.RabbitMQ) (end func()) {
 
 // A broker short of memory takes nothing from publishers and goes on delivering.
 func TestRun_AMemoryAlarmIsToldAndSurvived(t *testing.T) {
-	broker := shared(t)
+	broker := engine.SharedRabbitMQ(t)
 	url, name := broker.URL(1), unique(t)
 	// What waits already is delivered during the alarm.
 	held := make(chan struct{})
@@ -94,7 +94,7 @@ func TestRun_AMemoryAlarmIsToldAndSurvived(t *testing.T) {
 // The first to publish after the alarm is the one that the broker tells: it must not wait for a confirmation
 // that cannot come.
 func TestPublish_ThePublicationThatMeetsTheAlarmFailsAtOnce(t *testing.T) {
-	broker := shared(t)
+	broker := engine.SharedRabbitMQ(t)
 	r := up(t, broker.URL(1), unique(t), "replica-a", func(o *Options, _ *recorder) {
 		o.Silence, o.HeartbeatTimeout = time.Hour, time.Hour // it does not ask by itself
 		o.ConfirmTimeout = time.Minute
@@ -115,7 +115,7 @@ func TestPublish_ThePublicationThatMeetsTheAlarmFailsAtOnce(t *testing.T) {
 }
 
 func TestRun_AStopDoesNotWaitForABrokerThatBlocks(t *testing.T) {
-	broker := shared(t)
+	broker := engine.SharedRabbitMQ(t)
 	r := up(t, broker.URL(1), unique(t), "replica-a", nil)
 	alarm(t, broker)
 	isDown(t, r)

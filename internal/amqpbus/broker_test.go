@@ -26,7 +26,7 @@ func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testi
 	found := regexp.MustCompile(`set_permissions[^']+'([^']+)'[^']+'([^']+)'[^']+'([^']+)'`).
 		FindStringSubmatch(string(manual))
 	require.Len(t, found, 4)
-	broker, name := shared(t), unique(t)
+	broker, name := engine.SharedRabbitMQ(t), unique(t)
 	ctl(t, broker, "add_user", name, "as-written")
 	ctl(t, broker, "set_permissions", name, found[1], found[2], found[3])
 	r := up(t, as(t, broker.URL(1), name, "as-written"), name, "replica-a", func(o *Options, _ *recorder) {
@@ -53,7 +53,7 @@ func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *te
 	require.Len(t, found, 2)
 	limit, err := strconv.Atoi(string(found[1]))
 	require.NoError(t, err)
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	w := newWorker(t, broker)
 	queue, err := w.ch.QueueDeclare("coordsvc."+name+".shutdown", true, false, false, false,
 		amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": limit, "x-overflow": "reject-publish"})
@@ -71,7 +71,7 @@ func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *te
 
 func TestOpenAsksForTheDocumentedHeartbeat(t *testing.T) {
 	for _, want := range []time.Duration{time.Second, 2 * time.Second} {
-		b := offline(t, func(o *Options) { o.URL, o.Silence = shared(t).URL(1), 3*want })
+		b := offline(t, func(o *Options) { o.URL, o.Silence = engine.SharedRabbitMQ(t).URL(1), 3*want })
 		conn, err := b.open(t.Context(), "test", func(*amqp.Connection) error { return nil })
 		require.NoError(t, err)
 		assert.Equal(t, want, conn.Config.Heartbeat)
@@ -80,7 +80,7 @@ func TestOpenAsksForTheDocumentedHeartbeat(t *testing.T) {
 }
 
 func TestPublishDeadLetterDropsHeadersThatRouteOrDoNotFit(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	r, w := up(t, broker, name, "replica-a", nil), newWorker(t, broker)
 	for header, value := range (amqp.Table{"CC": []any{r.shutdownQueue()}, "large": strings.Repeat("x", 130_900)}) {
 		require.NoError(t, w.ch.PublishWithContext(t.Context(), name, model.TopicShutdown, false, false,
@@ -107,7 +107,7 @@ func withoutSharedQueue(t *testing.T, broker, name string, back func()) {
 }
 
 func TestDeclareGoesOnWithoutALockedQueue(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	w := newWorker(t, broker)
 	queue, err := w.ch.QueueDeclare("coordsvc."+name+".shutdown", false, false, true, false, nil)
 	require.NoError(t, err)
@@ -117,30 +117,9 @@ func TestDeclareGoesOnWithoutALockedQueue(t *testing.T) {
 	})
 }
 
-func TestDeclareSurvivesTheLossOfAQueuesNode(t *testing.T) {
-	if os.Getenv("COORDSVC_FULL") == "" {
-		t.Skip("three nodes take a minute: make chaos")
-	}
-	cluster := engine.StartRabbitMQ(t, 3)
-	quorum := amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": 2147483647}
-	operator := newWorker(t, cluster.URL(3))
-	for name, arguments := range map[string]amqp.Table{
-		"new.shutdown": quorum, "new.dead-letter": quorum, "old.shutdown": nil,
-	} {
-		_, err := operator.ch.QueueDeclare("coordsvc."+name, true, false, false, false, arguments)
-		require.NoError(t, err)
-	}
-	up(t, cluster.URL(3), "new", "replica-a", nil).stop()
-	cluster.Kill(3)
-	r := up(t, cluster.URL(1), "new", "replica-a", nil)
-	newWorker(t, cluster.URL(2)).publish("new", model.TopicShutdown, leaving("worker"))
-	await(t, "a shutdown through the quorum queue", r.shutdowns)
-	withoutSharedQueue(t, cluster.URL(1), "old", func() { cluster.Start(3) })
-}
-
 // The ways in which workers of eventsource-py publish, by its guide and by its event bus.
 func TestTopicOfRecognisesMessagesWithoutTheirRoutingKeys(t *testing.T) {
-	broker := shared(t).URL(1)
+	broker := engine.SharedRabbitMQ(t).URL(1)
 	for what, way := range map[string]struct{ kind, key, envelope string }{
 		"fanout":     {amqp.ExchangeFanout, "", "%s"},
 		"topic":      {amqp.ExchangeTopic, "", `{"notification":%s}`},

@@ -10,6 +10,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 // An exchange of another type that can carry the topics is used as it is. A fanout exchange gives everything to
@@ -17,7 +18,7 @@ import (
 func TestDeclare_AnExchangeOfAnotherTypeIsUsedAsItIs(t *testing.T) {
 	for _, kind := range []string{amqp.ExchangeFanout, amqp.ExchangeDirect} {
 		t.Run(kind, func(t *testing.T) {
-			broker := shared(t).URL(1)
+			broker := engine.SharedRabbitMQ(t).URL(1)
 			name := strings.ReplaceAll(unique(t), "/", ".")
 			w := newWorker(t, broker)
 			if err := w.ch.ExchangeDeclare(name, kind, true, false, false, false, nil); err != nil {
@@ -56,7 +57,7 @@ func TestDeclare_AnExchangeOfAnotherTypeIsUsedAsItIs(t *testing.T) {
 
 // A headers exchange does not route by key. The replica says so, tries at a growing pace, and recovers by itself.
 func TestDeclare_AHeadersExchangeIsReportedUntilItIsDeleted(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	w := newWorker(t, broker)
 	if err := w.ch.ExchangeDeclare(name, amqp.ExchangeHeaders, true, false, false, false, nil); err != nil {
 		t.Fatal(err)
@@ -85,7 +86,7 @@ func TestDeclare_AHeadersExchangeIsReportedUntilItIsDeleted(t *testing.T) {
 }
 
 func TestDeclare_AQueueOfOtherPropertiesIsUsedAsItIs(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	queues := &Bus{options: Options{Cluster: name}}
 	w := newWorker(t, broker)
 	if _, err := w.ch.QueueDeclare(queues.shutdownQueue(), true, false, false, false,
@@ -109,7 +110,7 @@ func TestDeclare_AQueueOfOtherPropertiesIsUsedAsItIs(t *testing.T) {
 
 // A user who may use what is there, but not make it, is enough.
 func TestDeclare_AUserOfFewPermissionsUsesWhatIsThere(t *testing.T) {
-	broker, name := shared(t), unique(t)
+	broker, name := engine.SharedRabbitMQ(t), unique(t)
 	ctl(t, broker, "add_user", name, "few")
 	ctl(t, broker, "set_permissions", "-p", "/", name, `^amq\.gen.*`, ".*", ".*")
 	few := as(t, broker.URL(1), name, "few")
@@ -131,7 +132,7 @@ func TestDeclare_AUserOfFewPermissionsUsesWhatIsThere(t *testing.T) {
 }
 
 func TestDial_AWrongPasswordIsReportedAndNotShown(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	r := runs(t, as(t, broker, "coordsvc", password), name, "replica-a", nil)
 	if reason := isDown(t, r); !strings.Contains(reason, "username or password") || strings.Contains(reason, password) {
 		t.Errorf("the reason is %s", reason)

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net/url"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -20,24 +19,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
-
-var sharedRabbitMQ = sync.OnceValues(func() (*engine.RabbitMQ, error) {
-	r, stop, err := engine.RunRabbitMQ(1)
-	if err == nil {
-		atEnd = append(atEnd, stop)
-	}
-	return r, err
-})
-
-// shared is the broker of all tests, one after the other. Who breaks it mends it.
-func shared(t *testing.T) *engine.RabbitMQ {
-	t.Helper()
-	r, err := sharedRabbitMQ()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
-}
 
 var exchanges atomic.Int64
 
@@ -123,7 +104,7 @@ func logger(t *testing.T, identity string) *slog.Logger {
 
 func TestBusConformance(t *testing.T) {
 	conformance.Bus(t, func(t *testing.T) conformance.BusBackend {
-		broker := shared(t).URL(1)
+		broker := engine.SharedRabbitMQ(t).URL(1)
 		proxy := engine.NewProxy(t, target(t, broker))
 		name := unique(t)
 		exchange := name[strings.LastIndex(name, "/")+1:]

@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 func TestRun_ADeletedQueueOfAReplicaIsMadeAnew(t *testing.T) {
-	broker, name := shared(t), unique(t)
+	broker, name := engine.SharedRabbitMQ(t), unique(t)
 	r, other := up(t, broker.URL(1), name, "replica-a", nil), up(t, broker.URL(1), name, "replica-b", nil)
 	before := ownQueues(t, broker, name)
 	if len(before) != 2 {
@@ -34,7 +35,7 @@ func TestRun_ADeletedQueueOfAReplicaIsMadeAnew(t *testing.T) {
 }
 
 func TestRun_ADeletedSharedQueueIsMadeAnew(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", nil)
 	w := newWorker(t, broker)
 	if _, err := w.ch.QueueDelete(r.shutdownQueue(), false, false, false); err != nil {
@@ -53,7 +54,7 @@ func TestRun_ADeletedSharedQueueIsMadeAnew(t *testing.T) {
 
 // The missing queue costs what is sent there until it is missed, and stops nothing.
 func TestRun_ADeletedDeadLetterQueueIsMadeAnew(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", nil)
 	w := newWorker(t, broker)
 	if _, err := w.ch.QueueDelete(r.deadLetterQueue(), false, false, false); err != nil {
@@ -76,7 +77,7 @@ func TestRun_ADeletedDeadLetterQueueIsMadeAnew(t *testing.T) {
 func TestRun_ADeletedExchangeIsBoundAgain(t *testing.T) {
 	for how, anew := range map[string]bool{"made anew by others": true, "missing": false} {
 		t.Run(how, func(t *testing.T) {
-			broker := shared(t).URL(1)
+			broker := engine.SharedRabbitMQ(t).URL(1)
 			name := strings.ReplaceAll(unique(t), "/", ".")
 			r := up(t, broker, name, "replica-a", nil)
 			w := newWorker(t, broker)

@@ -8,10 +8,11 @@ import (
 	"testing"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 func TestReadShared_AShutdownThatNobodyHeardWaitsForTheFirstReplica(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	up(t, broker, name, "replica-a", nil).stop()
 	w := newWorker(t, broker)
 	w.publish(name, model.TopicShutdown, leaving("worker"))
@@ -28,7 +29,7 @@ func TestReadShared_AShutdownThatNobodyHeardWaitsForTheFirstReplica(t *testing.T
 // A replica whose store is away holds what it got, and its stop hands it to another one, in order.
 func TestReadShared_AShutdownThatCannotBeCommittedGoesToAnotherReplica(t *testing.T) {
 	const count = 2 * sharedPrefetch
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	offered := make(chan string, 1000)
 	holder := up(t, broker, name, "replica-a", func(_ *Options, r *recorder) {
 		r.refuse = func(id string) error {
@@ -70,7 +71,7 @@ func TestReadShared_AShutdownThatCannotBeCommittedGoesToAnotherReplica(t *testin
 // The original's own exchange carries its events, too. Its messages count in the group of the binding, bare or within
 // an event, and its other events are none of ours.
 func TestRun_MessagesOfABoundExchangeBelongToItsGroup(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	events := name + ".events"
 	w := newWorker(t, broker)
 	if err := w.ch.ExchangeDeclare(events, "topic", true, false, false, false, nil); err != nil {

@@ -29,7 +29,7 @@ func kill(t *testing.T, broker *engine.RabbitMQ) (restart func()) {
 
 // What was confirmed survives kill -9 of the broker, and goes to whoever can commit it afterwards.
 func TestRun_AKilledBrokerLosesNoAnnouncement(t *testing.T) {
-	broker := shared(t)
+	broker := engine.SharedRabbitMQ(t)
 	url, name := broker.URL(1), unique(t)
 	holder := up(t, url, name, "replica-a", func(_ *Options, r *recorder) {
 		r.refuse = func(string) error { return model.ErrUnavailable } // its store is away: it holds what it gets
@@ -67,7 +67,7 @@ func workerName(n int) string { return "worker-" + string(rune('a'+n)) }
 // A path that swallows everything looks like silence. It is noticed within Silence, publishing fails within the
 // confirmation's limit, and a stop does not wait for it.
 func TestRun_ADeadPathIsNoticedAndRecovered(t *testing.T) {
-	broker := shared(t).URL(1)
+	broker := engine.SharedRabbitMQ(t).URL(1)
 	proxy := engine.NewProxy(t, target(t, broker))
 	name := unique(t)
 	slow := func(o *Options, _ *recorder) { o.ConfirmTimeout, o.HeartbeatTimeout = time.Second, 5*time.Minute }
@@ -95,7 +95,7 @@ func TestRun_ADeadPathIsNoticedAndRecovered(t *testing.T) {
 }
 
 func TestRun_AStopDoesNotWaitForADeadPath(t *testing.T) {
-	broker := shared(t).URL(1)
+	broker := engine.SharedRabbitMQ(t).URL(1)
 	for _, holding := range []bool{false, true} {
 		t.Run(fmt.Sprintf("holding a shutdown: %v", holding), func(t *testing.T) {
 			proxy := engine.NewProxy(t, target(t, broker))

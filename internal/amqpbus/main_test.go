@@ -1,26 +1,11 @@
 package amqpbus
 
 import (
-	"fmt"
-	"os"
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
-// atEnd ends what tests share.
-var atEnd []func()
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	for _, end := range atEnd {
-		end()
-	}
-	if code == 0 {
-		if err := goleak.Find(); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			code = 1
-		}
-	}
-	os.Exit(code)
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(engine.Main{M: m}) }

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // typed is a message with the last part of its topic.
@@ -25,17 +27,18 @@ type typed struct {
 
 const recorded = "testdata/original.jsonl"
 
-// original runs the worker in Python; Debian's, to which scripts/install-test-deps gives pika.
+// original runs the worker in Python.
 func original(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "/usr/bin/python3", append([]string{"testdata/original.py"}, args...)...)
+	python := program.SystemPython(t, "pika")
+	cmd := exec.CommandContext(t.Context(), python, append([]string{"testdata/original.py"}, args...)...)
 	cmd.WaitDelay = time.Second
 	return cmd
 }
 
 // Messages exactly as the original prints them come through unchanged.
 func TestDecode_TheOriginalsMessagesAreUnderstood(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", nil)
 	if out, err := original(t, "publish", broker, name, recorded).CombinedOutput(); err != nil {
 		t.Fatalf("publish: %v\n%s", err, out)
@@ -125,7 +128,7 @@ func listening(t *testing.T, broker, exchange string, count int) <-chan answer {
 // What replicas publish parses with fromisoformat, and has every key that the original's to_dict prints,
 // each of its type.
 func TestEncode_TheOriginalReadsWhatReplicasPublish(t *testing.T) {
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", func(o *Options, _ *recorder) { o.HeartbeatTimeout = time.Minute })
 	heartbeats := []model.Heartbeat{fullHeartbeat(), fullHeartbeat(), fullHeartbeat(), fullHeartbeat()}
 	heartbeats[1].InstanceID, heartbeats[1].Timestamp = "whole second", noon.Truncate(time.Second)

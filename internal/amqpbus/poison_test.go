@@ -11,6 +11,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 // dead takes the next message from a replica's dead-letter queue.
@@ -29,7 +30,7 @@ func (w *worker) dead(r *replica) amqp.Delivery {
 }
 
 func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
-	broker := shared(t).URL(1)
+	broker := engine.SharedRabbitMQ(t).URL(1)
 	for name, test := range map[string]struct {
 		topic, reason string
 		body          []byte
@@ -105,7 +106,7 @@ func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
 // A flood of poison is bounded, and what is good comes through beside it.
 func TestPoison_AFloodOfPoisonIsBounded(t *testing.T) {
 	const most, flood = 10, 500
-	broker, name := shared(t).URL(1), unique(t)
+	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", func(o *Options, _ *recorder) { o.MaxPoison = most })
 	w := newWorker(t, broker)
 	for range flood {

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 // authority signs certificates and leaves them, PEM, in a directory.
@@ -150,7 +151,7 @@ func forward(t *testing.T, client net.Conn, to string) {
 }
 
 func TestTLSChecksTheBrokerAndShowsTheClientsCertificate(t *testing.T) {
-	broker := shared(t).URL(1)
+	broker := engine.SharedRabbitMQ(t).URL(1)
 	a, stranger := newAuthority(t, "authority"), newAuthority(t, "stranger")
 	cert, key := a.sign("replica", func(c *x509.Certificate) {
 		c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}

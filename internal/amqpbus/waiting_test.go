@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 // count is the number beside a queue in a list of rabbitmqctl.
@@ -33,7 +34,7 @@ func count(t *testing.T, list, queue string) int {
 // nothing any more, and do not come.
 func TestRun_HeartbeatsThatWaitedLongerThanTheTimeoutAreNotDelivered(t *testing.T) {
 	const dead = 200
-	broker, name := shared(t), unique(t)
+	broker, name := engine.SharedRabbitMQ(t), unique(t)
 	read := make(chan struct{})
 	release := sync.OnceFunc(func() { close(read) })
 	r := up(t, broker.URL(1), name, "replica-a", func(o *Options, r *recorder) {

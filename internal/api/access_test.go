@@ -108,9 +108,11 @@ func operations(doc *openapi3.T) map[string][2]string {
 	return all
 }
 
+var readCalls = sync.OnceValues(func() (*contract.Contract, error) { return contract.Read(coordsvc.OpenAPI) })
+
 func calls(tb testing.TB) map[string]*contract.Call {
 	tb.Helper()
-	c, err := contract.Read(coordsvc.OpenAPI)
+	c, err := readCalls()
 	require.NoError(tb, err)
 	return c.Calls
 }

@@ -54,6 +54,15 @@ type spec struct {
 
 // New builds the entrance. It fails if the contract cannot be read.
 func New(opts Options) (*API, error) {
+	doc, err := openapi3.NewLoader().LoadFromData(opts.Spec)
+	if err != nil {
+		return nil, fmt.Errorf("api: read the contract: %w", err)
+	}
+	return newFromParsed(opts, doc), nil
+}
+
+// newFromParsed does not change doc, so tests share one.
+func newFromParsed(opts Options, doc *openapi3.T) *API {
 	opts = opts.withDefaults()
 	a := &API{
 		opts: opts, service: opts.Service,
@@ -67,13 +76,9 @@ func New(opts Options) (*API, error) {
 		origins:  http.NewCrossOriginProtection(),
 		spec:     spec{text: servedSpec(opts.Spec, opts.BasePath)},
 	}
-	doc, err := openapi3.NewLoader().LoadFromData(a.spec.text)
-	if err != nil {
-		return nil, fmt.Errorf("api: read the contract: %w", err)
-	}
 	a.parameters, a.spec.page = parametersOf(doc), sync.OnceValues(func() ([]byte, error) { return renderDocs(doc) })
 	a.router = a.newRouter()
-	return a, nil
+	return a
 }
 
 func (a *API) newRouter() *echo.Echo {

@@ -120,8 +120,7 @@ func startWith(t *testing.T, with setup) *harness {
 	if with.api != nil {
 		with.api(&apiOptions)
 	}
-	h.api, err = New(apiOptions)
-	require.NoError(t, err)
+	h.api = newFromParsed(apiOptions, h.contract.doc)
 	h.serve(with.server)
 	h.awaitEvent(model.EventLeaderChanged)
 	return h

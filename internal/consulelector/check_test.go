@@ -16,7 +16,7 @@ import (
 
 // What Consul sees of a process that was killed: no renewals, and nobody listens for the check.
 func TestCheck_AReplicaThatIsGoneIsReplacedByItsCheckNotItsTTL(t *testing.T) {
-	consul, key, epochs := shared(t), keyOf(t), counter()
+	consul, key, epochs := engine.SharedConsul(t), keyOf(t), counter()
 	var took []time.Duration
 	for range 2 {
 		proxy := engine.NewProxy(t, consul.Addr(1))
@@ -126,7 +126,7 @@ func (c *countRegistrations) RoundTrip(r *http.Request) (*http.Response, error) 
 // A replica that stood still finds its check silent, and the agent may have the news that it answers again still to
 // send: to register the check then would have Consul's servers refuse its sessions.
 func TestCheck_ACheckIsRegisteredAgainOnlyWhenTheAgentForgotIt(t *testing.T) {
-	consul := shared(t)
+	consul := engine.SharedConsul(t)
 	counted := &countRegistrations{RoundTripper: &http.Transport{DisableKeepAlives: true}}
 	client, err := api.NewClient(&api.Config{
 		Address: consul.Addr(1), Token: consul.Token(), HttpClient: &http.Client{Transport: counted},

@@ -5,7 +5,6 @@ package consulelector
 import (
 	"context"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,28 +16,10 @@ import (
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
-var sharedConsul = sync.OnceValues(func() (*engine.Consul, error) {
-	c, stop, err := engine.RunConsul(1)
-	if err == nil {
-		atEnd = append(atEnd, stop)
-	}
-	return c, err
-})
-
-// shared is the Consul of all tests that do not break it.
-func shared(t *testing.T) *engine.Consul {
-	t.Helper()
-	c, err := sharedConsul()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
-}
-
 // clientOf is a client of the Consul that tests share, with connections of its own.
 func clientOf(t *testing.T) *api.Client {
 	t.Helper()
-	c := shared(t)
+	c := engine.SharedConsul(t)
 	return clientAt(t, c.Addr(1), c.Token())
 }
 

@@ -92,7 +92,7 @@ func until(t *testing.T, what string, holds func() bool) {
 
 // A path that is cut gives no error: the leader must stop by its own clock, before the session's end lets another lead.
 func TestRenew_ALeaderThatIsCutOffStopsBeforeAnotherLeads(t *testing.T) {
-	consul, key, epochs := shared(t), keyOf(t), counter()
+	consul, key, epochs := engine.SharedConsul(t), keyOf(t), counter()
 	proxy := engine.NewProxy(t, consul.Addr(1))
 	a, gainedA, _ := started(t, Options{
 		Client: clientAt(t, proxy.Addr(), consul.Token()), Key: key, Identity: "a", Epoch: epochs,
@@ -130,7 +130,7 @@ func TestRenew_ALeaderThatIsCutOffStopsBeforeAnotherLeads(t *testing.T) {
 
 // A silence shorter than the session's life ends in the same term.
 func TestRenew_ALeaderInDoubtResumesItsTerm(t *testing.T) {
-	consul := shared(t)
+	consul := engine.SharedConsul(t)
 	proxy := engine.NewProxy(t, consul.Addr(1))
 	e, gained, _ := started(t, Options{
 		Client: clientAt(t, proxy.Addr(), consul.Token()), Key: keyOf(t), Identity: "a", Epoch: counter(),
@@ -236,7 +236,7 @@ func TestCreateSession_TheSessionIsBoundToTheChecksAndNothingElse(t *testing.T) 
 }
 
 func TestTryAcquire_TroubleWithConsulIsNamed(t *testing.T) {
-	consul := shared(t)
+	consul := engine.SharedConsul(t)
 	for _, test := range []struct{ name, address, token, want string }{
 		{"nobody listens", "127.0.0.1:1", "", "Consul cannot be reached"},
 		{

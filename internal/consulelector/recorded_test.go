@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/elector"
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 // refusal is an answer that Consul gives in a state, or a version, that the tests cannot bring about.
@@ -37,7 +38,8 @@ type relay struct {
 
 func relayed(t *testing.T) (*relay, Options) {
 	t.Helper()
-	r, consul := &relay{}, httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: shared(t).Addr(1)})
+	r := &relay{}
+	consul := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: engine.SharedConsul(t).Addr(1)})
 	consul.Transport, consul.ErrorLog = &http.Transport{DisableKeepAlives: true}, log.New(io.Discard, "", 0)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if no := r.refusal.Load(); no != nil && strings.HasPrefix(req.URL.Path, no.path) {
@@ -49,7 +51,7 @@ func relayed(t *testing.T) (*relay, Options) {
 	}))
 	t.Cleanup(server.Close)
 	return r, Options{
-		Client: clientAt(t, server.URL, shared(t).Token()), Key: keyOf(t), Identity: "a",
+		Client: clientAt(t, server.URL, engine.SharedConsul(t).Token()), Key: keyOf(t), Identity: "a",
 		Epoch: counter(),
 	}
 }

@@ -23,6 +23,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 const observability = "../../deploy/observability/"
@@ -106,7 +108,7 @@ func scrapeWith(t *testing.T, s *service) *prometheus {
 		"'] }] }]\n"
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o600))
 
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), "prometheus",
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), program.Need(t, "prometheus"),
 		"--config.file="+filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(dir, "data"),
 		"--web.listen-address=127.0.0.1:0")
 	pipe, err := cmd.StderrPipe()

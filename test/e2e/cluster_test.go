@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -20,21 +19,8 @@ import (
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
-// sharedConsul serves all tests that do not break it; each test is a cluster of its own in it.
-var sharedConsul = sync.OnceValues(func() (*engine.Consul, error) {
-	c, stop, err := engine.RunConsul(1)
-	if err == nil {
-		engines.atEnd(stop)
-	}
-	return c, err
-})
-
-func consulOf(t *testing.T) *engine.Consul {
-	t.Helper()
-	c, err := sharedConsul()
-	require.NoError(t, err)
-	return c
-}
+// These serve all tests that do not break them. Each test has a cluster's name, and an exchange, of its own.
+var consulOf, postgresOf, rabbitMQOf = engine.SharedConsul, engine.SharedPostgres, engine.SharedRabbitMQ
 
 // stores are those that replicas can share. Each function returns the address of the one that tests do not break.
 var stores = map[string]func(*testing.T) string{

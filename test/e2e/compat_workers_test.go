@@ -38,7 +38,7 @@ var releasedWorkers = map[string]func(*testing.T) []string{
 	"Python": func(t *testing.T) []string {
 		t.Helper()
 		source := program.Baseline.Source(t, "clients/python/src")
-		return []string{"PYTHONPATH=" + source, program.Built(t, "python/bin/python"), "testdata/released/worker.py"}
+		return []string{"PYTHONPATH=" + source, program.ToolsPython(t), "testdata/released/worker.py"}
 	},
 	"TypeScript": func(t *testing.T) []string {
 		t.Helper()

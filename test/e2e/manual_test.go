@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
@@ -74,7 +76,8 @@ func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 
 func curl(t *testing.T, args ...string) string {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "curl", append([]string{"-fsS"}, args...)...).CombinedOutput()
+	args = append([]string{"-fsS"}, args...)
+	out, err := exec.CommandContext(t.Context(), program.Need(t, "curl"), args...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return string(out)
 }

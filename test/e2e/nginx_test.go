@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"cmp"
 	"errors"
 	"net"
 	"net/http"
@@ -18,6 +17,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // behindNginx runs the configuration of docs/nginx.md before a service, and returns its origin.
@@ -37,8 +38,7 @@ func behindNginx(t *testing.T, upstream, cert string) string {
 		user root; # keeps access to the directory under root; ignored under other users
 		http { access_log off; client_body_temp_path temp; proxy_temp_path temp; fastcgi_temp_path temp;
 		uwsgi_temp_path temp; scgi_temp_path temp; `+site+"}"), 0o600))
-	inPath, _ := exec.LookPath("nginx")
-	nginx := exec.CommandContext(t.Context(), cmp.Or(inPath, "/usr/sbin/nginx"), "-p", dir, "-c", "nginx.conf", "-e",
+	nginx := exec.CommandContext(t.Context(), program.Need(t, "nginx"), "-p", dir, "-c", "nginx.conf", "-e",
 		"stderr")
 	nginx.Env, nginx.ExtraFiles, nginx.Stderr = []string{"NGINX=3;"}, []*os.File{socket}, t.Output()
 	nginx.Cancel = func() error { return nginx.Process.Signal(syscall.SIGTERM) }

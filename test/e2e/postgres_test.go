@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -21,22 +20,6 @@ import (
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
 )
-
-// sharedPostgres serves all tests that do not break it.
-var sharedPostgres = sync.OnceValues(func() (*engine.Postgres, error) {
-	p, stop, err := engine.RunPostgres(1)
-	if err == nil {
-		engines.atEnd(stop)
-	}
-	return p, err
-})
-
-func postgresOf(t *testing.T) *engine.Postgres {
-	t.Helper()
-	p, err := sharedPostgres()
-	require.NoError(t, err)
-	return p
-}
 
 func postgresURL(t *testing.T) string {
 	t.Helper()
@@ -64,9 +47,9 @@ func (s *service) token(name string) float64 {
 func TestALeaderCutOffFromPostgresStopsBeforeAnotherLeadsBehindPgBouncer(t *testing.T) {
 	t.Parallel()
 	db := postgresOf(t)
-	proxy := engine.NewProxy(t, db.Bouncer())
+	proxy := engine.NewProxy(t, db.Bouncer(t))
 	c := startCluster(t, db.URL(proxy.Addr()), 1)
-	c.store = db.URL(db.Bouncer())
+	c.store = db.URL(db.Bouncer(t))
 	cutOff, other := c.replicas[0], c.start(1)
 	epoch := c.acts(other, epochOf(cutOff)-1)
 	defer watchForTwo(t, cutOff, other)()

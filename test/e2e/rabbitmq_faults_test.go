@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -26,22 +25,6 @@ const (
 	topicShutdown   = "__eventsource_coordination.shutdown"
 	topicAssignment = "__eventsource_coordination.work_assignment"
 )
-
-// sharedRabbitMQ serves all tests that do not break it; each test has an exchange of its own.
-var sharedRabbitMQ = sync.OnceValues(func() (*engine.RabbitMQ, error) {
-	r, stop, err := engine.RunRabbitMQ(1)
-	if err == nil {
-		engines.atEnd(stop)
-	}
-	return r, err
-})
-
-func rabbitMQOf(t *testing.T) *engine.RabbitMQ {
-	t.Helper()
-	r, err := sharedRabbitMQ()
-	require.NoError(t, err)
-	return r
-}
 
 // onBoth are replicas on Consul and RabbitMQ, with an exchange named after the cluster.
 func onBoth(t *testing.T, rabbit *engine.RabbitMQ, replicas int, args ...string) *cluster {

@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // The worker of the guide, which speaks to RabbitMQ only, beats, takes an assignment, and drains on SIGTERM.
@@ -21,8 +23,8 @@ func TestTheWorkerOfTheGuideToRabbitMQLivesADay(t *testing.T) {
 	rabbit := rabbitMQOf(t)
 	c := onBoth(t, rabbit, 1, "--heartbeat-timeout", "10s")
 	s := c.replicas[0]
-	// Debian's, to which scripts/install-test-deps gives pika.
-	cmd := exec.CommandContext(t.Context(), "/usr/bin/python3", "../../deploy/examples/python/rabbitmq_worker.py")
+	python := program.SystemPython(t, "pika")
+	cmd := exec.CommandContext(t.Context(), python, "../../deploy/examples/python/rabbitmq_worker.py")
 	cmd.Env = append(os.Environ(), "AMQP_URL="+rabbit.URL(1), "EXCHANGE="+c.name)
 	var said strings.Builder
 	cmd.Stdout, cmd.Stderr = &said, &said

@@ -19,6 +19,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // restorable is a service with a way to back its store up, as the manual has it. backUp returns the restore.
@@ -48,8 +49,8 @@ func onPostgres(t *testing.T, args ...string) *restorable {
 	t.Helper()
 	db, dump := engine.StartPostgres(t, 1), filepath.Join(t.TempDir(), "dump")
 	url := db.URL(db.Addr(1))
-	run := func(program string, args ...string) {
-		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
+	run := func(name string, args ...string) {
+		out, err := exec.CommandContext(t.Context(), program.Need(t, name), args...).CombinedOutput()
 		require.NoError(t, err, "%s", out)
 	}
 	return &restorable{startCluster(t, url, 1, args...).replicas[0], func() func() {

@@ -23,6 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -35,20 +36,6 @@ var binary string
 // fullForm: tests that repeat themselves do so as often as their promise says, not a few times.
 var fullForm = os.Getenv("COORDSVC_FULL") != ""
 
-// shared ends what tests share.
-type shared struct {
-	mu   sync.Mutex
-	ends []func()
-}
-
-func (s *shared) atEnd(end func()) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.ends = append(s.ends, end)
-}
-
-var engines shared
-
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
@@ -57,10 +44,7 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	code := m.Run()
-	for _, end := range engines.ends {
-		end()
-	}
+	code := engine.Main{M: m}.Run()
 	http.DefaultClient.CloseIdleConnections()
 	if err := goleak.Find(); err != nil && code == 0 {
 		fmt.Fprintln(os.Stderr, err)

@@ -15,12 +15,6 @@ func StartConsul(tb testing.TB, nodes int) *Consul {
 	return &Consul{start(tb, "consul", nodes)}
 }
 
-// RunConsul is StartConsul for TestMain, which calls the function to remove the cluster.
-func RunConsul(nodes int) (*Consul, func(), error) {
-	i, stop, err := run("consul", nodes)
-	return &Consul{i}, stop, err
-}
-
 // Addr is the host:port on which node n serves HTTP.
 func (c *Consul) Addr(n int) string { return c.list("SERVICES_CONSUL_NODES", n) }
 

@@ -6,11 +6,12 @@
 // packages that run side by side disturb each other. They are gone when the test ends, with all they wrote. A test
 // process that was killed cannot clean up: the next one that starts an engine does it.
 //
-// Invariants: an engine that was started serves. No test is skipped because an engine cannot be had: it fails, with
-// the output of the script. Addresses stay what they are over Kill, Start and over all that a Proxy does.
+// Invariants: an engine that was started serves. If an engine does not start, the test fails with the script's
+// output. If it is not installed, program.LeaveOut decides. Addresses stay what they are over Kill, Start and
+// over all that a Proxy does.
 //
 // Failure behaviour: what goes wrong later ends the test with tb.Fatalf, so that the methods are called from the
-// test's own goroutine; an engine from RunConsul or RunRabbitMQ, which belongs to no test, panics. When a test fails,
+// test's own goroutine; a shared engine, which belongs to no test, panics. When a test fails,
 // the end of its engines' logs is in its output.
 //
 // It does not build or install by itself, does not talk to the servers in their protocols, and does not limit how long

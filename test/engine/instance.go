@@ -13,9 +13,11 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
-// patience is how long one call of the script may take. Building Consul is the longest, once a checkout.
+// patience is how long one call of the script may take.
 const patience = 10 * time.Minute
 
 // logLines is how much of an engine's log the output of a failed test shows.
@@ -30,40 +32,51 @@ type instance struct {
 	fail func(format string, args ...any)
 }
 
+var errNotInstalled = errors.New("not installed")
+
 // run starts an engine that belongs to no test.
-func run(name string, nodes int) (*instance, func(), error) {
-	script, err := findScript()
+func run(name string, nodes int) (*instance, error) {
+	root, err := program.Root()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
+	script := filepath.Join(root, "scripts", "services")
 	sweepOnce(script)
 	dir, err := os.MkdirTemp("", fmt.Sprintf("%s%d-", prefix, os.Getpid()))
 	if err != nil {
-		return nil, nil, fmt.Errorf("make a directory for %s: %w", name, err)
+		return nil, fmt.Errorf("make a directory for %s: %w", name, err)
 	}
 	i := &instance{script: script, dir: dir, name: name, nodes: nodes, fail: func(format string, args ...any) {
 		panic(fmt.Sprintf(format, args...))
 	}}
+	if _, err := i.services("installed", name); err != nil {
+		return nil, errors.Join(errNotInstalled, os.Remove(dir))
+	}
 	if _, err = i.services("up", "--nodes", strconv.Itoa(nodes), name); err == nil {
 		i.env, err = i.readEnv()
 	}
 	if err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("start %s: %w", name, err), i.remove())
+		return nil, errors.Join(fmt.Errorf("start %s: %w", name, err), i.remove())
 	}
-	return i, func() {
-		if err := i.remove(); err != nil {
-			panic(err)
-		}
-	}, nil
+	return i, nil
+}
+
+// check ends a test whose engine did not start.
+func check(tb testing.TB, name string, err error) {
+	tb.Helper()
+	if errors.Is(err, errNotInstalled) {
+		program.LeaveOut(tb, name)
+	}
+	if err != nil {
+		tb.Fatal(err)
+	}
 }
 
 // start starts an engine that ends with the test.
 func start(tb testing.TB, name string, nodes int) *instance {
 	tb.Helper()
-	i, _, err := run(name, nodes)
-	if err != nil {
-		tb.Fatal(err)
-	}
+	i, err := run(name, nodes)
+	check(tb, name, err)
 	i.fail = tb.Fatalf
 	tb.Cleanup(func() {
 		if tb.Failed() {
@@ -151,23 +164,6 @@ func (i *instance) lastLog() string {
 	}
 	lines := strings.Split(strings.TrimRight(out, "\n"), "\n")
 	return strings.Join(lines[max(0, len(lines)-logLines):], "\n")
-}
-
-// findScript goes up from the package's directory, in which a test runs, to the root of the checkout.
-func findScript() (string, error) {
-	dir, err := os.Getwd()
-	if err != nil {
-		return "", err
-	}
-	for at := dir; ; at = filepath.Dir(at) {
-		script := filepath.Join(at, "scripts", "services")
-		if _, err := os.Stat(script); err == nil {
-			return script, nil
-		}
-		if at == filepath.Dir(at) {
-			return "", fmt.Errorf("there is no scripts/services in %s or above it", dir)
-		}
-	}
 }
 
 // prefix begins the names of the instances' directories; the process that owns one comes next.

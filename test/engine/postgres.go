@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // Postgres is a primary, node 1, with two asynchronous standbys if it has three nodes.
@@ -16,12 +18,6 @@ type Postgres struct{ *instance }
 func StartPostgres(tb testing.TB, nodes int) *Postgres {
 	tb.Helper()
 	return &Postgres{start(tb, "postgres", nodes)}
-}
-
-// RunPostgres is StartPostgres for TestMain, which calls the function to remove the nodes.
-func RunPostgres(nodes int) (*Postgres, func(), error) {
-	i, stop, err := run("postgres", nodes)
-	return &Postgres{i}, stop, err
 }
 
 // Addr is the host:port of node n.
@@ -41,7 +37,9 @@ func (p *Postgres) URLAs(role, password string) string {
 }
 
 // Bouncer starts PgBouncer in transaction mode before node 1, and returns its host:port.
-func (p *Postgres) Bouncer() string {
+func (p *Postgres) Bouncer(tb testing.TB) string {
+	tb.Helper()
+	program.Need(tb, "pgbouncer")
 	out, err := p.services("call", p.name, "bouncer")
 	if err != nil {
 		p.fail("%v", err)

@@ -12,12 +12,6 @@ func StartRabbitMQ(tb testing.TB, nodes int) *RabbitMQ {
 	return &RabbitMQ{start(tb, "rabbitmq", nodes)}
 }
 
-// RunRabbitMQ is StartRabbitMQ for TestMain, which calls the function to remove the cluster.
-func RunRabbitMQ(nodes int) (*RabbitMQ, func(), error) {
-	i, stop, err := run("rabbitmq", nodes)
-	return &RabbitMQ{i}, stop, err
-}
-
 // URL is the amqp:// URL of node n, with the credentials of an administrator.
 func (r *RabbitMQ) URL(n int) string { return r.list("COORDSVC_AMQP_URL", n) }
 

@@ -53,11 +53,7 @@ func BenchmarkHeartbeats(b *testing.B) {
 // BenchmarkHeartbeatsThroughAStandby reports how many heartbeats the leader takes from a replica that passes them on,
 // to those that it takes directly. Both, Consul and the callers share the machine.
 func BenchmarkHeartbeatsThroughAStandby(b *testing.B) {
-	consul, stop, err := engine.RunConsul(1)
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(stop)
+	consul := engine.StartConsul(b, 1)
 	var replicas []string
 	for _, identity := range []string{"a", "b"} {
 		o := app.Defaults()
@@ -163,11 +159,7 @@ func onEachStore(b *testing.B, benchmark func(b *testing.B, o app.Options)) {
 		benchmark(b, o)
 	})
 	b.Run("consul", func(b *testing.B) {
-		consul, stop, err := engine.RunConsul(1)
-		if err != nil {
-			b.Fatal(err)
-		}
-		b.Cleanup(stop)
+		consul := engine.StartConsul(b, 1)
 		o := app.Defaults()
 		o.Consul.Addr = consul.Addr(1)
 		benchmark(b, o)

@@ -10,13 +10,15 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 const rulesDir = "../../deploy/observability/prometheus"
 
 func promtool(t *testing.T, args ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "promtool", args...)
+	cmd := exec.CommandContext(t.Context(), program.Need(t, "promtool"), args...)
 	cmd.Dir = rulesDir
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "promtool %s: %s", strings.Join(args, " "), out)

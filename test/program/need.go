@@ -8,10 +8,13 @@ import (
 	"testing"
 )
 
-// LeaveOut skips a test that needs something which this machine lacks. `make test` lists such tests at its end, and
-// .ci/run fails for them.
+// LeaveOut ends a test that needs something which this machine lacks. The test fails, unless MAY_LEAVE_OUT is yes.
+// `make test` sets that, and lists the skipped tests at its end. .ci/run forbids it.
 func LeaveOut(tb testing.TB, missing string) {
 	tb.Helper()
+	if os.Getenv("MAY_LEAVE_OUT") != "yes" { //nolint:forbidigo // tests have no other way to learn it
+		tb.Fatalf("%s is not installed; run make test-deps", missing)
+	}
 	tb.Skipf("left out: %s is not installed", missing)
 }
 
@@ -19,7 +22,7 @@ func LeaveOut(tb testing.TB, missing string) {
 func Find(names ...string) string {
 	for _, name := range names {
 		// Debian keeps servers outside the PATH of ordinary users.
-		for _, candidate := range []string{name, filepath.Join("/usr/sbin", name)} {
+		for _, candidate := range []string{name, "/usr/sbin/" + name} {
 			if path, err := exec.LookPath(candidate); err == nil {
 				return path
 			}
@@ -48,6 +51,13 @@ func SystemPython(tb testing.TB, modules ...string) string {
 		}
 	}
 	return python
+}
+
+// ToolsPython returns the Python of scripts/install-python, or leaves the test out.
+func ToolsPython(tb testing.TB) string {
+	tb.Helper()
+	Built(tb, "python/requirements.txt") // the script's last step
+	return Built(tb, "python/bin/python")
 }
 
 // Built returns the absolute path of a file that `make test-deps` puts into bin/, or leaves the test out.

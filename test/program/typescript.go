@@ -11,7 +11,7 @@ import (
 func TypeScriptPackage(tb testing.TB, source string) string {
 	tb.Helper()
 	tools, dir := Built(tb, "node/node_modules"), tb.TempDir()
-	compile := exec.CommandContext(tb.Context(), Need(tb, "node"), filepath.Join(tools, "typescript/bin/tsc"), //nolint:gosec // the paths are the checkout's
+	compile := exec.CommandContext(tb.Context(), Need(tb, "node"), tools+"/typescript/bin/tsc", //nolint:gosec // the paths are the checkout's
 		"--project", source, "--rootDir", source, "--typeRoots", filepath.Join(tools, "@types"),
 		"--outDir", filepath.Join(dir, "built"))
 	if out, err := compile.CombinedOutput(); err != nil {

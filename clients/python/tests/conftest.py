@@ -27,7 +27,7 @@ collect_ignore = [] if importlib.util.find_spec("eventsource") else ["test_event
 
 def pytest_terminal_summary(terminalreporter):
     if collect_ignore:
-        terminalreporter.write_line("left out: the tests of eventsource-py, which needs Python 3.13")
+        terminalreporter.write_line("left out: eventsource-py, which needs Python 3.13, is not installed")
 
 
 def eventually(condition):

@@ -31,6 +31,8 @@ def server(tmp_path):
         env = os.environ | {"SERVICES_DIR": str(tmp_path / "services")}
         return subprocess.check_output([ROOT / "scripts/services", command, "postgres"], env=env, text=True)
 
+    if subprocess.run([ROOT / "scripts/services", "installed", "postgres"]).returncode:
+        pytest.skip("left out: postgres is not installed")
     try:
         services("up")
         yield re.search(r"SERVICES_POSTGRES_URL=.*?postgres(://[\w:@./]+)", services("env"))[1]

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -24,24 +23,10 @@ import (
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
-// shared is a Consul for all tests that leave it running.
-var shared *engine.Consul
+func TestMain(m *testing.M) { goleak.VerifyTestMain(engine.Main{M: m}) }
 
-func TestMain(m *testing.M) {
-	consul, stop, err := engine.RunConsul(1)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	shared = consul
-	code := m.Run()
-	stop()
-	if err := goleak.Find(); err != nil && code == 0 {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
-}
+// shared serves all tests that leave it running.
+var shared = engine.SharedConsul
 
 var places atomic.Int64
 
@@ -111,7 +96,7 @@ func TestConformance(t *testing.T) {
 	t.Parallel()
 	conformance.Ledger(t, func(t *testing.T) conformance.LedgerBackend {
 		t.Helper()
-		p := newPlace(t, shared)
+		p := newPlace(t, shared(t))
 		return conformance.LedgerBackend{
 			Open: func(*testing.T) ledger.Store { return p.open() },
 			Term: func(*testing.T) string { return p.term() },
@@ -121,7 +106,7 @@ func TestConformance(t *testing.T) {
 
 func TestLoad_WhoeverDoesNotLeadReadsNothing(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t, shared)
+	p := newPlace(t, shared(t))
 	_, _, err := p.open().Load(t.Context(), "nobody")
 	require.ErrorIs(t, err, ledger.ErrDeposed)
 	p.term()
@@ -170,7 +155,7 @@ func TestLoad_NumbersGoOnAfterAnOlderSnapshotIsRestored(t *testing.T) {
 
 func TestLoadReportsATokenThatMayNotWrite(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t, shared)
+	p := newPlace(t, shared(t))
 	term := p.term()
 	policy, _, err := p.client.ACL().PolicyCreate(&api.ACLPolicy{
 		Name: term, Rules: fmt.Sprintf(`key_prefix %q { policy = "read" }`, p.prefix),
@@ -179,7 +164,7 @@ func TestLoadReportsATokenThatMayNotWrite(t *testing.T) {
 	token, _, err := p.client.ACL().TokenCreate(&api.ACLToken{Policies: []*api.ACLLink{{ID: policy.ID}}}, nil)
 	require.NoError(t, err)
 	p.client, err = api.NewClient(&api.Config{
-		Address: shared.Addr(1), Token: token.SecretID,
+		Address: shared(t).Addr(1), Token: token.SecretID,
 		Transport: p.way.Transport,
 	})
 	require.NoError(t, err)
@@ -191,7 +176,7 @@ func TestLoadReportsATokenThatMayNotWrite(t *testing.T) {
 
 func TestTransactTakesConsulsLimitsForFinal(t *testing.T) {
 	t.Parallel()
-	s := newPlace(t, shared).open()
+	s := newPlace(t, shared(t)).open()
 	for n, size := range map[int]int{129: 1, 1: 600 << 10} {
 		op := &api.TxnOp{KV: &api.KVTxnOp{Verb: api.KVSet, Key: "large", Value: make([]byte, size)}}
 		require.Eventually(t, func() bool { // Consul may close the connection before the body is sent
@@ -203,7 +188,7 @@ func TestTransactTakesConsulsLimitsForFinal(t *testing.T) {
 
 func TestTransactNamesNamespaceAndPartitionInEachOperation(t *testing.T) {
 	t.Parallel()
-	s, op := newPlace(t, shared).open(), &api.KVTxnOp{Verb: api.KVSet, Key: "a"}
+	s, op := newPlace(t, shared(t)).open(), &api.KVTxnOp{Verb: api.KVSet, Key: "a"}
 	s.opts.Namespace, s.opts.Partition = "team", "eu"
 	_, _ = s.transact(t.Context(), api.TxnOps{{KV: op}}) // only Consul Enterprise has them
 	assert.Equal(t, "team/eu", op.Namespace+"/"+op.Partition)
@@ -232,7 +217,7 @@ func TestAppend_AnEntryIsWrittenOnceThoughItsAnswerIsLostOrConsulDies(t *testing
 
 func TestLoad_AStoreOfAnEarlierFormatIsRefusedAndLeftAsItIs(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t, shared)
+	p := newPlace(t, shared(t))
 	_, err := p.client.KV().Put(&api.KVPair{Key: p.prefix + "peer/default/a", Value: []byte("{}")}, nil)
 	require.NoError(t, err)
 	_, _, err = p.open().Load(t.Context(), p.term())

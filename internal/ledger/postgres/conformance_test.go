@@ -17,7 +17,8 @@ import (
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	for way, url := range map[string]string{"direct": direct(shared), "PgBouncer": shared.URL(shared.Bouncer())} {
+	db := shared(t)
+	for way, url := range map[string]string{"direct": direct(db), "PgBouncer": db.URL(db.Bouncer(t))} {
 		t.Run(way+"/ledger", func(t *testing.T) {
 			t.Parallel()
 			conformance.Ledger(t, func(t *testing.T) conformance.LedgerBackend {

@@ -75,7 +75,7 @@ func TestAPromotedStandbyThatIsBehindIsReportedOnceByWhoeverLeadsNext(t *testing
 
 func TestLoadStaysAboveLostEntriesThoughItsClockIsBehind(t *testing.T) {
 	t.Parallel()
-	w := lead(t, newPlace(t, direct(shared)).open())
+	w := lead(t, newPlace(t, direct(shared(t))).open())
 	const tomorrow = 24 * 3600 * 10_000
 	w.with(func() { w.newest = w.number + tomorrow })
 	for range 2 { // a term that writes nothing leaves the report to the next
@@ -136,8 +136,8 @@ func TestAppendIsDurableThoughTheDatabaseCommitsAsynchronously(t *testing.T) {
 
 func TestUseLeavesAHostThatFellSilent(t *testing.T) {
 	t.Parallel()
-	proxy := engine.NewProxy(t, shared.Addr(1))
-	w := lead(t, newPlace(t, shared.URL(proxy.Addr(), shared.Addr(1))).open())
+	proxy := engine.NewProxy(t, shared(t).Addr(1))
+	w := lead(t, newPlace(t, shared(t).URL(proxy.Addr(), shared(t).Addr(1))).open())
 	proxy.Cut()
 	failed := make(chan error)
 	for range maxConnections {
@@ -153,7 +153,7 @@ func TestUseLeavesAHostThatFellSilent(t *testing.T) {
 
 func TestUseDropsConnectionsThatHaveBecomeReadOnly(t *testing.T) {
 	t.Parallel()
-	w := lead(t, newPlace(t, direct(shared)).open())
+	w := lead(t, newPlace(t, direct(shared(t))).open())
 	for _, idle := range w.pool.AcquireAllIdle(t.Context()) {
 		_, err := idle.Exec(t.Context(), "SET default_transaction_read_only = on")
 		require.NoError(t, err)

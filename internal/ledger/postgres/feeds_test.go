@@ -17,7 +17,7 @@ import (
 
 func TestCreateMakesNoTablesThatAChangeFeedWouldReceive(t *testing.T) {
 	t.Parallel()
-	version, err := strconv.Atoi(shared.SQL(1, "SELECT current_setting('server_version_num')::int / 10000"))
+	version, err := strconv.Atoi(shared(t).SQL(1, "SELECT current_setting('server_version_num')::int / 10000"))
 	require.NoError(t, err)
 	for name, c := range map[string]struct {
 		since      int // publications came with 10, and our build of 9.5 lacks test_decoding
@@ -35,8 +35,8 @@ func TestCreateMakesNoTablesThatAChangeFeedWouldReceive(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			database := "app_" + strings.ToLower(rand.Text())
-			shared.SQL(1, "CREATE DATABASE "+database+" TEMPLATE template0")
-			p := newPlace(t, strings.Replace(direct(shared), "/postgres?", "/"+database+"?", 1))
+			shared(t).SQL(1, "CREATE DATABASE "+database+" TEMPLATE template0")
+			p := newPlace(t, strings.Replace(direct(shared(t)), "/postgres?", "/"+database+"?", 1))
 			admin, err := pgx.Connect(t.Context(), p.url)
 			require.NoError(t, err)
 			defer func() { assert.NoError(t, admin.Close(t.Context())) }()

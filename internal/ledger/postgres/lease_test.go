@@ -42,7 +42,7 @@ func untilFree(t *testing.T, l *lease) time.Duration {
 
 func TestReadTimesTheHoldersLeaseAndTakeLosesToALateRenewal(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t, direct(shared))
+	p := newPlace(t, direct(shared(t)))
 	leader, session := holder(p, 300*time.Millisecond)
 	follower := &lease{db: p.open(), length: time.Millisecond}
 	assert.GreaterOrEqual(t, untilFree(t, follower), leader.length)
@@ -58,9 +58,9 @@ func TestReadTimesTheHoldersLeaseAndTakeLosesToALateRenewal(t *testing.T) {
 
 func TestReadGivesTheHolderAWholeLeaseAfterAnOutage(t *testing.T) {
 	t.Parallel()
-	p, proxy := newPlace(t, direct(shared)), engine.NewProxy(t, shared.Addr(1))
+	p, proxy := newPlace(t, direct(shared(t))), engine.NewProxy(t, shared(t).Addr(1))
 	leader, _ := holder(p, 300*time.Millisecond)
-	p.url = shared.URL(proxy.Addr())
+	p.url = shared(t).URL(proxy.Addr())
 	follower := &lease{db: p.open()}
 	untilFree(t, follower)
 	proxy.Refuse()

@@ -5,7 +5,6 @@ package postgres
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
 	"os"
 	"sync/atomic"
 	"testing"
@@ -19,20 +18,10 @@ import (
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
-// shared serves all tests that leave it running.
-var shared *engine.Postgres
+func TestMain(m *testing.M) { os.Exit(engine.Main{M: m}.Run()) }
 
-func TestMain(m *testing.M) {
-	server, stop, err := engine.RunPostgres(1)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	shared = server
-	code := m.Run()
-	stop()
-	os.Exit(code)
-}
+// shared serves all tests that leave it running.
+var shared = engine.SharedPostgres
 
 // place is where the replicas of one test meet.
 type place struct {

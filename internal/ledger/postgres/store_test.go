@@ -20,7 +20,7 @@ import (
 
 func TestLoadReadsEveryPageOfItsOwnClusterOnlyForTheHolder(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t, direct(shared))
+	p := newPlace(t, direct(shared(t)))
 	neighbour := *p
 	neighbour.cluster += "2"
 	require.NoError(t, lead(t, neighbour.open()).write("theirs"))
@@ -43,22 +43,23 @@ func TestAppendTakesTheLongestKeyOfTheLongestCluster(t *testing.T) {
 		}
 		return s[:n]
 	}
-	p := newPlace(t, direct(shared))
+	p := newPlace(t, direct(shared(t)))
 	p.cluster = random(255)
 	assert.NoError(t, lead(t, p.open()).write(random(3*3*255+40)))
 }
 
-func role(options ...string) string {
+func role(t *testing.T, options ...string) string {
+	t.Helper()
 	name := "role " + rand.Text()
-	shared.SQL(1, fmt.Sprintf(`CREATE ROLE %q LOGIN PASSWORD 'p@ss/w:rd'`, name))
+	shared(t).SQL(1, fmt.Sprintf(`CREATE ROLE %q LOGIN PASSWORD 'p@ss/w:rd'`, name))
 	for _, option := range options {
-		shared.SQL(1, fmt.Sprintf("ALTER ROLE %q %s", name, option))
+		shared(t).SQL(1, fmt.Sprintf("ALTER ROLE %q %s", name, option))
 	}
 	return name
 }
 
 func (p *place) as(role string) *place {
-	p.url, p.schema = shared.URLAs(role, "p@ss/w:rd"), role+`'s "own"`
+	p.url, p.schema = shared(p.t).URLAs(role, "p@ss/w:rd"), role+`'s "own"`
 	return p
 }
 
@@ -85,17 +86,17 @@ func life(t *testing.T, d *Database) error {
 
 func TestStatementsGrantWhatIsNeededAndNoMore(t *testing.T) {
 	t.Parallel()
-	name := role()
+	name := role(t)
 	p := newPlace(t, "").as(name)
 	require.ErrorContains(t, life(t, p.open()), "`coordsvc store schema`")
-	shared.SQL(1, Statements(p.schema, name))
+	shared(t).SQL(1, Statements(p.schema, name))
 	require.NoError(t, life(t, p.open()))
 	for _, privilege := range []string{
 		"USAGE ON SCHEMA {schema}", "SELECT ON {leases}", "INSERT ON {leases}", "UPDATE ON {leases}",
 		"SELECT ON {heads}", "INSERT ON {heads}", "UPDATE ON {heads}",
 		"SELECT ON {records}", "INSERT ON {records}", "UPDATE ON {records}", "DELETE ON {records}",
 	} {
-		shared.SQL(1, Statements(p.schema, name)+names(p.schema, name).Replace("REVOKE "+privilege+" FROM {role}"))
+		shared(t).SQL(1, Statements(p.schema, name)+names(p.schema, name).Replace("REVOKE "+privilege+" FROM {role}"))
 		p.cluster = rand.Text()
 		assert.ErrorContains(t, life(t, p.open()), "`coordsvc store schema`", privilege)
 	}
@@ -103,9 +104,9 @@ func TestStatementsGrantWhatIsNeededAndNoMore(t *testing.T) {
 
 func TestCreateNeedsOnlyASchemaOfItsOwnAndReplicasMayStartTogether(t *testing.T) {
 	t.Parallel()
-	name := role()
+	name := role(t)
 	p := newPlace(t, "").as(name)
-	shared.SQL(1, names(p.schema, name).Replace("CREATE SCHEMA {schema} AUTHORIZATION {role}"))
+	shared(t).SQL(1, names(p.schema, name).Replace("CREATE SCHEMA {schema} AUTHORIZATION {role}"))
 	var starting sync.WaitGroup
 	for range 6 {
 		d := p.open()
@@ -120,7 +121,7 @@ func TestCreateNeedsOnlyASchemaOfItsOwnAndReplicasMayStartTogether(t *testing.T)
 
 func TestRenewAndAppendDoNotConflictUnderADatabasesStrictDefaults(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t, "").as(role("SUPERUSER", "SET default_transaction_isolation = serializable",
+	p := newPlace(t, "").as(role(t, "SUPERUSER", "SET default_transaction_isolation = serializable",
 		"SET search_path = nowhere", "SET statement_timeout = '5s'", "SET bytea_output = 'escape'"))
 	w := lead(t, p.open())
 	var renewing sync.WaitGroup
@@ -137,10 +138,10 @@ func TestRenewAndAppendDoNotConflictUnderADatabasesStrictDefaults(t *testing.T) 
 
 func TestOpenUsesARotatedPasswordForNewConnections(t *testing.T) {
 	t.Parallel()
-	name := role("SUPERUSER")
+	name := role(t, "SUPERUSER")
 	p := newPlace(t, "").as(name)
 	w := lead(t, p.open())
-	shared.SQL(1, fmt.Sprintf(`ALTER ROLE "%[1]s" PASSWORD 'rotated';
+	shared(t).SQL(1, fmt.Sprintf(`ALTER ROLE "%[1]s" PASSWORD 'rotated';
 		SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%[1]s'`, name))
 	eventually(t, func() error {
 		if err := w.write("a"); err == nil || !strings.Contains(err.Error(), "password authentication failed") {
@@ -148,17 +149,17 @@ func TestOpenUsesARotatedPasswordForNewConnections(t *testing.T) {
 		}
 		return nil
 	})
-	p.url = shared.URLAs(name, "rotated")
+	p.url = shared(t).URLAs(name, "rotated")
 	eventually(t, func() error { return w.write("a") })
 }
 
 func TestAppendEndsTheTermWhenTheTablesAreDropped(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t, direct(shared))
+	p := newPlace(t, direct(shared(t)))
 	p.schema = rand.Text()
 	w := lead(t, p.open())
 	require.NoError(t, w.write("a"))
-	shared.SQL(1, names(p.schema, "").Replace("DROP SCHEMA {schema} CASCADE"))
+	shared(t).SQL(1, names(p.schema, "").Replace("DROP SCHEMA {schema} CASCADE"))
 	require.ErrorIs(t, w.write("b"), ledger.ErrDeposed)
 	require.ErrorIs(t, w.Verify(t.Context()), errGone)
 	require.NoError(t, life(t, p.open())) // a replica that starts now makes the tables
@@ -168,11 +169,11 @@ func TestAppendEndsTheTermWhenTheTablesAreDropped(t *testing.T) {
 // The statements are in the order of pg_restore --clean.
 func TestARunningReplicaWaitsForTheEndOfARestore(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t, direct(shared))
+	p := newPlace(t, direct(shared(t)))
 	p.schema = rand.Text()
 	w := lead(t, p.open())
 	require.NoError(t, w.write("a"))
-	run := func(sql string) { shared.SQL(1, names(p.schema, "").Replace(sql)) }
+	run := func(sql string) { shared(t).SQL(1, names(p.schema, "").Replace(sql)) }
 	run(`CREATE TABLE {schema}.l AS TABLE {leases}; CREATE TABLE {schema}.h AS TABLE {heads};
 		CREATE TABLE {schema}.r AS TABLE {records}`)
 	require.NoError(t, w.write("lost"))
@@ -195,10 +196,10 @@ func TestARunningReplicaWaitsForTheEndOfARestore(t *testing.T) {
 
 func TestAppendWaitsAsLongAsTheLeaseAllows(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t, direct(shared))
+	p := newPlace(t, direct(shared(t)))
 	p.schema, p.lease = rand.Text(), 30*time.Second
 	w := lead(t, p.open())
-	shared.SQL(1, names(p.schema, "").Replace(`CREATE FUNCTION {schema}.slow() RETURNS trigger LANGUAGE plpgsql
+	shared(t).SQL(1, names(p.schema, "").Replace(`CREATE FUNCTION {schema}.slow() RETURNS trigger LANGUAGE plpgsql
 			AS 'BEGIN PERFORM pg_sleep(2.2); RETURN NEW; END';
 		CREATE TRIGGER slow AFTER UPDATE ON {heads} FOR EACH ROW EXECUTE PROCEDURE {schema}.slow()`))
 	assert.NoError(t, w.write("a"))

@@ -1,164 +1,37 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
-	"io"
 	"os/exec"
-	"slices"
-	"strings"
 	"time"
 )
 
-const slowestShown = 10
+// report prints the verdict. An unsteady test failed, and passed when it was repeated. That is a defect, but no reason
+// to hold up an unrelated change.
+func (r *runner) report(all results, took time.Duration) (ok bool) {
+	_, _ = fmt.Fprintln(r.out, "\n--- the slowest tests")
+	slowest := exec.Command(r.gotestsum, "tool", "slowest", "--num", "10") //nolint:gosec,noctx // ours; ends with this program
+	slowest.Stdin = bytes.NewReader(all.events)
+	slowest.Stdout = r.out
+	_ = slowest.Run() // the verdict does not depend on it
 
-// runOnce runs the stages, all of them whatever fails, and reports.
-func runOnce(out io.Writer, chosen []stage, command string) (ok bool) {
-	began := time.Now()
-	var all, unsteady, broken []*result
-	var errs []error
-	ended := runBeside(command)
-	for _, s := range chosen {
-		_, _ = fmt.Fprintf(out, "--- %s\n", s.name)
-		results, err := s.test(out)
-		if err != nil {
-			errs = append(errs, err)
-		}
-		all = append(all, results...)
-		stillFailed, passedThen, err := s.repeatFailed(out, results)
-		if err != nil {
-			errs = append(errs, err)
-		}
-		broken, unsteady = append(broken, stillFailed...), append(unsteady, passedThen...)
+	_, _ = fmt.Fprintln(r.out)
+	r.list("left out", all.leftOut)
+	r.list("unsteady", all.unsteady)
+	r.list("failed", all.failed)
+	ok = len(all.failed) == 0 && (len(all.leftOut) == 0 || r.mayLeaveOut)
+	verdict := "FAILED"
+	if ok {
+		verdict = "ok"
 	}
-	if r := <-ended; r != nil {
-		_, _ = fmt.Fprintf(out, "--- %s: %.1f s\n", r.name, r.took.Seconds())
-		if !r.passed {
-			broken = append(broken, r)
-		}
-	}
-	reportSlowest(out, all)
-	reportLogs(out, "unsteady: failed, and passed when repeated; to be mended next", unsteady)
-	reportLogs(out, "failed", broken)
-	for _, err := range errs {
-		_, _ = fmt.Fprintln(out, err)
-	}
-	ok = len(broken)+len(errs) == 0
-	said := "ok"
-	if !ok {
-		said = "FAILED"
-	}
-	_, _ = fmt.Fprintf(out, "\n%s: %d tests in %v, %d failed, %d unsteady\n", said, len(all),
-		time.Since(began).Round(time.Second), len(broken), len(unsteady))
-	list(out, "unsteady", unsteady)
-	list(out, "failed", broken)
+	_, _ = fmt.Fprintf(r.out, "%s: %d tests in %v, %d failed, %d unsteady, %d left out\n", verdict, all.total,
+		took.Round(time.Second), len(all.failed), len(all.unsteady), len(all.leftOut))
 	return ok
 }
 
-// runBeside runs a command while the stages run, and answers how it went; nil where there is none.
-func runBeside(command string) <-chan *result {
-	ended := make(chan *result, 1)
-	if command == "" {
-		close(ended)
-		return ended
-	}
-	go func() {
-		began := time.Now()
-		said, err := exec.Command("nice", "-n", "19", "sh", "-c", command).CombinedOutput() //nolint:gosec,noctx // whoever runs this says what; it ends before this program
-		r := &result{name: command, passed: err == nil, took: time.Since(began)}
-		for line := range strings.Lines(string(said)) {
-			r.log.add(line)
-		}
-		ended <- r
-	}()
-	return ended
-}
-
-func list(out io.Writer, how string, results []*result) {
-	for _, r := range results {
-		_, _ = fmt.Fprintf(out, "  %s: %s\n", how, r)
+func (r *runner) list(label string, lines []string) {
+	for _, line := range lines {
+		_, _ = fmt.Fprintf(r.out, "%s: %s\n", label, line)
 	}
 }
-
-// manyFailures in a package are no unsteadiness, and repeating them would take long.
-const manyFailures = 10
-
-// repeatFailed repeats what failed where the stage says so, and parts what is broken from what is unsteady.
-func (s stage) repeatFailed(out io.Writer, results []*result) (broken, unsteady []*result, err error) {
-	missed := failures(results)
-	if !s.repeat {
-		return missed, nil, nil
-	}
-	var pkgs []string
-	for _, r := range missed {
-		pkgs = append(pkgs, r.pkg)
-	}
-	slices.Sort(pkgs)
-	for _, pkg := range slices.Compact(pkgs) {
-		ofPackage := slices.DeleteFunc(slices.Clone(missed), func(r *result) bool { return r.pkg != pkg })
-		if failedThemselves(ofPackage) > manyFailures {
-			broken = append(broken, ofPackage...)
-			continue
-		}
-		_, _ = fmt.Fprintf(out, "--- again, by itself: what failed in %s\n", pkg)
-		second, err := s.again(out, results, pkg)
-		if err != nil {
-			return missed, nil, err
-		}
-		for _, r := range ofPackage {
-			if passes(second, r) {
-				unsteady = append(unsteady, r)
-			}
-		}
-		broken = append(broken, failures(second)...)
-	}
-	return broken, unsteady, nil
-}
-
-// failedThemselves leaves out those whose process was ended by another one.
-func failedThemselves(results []*result) (n int) {
-	for _, r := range results {
-		if !r.cut {
-			n++
-		}
-	}
-	return n
-}
-
-// failures are the tests that did not pass, and the packages that failed though their tests passed.
-func failures(results []*result) []*result {
-	byTests := map[string]bool{}
-	for _, r := range results {
-		if r.name != "" && !r.passed {
-			byTests[r.pkg] = true
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(results),
-		func(r *result) bool { return r.passed || r.name == "" && byTests[r.pkg] })
-}
-
-func passes(results []*result, of *result) bool {
-	return slices.ContainsFunc(results, func(r *result) bool {
-		return r.pkg == of.pkg && r.name == of.name && r.passed
-	})
-}
-
-func reportSlowest(out io.Writer, all []*result) {
-	tests := slices.DeleteFunc(slices.Clone(all), func(r *result) bool { return r.name == "" })
-	slices.SortStableFunc(tests, func(a, b *result) int { return int(b.took - a.took) })
-	_, _ = fmt.Fprintln(out, "\n=== the slowest tests")
-	for _, r := range tests[:min(slowestShown, len(tests))] {
-		_, _ = fmt.Fprintf(out, "%6.1f s  %s\n", r.took.Seconds(), r)
-	}
-}
-
-func reportLogs(out io.Writer, title string, results []*result) {
-	if len(results) == 0 {
-		return
-	}
-	_, _ = fmt.Fprintf(out, "\n=== %s\n", title)
-	for _, r := range results {
-		_, _ = fmt.Fprintf(out, "\n%s\n%s\n", r, indented(r.log.String()))
-	}
-}
-
-func indented(text string) string { return "    " + strings.ReplaceAll(text, "\n", "\n    ") }

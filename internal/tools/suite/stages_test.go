@@ -12,10 +12,11 @@ import (
 
 // A package that is missing from its stage passes without running its tagged tests.
 func TestStagesListEveryPackageWithTaggedTests(t *testing.T) {
-	args := map[string][]string{}
+	packages := map[string][]string{}
 	for _, s := range stages() {
-		if i := slices.Index(s.args, "-tags"); i >= 0 {
-			args[s.args[i+1]] = append(args[s.args[i+1]], s.args...)
+		if i := slices.Index(s.flags, "-tags"); i >= 0 {
+			tag := s.flags[i+1]
+			packages[tag] = append(packages[tag], s.packages...)
 		}
 	}
 	root, tagged := os.DirFS("../../.."), 0
@@ -25,7 +26,7 @@ func TestStagesListEveryPackageWithTaggedTests(t *testing.T) {
 				return err
 			}
 			text, err := fs.ReadFile(root, name)
-			for tag, listed := range args {
+			for tag, listed := range packages {
 				if bytes.HasPrefix(text, []byte("//go:build "+tag+"\n")) {
 					tagged++
 					if !slices.Contains(listed, "./"+path.Dir(name)) {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"maps"
 	"runtime"
 	"slices"
@@ -10,14 +9,11 @@ import (
 	"time"
 )
 
-// tally is how often a test failed in how many rounds.
-type tally struct{ failures, rounds int }
-
-// runUnderStress repeats the stages until the time is over, with as many busy loops beside them as there are cores.
-func runUnderStress(out io.Writer, chosen []stage, lasts time.Duration, cores int) (ok bool) {
+// runUnderStress repeats the stages until the time is over, beside a busy loop for each core. It counts every failure.
+func (r *runner) runUnderStress(chosen []stage, lasts time.Duration, cores int) (ok bool) {
 	var stop atomic.Bool
 	defer stop.Store(true)
-	// One core more, so that what the tests print is read all the same.
+	// One thread more, which copies the tests' output.
 	runtime.GOMAXPROCS(cores + 1)
 	for range cores {
 		go func() {
@@ -26,46 +22,20 @@ func runUnderStress(out io.Writer, chosen []stage, lasts time.Duration, cores in
 			}
 		}()
 	}
-	tallies := map[string]*tally{}
-	var errs []error
-	for began, round := time.Now(), 1; round == 1 || time.Since(began) < lasts; round++ {
+	failures := map[string]int{}
+	rounds := 0
+	for began := time.Now(); rounds == 0 || time.Since(began) < lasts; rounds++ {
 		for _, s := range chosen {
-			_, _ = fmt.Fprintf(out, "--- round %d, %v: %s\n", round, time.Since(began).Round(time.Second), s.name)
-			results, err := s.test(out)
-			if err != nil {
-				errs = append(errs, err)
+			s.repeat = false
+			s.background = false
+			for _, name := range r.run(s, r.out).failed {
+				failures[name]++
 			}
-			count(tallies, results)
-			reportLogs(out, "failed", failures(results))
 		}
 	}
-	return reportTallies(out, tallies, errs)
-}
-
-func count(tallies map[string]*tally, results []*result) {
-	missed := failures(results)
-	for _, r := range results {
-		t := tallies[r.String()]
-		if t == nil {
-			t = &tally{}
-			tallies[r.String()] = t
-		}
-		t.rounds++
-		if slices.Contains(missed, r) {
-			t.failures++
-		}
+	_, _ = fmt.Fprintf(r.out, "\n%d tests were unsteady under stress\n", len(failures))
+	for _, name := range slices.Sorted(maps.Keys(failures)) {
+		_, _ = fmt.Fprintf(r.out, "failed %d of %d times: %s\n", failures[name], rounds, name)
 	}
-}
-
-func reportTallies(out io.Writer, tallies map[string]*tally, errs []error) (ok bool) {
-	maps.DeleteFunc(tallies, func(_ string, t *tally) bool { return t.failures == 0 })
-	names := slices.Sorted(maps.Keys(tallies))
-	for _, err := range errs {
-		_, _ = fmt.Fprintln(out, err)
-	}
-	_, _ = fmt.Fprintf(out, "\n%d tests were unsteady under stress\n", len(names))
-	for _, name := range names {
-		_, _ = fmt.Fprintf(out, "failed %d of %d times: %s\n", tallies[name].failures, tallies[name].rounds, name)
-	}
-	return len(names)+len(errs) == 0
+	return len(failures) == 0
 }

@@ -1,112 +1,102 @@
 package main
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 )
 
-// sample runs packages of testdata/sample, whose names say what they do, as one stage.
-func sample(t *testing.T, repeat bool, packages ...string) (out string, ok bool) {
-	t.Helper()
-	t.Setenv("SAMPLE_DIR", t.TempDir())
-	var said strings.Builder
-	// Those that hang must not keep the one that panics from its turn.
-	args := append([]string{"-count=1", "-timeout", "2s", "-parallel", "16"}, packages...)
-	s := stage{name: "sample", dir: "testdata/sample", repeat: repeat, args: args}
-	ok = runOnce(&said, []stage{s}, "")
-	return said.String(), ok
+// sample is a stage of packages in testdata/sample, whose names say what they do.
+func sample(packages ...string) stage {
+	return stage{name: "sample", dir: "testdata/sample", packages: packages, flags: []string{"-timeout=3s", "-shuffle=off"}}
 }
 
-func TestWhatFailsIsToldWithItsLog(t *testing.T) {
+func repeated(s stage) stage {
+	s.repeat = true
+	return s
+}
+
+func inBackground(s stage) stage {
+	s.background = true
+	return s
+}
+
+func newRunner(t *testing.T) (*runner, *strings.Builder) {
+	t.Helper()
+	t.Setenv("SAMPLE_DIR", t.TempDir())
+	gotestsum, err := filepath.Abs("../../../bin/gotestsum")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	return &runner{out: &out, gotestsum: gotestsum}, &out
+}
+
+func checkOutput(t *testing.T, out *strings.Builder, wants ...string) {
+	t.Helper()
+	for _, want := range wants {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("the output lacks %q:\n%s", want, out)
+		}
+	}
+}
+
+func TestRunOnce(t *testing.T) {
 	for name, c := range map[string]struct {
-		repeat   bool
-		packages []string
-		ok       bool
-		says     []string
+		stage           stage
+		mayLeaveOut, ok bool
+		prints          []string
 	}{
-		"all is well": {
-			true, []string{"./steady"}, true, []string{"ok: 2 tests", "0 failed, 0 unsteady"},
+		"all pass": {stage: sample("./steady"), ok: true, prints: []string{"ok: 1 tests", "0 failed, 0 unsteady"}},
+		"a test passes when repeated": {
+			stage: repeated(sample("./steady", "./unsteady")), ok: true,
+			prints: []string{"the first time", "\nunsteady: sample/unsteady TestUnsteady/part\n"},
 		},
-		"it passes when repeated": {
-			true,
-			[]string{"./steady", "./unsteady"},
-			true,
-			[]string{
-				"=== unsteady", "the first time", "0 failed, 1 unsteady", "\n  unsteady: sample/unsteady TestUnsteady",
-			},
+		"a test is not repeated": {
+			stage: sample("./unsteady"), prints: []string{"the first time", "\nfailed: sample/unsteady TestUnsteady\n"},
 		},
-		"it is not repeated": {
-			false, []string{"./unsteady"}, false, []string{"=== failed", "the first time", "1 failed, 0 unsteady"},
+		"a test fails when repeated": {
+			stage: repeated(sample("./broken", "./steady")), prints: []string{"always", "\nfailed: sample/broken TestBroken\n"},
 		},
-		"it fails when repeated": {
-			true,
-			[]string{"./broken", "./steady"},
-			false,
-			[]string{"always", "1 failed, 0 unsteady", "\n  failed: sample/broken TestBroken"},
+		"a test fails in the background": {
+			stage: inBackground(sample("./broken")), prints: []string{"always", "\nfailed: sample/broken TestBroken\n"},
 		},
-		"it never ends": {
-			true, []string{"./slow"}, false, []string{"test timed out", "\n  failed: sample/slow TestHangs"},
+		"a test never ends": {
+			stage: repeated(sample("./slow")), prints: []string{"test timed out", "\nfailed: sample/slow TestHangs\n"},
 		},
-		"the package fails as a whole": {
-			true, []string{"./leaves"}, false, []string{"something is left behind", "\n  failed: sample/leaves\n"},
+		"a package fails after its tests": {
+			stage: repeated(sample("./leaves")), prints: []string{"something is left behind", "\nfailed: sample/leaves\n"},
 		},
-		"another one cuts it off": {true, []string{"./cut"}, true, []string{"the first time", "0 failed, 12 unsteady"}},
-		"it cannot be built": {
-			true,
-			[]string{"./unbuilt", "./steady"},
-			false,
-			[]string{"undefined: undefined", "\n  failed: sample/unbuilt\n"},
+		"a test exits before another runs": {stage: repeated(sample("./cut")), prints: []string{"\nfailed: sample/cut\n"}},
+		"a package does not compile": {
+			stage:  repeated(sample("./unbuilt", "./steady")),
+			prints: []string{"undefined: undefined", "\nfailed: sample/unbuilt\n"},
+		},
+		"a package does not exist": {stage: sample("./absent"), prints: []string{"\nfailed: "}},
+		"a test may be left out": {
+			stage: sample("./lacking"), mayLeaveOut: true, ok: true,
+			prints: []string{"\nleft out: sample/lacking TestNeeds: nginx is not installed\n", "1 left out"},
+		},
+		"no test may be left out": {stage: sample("./lacking"), prints: []string{"\nleft out: sample/lacking TestNeeds"}},
+		"a test is skipped for another reason": {
+			stage: sample("./skipped"), mayLeaveOut: true, prints: []string{"\nfailed: sample/skipped TestSkips: skipped"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			out, ok := sample(t, c.repeat, c.packages...)
-			if ok != c.ok {
-				t.Errorf("ok is %t", ok)
+			r, out := newRunner(t)
+			r.mayLeaveOut = c.mayLeaveOut
+			if ok := r.runOnce([]stage{c.stage}); ok != c.ok {
+				t.Errorf("ok is %t:\n%s", ok, out)
 			}
-			for _, want := range c.says {
-				if !strings.Contains(out, want) {
-					t.Errorf("it does not say %q:\n%s", want, out)
-				}
-			}
+			checkOutput(t, out, c.prints...)
 		})
 	}
 }
 
-func TestWhatRunsBesideMustSucceed(t *testing.T) {
-	s := stage{name: "sample", dir: "testdata/sample", args: []string{"-count=1", "./steady"}}
-	for command, well := range map[string]bool{"true": true, "echo a finding; exit 1": false} {
-		var said strings.Builder
-		if ok := runOnce(&said, []stage{s}, command); ok != well ||
-			strings.Contains(said.String(), "\n    a finding\n") == well {
-			t.Errorf("%s: ok is %t: %s", command, ok, said.String())
-		}
+func TestRunUnderStress_CountsEveryFailure(t *testing.T) {
+	r, out := newRunner(t)
+	if r.runUnderStress([]stage{repeated(sample("./unsteady"))}, 1, 1) {
+		t.Error("it accepts a failure")
 	}
-}
-
-func TestStressCountsEveryFailure(t *testing.T) {
-	t.Setenv("SAMPLE_DIR", t.TempDir())
-	var said strings.Builder
-	s := stage{name: "sample", dir: "testdata/sample", repeat: true, args: []string{"-count=1", "./unsteady"}}
-	if runUnderStress(&said, []stage{s}, 1, 1) {
-		t.Error("a failure is well")
-	}
-	for _, want := range []string{
-		"the first time", "1 tests were unsteady", "failed 1 of 1 times: sample/unsteady TestUnsteady",
-	} {
-		if !strings.Contains(said.String(), want) {
-			t.Errorf("it does not say %q:\n%s", want, said.String())
-		}
-	}
-}
-
-func TestAnExcerptKeepsBothEnds(t *testing.T) {
-	var x excerpt
-	for n := range headLines + tailLines + 5 {
-		x.add(strings.Repeat("x", n+1) + "\n")
-	}
-	lines := strings.Split(x.String(), "\n")
-	if len(lines) != headLines+1+tailLines || lines[0] != "x" || lines[headLines] != "… 5 lines …" ||
-		len(lines[len(lines)-1]) != headLines+tailLines+5 {
-		t.Errorf("kept %d lines: %q", len(lines), lines)
-	}
+	checkOutput(t, out, "the first time", "failed 1 of 1 times: sample/unsteady TestUnsteady\n")
 }

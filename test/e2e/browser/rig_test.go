@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -54,9 +53,10 @@ func run(m *testing.M) int {
 	if binary, err = program.Coordsvc(); err != nil {
 		return giveUp(err)
 	}
-	chromium, err := findChromium()
-	if err != nil {
-		return giveUp(err)
+	chromium := program.Find(
+		"chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
+	if chromium == "" {
+		return m.Run() // each test reports it
 	}
 	allocator, stopAllocator := chromedp.NewExecAllocator(context.Background(),
 		chromedp.ExecPath(chromium), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU, chromedp.NoFirstRun,
@@ -76,17 +76,6 @@ func run(m *testing.M) int {
 func giveUp(err error) int {
 	fmt.Fprintln(os.Stderr, err)
 	return 1
-}
-
-func findChromium() (string, error) {
-	for _, name := range []string{
-		"chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable",
-	} {
-		if path, err := exec.LookPath(name); err == nil {
-			return path, nil
-		}
-	}
-	return "", errors.New("no Chromium in PATH: run scripts/install-test-deps")
 }
 
 // coordsvc is one running service.
@@ -227,6 +216,9 @@ type tab struct {
 
 func openTab(t *testing.T) *tab {
 	t.Helper()
+	if browser == nil {
+		program.LeaveOut(t, "Chromium")
+	}
 	return newTab(t, browser, chromedp.WithNewBrowserContext())
 }
 

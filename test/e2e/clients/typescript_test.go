@@ -11,18 +11,23 @@ import (
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-func TestTheTypeScriptPackagePassesItsOwnTestsAndInstallsFromItsArchive(t *testing.T) {
-	coordsvc, err := program.Coordsvc()
-	require.NoError(t, err)
-	dir, project := t.TempDir(), t.TempDir()
-	in(t, root+"/clients/typescript", "cp", "-R", "src", "test", "package.json", "package-lock.json", "tsconfig.json",
-		"README.md", dir)
-	in(t, dir, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
-	in(t, dir, "env", "COORDSVC_BINARY="+coordsvc, "npm", "test")
+func compiledTypeScript(t *testing.T) (dir string) {
+	t.Helper()
+	program.Built(t, "node/node_modules")
+	return typeScriptPackage.path(t, ".")
+}
+
+// Some of them measure a handover, so no other test runs meanwhile. The preparation has run "pretest".
+func TestTheTypeScriptPackagePassesItsOwnTests(t *testing.T) {
+	in(t, compiledTypeScript(t), "env", "COORDSVC_BINARY="+coordsvc(t), "npm", "test", "--ignore-scripts")
+}
+
+func TestTheTypeScriptPackageInstallsFromItsArchive(t *testing.T) {
+	t.Parallel()
+	dir, project := compiledTypeScript(t), t.TempDir()
 	in(t, dir, "npm", "pack", "--ignore-scripts", "--pack-destination", project)
 	in(t, project, "sh", "-c", "echo {} >package.json && npm install --no-audit --no-fund ./coordsvc-*.tgz")
 
-	t.Parallel()
 	for _, example := range blocks(t, dir+"/README.md", "js")[:2] { // run, and a Worker
 		t.Run("", func(t *testing.T) {
 			file, err := os.CreateTemp(project, "*.mjs")

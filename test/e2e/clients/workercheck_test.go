@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
 )
@@ -18,9 +17,7 @@ import (
 func workerCheck(t *testing.T, worker ...string) (report string, code int) {
 	t.Helper()
 	t.Parallel()
-	coordsvc, err := program.Coordsvc()
-	require.NoError(t, err)
-	cmd := exec.CommandContext(t.Context(), coordsvc, append([]string{"worker-check", "--"}, worker...)...)
+	cmd := exec.CommandContext(t.Context(), coordsvc(t), append([]string{"worker-check", "--"}, worker...)...)
 	cmd.Stderr = t.Output()
 	out, _ := cmd.Output() // the code tells
 	return string(out), cmd.ProcessState.ExitCode()
@@ -33,17 +30,8 @@ func passesWorkerCheck(t *testing.T, worker ...string) {
 	assert.Zero(t, code)
 }
 
-// checkWorker runs a worker that takes work over by claims through both checks.
-func checkWorker(t *testing.T, c command) {
-	t.Helper()
-	checkHandover(t, c)
-	passesWorkerCheck(t, append(c("{server}", "checked"), "s")...)
-}
-
 func TestWorkerCheckPassesTheAgentAndSoTheGoClientWithHandlers(t *testing.T) {
-	coordsvc, err := program.Coordsvc()
-	require.NoError(t, err)
-	passesWorkerCheck(t, coordsvc, "agent", "--each", "bot-{0..3}", "--", "sleep", "600")
+	passesWorkerCheck(t, coordsvc(t), "agent", "--each", "bot-{0..3}", "--", "sleep", "600")
 }
 
 func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
@@ -59,7 +47,7 @@ func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 		"refused":                     {"start: the service refused the heartbeat"},
 	} {
 		t.Run(mistakes, func(t *testing.T) {
-			args := append([]string{"/usr/bin/python3", "testdata/careless.py"}, strings.Fields(mistakes)...)
+			args := append([]string{program.SystemPython(t), "testdata/careless.py"}, strings.Fields(mistakes)...)
 			report, code := workerCheck(t, args...)
 			assert.Equal(t, 1, code)
 			for _, line := range want {

@@ -41,7 +41,7 @@ func versions(t *testing.T, name string) (released, current string) {
 // changed replaces every occurrence of a text, and fails if there is none.
 func changed(t *testing.T, text, old, replacement string) string {
 	t.Helper()
-	require.True(t, strings.Contains(text, old), "there is no %q to replace", old)
+	require.Positive(t, strings.Count(text, old), "there is no %q to replace", old)
 	return strings.ReplaceAll(text, old, replacement)
 }
 

@@ -34,7 +34,7 @@ func checkPackage(t *testing.T, breaks func(dir string) string, current string, 
 
 func TestCompatPythonAPI(t *testing.T) {
 	t.Parallel()
-	python, released := program.Built(t, "python/bin/python"), program.Baseline.Source(t, "clients/python/src")
+	python, released := program.ToolsPython(t), program.Baseline.Source(t, "clients/python/src")
 	breaks := func(dir string) string { return run(t, ".", python, "testdata/python_breaks.py", released, dir) }
 	checkPackage(t, breaks, path(t, "clients/python/src"), []plant{
 		{"coordsvc/__init__.py", "Unreachable", "Error", "coordsvc.Unreachable"},

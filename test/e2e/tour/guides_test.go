@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // page reads a document by its path from docs/guides.
@@ -35,15 +37,15 @@ func blocks(t *testing.T, guide, language string) []string {
 	return found
 }
 
-// python runs a program with Debian's interpreter, which the other tests need as well.
-func python(t *testing.T, program string) {
+// python runs a script.
+func python(t *testing.T, script string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "python3", "-")
-	cmd.Stdin = strings.NewReader(program)
+	cmd := exec.CommandContext(ctx, program.Need(t, "python3"), "-")
+	cmd.Stdin = strings.NewReader(script)
 	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s\n%s", err, program, out)
+		t.Fatalf("%v\n%s\n%s", err, script, out)
 	}
 }
 
@@ -141,11 +143,11 @@ func TestTheWorkerOfTheGuideToGoWorksAsPasted(t *testing.T) {
 	t.Parallel()
 	address := serve(t, build(t))
 	dir := t.TempDir()
-	source, program := filepath.Join(dir, "main.go"), filepath.Join(dir, "worker")
+	source, worker := filepath.Join(dir, "main.go"), filepath.Join(dir, "worker")
 	if err := os.WriteFile(source, []byte(blocks(t, "go.md", "go")[0]), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	compile := exec.CommandContext(t.Context(), "go", "build", "-o", program, source)
+	compile := exec.CommandContext(t.Context(), "go", "build", "-o", worker, source)
 	compile.Dir = root
 	if out, err := compile.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -154,7 +156,7 @@ func TestTheWorkerOfTheGuideToGoWorksAsPasted(t *testing.T) {
 export COORDSVC_SERVER=http://`+address+` HOSTNAME=worker-1
 status() { curl -sS "http://`+address+`/v1/peers/worker-1?group=orders" | grep -o '"status":"[a-z]*"'; }
 until_it_is() { for _ in $(seq 100); do status | grep -q "$1" && break; sleep 0.1; done; status; }
-`+program+` & worker=$!
+`+worker+` & worker=$!
 until_it_is healthy
 kill -TERM $worker
 wait $worker && echo "exit code 0"
@@ -170,10 +172,10 @@ until_it_is terminated
 
 func TestTheGuideToTheAgentWorksAsPasted(t *testing.T) {
 	t.Parallel()
-	program := build(t)
-	address := serve(t, program)
+	coordsvc := build(t)
+	address := serve(t, coordsvc)
 	script := strings.Join(blocks(t, "agent.md", "sh")[1:], "") // the first one shows the form
-	script = strings.NewReplacer(documented, address, "bin/coordsvc", program).Replace(script)
+	script = strings.NewReplacer(documented, address, "bin/coordsvc", coordsvc).Replace(script)
 	out := paste(t, address, script)
 	inOrder(t, out, []string{
 		`"status":"healthy"`,

@@ -48,6 +48,7 @@ func TestTutorialWorksAsPasted(t *testing.T) {
 // paste runs a script as somebody at a terminal would.
 func paste(t *testing.T, address, script string) string {
 	t.Helper()
+	program.Need(t, "curl")
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-s")

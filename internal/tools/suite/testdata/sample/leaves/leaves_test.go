@@ -5,10 +5,14 @@ import (
 	"testing"
 )
 
+var leaked bool
+
 func TestMain(m *testing.M) {
 	m.Run()
-	println("something is left behind")
-	os.Exit(1)
+	if leaked {
+		println("something is left behind")
+		os.Exit(1)
+	}
 }
 
-func TestPasses(*testing.T) {}
+func TestPasses(*testing.T) { leaked = true }

@@ -1,0 +1,103 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"time"
+)
+
+// runner runs stages, and collects their results.
+type runner struct {
+	out         io.Writer
+	gotestsum   string
+	mayLeaveOut bool
+}
+
+// runOnce runs all stages, whatever fails, and reports.
+func (r *runner) runOnce(chosen []stage) (ok bool) {
+	began := time.Now()
+	var all, behind results
+	// The background's output follows the rest, so that lines of two stages do not mix.
+	var printedBehind bytes.Buffer
+	var background sync.WaitGroup
+	background.Go(func() {
+		for _, s := range chosen {
+			if s.background {
+				behind.add(r.run(s, &printedBehind))
+			}
+		}
+	})
+	for _, s := range chosen {
+		if !s.background {
+			all.add(r.run(s, r.out))
+		}
+	}
+	background.Wait()
+	_, _ = printedBehind.WriteTo(r.out)
+	all.add(behind)
+	return r.report(all, time.Since(began))
+}
+
+func (r *runner) run(s stage, out io.Writer) results {
+	_, _ = fmt.Fprintf(out, "\n--- %s\n", s.name)
+	var leftOut []string
+	if s.race && !hasRaceDetector() {
+		s.race = false
+		leftOut = []string{"the race detector in the stage " + s.name + ": a C compiler is not installed"}
+	}
+	events, err := r.test(s, out)
+	found := readResults(events)
+	found.leftOut = append(found.leftOut, leftOut...)
+	switch {
+	case len(found.failed) > 0:
+	case err != nil:
+		found.failed = []string{fmt.Sprintf("the stage %s: %v", s.name, err)}
+	case found.total == 0:
+		found.failed = []string{"the stage " + s.name + " has no tests"}
+	}
+	return found
+}
+
+// test runs gotestsum, and returns the output of go test -json.
+func (r *runner) test(s stage, out io.Writer) (events []byte, err error) {
+	packages, err := s.listPackages()
+	if err != nil {
+		return nil, err
+	}
+	file, err := os.CreateTemp("", "coordsvc-suite")
+	if err != nil {
+		return nil, err
+	}
+	defer os.Remove(file.Name()) //nolint:errcheck // a temporary file
+	defer file.Close()           //nolint:errcheck // only read
+
+	priority, timeout := "0", "10m"
+	if s.background {
+		priority, timeout = "19", "30m"
+	}
+	args := []string{
+		"-n", priority, r.gotestsum, "--jsonfile", file.Name(), "--packages", strings.Join(packages, " "),
+		"--format", "pkgname", "--format-hide-empty-pkg", "--format-icons", "text", "--hide-summary", "skipped",
+	}
+	if s.repeat {
+		args = append(args, "--rerun-fails=1", "--rerun-fails-abort-on-data-race")
+	}
+	// The linters have vetted everything.
+	args = append(args, "--", "-shuffle=on", "-count=1", "-vet=off", "-timeout", timeout)
+	if s.race {
+		args = append(args, "-race")
+	}
+	cmd := exec.Command("nice", append(args, s.flags...)...) //nolint:gosec,noctx // the stages are ours; ends with this program
+	cmd.Dir = s.dir
+	cmd.Stdout, cmd.Stderr = out, out
+	failure := cmd.Run()
+	if events, err = io.ReadAll(file); err != nil {
+		return nil, err
+	}
+	return events, failure
+}

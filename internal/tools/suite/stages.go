@@ -1,0 +1,102 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+)
+
+// stage is one run of go test.
+type stage struct {
+	name string
+	// dir is the module, from the root of the repository.
+	dir string
+	// packages are patterns. A package in except is left to another stage.
+	packages, except []string
+	flags            []string
+	race             bool
+	// repeat runs a failed test once more, alone. Such tests depend on other processes and on the machine's load.
+	repeat bool
+	// background stages have no time limits. They run beside the others, with the lowest priority.
+	background bool
+}
+
+func stages() []stage {
+	// TestTheCoreIsPure checks that these start no goroutine.
+	pure := []string{"./internal/model", "./internal/rules"}
+	// These send thousands of requests, one after the other. Other tests run the same calls with the race detector.
+	const scale = "CostDoesNotGrow|ALongSearchEnds|SearchStopsAtItsBound|BeyondWhatASearchReads|NoExtremeValueInAnyField"
+	return []stage{
+		{name: "lint", packages: []string{"./test/lint"}, flags: []string{"-tags", "lint"}},
+		{name: "unit", packages: []string{"./..."}, except: pure, race: true, flags: []string{"-skip", scale}},
+		{name: "pure", packages: pure},
+		{name: "scale", packages: []string{"./internal/api", "./internal/coordinator"}, flags: []string{"-run", scale}},
+		{name: "tools", dir: "internal/tools", packages: []string{"./..."}},
+		// These wait more than they work, each for engines of its own.
+		{
+			name: "integration", race: true, repeat: true, flags: []string{"-tags", "integration", "-p", "4"},
+			packages: []string{
+				"./internal/amqpbus", "./internal/ledger/postgres", "./internal/consulelector", "./test/observability",
+				"./internal/ledger/consul", "./test/engine",
+			},
+		},
+		// The program under test is another process, so the race detector would watch only the tests.
+		{
+			name: "e2e", repeat: true, flags: []string{"-tags", "e2e", "-p", "2", "-parallel", "6"},
+			packages: []string{"./test/e2e", "./test/e2e/browser", "./test/e2e/tour"},
+		},
+		// Some of these measure how long a handover takes, so they have a stage of their own.
+		{
+			name: "clients", repeat: true, flags: []string{"-tags", "e2e", "-parallel", "12"},
+			packages: []string{"./test/e2e/clients"},
+		},
+		// The stage "unit" runs a few seeds with the race detector, which makes them ten times slower.
+		{name: "sim", background: true, packages: []string{"./test/sim"}},
+		{name: "compat", background: true, packages: []string{"./test/e2e/compat"}, flags: []string{"-tags", "e2e"}},
+	}
+}
+
+func choose(names []string) ([]stage, error) {
+	if len(names) == 0 {
+		return nil, errors.New("usage: suite [-stress DURATION] STAGE")
+	}
+	all := stages()
+	var chosen []stage
+	for _, name := range names {
+		i := slices.IndexFunc(all, func(s stage) bool { return s.name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("there is no stage %q", name)
+		}
+		chosen = append(chosen, all[i])
+	}
+	return chosen, nil
+}
+
+// listPackages expands the patterns, and drops the exceptions.
+func (s stage) listPackages() ([]string, error) {
+	if len(s.except) == 0 {
+		return s.packages, nil
+	}
+	all, err := goList(s.packages...)
+	if err != nil {
+		return nil, err
+	}
+	except, err := goList(s.except...)
+	return slices.DeleteFunc(all, func(pkg string) bool { return slices.Contains(except, pkg) }), err
+}
+
+// hasRaceDetector is false on Linux without a C compiler.
+func hasRaceDetector() bool {
+	_, err := goList("-race", "errors")
+	return err == nil
+}
+
+func goList(args ...string) ([]string, error) {
+	out, err := exec.Command("go", append([]string{"list", "-e"}, args...)...).Output() //nolint:gosec,noctx // the stages are ours; ends with this program
+	if err != nil {
+		return nil, fmt.Errorf("go list %s: %w", strings.Join(args, " "), err)
+	}
+	return strings.Fields(string(out)), nil
+}

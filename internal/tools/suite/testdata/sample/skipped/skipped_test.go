@@ -1,0 +1,5 @@
+package skipped
+
+import "testing"
+
+func TestSkips(t *testing.T) { t.Skip("later") }

@@ -1,0 +1,103 @@
+//go:build e2e
+
+package clients_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+// preparation is a script that generates or compiles a client. It runs once, in an empty directory, with ROOT set to
+// the checkout.
+type preparation struct {
+	script string
+
+	once sync.Once
+	dir  string
+	err  error
+}
+
+// jackson is the class path of Debian's package.
+const jackson = "/usr/share/java/jackson-core.jar:/usr/share/java/jackson-databind.jar:" +
+	"/usr/share/java/jackson-annotations.jar"
+
+var (
+	generatedPython = &preparation{script: `
+		cp "$ROOT"/test/e2e/clients/python/*.py .
+		ln -s "$ROOT"/bin/generators/python/* .
+		java -XX:TieredStopAtLevel=1 -jar openapi_generator_cli/openapi-generator.jar generate -g python \
+			--package-name coordsvc_client -i "$ROOT/openapi.yaml" -o .`}
+	generatedTypeScript = &preparation{script: `
+		cp "$ROOT"/test/e2e/clients/typescript/* "$ROOT"/deploy/examples/typescript/* .
+		ln -s "$ROOT/bin/generators/typescript/node_modules" .
+		npx openapi-typescript "$ROOT/openapi.yaml" --default-non-nullable false --output coordsvc.d.ts
+		npx tsc`}
+	typeScriptPackage = &preparation{script: `
+		cp -R "$ROOT"/clients/typescript/{src,test,package.json,package-lock.json,tsconfig.json,README.md} .
+		ln -s "$ROOT/bin/node/node_modules" .
+		npm run pretest`}
+	javaGuide = &preparation{script: `
+		cp "$ROOT"/test/e2e/clients/java/* "$ROOT"/deploy/examples/java/* .
+		javac -cp .:` + jackson + ` Handover.java`}
+	goWorker = &preparation{script: `
+		go -C "$ROOT" build -buildvcs=false -o "$PWD/worker" ./test/e2e/clients/testdata/goworker`}
+)
+
+// prepared is the directory above those of the preparations.
+var prepared string
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	var err error
+	if prepared, err = os.MkdirTemp("", "coordsvc-clients"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(prepared) //nolint:errcheck // a temporary directory
+	// A whole run prepares all clients side by side, before any test measures a time.
+	if flag.Lookup("test.run").Value.String() == "" {
+		var all sync.WaitGroup
+		for _, p := range []*preparation{generatedPython, generatedTypeScript, typeScriptPackage, javaGuide, goWorker} {
+			all.Go(p.run)
+		}
+		all.Wait()
+	}
+	m.Run()
+}
+
+func (p *preparation) run() {
+	p.once.Do(func() { p.dir, p.err = runScript(p.script) })
+}
+
+func runScript(script string) (dir string, err error) {
+	checkout, err := program.Root()
+	if err != nil {
+		return "", err
+	}
+	if dir, err = os.MkdirTemp(prepared, ""); err != nil {
+		return "", err
+	}
+	shell := exec.Command("bash", "-euc", script) //nolint:noctx // belongs to no test; the package's timeout ends it
+	shell.Dir = dir
+	shell.Env = append(os.Environ(), "ROOT="+checkout)
+	if out, err := shell.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%s\n%w\n%s", script, err, out)
+	}
+	return dir, nil
+}
+
+// path returns the absolute path of a file that the script made.
+func (p *preparation) path(t *testing.T, name string) string {
+	t.Helper()
+	p.run()
+	require.NoError(t, p.err)
+	return filepath.Join(p.dir, name)
+}

@@ -1,0 +1,83 @@
+//go:build e2e
+
+package clients_test
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+const root = "../../.."
+
+// patience is for one command.
+const patience = 4 * time.Minute
+
+// in runs a command in a directory and answers what it printed.
+func in(t *testing.T, dir, name string, args ...string) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, name, args...)
+	cmd.Dir = dir
+	cmd.WaitDelay = time.Second
+	out, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s %s\n%s", name, strings.Join(args, " "), out)
+	return string(out)
+}
+
+func coordsvc(t *testing.T) string {
+	t.Helper()
+	path, err := program.Coordsvc()
+	require.NoError(t, err)
+	return path
+}
+
+// blocks are the fenced blocks of a page in a language.
+func blocks(t *testing.T, page, language string) (all [][]byte) {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	require.NoError(t, err)
+	for _, m := range regexp.MustCompile("(?s)\n```"+language+"\n(.*?)```").FindAllSubmatch(text, -1) {
+		all = append(all, m[1])
+	}
+	require.NotEmpty(t, all, "%s has no block of %s", page, language)
+	return all
+}
+
+// serve starts the service with a short heartbeat timeout and answers its URL.
+func serve(t *testing.T) string {
+	t.Helper()
+	cmd := exec.Command(coordsvc(t), "serve", "--listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--log-format", "text", "--heartbeat-timeout", "4s") //nolint:noctx // ended by SIGTERM below, as in life
+	stderr, err := cmd.StderrPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	lines := bufio.NewScanner(stderr)
+	var reading sync.WaitGroup
+	t.Cleanup(func() {
+		require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+		reading.Wait()
+		require.NoError(t, cmd.Wait())
+	})
+	address := regexp.MustCompile(`\blisten=(127\.0\.0\.1:\d+)\b`)
+	for lines.Scan() {
+		if m := address.FindStringSubmatch(lines.Text()); m != nil {
+			reading.Go(func() { _, _ = io.Copy(io.Discard, stderr) }) // a full pipe would stop the service
+			return "http://" + m[1]
+		}
+	}
+	require.Fail(t, "serve ended without an address")
+	return ""
+}

@@ -1,0 +1,96 @@
+//go:build e2e
+
+package clients_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+// claimingWorkers take work over by claims.
+var claimingWorkers = map[string]func(*testing.T) command{
+	"Go": func(t *testing.T) command {
+		t.Helper()
+		return plain(goWorker.path(t, "worker"))
+	},
+	"agent": func(t *testing.T) command {
+		t.Helper()
+		python, agent := program.SystemPython(t), coordsvc(t)
+		return func(server, id string) []string {
+			return []string{
+				agent, "agent", "--server", server, "--instance-id", id, "--stop-on-lost", "--",
+				python, "testdata/agent_child.py", server, id,
+			}
+		}
+	},
+	"Java guide": func(t *testing.T) command {
+		t.Helper()
+		program.Need(t, "javac")
+		if _, err := os.Stat(filepath.SplitList(jackson)[0]); err != nil {
+			program.LeaveOut(t, "Jackson")
+		}
+		return plain("java", "-XX:TieredStopAtLevel=1", "-cp", javaGuide.path(t, ".")+":"+jackson, "Handover")
+	},
+	"generated Python": func(t *testing.T) command {
+		t.Helper()
+		return plain(onGeneratedPython(t, "handover.py"))
+	},
+	"generated TypeScript": func(t *testing.T) command {
+		t.Helper()
+		return plain(onGeneratedTypeScript(t, "handover.js"))
+	},
+}
+
+func onGeneratedPython(t *testing.T, name string) (interpreter, script string) {
+	t.Helper()
+	program.Need(t, "java")
+	program.Built(t, "generators/python")
+	return program.SystemPython(t), generatedPython.path(t, name)
+}
+
+func onGeneratedTypeScript(t *testing.T, name string) (interpreter, script string) {
+	t.Helper()
+	program.Built(t, "generators/typescript/node_modules")
+	return program.Need(t, "node"), generatedTypeScript.path(t, "built/"+name)
+}
+
+// These measure how long a handover takes. So the parallel tests wait, and only two run at a time.
+func TestHandover(t *testing.T) {
+	t.Run("Python package", func(t *testing.T) {
+		t.Parallel()
+		pytest(t, "-k", timedPythonTests)
+	})
+	t.Run("others", func(t *testing.T) {
+		t.Parallel()
+		for name, worker := range claimingWorkers {
+			t.Run(name, func(t *testing.T) { checkHandover(t, worker(t)) })
+		}
+		t.Run("busy Go", func(t *testing.T) {
+			checkHandover(t, plain("env", "FINISHING=200ms", goWorker.path(t, "worker")))
+		})
+	})
+}
+
+func TestWorkerCheckPassesTheWorkersThatClaim(t *testing.T) {
+	t.Parallel()
+	for name, worker := range claimingWorkers {
+		t.Run(name, func(t *testing.T) { passesWorkerCheck(t, append(worker(t)("{server}", "checked"), "s")...) })
+	}
+}
+
+func TestAGeneratedTypeScriptClientLivesAWholeLife(t *testing.T) {
+	t.Parallel()
+	node, script := onGeneratedTypeScript(t, "life.js")
+	require.Contains(t, in(t, ".", node, script, serve(t)), "a whole life")
+}
+
+func TestAGeneratedPythonClientLivesAWholeLife(t *testing.T) {
+	t.Parallel()
+	python, script := onGeneratedPython(t, "life.py")
+	require.Contains(t, in(t, ".", python, script, serve(t)), "a whole life")
+}
