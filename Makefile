@@ -1,7 +1,6 @@
 # coordsvc: everything a contributor or CI runs. `make` alone lists it.
 #
-# A machine needs Go and make. Tools are built from internal/tools/go.mod into bin/;
-# the browser for the end-to-end tests is installed by scripts/install-test-deps.
+# A machine needs Go and make. Pinned tools go into bin/. scripts/install-test-deps installs system packages.
 
 SHELL       := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
@@ -16,9 +15,6 @@ SUITE    := $(BIN)/suite $(BIN)/gotestsum
 RELEASED := $(patsubst testdata/%,$(BIN)/%/coordsvc,$(wildcard testdata/released/*))
 
 PYTHON_PROGRAMS := $(addprefix ../../,deploy/examples/python test/e2e/compat/testdata test/e2e/testdata)
-
-# Programs that run only briefly compile faster without inlining. The standard library keeps it, to share the cache.
-QUICK_BUILD := -gcflags=all=-l -gcflags=std= -ldflags=-s
 
 # Without paths in them, the packages of all checkouts share Go's build cache.
 export GOFLAGS := $(strip $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath)
@@ -74,12 +70,14 @@ quick: ## The unit tests that a change affects, and a few seeds; needs only Go, 
 
 .PHONY: test
 test: export MAY_LEAVE_OUT ?= yes
+test: export GOGC ?= 400
+test: export GOMEMLIMIT ?= 3GiB
 test: ## Install what the tests need, and run them with lint and compat; lists what this machine had to leave out
 	@# The packages install beside the first build. The other builds then share its standard library.
 	-$(MAKE) --no-print-directory -k -j2 test-packages compile
 	-$(MAKE) --no-print-directory -k -j3 test-deps-built tools $(SUITE)
 	$(MAKE) --no-print-directory -s $(SUITE)
-	$(BIN)/suite lint unit pure scale tools integration e2e clients sim compat
+	$(BIN)/suite lint pure scale tools e2e clients integration unit sim compat
 
 .PHONY: compile
 compile:
@@ -253,6 +251,7 @@ $(BIN)/generators/python: test/e2e/clients/python/requirements.txt
 	PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip install -q --disable-pip-version-check --target $@.new -r $<
 	mv $@.new $@
 
+# Without inlining, a release compiles a quarter faster.
 $(BIN)/released/%/coordsvc: testdata/released/%/source.tar.gz
 	rm -rf $(@D) && mkdir -p $(@D) && tar -xzf $< -C $(@D)
 	$(GO) -C $(@D) build -buildvcs=false -gcflags=./...=-l -ldflags=-s -o coordsvc ./cmd/coordsvc
@@ -260,10 +259,11 @@ $(BIN)/released/%/coordsvc: testdata/released/%/source.tar.gz
 $(BIN)/oasdiff: PKG := github.com/oasdiff/oasdiff
 $(BIN)/apidiff: PKG := golang.org/x/exp/cmd/apidiff
 $(BIN)/oasdiff $(BIN)/apidiff: $(TOOLS)/compat/go.mod $(TOOLS)/compat/go.sum
-	$(GO) -C $(TOOLS)/compat build $(QUICK_BUILD) -o $(CURDIR)/$@ $(PKG)
+	$(GO) -C $(TOOLS)/compat build -ldflags=-s -o $(CURDIR)/$@ $(PKG)
 
-$(BIN)/golangci-lint: PKG := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
-$(BIN)/golangci-lint: QUICK_BUILD := -ldflags=-s
+$(BIN)/golangci-lint: scripts/install-linter
+	scripts/install-linter
+
 $(BIN)/gotestsum: PKG := gotest.tools/gotestsum
 $(BIN)/oapi-codegen: PKG := github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen
 $(BIN)/templ: PKG := github.com/a-h/templ/cmd/templ
@@ -272,9 +272,9 @@ $(BIN)/openapilint: $(filter-out %_test.go,$(wildcard $(TOOLS)/openapilint/*.go)
 $(BIN)/suite: PKG := ./suite
 $(BIN)/suite: $(filter-out %_test.go,$(wildcard $(TOOLS)/suite/*.go))
 
-$(BIN)/golangci-lint $(BIN)/oapi-codegen $(BIN)/templ $(BIN)/openapilint $(SUITE): $(TOOLS)/go.mod $(TOOLS)/go.sum
+$(BIN)/oapi-codegen $(BIN)/templ $(BIN)/openapilint $(SUITE): $(TOOLS)/go.mod $(TOOLS)/go.sum
 	@echo "building $@"
-	@$(GO) -C $(TOOLS) build $(QUICK_BUILD) -o $(CURDIR)/$@ $(PKG)
+	@$(GO) -C $(TOOLS) build -ldflags=-s -o $(CURDIR)/$@ $(PKG)
 	@touch $@
 
 .PHONY: help

@@ -87,7 +87,7 @@ func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won b
 		names[i] = orphans[i].Subscription
 	}
 	names = unique(names)
-	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] }) //nolint:gosec // spreads claimants, hides nothing
+	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] }) // spreads claimants
 	for _, name := range names {
 		would := false
 		w.callback("TakeOver", func() { would = w.opts.TakeOver(name) })

@@ -76,7 +76,7 @@ func discarding(ch *amqp.Channel) (string, error) {
 		return "", fmt.Errorf("consume the queue for probes: %w", err)
 	}
 	go func() {
-		for range probes { // until the channel ends
+		for range probes { //nolint:revive // until the channel ends
 		}
 	}()
 	return queue.Name, nil

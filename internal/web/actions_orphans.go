@@ -51,12 +51,8 @@ func (f *form) aboutOrphan(q *question, o *coordinator.Orphan) *question {
 func (f *form) askDismiss() (*question, error) {
 	c, err := f.chooseOrphans()
 	if err != nil || len(c.list) == 0 {
-		return &question{
-			already: "They are resolved already",
-		}, cmp.Or(
-			err,
-			pick(f.posted && !c.one, nil, noSuch("orphan")),
-		)
+		err = cmp.Or(err, pick(f.posted && !c.one, nil, noSuch("orphan")))
+		return &question{already: "They are resolved already"}, err
 	}
 	q, holders := c.question("Dismiss", "Dismiss {}?"), []string{}
 	q.seen = digest(each(c.list, func(o coordinator.Orphan) string { return o.ID })...)

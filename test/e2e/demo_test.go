@@ -77,7 +77,7 @@ func TestTheDemonstrationJoinsAServiceAndLeavesItClean(t *testing.T) {
 	require.Len(t, items(t, s.get("/v1/webhooks")), 1)
 	began := time.Now()
 	require.NoError(t, cmd.Process.Signal(syscall.SIGINT))
-	for range printed {
+	for range printed { //nolint:revive // until the output ends
 	}
 	require.NoError(t, cmd.Wait(), "Ctrl-C is a clean end")
 	promptly(t, "from Ctrl-C to the end", time.Since(began), 5*time.Second)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"syscall"
 )
 
@@ -23,8 +24,12 @@ func Root() (string, error) {
 	return "", fmt.Errorf("there is no go.mod in %s or above it", dir)
 }
 
-// Coordsvc builds the service and returns the path of its program.
-func Coordsvc() (path string, err error) {
+// Coordsvc builds the service at the first call, and returns the path of its program.
+func Coordsvc() (string, error) { return built() }
+
+var built = sync.OnceValues(build) //nolint:gochecknoglobals // once for a process is what is meant
+
+func build() (path string, err error) {
 	root, err := Root()
 	if err != nil {
 		return "", err
@@ -42,9 +47,9 @@ func Coordsvc() (path string, err error) {
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		return "", fmt.Errorf("lock %s: %w", lock.Name(), err)
 	}
-	build := exec.Command("go", "build", "-buildvcs=false", "-o", path, "./cmd/coordsvc") //nolint:noctx,gosec // before any test; the path is ours
-	build.Dir = root
-	if out, err := build.CombinedOutput(); err != nil {
+	cmd := exec.Command("go", "build", "-buildvcs=false", "-o", path, "./cmd/coordsvc") //nolint:noctx,gosec // before any test; the path is ours
+	cmd.Dir = root
+	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the service: %w\n%s", err, out)
 	}
 	return path, nil

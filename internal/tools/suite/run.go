@@ -26,6 +26,11 @@ func (r *runner) runOnce(chosen []stage) (ok bool) {
 	var printedBehind bytes.Buffer
 	var background sync.WaitGroup
 	background.Go(func() {
+		for _, s := range chosen[1:] { // the first compiles at once
+			if s.race {
+				s.precompile()
+			}
+		}
 		for _, s := range chosen {
 			if s.background {
 				behind.add(r.run(s, &printedBehind))
@@ -41,6 +46,13 @@ func (r *runner) runOnce(chosen []stage) (ok bool) {
 	_, _ = printedBehind.WriteTo(r.out)
 	all.add(behind)
 	return r.report(all, time.Since(began))
+}
+
+// precompile fills the build cache with the time that earlier stages leave idle. The stage itself reports errors.
+func (s stage) precompile() {
+	packages, _ := s.listPackages()
+	args := []string{"-n", "19", "go", "list", "-race", "-test", "-export", "-tags", s.tag}
+	_ = exec.Command("nice", append(args, packages...)...).Run() //nolint:gosec,noctx // the stages are ours; ends with this program
 }
 
 func (r *runner) run(s stage, out io.Writer) results {
@@ -88,7 +100,7 @@ func (r *runner) test(s stage, out io.Writer) (events []byte, err error) {
 		args = append(args, "--rerun-fails=1", "--rerun-fails-abort-on-data-race")
 	}
 	// The linters have vetted everything.
-	args = append(args, "--", "-shuffle=on", "-count=1", "-vet=off", "-timeout", timeout)
+	args = append(args, "--", "-shuffle=on", "-count=1", "-vet=off", "-timeout", timeout, "-tags", s.tag)
 	if s.race {
 		args = append(args, "-race")
 	}

@@ -15,8 +15,10 @@ type stage struct {
 	dir string
 	// packages are patterns. A package in except is left to another stage.
 	packages, except []string
-	flags            []string
-	race             bool
+	// tag is the build tag of its tests, if they have one.
+	tag   string
+	flags []string
+	race  bool
 	// repeat runs a failed test once more, alone. Such tests depend on other processes and on the machine's load.
 	repeat bool
 	// background stages have no time limits. They run beside the others, with the lowest priority.
@@ -29,14 +31,14 @@ func stages() []stage {
 	// These send thousands of requests, one after the other. Other tests run the same calls with the race detector.
 	const scale = "CostDoesNotGrow|ALongSearchEnds|SearchStopsAtItsBound|BeyondWhatASearchReads|NoExtremeValueInAnyField"
 	return []stage{
-		{name: "lint", packages: []string{"./test/lint"}, flags: []string{"-tags", "lint"}},
+		{name: "lint", packages: []string{"./test/lint"}, tag: "lint"},
 		{name: "unit", packages: []string{"./..."}, except: pure, race: true, flags: []string{"-skip", scale}},
 		{name: "pure", packages: pure},
 		{name: "scale", packages: []string{"./internal/api", "./internal/coordinator"}, flags: []string{"-run", scale}},
 		{name: "tools", dir: "internal/tools", packages: []string{"./..."}},
 		// These wait more than they work, each for engines of its own.
 		{
-			name: "integration", race: true, repeat: true, flags: []string{"-tags", "integration", "-p", "4"},
+			name: "integration", race: true, repeat: true, tag: "integration", flags: []string{"-p", "4"},
 			packages: []string{
 				"./internal/amqpbus", "./internal/ledger/postgres", "./internal/consulelector", "./test/observability",
 				"./internal/ledger/consul", "./test/engine",
@@ -44,17 +46,17 @@ func stages() []stage {
 		},
 		// The program under test is another process, so the race detector would watch only the tests.
 		{
-			name: "e2e", repeat: true, flags: []string{"-tags", "e2e", "-p", "2", "-parallel", "6"},
+			name: "e2e", repeat: true, tag: "e2e", flags: []string{"-p", "2", "-parallel", "6"},
 			packages: []string{"./test/e2e", "./test/e2e/browser", "./test/e2e/tour"},
 		},
 		// Some of these measure how long a handover takes, so they have a stage of their own.
 		{
-			name: "clients", repeat: true, flags: []string{"-tags", "e2e", "-parallel", "12"},
+			name: "clients", repeat: true, tag: "e2e", flags: []string{"-parallel", "12"},
 			packages: []string{"./test/e2e/clients"},
 		},
 		// The stage "unit" runs a few seeds with the race detector, which makes them ten times slower.
 		{name: "sim", background: true, packages: []string{"./test/sim"}},
-		{name: "compat", background: true, packages: []string{"./test/e2e/compat"}, flags: []string{"-tags", "e2e"}},
+		{name: "compat", background: true, packages: []string{"./test/e2e/compat"}, tag: "e2e"},
 	}
 }
 

@@ -14,9 +14,8 @@ import (
 func TestStagesListEveryPackageWithTaggedTests(t *testing.T) {
 	packages := map[string][]string{}
 	for _, s := range stages() {
-		if i := slices.Index(s.flags, "-tags"); i >= 0 {
-			tag := s.flags[i+1]
-			packages[tag] = append(packages[tag], s.packages...)
+		if s.tag != "" {
+			packages[s.tag] = append(packages[s.tag], s.packages...)
 		}
 	}
 	root, tagged := os.DirFS("../../.."), 0

@@ -8,7 +8,8 @@ import (
 
 // sample is a stage of packages in testdata/sample, whose names say what they do.
 func sample(packages ...string) stage {
-	return stage{name: "sample", dir: "testdata/sample", packages: packages, flags: []string{"-timeout=3s", "-shuffle=off"}}
+	flags := []string{"-timeout=3s", "-shuffle=off"}
+	return stage{name: "sample", dir: "testdata/sample", packages: packages, flags: flags}
 }
 
 func repeated(s stage) stage {
@@ -56,7 +57,8 @@ func TestRunOnce(t *testing.T) {
 			stage: sample("./unsteady"), prints: []string{"the first time", "\nfailed: sample/unsteady TestUnsteady\n"},
 		},
 		"a test fails when repeated": {
-			stage: repeated(sample("./broken", "./steady")), prints: []string{"always", "\nfailed: sample/broken TestBroken\n"},
+			stage:  repeated(sample("./broken", "./steady")),
+			prints: []string{"always", "\nfailed: sample/broken TestBroken\n"},
 		},
 		"a test fails in the background": {
 			stage: inBackground(sample("./broken")), prints: []string{"always", "\nfailed: sample/broken TestBroken\n"},
@@ -65,9 +67,12 @@ func TestRunOnce(t *testing.T) {
 			stage: repeated(sample("./slow")), prints: []string{"test timed out", "\nfailed: sample/slow TestHangs\n"},
 		},
 		"a package fails after its tests": {
-			stage: repeated(sample("./leaves")), prints: []string{"something is left behind", "\nfailed: sample/leaves\n"},
+			stage:  repeated(sample("./leaves")),
+			prints: []string{"something is left behind", "\nfailed: sample/leaves\n"},
 		},
-		"a test exits before another runs": {stage: repeated(sample("./cut")), prints: []string{"\nfailed: sample/cut\n"}},
+		"a test exits before another runs": {
+			stage: repeated(sample("./cut")), prints: []string{"\nfailed: sample/cut\n"},
+		},
 		"a package does not compile": {
 			stage:  repeated(sample("./unbuilt", "./steady")),
 			prints: []string{"undefined: undefined", "\nfailed: sample/unbuilt\n"},
@@ -77,9 +82,12 @@ func TestRunOnce(t *testing.T) {
 			stage: sample("./lacking"), mayLeaveOut: true, ok: true,
 			prints: []string{"\nleft out: sample/lacking TestNeeds: nginx is not installed\n", "1 left out"},
 		},
-		"no test may be left out": {stage: sample("./lacking"), prints: []string{"\nleft out: sample/lacking TestNeeds"}},
+		"no test may be left out": {
+			stage: sample("./lacking"), prints: []string{"\nleft out: sample/lacking TestNeeds"},
+		},
 		"a test is skipped for another reason": {
-			stage: sample("./skipped"), mayLeaveOut: true, prints: []string{"\nfailed: sample/skipped TestSkips: skipped"},
+			stage: sample("./skipped"), mayLeaveOut: true,
+			prints: []string{"\nfailed: sample/skipped TestSkips: skipped"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
