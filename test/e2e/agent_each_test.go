@@ -11,11 +11,13 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // stubborn is a script that ignores SIGTERM and does not exec its work. It says so if another still holds the lock.
 func stubborn(t *testing.T) string {
 	t.Helper()
+	program.Need(t, "flock")
 	return `trap "" TERM; exec 9>` + t.TempDir() + `/lock; if flock -n 9; then echo runs alone; else echo runs twice; fi; ` +
 		`sleep 120; true`
 }
@@ -61,6 +63,7 @@ func TestASecondSignalEndsTheWaitForASuccessor(t *testing.T) {
 func TestAnElectedProgramGetsItsDrainTimeoutAfterARequestToDrain(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
+	program.Need(t, "flock")
 	job := `exec 9>` + t.TempDir() + `/lock; if flock -n 9; then echo runs alone; else echo runs twice; fi; ` +
 		`trap "sleep 7; echo finished; exit" TERM; sleep 120 & wait`
 	first := wrap(t, s.url, "a", job, "--elect", "chief", "--lease", "3s")

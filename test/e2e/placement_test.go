@@ -297,6 +297,7 @@ func TestAnAgentRunsItsProgramOnlyWhileItIsElected(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+	program.Need(t, "flock")
 	// The lock shows two at once. The first program ignores SIGTERM, so only SIGKILL ends it in time.
 	job := `exec 9>` + t.TempDir() + `/lock; flock -n 9 || exit 9; echo leads; exec sleep 600`
 	first := wrap(t, "http://"+proxy.Addr(), "a", `trap "" TERM; `+job, "--elect", "nightly", "--lease", "6s")

@@ -97,7 +97,8 @@ func (r *runner) test(s stage, out io.Writer) (events []byte, err error) {
 		"--format", "pkgname", "--format-hide-empty-pkg", "--format-icons", "text", "--hide-summary", "skipped",
 	}
 	if s.repeat {
-		args = append(args, "--rerun-fails=1", "--rerun-fails-abort-on-data-race")
+		// A subtest that is repeated alone would hide the siblings that its failure prevented.
+		args = append(args, "--rerun-fails=1", "--rerun-fails-run-root-test", "--rerun-fails-abort-on-data-race")
 	}
 	// The linters have vetted everything.
 	args = append(args, "--", "-shuffle=on", "-count=1", "-vet=off", "-timeout", timeout, "-tags", s.tag)

@@ -28,8 +28,16 @@ type stage struct {
 func stages() []stage {
 	// TestTheCoreIsPure checks that these start no goroutine.
 	pure := []string{"./internal/model", "./internal/rules"}
-	// These send thousands of requests, one after the other. Other tests run the same calls with the race detector.
-	const scale = "CostDoesNotGrow|ALongSearchEnds|SearchStopsAtItsBound|BeyondWhatASearchReads|NoExtremeValueInAnyField"
+	// If you move one of these to another package, add that to the stage "scale".
+	// They send thousands of requests, one after the other. Other tests run the same calls with the race detector.
+	scale := "^(" + strings.Join([]string{
+		"TestEventsSearchStopsAtItsBoundAndGoesOn",
+		"TestHeartbeat_ItsCostDoesNotGrowWithWorkersOrSubscriptions",
+		"TestOrphansFindsAnExactNameBeyondWhatASearchReads",
+		"TestPageCostDoesNotGrowWithTheRecords",
+		"TestPage_ALongSearchEndsAtItsBoundAndGoesOn",
+		"TestServeHTTP_NoExtremeValueInAnyFieldBreaksTheService",
+	}, "|") + ")$"
 	return []stage{
 		{name: "lint", packages: []string{"./test/lint"}, tag: "lint"},
 		{name: "unit", packages: []string{"./..."}, except: pure, race: true, flags: []string{"-skip", scale}},

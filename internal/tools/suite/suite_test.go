@@ -53,6 +53,9 @@ func TestRunOnce(t *testing.T) {
 			stage: repeated(sample("./steady", "./unsteady")), ok: true,
 			prints: []string{"the first time", "\nunsteady: sample/unsteady TestUnsteady/part\n"},
 		},
+		"an unsteady subtest hides a broken one": {
+			stage: repeated(sample("./hiding")), prints: []string{"\nfailed: sample/hiding TestHides/broken\n"},
+		},
 		"a test is not repeated": {
 			stage: sample("./unsteady"), prints: []string{"the first time", "\nfailed: sample/unsteady TestUnsteady\n"},
 		},

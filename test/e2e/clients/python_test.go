@@ -40,11 +40,13 @@ func pytest(t *testing.T, args ...string) {
 
 func TestThePythonPackagePassesItsOwnTests(t *testing.T) {
 	t.Parallel()
+	program.Need(t, "openssl")
 	pytest(t, "-k", "not "+timedPythonTests, "-n", "4", "--dist", "worksteal")
 }
 
 func TestThePythonPackageBuildsAndInstallsFromGitOnTheSystemsPython(t *testing.T) {
 	t.Parallel()
+	program.Need(t, "git")
 	python, tools := program.SystemPython(t, "pip"), program.ToolsPython(t)
 	repository, site := t.TempDir(), t.TempDir()
 	copied := filepath.Join(repository, "clients", "python")

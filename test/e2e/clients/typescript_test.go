@@ -13,12 +13,14 @@ import (
 
 func compiledTypeScript(t *testing.T) (dir string) {
 	t.Helper()
+	program.Need(t, "npm")
 	program.Built(t, "node/node_modules")
 	return typeScriptPackage.path(t, ".")
 }
 
 // Some of them measure a handover, so no other test runs meanwhile. The preparation has run "pretest".
 func TestTheTypeScriptPackagePassesItsOwnTests(t *testing.T) {
+	program.Need(t, "openssl")
 	in(t, compiledTypeScript(t), "env", "COORDSVC_BINARY="+coordsvc(t), "npm", "test", "--ignore-scripts")
 }
 

@@ -55,6 +55,7 @@ func onGeneratedPython(t *testing.T, name string) (interpreter, script string) {
 
 func onGeneratedTypeScript(t *testing.T, name string) (interpreter, script string) {
 	t.Helper()
+	program.Need(t, "npx")
 	program.Built(t, "generators/typescript/node_modules")
 	return program.Need(t, "node"), generatedTypeScript.path(t, "built/"+name)
 }

@@ -66,6 +66,9 @@ func (c *closedLists) collect(part any) {
 		if values, is := part["enum"].([]any); is {
 			c.add(values)
 		}
+		for _, keyword := range []string{"oneOf", "anyOf"} {
+			c.add(constants(part[keyword]))
+		}
 		if reference, is := part["$ref"].(string); is && !c.followed[reference] {
 			c.followed[reference] = true
 			c.collect(lookUp(c.document, strings.Split(reference, "/")[1:]...))
@@ -76,6 +79,15 @@ func (c *closedLists) collect(part any) {
 	}
 }
 
+// constants returns the values of alternatives that each allow only one.
+func constants(alternatives any) (values []any) {
+	list, _ := alternatives.([]any)
+	for _, alternative := range list {
+		values = append(values, lookUp(alternative, "const"))
+	}
+	return values
+}
+
 func (c *closedLists) add(values []any) {
 	var names []string
 	for _, value := range values {
@@ -84,7 +96,9 @@ func (c *closedLists) add(values []any) {
 		}
 	}
 	slices.Sort(names)
-	c.found[strings.Join(names, " ")] = true
+	if len(names) > 0 {
+		c.found[strings.Join(names, " ")] = true
+	}
 }
 
 func closedListsOf(document any, parts ...any) []string {
@@ -122,10 +136,11 @@ func TestCompatClosedListsNeitherGrowNorAppear(t *testing.T) {
 		text, old, replacement string
 		breaks                 bool
 	}{
-		"a value in an answer": {inAnswers, contract, "enum: [served,", "enum: [served, novel,", true},
-		"a list in an answer":  {inAnswers, contract, " stalled: {type: boolean,", " stalled: {enum: [novel],", true},
-		"a value in a request": {inAnswers, contract, "enum: [newest,", "enum: [newest, novel,", false},
-		"a value in an event":  {inEvents, schema, `"dropped",`, `"dropped", "novel",`, true},
+		"a value in an answer":  {inAnswers, contract, "enum: [served,", "enum: [served, novel,", true},
+		"a list in an answer":   {inAnswers, contract, " stalled: {type: boolean,", " stalled: {enum: [novel],", true},
+		"a value in a request":  {inAnswers, contract, "enum: [newest,", "enum: [newest, novel,", false},
+		"constants in an event": {inEvents, schema, `"minLength": 1`, `"oneOf": [{"const": "novel"}]`, true},
+		"a value in an event":   {inEvents, schema, `"dropped",`, `"dropped", "novel",`, true},
 	} {
 		found := strings.Join(c.lists(changed(t, c.text, c.old, c.replacement)), " ")
 		assert.Equal(t, c.breaks, strings.Contains(found, "novel"), name)

@@ -39,6 +39,8 @@ func TestCompatPythonAPI(t *testing.T) {
 	checkPackage(t, breaks, path(t, "clients/python/src"), []plant{
 		{"coordsvc/__init__.py", "Unreachable", "Error", "coordsvc.Unreachable"},
 		{"coordsvc/_share.py", "def progress(", "def advance(", "Share.progress"},
+		{"coordsvc/_share.py", "self.token", "self.epoch", "Share.token can be read"},
+		{"coordsvc/_worker.py", "@serves.setter", "@serves.deleter", "Worker.serves has a setter"},
 		{"coordsvc/_elector.py", "ttl: float = 15.0", "ttl: float = 5.0", "Elector.__init__(ttl)"},
 		{"coordsvc/_worker.py", "serves:", "names:", "Worker.__init__(serves)"},
 		{"coordsvc/webhooks.py", "def verify(", "async def verify(", "verify"},
@@ -57,6 +59,10 @@ func TestCompatTypeScriptAPI(t *testing.T) {
 	checkPackage(t, breaks, current+"/built/src", []plant{
 		{"index.d.ts", ", Unreachable", "", "Unreachable was removed"},
 		{"share.d.ts", "progress(", "advance(", "Share.progress was removed"},
+		{"share.d.ts", ", index?: number | undefined", "", "Share(2) was removed"},
+		{"worker.d.ts", "failed?:", "crashed?:", "Worker.close(0).failed was removed"},
+		{"worker.d.ts", "set serves(", "replace(", "the setter of Worker.serves was removed"},
+		{"errors.d.ts", "Lost extends CoordsvcError", "Lost extends Error", "Lost extends CoordsvcError was removed"},
 		{"elector.d.ts", "ttl?:", "lease?:", "ElectorOptions.ttl was removed"},
 		{"run.d.ts", "capacity?:", "capacity:", "RunOptions has an incompatible type"},
 		{"verify.d.ts", "secret: string", "secret: number", "verify has an incompatible type"},

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"iter"
 	"net/url"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -83,6 +84,24 @@ func checkRecords(t *testing.T, store string) {
 	encode(t, current, "secret/terms", s.Terms.All())
 	require.Greater(t, len(released), 20)
 	assert.Empty(t, missing("", released, current))
+}
+
+// The recorded stores do not have every field.
+func TestCompatRecordsKeepEveryFieldAndItsType(t *testing.T) {
+	t.Parallel()
+	source, err := filepath.Abs("testdata/fields/main.go")
+	require.NoError(t, err)
+	fields := func(module string) []string {
+		// The overlay puts the program into the module, where it may import internal packages.
+		overlay := filepath.Join(t.TempDir(), "overlay.json")
+		text, err := json.Marshal(map[string]any{"Replace": map[string]string{module + "/fields/main.go": source}})
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(overlay, text, 0o600))
+		return strings.Split(run(t, module, "go", "run", "-overlay", overlay, "fields/main.go"), "\n")
+	}
+	released, current := fields(program.Baseline.Source(t, ".")), fields(path(t, "."))
+	require.Subset(t, released, []string{"webhook.headers{} string", "secret/placement.not_before string"})
+	assert.Empty(t, slices.DeleteFunc(released, func(field string) bool { return slices.Contains(current, field) }))
 }
 
 func TestCompatReleaseKnowsEveryRecordFamily(t *testing.T) {

@@ -8,11 +8,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // The README's two terminals are background jobs here. The clone comes from a commit of the working tree.
 func TestReadmeWorksAsPasted(t *testing.T) {
 	t.Parallel()
+	program.Need(t, "git")
 	steps := blocks(t, "../../README.md", "sh")
 	require.Len(t, steps, 4)
 	assert.Contains(t, page(t, "../../.ci/run"), "exec "+strings.TrimSpace(steps[3])+" ", "CI runs the last block")

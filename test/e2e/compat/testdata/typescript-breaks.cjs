@@ -15,15 +15,33 @@ function exportsOf(index) {
   return new Map(checker.getExportsOfModule(module).map((symbol) => [symbol.name, checker.getAliasedSymbol(symbol)]));
 }
 
-const members = (symbol) => checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).map((m) => m.name);
+const isPublic = (symbol) => symbol.declarations?.some((d) => !d.getSourceFile().fileName.includes("/node_modules/"));
 
-// Programs receive functions and classes, so the new must pass as the old. They create values of the other types, so
-// the old must pass as the new.
-function compatible(released, current) {
-  if (released.flags & ts.SymbolFlags.Value) {
-    return checker.isTypeAssignableTo(checker.getTypeOfSymbol(current), checker.getTypeOfSymbol(released));
+// Lists what a program can use of a type. Assignability alone accepts a lost parameter, option, setter or base class.
+function* uses(path, type, depth = 4) {
+  yield path;
+  if (depth === 0) return;
+  type = checker.getNonNullableType(type);
+  for (const signature of [...type.getCallSignatures(), ...type.getConstructSignatures()]) {
+    for (const [i, parameter] of signature.parameters.entries()) {
+      yield* uses(`${path}(${i})`, checker.getTypeOfSymbol(parameter), depth - 1);
+    }
   }
-  return checker.isTypeAssignableTo(checker.getDeclaredTypeOfSymbol(released), checker.getDeclaredTypeOfSymbol(current));
+  for (const base of type.isClass() ? checker.getBaseTypes(type) : []) yield `${path} extends ${base.symbol.name}`;
+  for (const member of checker.getPropertiesOfType(type).filter(isPublic)) {
+    yield* uses(`${path}.${member.name}`, checker.getTypeOfSymbol(member), depth - 1);
+    if (member.flags & ts.SymbolFlags.SetAccessor) yield `the setter of ${path}.${member.name}`;
+  }
+}
+
+const usesOf = (name, symbol) =>
+  new Set([...uses(name, checker.getDeclaredTypeOfSymbol(symbol)), ...uses(name, checker.getTypeOfSymbol(symbol))]);
+
+// Programs create options and handlers, so the old must pass as the new. They receive everything else.
+function compatible(name, released, current) {
+  const typeOf = released.flags & ts.SymbolFlags.Value ? checker.getTypeOfSymbol : checker.getDeclaredTypeOfSymbol;
+  const [from, to] = /(Options|Handler)$/.test(name) ? [released, current] : [current, released];
+  return checker.isTypeAssignableTo(typeOf(from), typeOf(to));
 }
 
 const [releasedExports, currentExports] = indexes.map(exportsOf);
@@ -33,8 +51,9 @@ for (const [name, released] of releasedExports) {
     console.log(`${name} was removed`);
     continue;
   }
-  for (const member of members(released)) {
-    if (!members(current).includes(member)) console.log(`${name}.${member} was removed`);
+  const kept = usesOf(name, current);
+  for (const use of usesOf(name, released)) {
+    if (!kept.has(use)) console.log(`${use} was removed`);
   }
-  if (!compatible(released, current)) console.log(`${name} has an incompatible type`);
+  if (!compatible(name, released, current)) console.log(`${name} has an incompatible type`);
 }
