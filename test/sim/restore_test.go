@@ -47,6 +47,8 @@ type contender struct {
 	mu      sync.Mutex
 	waiting bool
 	epoch   uint64 // 0 unless it leads
+	// next is the call that an answer has led to. Calls that several answers made at once would arrive in any order.
+	next func(context.Context, *replica) error
 }
 
 // contest has the largest epoch and the largest claim's token that work has started with.
@@ -84,11 +86,28 @@ func (c *contest) step() {
 	if waiting {
 		return
 	}
+	c.send(k, func(ctx context.Context, r *replica) error { return call(ctx, r, k, leaves, floors) })
+}
+
+// followUp makes the calls that answers have led to.
+func (c *contest) followUp() {
+	for _, k := range c.contenders {
+		k.mu.Lock()
+		next := k.next
+		k.next = nil
+		k.mu.Unlock()
+		if next != nil {
+			c.send(k, next)
+		}
+	}
+}
+
+func (c *contest) send(k *contender, call func(context.Context, *replica) error) {
 	c.ask(&k.route, func(ctx context.Context, r *replica) error {
 		wait := func(is bool) { k.mu.Lock(); k.waiting = is; k.mu.Unlock() }
 		wait(true)
 		defer wait(false)
-		return call(ctx, r, k, leaves, floors)
+		return call(ctx, r)
 	})
 }
 
@@ -113,22 +132,32 @@ func (c *contest) stand(ctx context.Context, r *replica, k *contender, leaves bo
 // claim starts the work of a claim, and stops it at once, so that the claim stays active.
 func (c *contest) claim(ctx context.Context, r *replica, k *contender, leaves bool, floors map[string]uint64) error {
 	reply, err := r.Heartbeat(ctx, model.Heartbeat{Group: "c", InstanceID: k.id})
-	request := coordinator.ClaimRequest{Group: "c", Subscription: "work", InstanceID: k.id}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	request := coordinator.ClaimRequest{Group: "c", Subscription: "work", InstanceID: k.id}
+	claim := func(ctx context.Context, r *replica) error {
+		_, _, err := r.Claim(ctx, request)
+		return err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	switch {
 	case len(reply.Claims) == 0:
-		_, _, err = r.Claim(ctx, request)
+		k.next = claim
 	case leaves:
 		c.once("the release of work", reply.Claims[0].Token, k.id)
-		_, err = r.ReleaseClaim(ctx, reply.Claims[0].ID)
+		k.next = func(ctx context.Context, r *replica) error {
+			_, err := r.ReleaseClaim(ctx, reply.Claims[0].ID)
+			return err
+		}
 	case reply.Claims[0].Inherited:
 		request.Starting = true
-		_, _, err = r.Claim(ctx, request)
+		k.next = claim
 	default:
 		c.start("the claim", reply.Claims[0].Token, floors["the claim"])
 	}
-	return err
+	return nil
 }
 
 func TestWhateverIsRestoredNoStartUsesALowerToken(t *testing.T) {
@@ -145,6 +174,7 @@ func TestWhateverIsRestoredNoStartUsesALowerToken(t *testing.T) {
 			backups = append(backups, f.backUp())
 			for range 100 + f.rnd.IntN(400) {
 				f.world.step()
+				c.followUp()
 				if f.chance(15) {
 					c.step()
 				}
