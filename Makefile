@@ -77,7 +77,7 @@ test: ## Install what the tests need, and run them with lint and compat; lists w
 	-$(MAKE) --no-print-directory -k -j2 test-packages compile
 	-$(MAKE) --no-print-directory -k -j3 test-deps-built tools $(SUITE)
 	$(MAKE) --no-print-directory -s $(SUITE)
-	$(BIN)/suite lint pure scale tools e2e clients integration unit sim compat
+	$(BIN)/suite
 
 .PHONY: compile
 compile:
@@ -96,7 +96,7 @@ integration: test-deps $(SUITE) ## Tests on a real PostgreSQL, Consul, RabbitMQ 
 
 .PHONY: e2e
 e2e: test-deps $(SUITE) ## End-to-end tests: the real binary, a real browser, a real Prometheus
-	$(BIN)/suite e2e clients
+	$(BIN)/suite e2e browser clients compat
 
 .PHONY: compat
 compat: test-deps ## Compare with the releases in testdata/released: contract, packages, settings, chart, metrics, events, stores, upgrades
@@ -113,7 +113,7 @@ postgres-versions: test-deps ## The tests of PostgreSQL on conda-forge's oldest 
 
 .PHONY: stress
 stress: test-deps $(SUITE) ## Repeat the tests on engines and in the browser for STRESS_TIME under CPU load, and count the failures
-	$(BIN)/suite -stress $(STRESS_TIME) integration e2e
+	$(BIN)/suite -stress $(STRESS_TIME) integration e2e browser
 
 .PHONY: pictures
 pictures: test-deps ## A picture of every state of every page, wide and light, narrow and dark, into artefacts/pictures
@@ -251,15 +251,15 @@ $(BIN)/generators/python: test/e2e/clients/python/requirements.txt
 	PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip install -q --disable-pip-version-check --target $@.new -r $<
 	mv $@.new $@
 
-# Without inlining, a release compiles a quarter faster.
+# Without optimisation, a release compiles a third faster.
 $(BIN)/released/%/coordsvc: testdata/released/%/source.tar.gz
 	rm -rf $(@D) && mkdir -p $(@D) && tar -xzf $< -C $(@D)
-	$(GO) -C $(@D) build -buildvcs=false -gcflags=./...=-l -ldflags=-s -o coordsvc ./cmd/coordsvc
+	$(GO) -C $(@D) build -buildvcs=false -gcflags='./...=-N -l' -ldflags=-s -o coordsvc ./cmd/coordsvc
 
 $(BIN)/oasdiff: PKG := github.com/oasdiff/oasdiff
 $(BIN)/apidiff: PKG := golang.org/x/exp/cmd/apidiff
 $(BIN)/oasdiff $(BIN)/apidiff: $(TOOLS)/compat/go.mod $(TOOLS)/compat/go.sum
-	$(GO) -C $(TOOLS)/compat build -ldflags=-s -o $(CURDIR)/$@ $(PKG)
+	$(GO) -C $(TOOLS)/compat build -gcflags='all=-N -l' -gcflags=std= -ldflags=-s -o $(CURDIR)/$@ $(PKG)
 
 $(BIN)/golangci-lint: scripts/install-linter
 	scripts/install-linter

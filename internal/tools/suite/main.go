@@ -1,5 +1,6 @@
 // Command suite runs stages of this repository's tests through gotestsum, and ends with one verdict for all of them.
 //
+//	suite                               all stages
 //	suite lint unit e2e                 each stage once, in this order
 //	suite -stress 30m integration e2e   again and again, while busy loops occupy every core
 //

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -40,10 +39,25 @@ func stages() []stage {
 	}, "|") + ")$"
 	return []stage{
 		{name: "lint", packages: []string{"./test/lint"}, tag: "lint"},
-		{name: "unit", packages: []string{"./..."}, except: pure, race: true, flags: []string{"-skip", scale}},
 		{name: "pure", packages: pure},
 		{name: "scale", packages: []string{"./internal/api", "./internal/coordinator"}, flags: []string{"-run", scale}},
 		{name: "tools", dir: "internal/tools", packages: []string{"./..."}},
+		// The program under test is another process, so the race detector would watch only the tests.
+		{
+			name: "e2e", repeat: true, tag: "e2e", flags: []string{"-p", "2", "-parallel", "10"},
+			packages: []string{"./test/e2e", "./test/e2e/tour"},
+		},
+		// The browser keeps two cores busy. Beside it, the workers of the stage "e2e" would run much longer.
+		{
+			name: "browser", repeat: true, tag: "e2e", flags: []string{"-parallel", "6"},
+			packages: []string{"./test/e2e/browser"},
+		},
+		// Some of these measure how long a handover takes, so they have a stage of their own.
+		{
+			name: "clients", repeat: true, tag: "e2e", flags: []string{"-parallel", "12"},
+			packages: []string{"./test/e2e/clients"},
+		},
+		// The stages with the race detector come last, so that they compile in the idle time of the others.
 		// These wait more than they work, each for engines of its own.
 		{
 			name: "integration", race: true, repeat: true, tag: "integration", flags: []string{"-p", "4"},
@@ -52,16 +66,7 @@ func stages() []stage {
 				"./internal/ledger/consul", "./test/engine",
 			},
 		},
-		// The program under test is another process, so the race detector would watch only the tests.
-		{
-			name: "e2e", repeat: true, tag: "e2e", flags: []string{"-p", "2", "-parallel", "6"},
-			packages: []string{"./test/e2e", "./test/e2e/browser", "./test/e2e/tour"},
-		},
-		// Some of these measure how long a handover takes, so they have a stage of their own.
-		{
-			name: "clients", repeat: true, tag: "e2e", flags: []string{"-parallel", "12"},
-			packages: []string{"./test/e2e/clients"},
-		},
+		{name: "unit", packages: []string{"./..."}, except: pure, race: true, flags: []string{"-skip", scale}},
 		// The stage "unit" runs a few seeds with the race detector, which makes them ten times slower.
 		{name: "sim", background: true, packages: []string{"./test/sim"}},
 		{name: "compat", background: true, packages: []string{"./test/e2e/compat"}, tag: "e2e"},
@@ -69,10 +74,10 @@ func stages() []stage {
 }
 
 func choose(names []string) ([]stage, error) {
-	if len(names) == 0 {
-		return nil, errors.New("usage: suite [-stress DURATION] STAGE")
-	}
 	all := stages()
+	if len(names) == 0 {
+		return all, nil
+	}
 	var chosen []stage
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(s stage) bool { return s.name == name })
