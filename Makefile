@@ -19,6 +19,9 @@ PYTHON_PROGRAMS := $(addprefix ../../,deploy/examples/python test/e2e/compat/tes
 # Without paths in them, the packages of all checkouts share Go's build cache.
 export GOFLAGS := $(strip $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath)
 
+# The linter's cache has absolute paths. In a shared one, another checkout's findings would escape the exclusions.
+export GOLANGCI_LINT_CACHE := $(CURDIR)/$(BIN)/lint-cache$(subst /,-,$(CURDIR))
+
 # A version for `coordsvc version`; outside a git checkout it says so.
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unversioned)
 LDFLAGS := -X main.version=$(VERSION)

@@ -56,7 +56,7 @@ func SystemPython(tb testing.TB, modules ...string) string {
 // ToolsPython returns the Python of scripts/install-python, or leaves the test out.
 func ToolsPython(tb testing.TB) string {
 	tb.Helper()
-	Built(tb, "python/requirements.txt") // the script's last step
+	Built(tb, "python/requirements.txt") // the script writes it last
 	return Built(tb, "python/bin/python")
 }
 
