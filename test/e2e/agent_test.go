@@ -186,7 +186,7 @@ func TestAnAgentHandsEverySignalOn(t *testing.T) {
 	w := wrap(t,
 		s.url,
 		"w1", `for s in HUP QUIT USR1 USR2 INT; do trap "echo $s" $s; done; echo up; while :; do sleep 0.02; done`,
-		"--drain-timeout", "3s")
+		"--drain-timeout", "3s", "--signal-delay", "2s")
 	w.awaitLine("up")
 	for name, sig := range map[string]syscall.Signal{
 		"HUP": syscall.SIGHUP, "QUIT": syscall.SIGQUIT, "USR1": syscall.SIGUSR1, "USR2": syscall.SIGUSR2,

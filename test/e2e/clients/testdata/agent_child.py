@@ -25,7 +25,7 @@ def finish(*_: object) -> None:
         print("stop", name, time.time_ns() // 1_000_000, flush=True)
         with contextlib.suppress(OSError):  # the end of the test kills the agent first
             call(agent + "/hand-over", [name])
-    sys.exit(0)
+    os._exit(0)  # Python drops a SystemExit if the signal interrupts a finalizer
 
 
 def take_over() -> None:

@@ -24,7 +24,7 @@ def post(path, body):
 
 def leave(*_):
     post("/v1/shutdowns", {"intent": "graceful", "finished": "no-finished" not in wrong})
-    sys.exit(0)
+    os._exit(0)  # Python drops a SystemExit if the signal interrupts a finalizer
 
 
 if "no-signal" not in wrong:
