@@ -82,6 +82,8 @@ func consume(t *testing.T, b BusBackend, identity string, refuse func(received) 
 	if state := receive(t, b.Within, "BusUp at the start", r.states); !errors.Is(state, errUp) {
 		t.Fatalf("%s: the first state is %v", identity, state)
 	}
+	// BusUp is only about consuming. A bus drops heartbeats until it can publish, too.
+	eventually(t, b.Within, "the bus is ready", func() bool { return r.Health().Ready })
 	return r
 }
 
