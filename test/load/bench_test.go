@@ -18,8 +18,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/load/crowd"
@@ -200,8 +198,7 @@ func benchmarkStart(b *testing.B, peers int, labels ...string) {
 	b.Helper()
 	onEachStore(b, func(b *testing.B, o app.Options) {
 		args := []string{"--data-dir", b.TempDir(), "--consul-addr", o.Consul.Addr, "--postgres-url", o.Postgres.URL}
-		path, err := program.Coordsvc() // outside the measured time
-		require.NoError(b, err)
+		path := program.Current(b) // outside the measured time
 		first := spawnProgram(b, path, args...)
 		beat(b, first.address, peers, labels...)
 		first.stop()

@@ -65,8 +65,7 @@ func BenchmarkTakeover(b *testing.B) {
 // pair starts an agent that serves one subscription, and a worker that stands by and says when it gets it.
 func pair(b *testing.B, server, group string) (owner *os.Process, taken chan time.Time) {
 	b.Helper()
-	path, err := program.Coordsvc()
-	require.NoError(b, err)
+	path := program.Current(b)
 	agent := exec.CommandContext(b.Context(), path, "agent", "--server", server, "--group", group, "--each", "s", "--",
 		"sh", "-c", "echo started; exec sleep 600")
 	out, err := agent.StdoutPipe()

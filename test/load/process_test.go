@@ -27,9 +27,7 @@ type process struct {
 // spawn starts the binary, and returns when it answers.
 func spawn(b *testing.B, args ...string) process {
 	b.Helper()
-	path, err := program.Coordsvc()
-	require.NoError(b, err)
-	return spawnProgram(b, path, args...)
+	return spawnProgram(b, program.Current(b), args...)
 }
 
 func spawnProgram(b *testing.B, path string, args ...string) process {

@@ -3,8 +3,6 @@ package program
 import (
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strings"
 	"testing"
 )
 
@@ -63,13 +61,9 @@ func ToolsPython(tb testing.TB) string {
 // Built returns the absolute path of a file that `make test-deps` puts into bin/, or leaves the test out.
 func Built(tb testing.TB, name string) string {
 	tb.Helper()
-	root, err := Root()
-	if err != nil {
-		tb.Fatal(err)
-	}
-	path := filepath.Join(root, "bin", name)
+	path := Path(tb, "bin/"+name)
 	if _, err := os.Stat(path); err != nil {
-		LeaveOut(tb, strings.TrimPrefix(path, root+"/"))
+		LeaveOut(tb, "bin/"+name)
 	}
 	return path
 }

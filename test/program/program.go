@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 	"syscall"
+	"testing"
 )
 
 // Root returns the root of the checkout, above the directory in which a test runs.
@@ -22,6 +23,26 @@ func Root() (string, error) {
 		}
 	}
 	return "", fmt.Errorf("there is no go.mod in %s or above it", dir)
+}
+
+// Path returns the absolute path of a file of the checkout.
+func Path(tb testing.TB, name string) string {
+	tb.Helper()
+	root, err := Root()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return filepath.Join(root, name)
+}
+
+// Current is Coordsvc for a test, which fails if the build does.
+func Current(tb testing.TB) string {
+	tb.Helper()
+	path, err := Coordsvc()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return path
 }
 
 // Coordsvc builds the service at the first call, and returns the path of its program.

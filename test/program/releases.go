@@ -30,9 +30,5 @@ func (r Release) Source(tb testing.TB, name string) string {
 // Store returns the absolute path of a store that the release wrote.
 func (r Release) Store(tb testing.TB, name string) string {
 	tb.Helper()
-	root, err := Root()
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return filepath.Join(root, "testdata", "released", string(r), name)
+	return Path(tb, filepath.Join("testdata", "released", string(r), name))
 }

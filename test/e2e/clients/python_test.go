@@ -24,7 +24,7 @@ const timedPythonTests = "after_kill_and"
 func pytest(t *testing.T, args ...string) {
 	t.Helper()
 	out := in(t, pythonPackage, "env", append([]string{
-		"COORDSVC_BINARY=" + coordsvc(t), program.ToolsPython(t),
+		"COORDSVC_BINARY=" + program.Current(t), program.ToolsPython(t),
 		"-m", "pytest", "-q", "-rfEs", "-p", "no:cacheprovider",
 	}, args...)...)
 	t.Log(out)

@@ -38,13 +38,6 @@ func in(t *testing.T, dir, name string, args ...string) string {
 	return string(out)
 }
 
-func coordsvc(t *testing.T) string {
-	t.Helper()
-	path, err := program.Coordsvc()
-	require.NoError(t, err)
-	return path
-}
-
 // blocks are the fenced blocks of a page in a language.
 func blocks(t *testing.T, page, language string) (all [][]byte) {
 	t.Helper()
@@ -60,7 +53,7 @@ func blocks(t *testing.T, page, language string) (all [][]byte) {
 // serve starts the service with a short heartbeat timeout and answers its URL.
 func serve(t *testing.T) string {
 	t.Helper()
-	cmd := exec.Command(coordsvc(t), "serve", "--listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--log-format", "text", "--heartbeat-timeout", "4s") //nolint:noctx // ended by SIGTERM below, as in life
+	cmd := exec.Command(program.Current(t), "serve", "--listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--log-format", "text", "--heartbeat-timeout", "4s") //nolint:noctx // ended by SIGTERM below, as in life
 	stderr, err := cmd.StderrPipe()
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())

@@ -21,7 +21,7 @@ func compiledTypeScript(t *testing.T) (dir string) {
 // Some of them measure a handover, so no other test runs meanwhile. The preparation has run "pretest".
 func TestTheTypeScriptPackagePassesItsOwnTests(t *testing.T) {
 	program.Need(t, "openssl")
-	in(t, compiledTypeScript(t), "env", "COORDSVC_BINARY="+coordsvc(t), "npm", "test", "--ignore-scripts")
+	in(t, compiledTypeScript(t), "env", "COORDSVC_BINARY="+program.Current(t), "npm", "test", "--ignore-scripts")
 }
 
 func TestTheTypeScriptPackageInstallsFromItsArchive(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 func workerCheck(t *testing.T, worker ...string) (report string, code int) {
 	t.Helper()
 	t.Parallel()
-	cmd := exec.CommandContext(t.Context(), coordsvc(t), append([]string{"worker-check", "--"}, worker...)...)
+	cmd := exec.CommandContext(t.Context(), program.Current(t), append([]string{"worker-check", "--"}, worker...)...)
 	cmd.Stderr = t.Output()
 	out, _ := cmd.Output() // the code tells
 	return string(out), cmd.ProcessState.ExitCode()
@@ -31,7 +31,7 @@ func passesWorkerCheck(t *testing.T, worker ...string) {
 }
 
 func TestWorkerCheckPassesTheAgentAndSoTheGoClientWithHandlers(t *testing.T) {
-	passesWorkerCheck(t, coordsvc(t), "agent", "--each", "bot-{0..3}", "--", "sleep", "600")
+	passesWorkerCheck(t, program.Current(t), "agent", "--each", "bot-{0..3}", "--", "sleep", "600")
 }
 
 func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {

@@ -20,7 +20,7 @@ var claimingWorkers = map[string]func(*testing.T) command{
 	},
 	"agent": func(t *testing.T) command {
 		t.Helper()
-		python, agent := program.SystemPython(t), coordsvc(t)
+		python, agent := program.SystemPython(t), program.Current(t)
 		return func(server, id string) []string {
 			return []string{
 				agent, "agent", "--server", server, "--instance-id", id, "--stop-on-lost", "--",

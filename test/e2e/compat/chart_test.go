@@ -131,5 +131,5 @@ func TestCompatChartUsesEveryReleasedValue(t *testing.T) {
 	}
 	released := used(program.Baseline.Source(t, chart))
 	require.Subset(t, released, []string{".Values.postgres.existingSecret", ".apiFrom"})
-	assert.Subset(t, used(path(t, chart)), released)
+	assert.Subset(t, used(program.Path(t, chart)), released)
 }

@@ -29,7 +29,7 @@ func TestCompatHTTPContract(t *testing.T) {
 		return strings.TrimSpace(run(t, ".", oasdiff, "breaking", "--format", "json", "--flatten-params",
 			"--severity-levels", "testdata/severity.txt", released, file))
 	}
-	current := read(t, path(t, "openapi.yaml"))
+	current := read(t, program.Path(t, "openapi.yaml"))
 	assert.Equal(t, "[]", breaks(current))
 
 	broken := changed(t, changed(t, current, "load_factor", "load"), "enum: [open, held,", "enum: [open, novel, held,")

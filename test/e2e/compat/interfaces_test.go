@@ -17,14 +17,6 @@ import (
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-// path returns the absolute path of a file of the repository.
-func path(t *testing.T, name string) string {
-	t.Helper()
-	abs, err := filepath.Abs(filepath.Join("..", "..", "..", name))
-	require.NoError(t, err)
-	return abs
-}
-
 func read(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)
@@ -35,7 +27,7 @@ func read(t *testing.T, file string) string {
 // versions returns the text of a file in the baseline, and in this tree.
 func versions(t *testing.T, name string) (released, current string) {
 	t.Helper()
-	return read(t, program.Baseline.Source(t, name)), read(t, path(t, name))
+	return read(t, program.Baseline.Source(t, name)), read(t, program.Path(t, name))
 }
 
 // changed replaces every occurrence of a text, and fails if there is none.
@@ -95,8 +87,7 @@ func flags(t *testing.T, binary string, command ...string) []string {
 
 func TestCompatCommandsAndFlags(t *testing.T) {
 	t.Parallel()
-	current, err := program.Coordsvc()
-	require.NoError(t, err)
+	current := program.Current(t)
 	released := flags(t, program.Baseline.Coordsvc(t))
 	require.Subset(t, released, []string{"token new", "shutdown --drain-timeout duration(default 30s)"})
 	assert.Subset(t, flags(t, current), released)
@@ -122,8 +113,7 @@ func TestCompatKeysOfTheSettingsFile(t *testing.T) {
 	keys := func(binary string) []string {
 		return regexp.MustCompile(`(?m)^\w+:`).FindAllString(run(t, ".", binary, "config", "check"), -1)
 	}
-	current, err := program.Coordsvc()
-	require.NoError(t, err)
+	current := program.Current(t)
 	released := keys(program.Baseline.Coordsvc(t))
 	require.Greater(t, len(released), 40)
 	assert.Subset(t, keys(current), released)

@@ -36,7 +36,7 @@ func TestCompatPythonAPI(t *testing.T) {
 	t.Parallel()
 	python, released := program.ToolsPython(t), program.Baseline.Source(t, "clients/python/src")
 	breaks := func(dir string) string { return run(t, ".", python, "testdata/python_breaks.py", released, dir) }
-	checkPackage(t, breaks, path(t, "clients/python/src"), []plant{
+	checkPackage(t, breaks, program.Path(t, "clients/python/src"), []plant{
 		{"coordsvc/__init__.py", "Unreachable", "Error", "coordsvc.Unreachable"},
 		{"coordsvc/_share.py", "def progress(", "def advance(", "Share.progress"},
 		{"coordsvc/_share.py", "self.token", "self.epoch", "Share.token can be read"},
@@ -52,7 +52,7 @@ func TestCompatTypeScriptAPI(t *testing.T) {
 	t.Parallel()
 	node, tools := program.Need(t, "node"), program.Built(t, "node/node_modules")
 	released := program.TypeScriptPackage(t, program.Baseline.Source(t, "clients/typescript"))
-	current := program.TypeScriptPackage(t, path(t, "clients/typescript"))
+	current := program.TypeScriptPackage(t, program.Path(t, "clients/typescript"))
 	breaks := func(dir string) string {
 		return run(t, ".", node, "testdata/typescript-breaks.cjs", tools, released+"/built/src", dir)
 	}

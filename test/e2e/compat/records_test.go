@@ -99,7 +99,7 @@ func TestCompatRecordsKeepEveryFieldAndItsType(t *testing.T) {
 		require.NoError(t, os.WriteFile(overlay, text, 0o600))
 		return strings.Split(run(t, module, "go", "run", "-overlay", overlay, "fields/main.go"), "\n")
 	}
-	released, current := fields(program.Baseline.Source(t, ".")), fields(path(t, "."))
+	released, current := fields(program.Baseline.Source(t, ".")), fields(program.Path(t, "."))
 	require.Subset(t, released, []string{"webhook.headers{} string", "secret/placement.not_before string"})
 	assert.Empty(t, slices.DeleteFunc(released, func(field string) bool { return slices.Contains(current, field) }))
 }
@@ -118,6 +118,7 @@ func TestCompatReleaseKnowsEveryRecordFamily(t *testing.T) {
 		require.Contains(t, all, "peer")
 		return all
 	}
-	assert.ElementsMatch(t, families(program.Oldest.Source(t, "internal/state")), families(path(t, "internal/state")),
+	const dir = "internal/state"
+	assert.ElementsMatch(t, families(program.Oldest.Source(t, dir)), families(program.Path(t, dir)),
 		"a released replica cannot lead with a record of a new family; see docs/compatibility.md")
 }

@@ -51,7 +51,7 @@ func python(t *testing.T, script string) {
 
 func TestTheGuideToElectionsWorksAsPasted(t *testing.T) {
 	t.Parallel()
-	address := serve(t, build(t))
+	address := serve(t, program.Current(t))
 	out := paste(t, address, strings.ReplaceAll(strings.Join(blocks(t, "elections.md", "sh"), ""), documented, address))
 	inOrder(t, out, []string{
 		`"is_leader":true`, `"is_leader":false`, // the first attempts
@@ -68,7 +68,7 @@ func TestTheGuideToElectionsWorksAsPasted(t *testing.T) {
 // The holder of the guide leads while it renews, by its own clock; another one of the same kind follows it.
 func TestTheHolderOfTheGuideKeepsTheRule(t *testing.T) {
 	t.Parallel()
-	address := serve(t, build(t))
+	address := serve(t, program.Current(t))
 	holder := strings.ReplaceAll(page(t, "../../deploy/examples/python/election.py"), documented, address)
 	python(t, holder+`
 a, b, first = Election("e", "a/1", 2), Election("e", "b/1", 2), None
@@ -103,7 +103,7 @@ assert a.leads(), "no answer costs nothing until the deadline"
 
 func TestTheGuideToTakeOversWorksAsPasted(t *testing.T) {
 	t.Parallel()
-	address := serve(t, build(t))
+	address := serve(t, program.Current(t))
 	out := paste(t, address, strings.ReplaceAll(strings.Join(blocks(t, "takeover.md", "sh"), ""), documented, address))
 	inOrder(t, out, []string{
 		`"status":"draining"`,
@@ -141,7 +141,7 @@ assert db.execute("SELECT token FROM fences WHERE subscription = 's'").fetchone(
 // The worker of the guide is built as it stands, beats, and drains when it is told to end.
 func TestTheWorkerOfTheGuideToGoWorksAsPasted(t *testing.T) {
 	t.Parallel()
-	address := serve(t, build(t))
+	address := serve(t, program.Current(t))
 	dir := t.TempDir()
 	source, worker := filepath.Join(dir, "main.go"), filepath.Join(dir, "worker")
 	if err := os.WriteFile(source, []byte(blocks(t, "go.md", "go")[0]), 0o600); err != nil {
@@ -172,7 +172,7 @@ until_it_is terminated
 
 func TestTheGuideToTheAgentWorksAsPasted(t *testing.T) {
 	t.Parallel()
-	coordsvc := build(t)
+	coordsvc := program.Current(t)
 	address := serve(t, coordsvc)
 	script := strings.Join(blocks(t, "agent.md", "sh")[1:], "") // the first one shows the form
 	script = strings.NewReplacer(documented, address, "bin/coordsvc", coordsvc).Replace(script)
@@ -191,7 +191,7 @@ func TestTheGuideToTheAgentWorksAsPasted(t *testing.T) {
 
 func TestTheGuideToCurlWorksAsPasted(t *testing.T) {
 	t.Parallel()
-	address := serve(t, build(t))
+	address := serve(t, program.Current(t))
 	out := paste(t, address, strings.ReplaceAll(strings.Join(blocks(t, "curl.md", "sh"), ""), documented, address))
 	inOrder(t, out, []string{
 		`"status":"healthy"`, // at the second replica

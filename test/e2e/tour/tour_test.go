@@ -31,7 +31,7 @@ const patience = 5 * time.Minute
 func TestTutorialWorksAsPasted(t *testing.T) {
 	t.Parallel()
 	const mark = "end-of-block"
-	address := serve(t, build(t))
+	address := serve(t, program.Current(t))
 	script := strings.Join(blocks(t, "../tutorial.md", "sh"), "echo "+mark+"\n")
 	out := paste(t, address, strings.ReplaceAll(script, documented, address))
 	onlyProblem(t, out, "claim-held")
@@ -87,15 +87,6 @@ func onlyProblem(t *testing.T, out, kind string) {
 			t.Errorf("met with %s:\n%s", problem, out)
 		}
 	}
-}
-
-func build(t *testing.T) string {
-	t.Helper()
-	path, err := program.Coordsvc()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
 }
 
 // serve starts the program on a free port and returns its address, read from what it logs when it can be asked.
