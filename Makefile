@@ -16,8 +16,13 @@ RELEASED := $(patsubst testdata/%,$(BIN)/%/coordsvc,$(wildcard testdata/released
 
 PYTHON_PROGRAMS := $(addprefix ../../,deploy/examples/python test/e2e/compat/testdata test/e2e/testdata)
 
-# Without paths in them, the packages of all checkouts share Go's build cache.
-export GOFLAGS := $(strip $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath)
+# Without paths in them, the packages of all checkouts share Go's build cache. Without the tables that only a debugger
+# reads, they compile faster.
+BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(strip $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)))
+
+# For programs that only the tests run. They compile a third faster, and share the optimised standard library.
+UNOPTIMISED := -N -l -dwarf=false
 
 # The linter's cache has absolute paths. In a shared one, another checkout's findings would escape the exclusions.
 export GOLANGCI_LINT_CACHE := $(CURDIR)/$(BIN)/lint-cache$(subst /,-,$(CURDIR))
@@ -91,7 +96,7 @@ test-all: test kubernetes-check dist-test compose-check postgres-versions fuzz-s
 
 .PHONY: unit
 unit: $(SUITE) ## Unit tests in random order, with the race detector where there are goroutines
-	$(BIN)/suite unit pure scale tools
+	$(BIN)/suite unit sim-race pure scale tools
 
 .PHONY: integration
 integration: test-deps $(SUITE) ## Tests on a real PostgreSQL, Consul, RabbitMQ and promtool
@@ -254,15 +259,14 @@ $(BIN)/generators/python: test/e2e/clients/python/requirements.txt
 	PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip install -q --disable-pip-version-check --target $@.new -r $<
 	mv $@.new $@
 
-# Without optimisation, a release compiles a third faster.
 $(BIN)/released/%/coordsvc: testdata/released/%/source.tar.gz
 	rm -rf $(@D) && mkdir -p $(@D) && tar -xzf $< -C $(@D)
-	$(GO) -C $(@D) build -buildvcs=false -gcflags='./...=-N -l' -ldflags=-s -o coordsvc ./cmd/coordsvc
+	$(GO) -C $(@D) build -buildvcs=false -gcflags='./...=$(UNOPTIMISED)' -ldflags=-s -o coordsvc ./cmd/coordsvc
 
 $(BIN)/oasdiff: PKG := github.com/oasdiff/oasdiff
 $(BIN)/apidiff: PKG := golang.org/x/exp/cmd/apidiff
 $(BIN)/oasdiff $(BIN)/apidiff: $(TOOLS)/compat/go.mod $(TOOLS)/compat/go.sum
-	$(GO) -C $(TOOLS)/compat build -gcflags='all=-N -l' -gcflags=std= -ldflags=-s -o $(CURDIR)/$@ $(PKG)
+	$(GO) -C $(TOOLS)/compat build -gcflags='all=$(UNOPTIMISED)' -gcflags=std=-dwarf=false -ldflags=-s -o $(CURDIR)/$@ $(PKG)
 
 $(BIN)/golangci-lint: scripts/install-linter
 	scripts/install-linter

@@ -27,6 +27,7 @@ type stage struct {
 func stages() []stage {
 	// TestTheCoreIsPure checks that these start no goroutine.
 	pure := []string{"./internal/model", "./internal/rules"}
+	sim := []string{"./test/sim"}
 	// If you move one of these to another package, add that to the stage "scale".
 	// They send thousands of requests, one after the other. Other tests run the same calls with the race detector.
 	scale := "^(" + strings.Join([]string{
@@ -66,9 +67,13 @@ func stages() []stage {
 				"./internal/ledger/consul", "./test/engine",
 			},
 		},
-		{name: "unit", packages: []string{"./..."}, except: pure, race: true, flags: []string{"-skip", scale}},
-		// The stage "unit" runs a few seeds with the race detector, which makes them ten times slower.
-		{name: "sim", background: true, packages: []string{"./test/sim"}},
+		{
+			name: "unit", race: true, flags: []string{"-skip", scale},
+			packages: []string{"./..."}, except: slices.Concat(pure, sim),
+		},
+		{name: "sim", background: true, packages: sim},
+		// The race detector makes a seed ten times slower, so this stage runs fewer.
+		{name: "sim-race", background: true, race: true, packages: sim},
 		{name: "compat", background: true, packages: []string{"./test/e2e/compat"}, tag: "e2e"},
 	}
 }
