@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Bus is the coordinator.Bus on RabbitMQ.
+// Bus is the ports.Bus on RabbitMQ.
 type Bus struct {
 	options Options
 	// run names this process's run; address is the URL without credentials.
@@ -64,7 +64,7 @@ func New(options Options) (*Bus, error) {
 	return b, nil
 }
 
-// PublishHeartbeat implements coordinator.Bus.
+// PublishHeartbeat implements ports.Bus.
 func (b *Bus) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 	if _, _, err := b.usable(); err != nil {
 		b.counts.dropped.Add(1)
@@ -81,7 +81,7 @@ func (b *Bus) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 	}
 }
 
-// PublishShutdown implements coordinator.Bus; nil means that the broker has it.
+// PublishShutdown implements ports.Bus; nil means that the broker has it.
 func (b *Bus) PublishShutdown(ctx context.Context, n model.Shutdown) error {
 	if err := b.publish(ctx, model.TopicShutdown, EncodeShutdown(n)); err != nil {
 		return fmt.Errorf("publish shutdown of %q: %w", n.InstanceID, err)
@@ -89,7 +89,7 @@ func (b *Bus) PublishShutdown(ctx context.Context, n model.Shutdown) error {
 	return nil
 }
 
-// PublishAssignment implements coordinator.Bus; nil means that the broker has it.
+// PublishAssignment implements ports.Bus; nil means that the broker has it.
 func (b *Bus) PublishAssignment(ctx context.Context, a model.Assignment) error {
 	if err := b.publish(ctx, model.TopicWorkAssignment, EncodeAssignment(a)); err != nil {
 		return fmt.Errorf("publish assignment to %q: %w", a.TargetInstanceID, err)
@@ -163,7 +163,7 @@ func (b *Bus) reconnect(ctx context.Context, once func(context.Context) (worked 
 	set(errStopped)
 }
 
-// Health implements coordinator.Bus.
+// Health implements ports.Bus.
 func (b *Bus) Health() model.PartHealth {
 	b.mu.Lock()
 	defer b.mu.Unlock()

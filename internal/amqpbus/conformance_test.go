@@ -15,8 +15,8 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -110,7 +110,7 @@ func TestBusConformance(t *testing.T) {
 		exchange := name[strings.LastIndex(name, "/")+1:]
 		announcer := newWorker(t, broker)
 		return conformance.BusBackend{
-			New: func(t *testing.T, identity string) coordinator.Bus {
+			New: func(t *testing.T, identity string) ports.Bus {
 				t.Helper()
 				b, err := New(Options{
 					URL: through(t, broker, proxy), Exchange: exchange, Cluster: exchange, Identity: identity,
@@ -121,7 +121,7 @@ func TestBusConformance(t *testing.T) {
 				}
 				return b
 			},
-			Run: func(ctx context.Context, b coordinator.Bus, r *conformance.Receiver) error {
+			Run: func(ctx context.Context, b ports.Bus, r *conformance.Receiver) error {
 				return b.(*Bus).Run(ctx, r)
 			},
 			Cut:     func(*testing.T) { proxy.Refuse() },

@@ -24,6 +24,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -94,7 +95,7 @@ func startWith(t *testing.T, with setup) *harness {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
 	h.store = &flakyStore{Store: store}
-	bus := coordinator.NoBus{Since: time.Now()}
+	bus := ports.NoBus{Since: time.Now()}
 	var c *coordinator.Coordinator
 	elector := cluster.NewStandalone("node-a", "",
 		func(ctx context.Context, session string) (uint64, error) {

@@ -85,7 +85,7 @@ func orphan(o coordinator.Orphan) apigen.Orphan {
 		Deadline:      timeOrNull(o.Deadline),
 		LastSeen:      timeOrNull(o.LastSeen),
 		CoveredBy:     orEmpty(o.CoveredBy),
-		HeldUntil:     timeOrNull(o.HeldUntil),
+		HeldUntil:     timeOrNull(o.DelayedUntil),
 		Claim:         optional(o.Claim, claim),
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -26,7 +27,7 @@ func (s slowStore) Append(context.Context, string, ledger.Entry) error {
 	return s.answer()
 }
 
-type onlyReplica struct{ coordinator.Elector }
+type onlyReplica struct{ ports.Elector }
 
 func (onlyReplica) Identity() string { return "a" }
 func (onlyReplica) IsLeader() bool   { return true }

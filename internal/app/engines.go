@@ -14,17 +14,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/amqpbus"
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/consulelector"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/consul"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // engines are the adapters that this replica runs on.
 type engines struct {
 	ledger  ledger.Store
-	elector coordinator.Elector
-	bus     coordinator.Bus
+	elector ports.Elector
+	bus     ports.Bus
 	// broker is the bus if RabbitMQ is configured, else nil.
 	broker *amqpbus.Bus
 	// tracer is nil while tracing is off.
@@ -35,7 +35,7 @@ type engines struct {
 	// replicaURL says where the other replicas reach this one; nil for the embedded store.
 	replicaURL func(context.Context) string
 	// takeEpoch begins a term on the ledger; set before the elector runs.
-	takeEpoch coordinator.EpochSource
+	takeEpoch ports.EpochSource
 	// closeStore is called last; nil when there is nothing to close.
 	closeStore func() error
 }
@@ -49,7 +49,7 @@ func openEngines(
 		return e, err
 	}
 	if o.AMQP.URL == "" {
-		e.bus = coordinator.NoBus{Since: time.Now()}
+		e.bus = ports.NoBus{Since: time.Now()}
 	} else if err := e.openRabbitMQ(o, log); err != nil {
 		return e, fmt.Errorf("build the bus: %w", err)
 	}

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
@@ -75,7 +75,7 @@ type counted struct {
 
 func dropReasons() []string {
 	return []string{
-		dropBody, dropStream, dropPoll, dropSlowStream, dropBus, coordinator.DroppedPeerLimit,
+		dropBody, dropStream, dropPoll, dropSlowStream, dropBus, ports.DroppedPeerLimit,
 		"webhook_" + rules.DeadQueueFull, "webhook_" + rules.DeadExhausted, "webhook_" + rules.DeadGone,
 	}
 }

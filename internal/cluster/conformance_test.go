@@ -9,14 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 func TestElectorConformance(t *testing.T) {
 	conformance.Elector(t, func(*testing.T) conformance.ElectorBackend {
 		var last atomic.Uint64
 		return conformance.ElectorBackend{
-			New: func(_ *testing.T, identity string, epoch coordinator.EpochSource) conformance.Candidate {
+			New: func(_ *testing.T, identity string, epoch ports.EpochSource) conformance.Candidate {
 				if epoch == nil {
 					epoch = func(context.Context, string) (uint64, error) { return last.Add(1), nil }
 				}

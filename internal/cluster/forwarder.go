@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // forwarder sends requests to the leader.
@@ -35,7 +35,7 @@ type forwarder struct {
 	fallback atomic.Pointer[leader]
 	// isolation is nil unless other replicas have a leader that this one cannot reach.
 	isolation        atomic.Pointer[suspicion]
-	changes          coordinator.Broadcast
+	changes          ports.Broadcast
 	unreachableSince atomic.Pointer[time.Time]
 	// failures counts requests since the last log line. Without a leader, every request fails.
 	failures    atomic.Int64
@@ -47,7 +47,7 @@ type forwarder struct {
 }
 
 type leader struct {
-	coordinator.Address
+	ports.Address
 
 	signer   *signer
 	replaced context.Context //nolint:containedctx // the leader's lifetime
@@ -71,9 +71,9 @@ func newForwarder(o Options) *forwarder {
 const overlap = 250 * time.Millisecond
 
 // setLeader takes the zero address for no leader. Only one goroutine calls it.
-func (s *forwarder) setLeader(address coordinator.Address) {
+func (s *forwarder) setLeader(address ports.Address) {
 	l := s.last.Load()
-	if address == (coordinator.Address{}) {
+	if address == (ports.Address{}) {
 		l = nil
 	} else if l == nil || l.Address != address {
 		if l != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -59,7 +59,7 @@ func TestVerify_WhatWasSignedForOneRequestIsWorthNothingForAnother(t *testing.T)
 	t.Parallel()
 	knows := func(secret string) *forwarder {
 		s := newRig(t).forwarder
-		s.setLeader(coordinator.Address{Secret: secret})
+		s.setLeader(ports.Address{Secret: secret})
 		return s
 	}
 	leader := knows(secret)

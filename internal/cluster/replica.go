@@ -16,11 +16,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // Options configures New. Tracer, DialTLS and URL may be nil.
 type Options struct {
-	Elector     coordinator.Elector
+	Elector     ports.Elector
 	Coordinator *coordinator.Coordinator
 	Contract    *contract.Contract
 	BasePath    string
@@ -81,7 +82,7 @@ func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 		r.Handler.ServeHTTP(w, in)
 	case r.opts.Clustered && r.pauses.recent():
 		refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
-	case r.Leads(), readsPage && r.Active() && r.opts.Elector.Address() == coordinator.Address{}: // see AsOf
+	case r.Leads(), readsPage && r.Active() && r.opts.Elector.Address() == ports.Address{}: // see AsOf
 		r.Handler.ServeHTTP(w, in)
 	default:
 		r.forward(w, in)
@@ -157,7 +158,7 @@ func (r *Replica) trackUntil(ctx context.Context, done func() bool) {
 		if !r.opts.Elector.IsLeader() {
 			r.doubtedAt.CompareAndSwap(nil, new(time.Now()))
 		} else if r.doubtedAt.Store(nil); !r.Active() {
-			address = coordinator.Address{} // elected, but not serving yet
+			address = ports.Address{} // elected, but not serving yet
 		}
 		if r.setLeader(address); done() {
 			return

@@ -21,6 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc"
 	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // network is the way to the replicas, by host. One without a handler is away.
@@ -92,7 +93,7 @@ type rig struct {
 type follower struct {
 	*Standalone
 
-	leader atomic.Pointer[coordinator.Address]
+	leader atomic.Pointer[ports.Address]
 	renews atomic.Bool
 }
 
@@ -103,7 +104,7 @@ func (f *follower) LeaderRenewedAt() (at time.Time) {
 	return at
 }
 
-func (f *follower) Address() coordinator.Address { return *f.leader.Load() }
+func (f *follower) Address() ports.Address { return *f.leader.Load() }
 
 const secret = "known to replicas"
 
@@ -142,9 +143,9 @@ func bubble(t *testing.T, test func(t *testing.T, r *rig)) {
 
 // leads makes a host the leader; "" for none.
 func (r *rig) leads(host string) {
-	var address coordinator.Address
+	var address ports.Address
 	if host != "" {
-		address = coordinator.Address{URL: "http://" + host, Secret: secret}
+		address = ports.Address{URL: "http://" + host, Secret: secret}
 	}
 	r.elector.leader.Store(&address)
 	r.elector.Notify()

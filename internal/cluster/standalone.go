@@ -8,17 +8,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
-// Standalone is the coordinator.Elector of a single replica. The lock on the data directory keeps others out.
+// Standalone is the ports.Elector of a single replica. The lock on the data directory keeps others out.
 type Standalone struct {
-	coordinator.Broadcast
+	ports.Broadcast
 
 	identity  string
-	address   coordinator.Address
-	takeEpoch coordinator.EpochSource
+	address   ports.Address
+	takeEpoch ports.EpochSource
 	log       *slog.Logger
 	health    atomic.Pointer[model.PartHealth]
 	// fence is nil between terms. epoch is that of the newest term.
@@ -27,20 +27,20 @@ type Standalone struct {
 }
 
 // NewStandalone returns an elector that does not lead yet. Requests that waited for a term are sent to url.
-func NewStandalone(identity, url string, epoch coordinator.EpochSource, log *slog.Logger) *Standalone {
+func NewStandalone(identity, url string, epoch ports.EpochSource, log *slog.Logger) *Standalone {
 	e := &Standalone{identity: identity, takeEpoch: epoch, log: log.With("component", "elector")}
-	e.address = coordinator.Address{URL: url, Secret: rand.Text()}
+	e.address = ports.Address{URL: url, Secret: rand.Text()}
 	e.setHealth(nil)
 	return e
 }
 
-// Identity implements coordinator.Elector.
+// Identity implements ports.Elector.
 func (e *Standalone) Identity() string { return e.identity }
 
-// IsLeader implements coordinator.Elector.
+// IsLeader implements ports.Elector.
 func (e *Standalone) IsLeader() bool { return e.fence.Load() != nil }
 
-// CurrentLeader implements coordinator.Elector.
+// CurrentLeader implements ports.Elector.
 func (e *Standalone) CurrentLeader() string {
 	if e.IsLeader() {
 		return e.identity
@@ -48,10 +48,10 @@ func (e *Standalone) CurrentLeader() string {
 	return ""
 }
 
-// Epoch implements coordinator.Elector.
+// Epoch implements ports.Elector.
 func (e *Standalone) Epoch() uint64 { return e.epoch.Load() }
 
-// Fence implements coordinator.Elector.
+// Fence implements ports.Elector.
 func (e *Standalone) Fence() (model.Fence, bool) {
 	if fence := e.fence.Load(); fence != nil {
 		return *fence, true
@@ -59,7 +59,7 @@ func (e *Standalone) Fence() (model.Fence, bool) {
 	return model.Fence{}, false
 }
 
-// Health implements coordinator.Elector.
+// Health implements ports.Elector.
 func (e *Standalone) Health() model.PartHealth { return *e.health.Load() }
 
 func (e *Standalone) setHealth(err error) {
@@ -75,12 +75,12 @@ func (e *Standalone) setHealth(err error) {
 	})
 }
 
-// Address implements coordinator.Elector.
-func (e *Standalone) Address() coordinator.Address {
+// Address implements ports.Elector.
+func (e *Standalone) Address() ports.Address {
 	if e.IsLeader() {
 		return e.address
 	}
-	return coordinator.Address{}
+	return ports.Address{}
 }
 
 // TryAcquire makes one attempt to begin a term. It must not be called while Run runs.
@@ -100,7 +100,7 @@ func (e *Standalone) TryAcquire(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// Release implements coordinator.Elector. While Run runs, the next term begins at once.
+// Release implements ports.Elector. While Run runs, the next term begins at once.
 func (e *Standalone) Release(context.Context) error {
 	if fence := e.fence.Swap(nil); fence != nil {
 		e.log.Info("leadership lost", "identity", e.identity, "epoch", fence.Epoch)
@@ -109,7 +109,7 @@ func (e *Standalone) Release(context.Context) error {
 	return nil
 }
 
-// Run implements coordinator.Elector. It retries a store that cannot be read.
+// Run implements ports.Elector. It retries a store that cannot be read.
 func (e *Standalone) Run(ctx context.Context) error {
 	const retryMin, retryMax = 100 * time.Millisecond, 5 * time.Second
 	for retry := retryMin; ctx.Err() == nil; {

@@ -10,16 +10,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // BusBackend is one exchange under test.
 type BusBackend struct {
 	// New returns a replica's bus on the exchange.
-	New func(t *testing.T, identity string) coordinator.Bus
+	New func(t *testing.T, identity string) ports.Bus
 	// Run consumes into r until ctx ends.
-	Run func(ctx context.Context, bus coordinator.Bus, r *Receiver) error
+	Run func(ctx context.Context, bus ports.Bus, r *Receiver) error
 	// Cut takes the engine away, Restore brings it back.
 	Cut     func(t *testing.T)
 	Restore func(t *testing.T)

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // received is one call of a receiver.
@@ -64,7 +64,7 @@ func (r *Receiver) BusDown(reason error) { r.states <- reason }
 
 // replica is a bus that consumes.
 type replica struct {
-	coordinator.Bus
+	ports.Bus
 	*Receiver
 	stop func()
 }
@@ -110,14 +110,14 @@ func assignment(target string) model.Assignment {
 	}
 }
 
-func publishShutdown(t *testing.T, bus coordinator.Bus, n model.Shutdown) {
+func publishShutdown(t *testing.T, bus ports.Bus, n model.Shutdown) {
 	t.Helper()
 	if err := bus.PublishShutdown(t.Context(), n); err != nil {
 		t.Fatalf("publish shutdown: %v", err)
 	}
 }
 
-func publishAssignment(t *testing.T, bus coordinator.Bus, a model.Assignment) {
+func publishAssignment(t *testing.T, bus ports.Bus, a model.Assignment) {
 	t.Helper()
 	if err := bus.PublishAssignment(t.Context(), a); err != nil {
 		t.Fatalf("publish assignment: %v", err)

@@ -8,18 +8,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // Candidate is an elector whose single attempts the suite can make.
 type Candidate interface {
-	coordinator.Elector
+	ports.Elector
 	TryAcquire(ctx context.Context) (bool, error)
 }
 
 // WatchTerms reports each gain of leadership that Changed announces, until ctx ends.
-func WatchTerms(ctx context.Context, e coordinator.Elector, gained func(model.Fence)) {
+func WatchTerms(ctx context.Context, e ports.Elector, gained func(model.Fence)) {
 	var last model.Fence
 	for ctx.Err() == nil {
 		changed := e.Changed()
@@ -39,7 +39,7 @@ func WatchTerms(ctx context.Context, e coordinator.Elector, gained func(model.Fe
 type ElectorBackend struct {
 	// New returns a replica's elector for the key. Epoch may be nil: then the adapter counts epochs itself, or uses
 	// a source of its own.
-	New func(t *testing.T, identity string, epoch coordinator.EpochSource) Candidate
+	New func(t *testing.T, identity string, epoch ports.EpochSource) Candidate
 	// ForceLose ends the elector's term as a revocation would (the session destroyed behind its back).
 	ForceLose func(t *testing.T, e Candidate)
 	// Alone says that electors do not compete: each leads by itself.

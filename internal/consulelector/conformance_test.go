@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -29,7 +29,7 @@ func keyOf(t *testing.T) string {
 }
 
 // counter counts epochs of one key.
-func counter() coordinator.EpochSource {
+func counter() ports.EpochSource {
 	var last atomic.Uint64
 	return func(context.Context, string) (uint64, error) { return last.Add(1), nil }
 }
@@ -48,7 +48,7 @@ func TestElectorConformance(t *testing.T) {
 	conformance.Elector(t, func(t *testing.T) conformance.ElectorBackend {
 		client, key, epochs := clientOf(t), keyOf(t), counter()
 		return conformance.ElectorBackend{
-			New: func(t *testing.T, identity string, epoch coordinator.EpochSource) conformance.Candidate {
+			New: func(t *testing.T, identity string, epoch ports.EpochSource) conformance.Candidate {
 				if epoch == nil {
 					epoch = epochs
 				}

@@ -6,7 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/elector"
 )
 
-// Elector is the coordinator.Elector on a Consul session.
+// Elector is the ports.Elector on a Consul session.
 type Elector struct {
 	*elector.Elector
 
@@ -27,7 +27,7 @@ func New(options Options) (*Elector, error) {
 	})}, nil
 }
 
-// Run implements coordinator.Elector. It fails only when it cannot listen for Consul's check.
+// Run implements ports.Elector. It fails only when it cannot listen for Consul's check.
 func (e *Elector) Run(ctx context.Context) error {
 	stopCheck, err := e.lock.startCheck(ctx)
 	if err != nil {

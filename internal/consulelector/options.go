@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/elector"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // Options configures New. Client, Key, Identity and Epoch are required.
@@ -25,7 +25,7 @@ type Options struct {
 	// URL says where this replica answers the others, when it is about to lead; nil: nowhere.
 	URL func(ctx context.Context) string
 	// Epoch takes a new term's epoch in the first transaction after the lock.
-	Epoch coordinator.EpochSource
+	Epoch ports.EpochSource
 	// SessionTTL ends the session of a replica that is gone (10 s, Consul's minimum, to 24 h); Consul takes up to
 	// twice as long. See https://developer.hashicorp.com/consul/api-docs/session.
 	SessionTTL time.Duration

@@ -13,6 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
 )
 
@@ -35,7 +36,7 @@ func competing(i int) model.Heartbeat {
 }
 
 // alone leads always.
-type alone struct{ Elector }
+type alone struct{ ports.Elector }
 
 func (alone) Identity() string      { return "alone" }
 func (alone) IsLeader() bool        { return true }

@@ -33,7 +33,7 @@ func (c *Coordinator) answerOnBus(hb *model.Heartbeat) {
 
 // notifyOnBus publishes the lists that an entry changed.
 func (c *Coordinator) notifyOnBus(d *state.Draft) {
-	for _, name := range d.Addressed() {
+	for _, name := range d.ChangedReplies() {
 		if p := d.Peers.Get(name); p.Placed() && c.presence.OverBus(name) {
 			c.owed.add(addressee(p.Group, p.ID, p.Incarnation))
 			c.listsOwed.Notify()

@@ -12,14 +12,14 @@ import (
 // track caches a peer's record, and starts its timer.
 func (c *Coordinator) track(name string, p *state.Peer) {
 	c.term.peers.update(func(all map[string]*state.Peer) { all[name] = p })
-	if p.Timed() {
+	if p.HasTimeout() {
 		c.presence.Expect(name, c.rules.Timeout(p.Group))
 	}
 }
 
 // onStored updates timers, logs events and wakes requests after an entry was stored.
 func (c *Coordinator) onStored(d *state.Draft) {
-	for _, name := range d.Moved() {
+	for _, name := range d.WrittenPeers() {
 		p := d.Peers.Get(name)
 		if p == nil || p.Gone() && !p.Leaving() {
 			key := state.Parts(name)
@@ -58,7 +58,7 @@ func (c *Coordinator) onStored(d *state.Draft) {
 			c.opts.Logger.Warn("assignment not published: the bus is too slow", "assignment_id", a.ID)
 		}
 	}
-	for _, name := range d.Elected() {
+	for _, name := range d.WrittenElections() {
 		c.leases.Remove(name) // a term's lease is its own
 		if e := d.Elections.Get(name); e.Active() {
 			c.leases.Expect(name, e.TTL)
@@ -88,7 +88,7 @@ func (c *Coordinator) conclude(d *state.Draft) {
 		c.expireDisconnected(d)
 		c.expirePeers(d)
 	}
-	c.rules.Conclude(d)
+	c.rules.Reconcile(d)
 	if d.Full() {
 		return
 	}
@@ -106,7 +106,7 @@ func (c *Coordinator) conclude(d *state.Draft) {
 			return
 		}
 	}
-	c.rules.Conclude(d)
+	c.rules.Reconcile(d)
 	c.rules.ForgetEvents(d, c.opts.JournalSize)
 }
 

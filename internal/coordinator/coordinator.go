@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -51,7 +52,7 @@ type placing struct {
 	disconnects, stalls *presence.Presence
 	// moving are stalls that have ended, until that is recorded. owed are the addressees of lists on the bus.
 	moving, owed ids
-	listsOwed    Broadcast
+	listsOwed    ports.Broadcast
 	copying      sync.Mutex
 }
 
@@ -65,7 +66,7 @@ type term struct {
 	loading atomic.Pointer[time.Time]
 	// serving: it is led.
 	serving atomic.Bool
-	started Broadcast
+	started ports.Broadcast
 	// announced is the epoch of the last leader.changed.
 	announced uint64
 	// silent are peers that are to be concluded on: a mass of them is more than one entry.
@@ -135,7 +136,7 @@ func New(o Options) *Coordinator {
 	c.lags, c.disconnects, c.stalls = presence.NewLags(), presence.New(o.Now), presence.New(o.Now)
 	c.around.since, c.term.peers.byName = o.Now(), map[string]*state.Peer{}
 	c.ledger = ledger.New(ledger.Options{
-		Store: o.Store, Conclude: c.conclude, Recipients: c.rules.Recipients, Stored: c.onStored,
+		Store: o.Store, Reconcile: c.conclude, Recipients: c.rules.Recipients, Stored: c.onStored,
 		Leads: o.Elector.IsLeader, Appended: o.Metrics.Commit, Logger: o.Logger,
 	})
 	return c

@@ -99,7 +99,7 @@ func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
 		"orphans of a peer": reading(orphans, OrphanQuery{InstanceID: "old7"}),
 		"one orphan":        reading(orphans, OrphanQuery{Subscription: "free7"}),
 		"shared orphan":     reading(orphans, OrphanQuery{Page: one, Subscription: "all"}),
-		"dismissed":         reading(orphans, OrphanQuery{Page: one, Unserved: true}),
+		"dismissed":         reading(orphans, OrphanQuery{Page: one, Unattended: true}),
 		"events":            reading((*Coordinator).Events, EventQuery{Page: one}),
 		"no events":         reading((*Coordinator).Events, EventQuery{Group: "quiet"}),
 		"urgent peers":      reading(peers, PeerQuery{Page: one, Order: OrderUrgency}),
@@ -125,7 +125,7 @@ func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
 	list, err := large.Orphans(OrphanQuery{Page: one, Claimable: true})
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
-	list, err = large.Orphans(OrphanQuery{Page: one, Unserved: true})
+	list, err = large.Orphans(OrphanQuery{Page: one, Unattended: true})
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
 	assert.Equal(t, 12000, large.Glance("999").TotalPeers)

@@ -146,7 +146,7 @@ func (c *Coordinator) RequestDrain(
 		return asked, false, err
 	}
 	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Directive], error) {
-		ask, is, refused := c.rules.Ask(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain},
+		ask, is, refused := c.rules.RequestDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain},
 			reason)
 		return made[*state.Directive]{ask, is}, refused
 	})
@@ -163,7 +163,7 @@ func (c *Coordinator) RequestDrain(
 // WithdrawDrain takes back that a peer was asked to drain.
 func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error {
 	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
-		return c.rules.Withdraw(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
+		return c.rules.WithdrawDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
 	})
 	if err == nil {
 		c.opts.Logger.Info("request to drain withdrawn", "group", k.Group, "instance_id", k.InstanceID)

@@ -149,10 +149,10 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (Election, err
 		return Election{}, err
 	}
 	k := c.ElectionOf(t)
-	current, err := rules.Holds(c.View(), k, t.Identity, t.Epoch)
+	current, err := rules.CheckHolder(c.View(), k, t.Identity, t.Epoch)
 	if err != nil || !c.renew(current) { // it ended, or is about to: the writer knows
 		current, err = do(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
-			return rules.Holds(&d.State, k, t.Identity, t.Epoch)
+			return rules.CheckHolder(&d.State, k, t.Identity, t.Epoch)
 		})
 	}
 	if err != nil {

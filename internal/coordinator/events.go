@@ -172,7 +172,7 @@ func changed(v *state.State, known, now *news) (scopes []string) {
 		{"health", !slices.Equal(now.ready, known.ready)},
 		{"elections", v.Elections.Changed() > known.entry || now.renewals != known.renewals},
 		{
-			"webhooks", max(v.Webhooks.Changed(), v.Dues.Changed(), v.Deliveries.Changed(),
+			"webhooks", max(v.Webhooks.Changed(), v.Unsent.Changed(), v.Deliveries.Changed(),
 				v.Silences.Changed()) > known.entry,
 		},
 	} {
@@ -185,7 +185,7 @@ func changed(v *state.State, known, now *news) (scopes []string) {
 
 // RecordAttempt takes an attempt to deliver an event down; nil: the delivery is gone.
 func (c *Coordinator) RecordAttempt(ctx context.Context, s *rules.AttemptResult) (*state.Delivery, error) {
-	return do(ctx, c, deliveryLane, func(d *state.Draft) (*state.Delivery, error) { return c.rules.Record(d, s), nil })
+	return do(ctx, c, deliveryLane, func(d *state.Draft) (*state.Delivery, error) { return c.rules.RecordAttempt(d, s), nil })
 }
 
 // lastLeader is who told last that it leads; "" where that is not kept any more.

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -99,7 +100,7 @@ func (c *Coordinator) receive(
 	}
 	name := state.Name(hb.Group, hb.InstanceID)
 	p := c.term.peers.get(name)
-	if p == nil || rules.Earlier(p, hb.Incarnation) {
+	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {
 		// Presence hears of it once it is recorded: it remembers nobody for whom there is no room, and an earlier
 		// process says nothing about whether the present one lives, unless it turns out to be that itself.
 		if err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, &reply); err == nil &&
@@ -116,7 +117,7 @@ func (c *Coordinator) receive(
 		reply.Outcome = model.OutcomeRejected
 	}
 	if errors.Is(err, model.ErrLimit) {
-		c.opts.Metrics.Dropped(DroppedPeerLimit, 1)
+		c.opts.Metrics.Dropped(ports.DroppedPeerLimit, 1)
 	}
 	c.intake.beats.Add(1)
 	c.opts.Metrics.Heartbeat(reply.Outcome, from)
@@ -145,7 +146,7 @@ func (c *Coordinator) answerKnown(
 	switch {
 	case waited:
 		reply.Outcome = model.OutcomeIgnoredStale
-	case !rules.Known(p, hb) || !c.rules.OfferKnown(c.View(), p, hb) ||
+	case !rules.Unchanged(p, hb) || !c.rules.OfferUnchanged(c.View(), p, hb) ||
 		!expected && p.Status != model.StatusDraining || !c.opts.Elector.IsLeader():
 		return seen, false
 	case !seen.Newest:

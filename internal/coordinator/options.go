@@ -12,6 +12,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
 )
 
@@ -20,7 +21,7 @@ type Options struct {
 	Store ledger.Store
 	// StoreKind names the store where its health is shown.
 	StoreKind string
-	Elector   Elector
+	Elector   ports.Elector
 	Rules     rules.Rules
 	Limits    model.Limits
 	// JournalSize is how many events are kept (10,000).
@@ -29,7 +30,7 @@ type Options struct {
 	AutoAssign map[string]AutoAssign
 	// Bus tells workers of shutdowns and assignments, and where PublishHeartbeats is set, of heartbeats that
 	// came over HTTP.
-	Bus               Bus
+	Bus               ports.Bus
 	PublishHeartbeats bool
 	// Parts are what this replica depends on besides the store, Replicas those that are registered.
 	Parts    func() []model.PartHealth
@@ -40,7 +41,7 @@ type Options struct {
 	// Jitter returns a number in [0,1).
 	Jitter  func() float64
 	Logger  *slog.Logger
-	Metrics Metrics
+	Metrics ports.Metrics
 	// Tracer records what requests wait for.
 	Tracer trace.Tracer
 	// Actor names the operator behind a call, for the events that it causes.
@@ -69,10 +70,10 @@ func (o *Options) setDefaults() {
 		o.Actor = func(context.Context) string { return "" }
 	}
 	if o.Bus == nil {
-		o.Bus = NoBus{}
+		o.Bus = ports.NoBus{}
 	}
 	if o.Metrics == nil {
-		o.Metrics = noMetrics{}
+		o.Metrics = ports.NoMetrics{}
 	}
 	if o.Parts == nil {
 		o.Parts = func() []model.PartHealth { return nil }

@@ -24,7 +24,7 @@ func named(peers state.List[*state.Peer]) (ids []string, n int) {
 }
 
 // orphan is one as readers see it.
-func (c *Coordinator) orphan(v *state.State, o state.Left) Orphan {
+func (c *Coordinator) orphan(v *state.State, o state.OrphanRef) Orphan {
 	a := o.Episode
 	view := Orphan{
 		ID: o.ID, Group: o.Group, Subscription: o.Subscription, InstanceID: o.InstanceID, Episode: a.Number,
@@ -35,15 +35,15 @@ func (c *Coordinator) orphan(v *state.State, o state.Left) Orphan {
 	if p := o.Peer; p != nil { // it may be heard still
 		view.LastSeen = latest(a.LastSeen, c.presence.LastSeen(p.Name()).UTC())
 	}
-	if o.State == model.OrphanHeld {
-		view.HeldUntil = a.HeldUntil
+	if o.State == model.OrphanDelayed {
+		view.DelayedUntil = a.DelayedUntil
 	}
 	if r := v.Claims.Get(state.Name(o.Group, o.Subscription)); r.Active() {
 		claim := c.watchedClaim(v, r)
 		view.Claim = &claim
 	}
 	if o.Running() {
-		view.Due, view.Overdue = o.Peer.Due(), o.Peer.Overdue
+		view.EndUncertain, view.Overdue = o.Peer.EndUncertain(), o.Peer.Overdue
 	} else {
 		view.StoppedAt = stoppedAt(o)
 	}
@@ -66,15 +66,15 @@ func (c *Coordinator) Orphan(id string) (Orphan, error) {
 // Orphans pages orphans, newest first unless the query asks for the most urgent.
 func (c *Coordinator) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 	v := c.View()
-	inClass := func(o state.Left) bool { return matchesOrphanClass(&q, v, o) }
-	list := listing[state.Left, Orphan]{
-		kind: "o", show: func(o state.Left) Orphan { return c.orphan(v, o) },
+	inClass := func(o state.OrphanRef) bool { return matchesOrphanClass(&q, v, o) }
+	list := listing[state.OrphanRef, Orphan]{
+		kind: "o", show: func(o state.OrphanRef) Orphan { return c.orphan(v, o) },
 	}
 	switch {
 	case q.InstanceID != "":
 		list.of = v.OrphansOfInstance(q.Group, q.InstanceID)
-	case q.Unserved:
-		list.kind, list.of = "o/unserved", v.UnservedOrphans(q.Group)
+	case q.Unattended:
+		list.kind, list.of = "o/unserved", v.UnattendedOrphans(q.Group)
 	case q.Subscription != "":
 		list.of = v.OrphansOfSubscription(q.Group, q.Subscription, inClass)
 	case q.MostUrgent:
@@ -84,13 +84,13 @@ func (c *Coordinator) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 	}
 	if q.Q != "" && q.InstanceID == "" && list.of.Len > maxExamined {
 		hits := maps.Collect(v.OrphansOfSubscription(q.Group, q.Q, inClass).From(""))
-		list.of = exactFirst(list.of, hits, func(_ string, o state.Left) string { return state.Place(o.ID) })
+		list.of = exactFirst(list.of, hits, func(_ string, o state.OrphanRef) string { return state.SortKey(o.ID) })
 	}
-	if q.InstanceID != "" || q.Q != "" || q.Unserved && q.Subscription != "" {
+	if q.InstanceID != "" || q.Q != "" || q.Unattended && q.Subscription != "" {
 		list.bounded = q.Q != ""
-		list.matches = func(o state.Left) bool {
+		list.matches = func(o state.OrphanRef) bool {
 			return (q.Subscription == "" || q.Subscription == o.Subscription) && containsFold(o.Subscription, q.Q) &&
-				inClass(o) && (!q.Unserved || v.IsUnserved(o))
+				inClass(o) && (!q.Unattended || v.IsUnattended(o))
 		}
 	}
 	return list.page(q.Page)
@@ -98,11 +98,11 @@ func (c *Coordinator) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 
 // mostUrgentOrphans lists the work that stands still, then that of peers past their deadlines, then that of draining
 // peers, each oldest first. The resolved follow, newest first.
-func mostUrgentOrphans(v *state.State, group string, keep func(state.Left) bool) state.List[state.Left] {
-	ranked := func(rank string) func(state.Left) bool {
-		return func(o state.Left) bool { return keep(o) && orphanRank(o) == rank }
+func mostUrgentOrphans(v *state.State, group string, keep func(state.OrphanRef) bool) state.List[state.OrphanRef] {
+	ranked := func(rank string) func(state.OrphanRef) bool {
+		return func(o state.OrphanRef) bool { return keep(o) && orphanRank(o) == rank }
 	}
-	lists := []state.List[state.Left]{v.Orphans(group, ranked(rankResolved)).Ranked(rankResolved)}
+	lists := []state.List[state.OrphanRef]{v.Orphans(group, ranked(rankResolved)).Ranked(rankResolved)}
 	for _, rank := range []string{rankStopped, rankOverdue, rankDraining} {
 		lists = append(lists, v.OldestOrphans(group, ranked(rank)).Ranked(rank))
 	}
@@ -111,7 +111,7 @@ func mostUrgentOrphans(v *state.State, group string, keep func(state.Left) bool)
 
 const rankStopped, rankOverdue, rankDraining, rankResolved = "0", "1", "2", "3"
 
-func orphanRank(o state.Left) string {
+func orphanRank(o state.OrphanRef) string {
 	switch {
 	case o.State == model.OrphanResolved:
 		return rankResolved
@@ -123,7 +123,7 @@ func orphanRank(o state.Left) string {
 	return rankDraining
 }
 
-func matchesOrphanClass(q *OrphanQuery, v *state.State, o state.Left) bool {
+func matchesOrphanClass(q *OrphanQuery, v *state.State, o state.OrphanRef) bool {
 	switch {
 	case len(q.State) > 0 && !slices.Contains(q.State, o.State),
 		q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan),
@@ -147,7 +147,7 @@ func (c *Coordinator) PeerOrphans(k model.PeerKey, limit int) model.List[Orphan]
 		for i := range p.Episode.Orphans {
 			o := &p.Episode.Orphans[i]
 			if (o.State == model.OrphanResolved) == resolved && len(list.Items) < limit {
-				list.Items = append(list.Items, c.orphan(v, p.Left(o)))
+				list.Items = append(list.Items, c.orphan(v, p.RefTo(o)))
 			}
 		}
 	}

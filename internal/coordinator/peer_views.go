@@ -83,7 +83,7 @@ type Peer struct {
 	Status     model.Status
 	Overdue    bool
 	// Due: its deadline has passed, and neither a heartbeat nor a timeout has shown yet whether it still works.
-	Due bool
+	EndUncertain bool
 	// OverdueSince is the drain deadline that passed, while Overdue.
 	OverdueSince time.Time
 	// LastSeen is the service's clock at the newest heartbeat; zero when none was ever heard.

@@ -18,7 +18,7 @@ func (c *Coordinator) peer(v *state.State, r *state.Peer) Peer {
 		LastSeen:      latest(r.LastSeen, seen.LastSeen),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
-		Due: r.Due(), Assigned: v.Assignments.CountFor(r.Group, r.ID),
+		EndUncertain: r.EndUncertain(), Assigned: v.Assignments.CountFor(r.Group, r.ID),
 		HeartbeatTimeout: c.rules.Timeout(r.Group), Directives: c.directives(v, r.Group, r.ID),
 		IDConflict: rules.HasIDConflict(r, now, c.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,
 	}
@@ -157,7 +157,7 @@ func matchesPeerClass(q *PeerQuery, r *state.Peer) bool {
 // shownStatus does not call a peer terminated that may still work.
 func shownStatus(r *state.Peer) model.Status {
 	switch {
-	case r.Due():
+	case r.EndUncertain():
 		return model.StatusDraining
 	case r.Overdue:
 		return ""

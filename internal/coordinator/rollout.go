@@ -54,7 +54,7 @@ func (c *Coordinator) Rollout(group string) (r Rollout) {
 	newest := r.Versions[len(r.Versions)-1].Name
 	r.Versions = slices.DeleteFunc(r.Versions, func(x Version) bool { return x.Peers == 0 && x.Name != newest })
 	began := r.Versions[len(r.Versions)-1].Began
-	resolved := v.Orphans(group, func(o state.Left) bool {
+	resolved := v.Orphans(group, func(o state.OrphanRef) bool {
 		return o.State == model.OrphanResolved && o.Episode.CauseOf(o.Orphan) != model.StatusDraining
 	})
 	for _, o := range first(resolved, sampled) {

@@ -113,9 +113,9 @@ type signals struct {
 func (c *Coordinator) wake(d *state.Draft) {
 	s := &c.signals
 	s.handovers.fire(d.Handovers()...)
-	s.elections.fire(d.Elected()...)
-	c.holds.wake(d.Moved()...)
-	c.holds.wake(d.Addressed()...)
+	s.elections.fire(d.WrittenElections()...)
+	c.holds.wake(d.WrittenPeers()...)
+	c.holds.wake(d.ChangedReplies()...)
 	for _, group := range d.Redeclared() {
 		c.holds.wake(c.holds.in(group)...)
 	}

@@ -48,7 +48,7 @@ func first[R any](l state.List[R], n int) (records []R) {
 // Standing reads a group, or all for "". With over 1,000 unserved subscriptions, Still is a lower bound.
 func (c *Coordinator) Standing(group string) Standing {
 	v := c.View()
-	stopped := func(o state.Left) bool { return o.State != model.OrphanResolved && !o.Running() }
+	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Running() }
 	orphans, unserved := v.OldestOrphans(group, stopped), v.Placements.Select(group, state.Unserved)
 	s := Standing{Still: orphans.Len, Stopped: orphans.Len, Moving: v.Peers.Orphaned(group) - orphans.Len}
 	for _, o := range first(orphans, sampled/10) {
@@ -74,7 +74,7 @@ func (c *Coordinator) Standing(group string) Standing {
 }
 
 // stoppedAt is when an orphan's peer was last known to work. The orphan of a drain opens before that.
-func stoppedAt(o state.Left) time.Time {
+func stoppedAt(o state.OrphanRef) time.Time {
 	if o.Dropped {
 		return o.OpenedAt
 	}

@@ -36,7 +36,7 @@ func (c *Coordinator) subscription(v *state.State, k model.SubscriptionKey) Subs
 	if p := v.Peers.OrphanOwner(k.Group, k.Subscription); p != nil {
 		o := p.Episode.Find(k.Subscription)
 		if o.State != model.OrphanResolved {
-			orphan := c.orphan(v, p.Left(o))
+			orphan := c.orphan(v, p.RefTo(o))
 			sub.Orphan = &orphan
 		}
 	}

@@ -30,7 +30,7 @@ type GroupSummary struct {
 	Group string
 	Peers map[model.Status]int
 	// Due and Overdue count terminated peers that may still work.
-	Due, Overdue int
+	EndUncertain, Overdue int
 	// Stuck and Flapping count peers by what is said of them beside their status.
 	Stuck, Flapping int
 	// OpenOrphans counts open and held ones.
@@ -96,7 +96,7 @@ func (c *Coordinator) Handoff(ctx context.Context) (bool, error) {
 func (c *Coordinator) ElectionCounts() map[model.ElectionState]int {
 	counts := map[model.ElectionState]int{}
 	for _, s := range []model.ElectionState{
-		model.ElectionHeld, model.ElectionReleased, model.ElectionExpired,
+		model.ElectionActive, model.ElectionReleased, model.ElectionExpired,
 	} {
 		counts[s] = c.View().Elections.Count(s)
 	}
@@ -126,7 +126,7 @@ const troubledGroups = 20
 func (c *Coordinator) Glance(group string) Summary {
 	v := c.View()
 	groups := slices.Concat(take(groupNames(v), MaxGroups+1), []string{group},
-		take(v.Conflicts.Groups(), troubledGroups), take(v.StaleGroups.Held(), troubledGroups))
+		take(v.Conflicts.Groups(), troubledGroups), take(v.StaleGroups.Delayed(), troubledGroups))
 	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
 	slices.Sort(groups)
 	return c.summary(v, slices.Compact(groups))
@@ -158,12 +158,12 @@ func (c *Coordinator) groupSummary(v *state.State, group string) GroupSummary {
 	g := GroupSummary{
 		Group: group, Peers: map[model.Status]int{}, Overdue: v.Peers.Overdue(group),
 		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
-		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group), Due: v.Peers.Due(group),
+		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group), EndUncertain: v.Peers.EndUncertain(group),
 		HeartbeatTimeout: c.rules.Timeout(group), Shared: c.rules.Shared(group),
 		Subscriptions: countsOf(v, group), Stalled: v.Stalls.In(group),
 	}
 	if w := v.StaleGroups.Get(group); w != nil {
-		g.MassStaleUntil = w.HeldUntil
+		g.MassStaleUntil = w.DelayedUntil
 	}
 	for _, s := range model.Statuses() {
 		if n := v.Peers.CountIn(group, s); n > 0 {

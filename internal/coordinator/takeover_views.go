@@ -24,10 +24,10 @@ type Orphan struct {
 	OpenedAt   time.Time
 	ResolvedAt time.Time
 	// Deadline is the drain deadline, zero for a stale peer.
-	Deadline  time.Time
-	LastSeen  time.Time
-	CoveredBy []string
-	HeldUntil time.Time
+	Deadline     time.Time
+	LastSeen     time.Time
+	CoveredBy    []string
+	DelayedUntil time.Time
 	// Claim is the active claim on the subscription.
 	Claim *Claim
 	// Assignment is one whose target may still begin.
@@ -35,7 +35,7 @@ type Orphan struct {
 	// StoppedAt is zero while that peer may still work.
 	StoppedAt time.Time
 	// Due and Overdue are those of the peer that leaves.
-	Due, Overdue bool
+	EndUncertain, Overdue bool
 	// DismissReason is what the person who dismissed it wrote.
 	DismissReason string
 }
@@ -57,7 +57,7 @@ type OrphanQuery struct {
 	// Running keeps those on which a leaving peer may still work, Stopped the others.
 	Running, Stopped bool
 	// Unserved keeps the dismissed ones whose subscriptions no peer serves. It combines with names only.
-	Unserved bool
+	Unattended bool
 	// MostUrgent lists the work that stands still first, oldest first.
 	MostUrgent bool
 	// Version is that of a page which the caller has seen: it does not end a wait.

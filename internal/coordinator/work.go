@@ -30,7 +30,7 @@ func (c *Coordinator) recordWork(now time.Time, hb *model.Heartbeat) {
 	c.timeStalls(now, hb.Key(), work)
 	if stalls := &c.View().Stalls; stalls.Len() > 0 {
 		for name, s := range stalls.All(hb.Group, hb.InstanceID) {
-			if !rules.Stalls(work[s.Subscription], s.Position) {
+			if !rules.StandsStill(work[s.Subscription], s.Position) {
 				c.moving.add(name)
 			}
 		}
@@ -41,7 +41,7 @@ func (c *Coordinator) timeStalls(now time.Time, peer model.PeerKey, work map[str
 	for _, sub := range c.lags.Record(now, peer, work) {
 		name := state.Name(peer.Group, peer.InstanceID, sub)
 		c.stalls.Remove(name)
-		if after := c.rules.StuckAfter(peer.Group); after > 0 && rules.Stalls(work[sub], work[sub].Position) {
+		if after := c.rules.StuckAfter(peer.Group); after > 0 && rules.StandsStill(work[sub], work[sub].Position) {
 			c.stalls.Expect(name, after)
 		}
 	}
@@ -55,10 +55,10 @@ func (c *Coordinator) concludeStalls(d *state.Draft) {
 	for name := range c.stalls.PopExpired() {
 		key := state.Parts(name)
 		lag, known := c.lags.Of(model.PeerKey{Group: key[0], InstanceID: key[1]}, key[2])
-		if known && d.Now.Sub(lag.MovedAt) >= c.rules.StuckAfter(lag.Group)/2 { // else it moved just now
+		if known && d.Now.Sub(lag.AdvancedAt) >= c.rules.StuckAfter(lag.Group)/2 { // else it moved just now
 			c.rules.MarkStalled(d, &state.Stall{
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
-				Since: lag.MovedAt.UTC(),
+				Since: lag.AdvancedAt.UTC(),
 			}, lag.BehindSeconds)
 		}
 		if d.Full() {

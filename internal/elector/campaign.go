@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 	loadingPatience = 5 * time.Second
 )
 
-// Run implements coordinator.Elector: it follows while another leads, competes when the lock is free, and waits while
+// Run implements ports.Elector: it follows while another leads, competes when the lock is free, and waits while
 // it leads itself.
 func (e *Elector) Run(ctx context.Context) error {
 	defer func() { _ = e.Release(ctx) }()
@@ -131,11 +131,11 @@ func (e *Elector) observe(seen Sight) {
 		e.renewal, e.renewedAt = seen.Renewal, time.Now()
 	}
 	leader, address, epoch := e.leader, e.address, e.epoch
-	e.leader, e.address = "", coordinator.Address{}
+	e.leader, e.address = "", ports.Address{}
 	if seen.Session != "" {
 		e.leader, e.address = seen.Holder.Identity, seen.Holder.Address
 		if seen.Holder.Epoch == 0 { // it is still loading the store
-			e.address = coordinator.Address{}
+			e.address = ports.Address{}
 		}
 		if seen.Holder.Identity != e.options.Identity {
 			e.abstainUntil = time.Time{} // the handoff is done

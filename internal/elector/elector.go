@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 const (
@@ -22,9 +22,9 @@ const (
 
 var errReleased = errors.New("released")
 
-// Elector is the coordinator.Elector on a Lock.
+// Elector is the ports.Elector on a Lock.
 type Elector struct {
-	coordinator.Broadcast
+	ports.Broadcast
 
 	options Options
 	// attempt serialises TryAcquire and Release; a channel, so that waiting for it ends with the context.
@@ -40,7 +40,7 @@ type Elector struct {
 	// leader and epoch are what the lock said last.
 	leader  string
 	epoch   uint64
-	address coordinator.Address
+	address ports.Address
 	// renewal is that of the newest Sight, and renewedAt when it was first read.
 	renewal   string
 	renewedAt time.Time
@@ -50,7 +50,7 @@ type Elector struct {
 	abstainUntil time.Time
 }
 
-var _ coordinator.Elector = (*Elector)(nil)
+var _ ports.Elector = (*Elector)(nil)
 
 // New returns an elector that does not lead yet.
 func New(o Options) *Elector {
@@ -63,16 +63,16 @@ func New(o Options) *Elector {
 	return e
 }
 
-// Identity implements coordinator.Elector.
+// Identity implements ports.Elector.
 func (e *Elector) Identity() string { return e.options.Identity }
 
-// IsLeader implements coordinator.Elector. It asks the clock, not the engine.
+// IsLeader implements ports.Elector. It asks the clock, not the engine.
 func (e *Elector) IsLeader() bool {
 	_, leads := e.Fence()
 	return leads
 }
 
-// Fence implements coordinator.Elector.
+// Fence implements ports.Elector.
 func (e *Elector) Fence() (model.Fence, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -82,7 +82,7 @@ func (e *Elector) Fence() (model.Fence, bool) {
 	return e.term.fence, true
 }
 
-// CurrentLeader implements coordinator.Elector. A leader in doubt does not name itself.
+// CurrentLeader implements ports.Elector. A leader in doubt does not name itself.
 func (e *Elector) CurrentLeader() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -96,12 +96,12 @@ func (e *Elector) CurrentLeader() string {
 	}
 }
 
-// Address implements coordinator.Elector.
-func (e *Elector) Address() coordinator.Address {
+// Address implements ports.Elector.
+func (e *Elector) Address() ports.Address {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.term != nil && !e.term.trusted() {
-		return coordinator.Address{}
+		return ports.Address{}
 	}
 	return e.address
 }
@@ -113,7 +113,7 @@ func (e *Elector) LeaderRenewedAt() time.Time {
 	return e.renewedAt
 }
 
-// Epoch implements coordinator.Elector.
+// Epoch implements ports.Elector.
 func (e *Elector) Epoch() uint64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -164,7 +164,7 @@ func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
 	e.cancelAttempt = cancel
 }
 
-// Release implements coordinator.Elector. This replica stops leading at once; freeing the lock takes at most 2 s. Run
+// Release implements ports.Elector. This replica stops leading at once; freeing the lock takes at most 2 s. Run
 // then stands back for a while. To stop for good, end Run's context instead.
 func (e *Elector) Release(ctx context.Context) error {
 	ctx, cancel := Outliving(ctx)
@@ -192,7 +192,7 @@ func (e *Elector) Release(ctx context.Context) error {
 	return nil
 }
 
-// Health implements coordinator.Elector.
+// Health implements ports.Elector.
 func (e *Elector) Health() model.PartHealth { return *e.health.Load() }
 
 const notAsked = "the election has not been read yet"

@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // ErrLost says that a session no longer holds the lock. Its term cannot resume.
@@ -33,7 +33,7 @@ type Holder struct {
 	// Epoch is 0 while the leader loads the store.
 	Epoch uint64 `json:"epoch"`
 
-	coordinator.Address
+	ports.Address
 }
 
 // Sight is what a Read saw.
@@ -55,7 +55,7 @@ type Options struct {
 	Identity string
 	// URL says where the other replicas reach this one, when it is about to lead.
 	URL   func(ctx context.Context) string
-	Epoch coordinator.EpochSource
+	Epoch ports.EpochSource
 	// RenewEvery is below TrustWindow, and that is below the time after which the Lock admits another session.
 	RenewEvery, TrustWindow time.Duration
 	// Abstain is how long Run stands back after Release, so that another replica takes over.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // term is one tenure of the lock. Its fields are guarded by the elector's lock.
@@ -32,7 +32,7 @@ func (t *term) stop() {
 }
 
 // begin starts a term whose lock was last seen held at the given moment.
-func (e *Elector) begin(fence model.Fence, address coordinator.Address, seen time.Duration) {
+func (e *Elector) begin(fence model.Fence, address ports.Address, seen time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &term{fence: fence, cancel: cancel, done: make(chan struct{})}
 	e.mu.Lock()
@@ -127,7 +127,7 @@ func (e *Elector) endTerm(t *term) *term {
 	if e.term == nil || t != nil && e.term != t {
 		return nil
 	}
-	t, e.term, e.leader, e.address = e.term, nil, "", coordinator.Address{}
+	t, e.term, e.leader, e.address = e.term, nil, "", ports.Address{}
 	t.doubt.Stop()
 	t.cancel()
 	e.options.Logger.Info("leadership lost", "identity", e.options.Identity, "epoch", t.fence.Epoch)

@@ -19,7 +19,7 @@ import (
 type Options struct {
 	Store Store
 	// Conclude is asked at every turn for what time, silence and the commands before led to, until the draft is full.
-	Conclude func(*state.Draft)
+	Reconcile func(*state.Draft)
 	// Recipients says to which endpoints an event is to be sent; see state.Draft.
 	Recipients func(d *state.Draft, e *model.Event, text json.RawMessage, place string) []string
 	// Stored hears of every entry that is stored, before anybody is answered.
@@ -237,7 +237,7 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 		commands, refusals = append(commands, c), append(refusals, l.try(c.change))
 	}
 	l.behind = l.draft.Full()
-	if err := l.try(func(d *state.Draft) error { l.opts.Conclude(d); return nil }); err != nil {
+	if err := l.try(func(d *state.Draft) error { l.opts.Reconcile(d); return nil }); err != nil {
 		l.opts.Logger.Error("background state update failed", "error", err)
 	}
 	changed, err := l.append(ctx)

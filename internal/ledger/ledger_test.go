@@ -68,7 +68,7 @@ func bubble(t *testing.T, test func(t *testing.T, b *bench)) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &bench{t: t, store: &memory{records: map[string][]byte{}}, ended: make(chan error, 1)}
 		b.Ledger = New(Options{
-			Store: b.store, Conclude: func(*state.Draft) {}, Stored: func(*state.Draft) {},
+			Store: b.store, Reconcile: func(*state.Draft) {}, Stored: func(*state.Draft) {},
 			Leads: func() bool { return !b.replaced.Load() }, Waiting: 4,
 			Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		})
@@ -252,7 +252,7 @@ func TestDo_TurnLeavesRoomForConclusionsBetweenLargeCommands(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		synctest.Wait()
 		var room []bool
-		b.opts.Conclude = func(d *state.Draft) { room = append(room, !d.Full()) }
+		b.opts.Reconcile = func(d *state.Draft) { room = append(room, !d.Full()) }
 		b.backlog(func(string) func(*state.Draft) error { return emit(strings.Repeat("x", 120<<10)) }, "a", "a", "a")
 		assert.Equal(t, []bool{false, true, false, true, false, true}, room)
 	})

@@ -42,12 +42,13 @@ func DefaultConfig() Config {
 	}
 }
 
-// When a peer flaps, and how long it is held back then.
+// The limits by which a peer flaps, and by which its orphans are then delayed.
 const (
 	// FlappingSwings returns from staleness within FlappingWindow make a peer flap, until none happened for
 	// FlappingWindow.
 	FlappingSwings = 3
 	FlappingWindow = 10 * time.Minute
-	// FlappingHoldMost is the longest hold of a flapping peer's orphans, in heartbeat timeouts: holds double from one.
-	FlappingHoldMost = 8
+	// MaxFlappingDelay is the longest delay of a flapping peer's orphans, in heartbeat timeouts. Delays double from
+	// one.
+	MaxFlappingDelay = 8
 )

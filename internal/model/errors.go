@@ -22,12 +22,12 @@ var (
 	ErrLeaving = errors.New("peer is already leaving")
 	// ErrNotStopping: only a subscription that its owner was told to stop can be handed over by force.
 	ErrNotStopping = errors.New("subscription is not stopping")
-	// ErrClaimHeld: another peer holds the claim; see ClaimRefusedError.
-	ErrClaimHeld = errors.New("claim is held")
+	// ErrClaimTaken: another peer has the claim; see ClaimRefusedError.
+	ErrClaimTaken = errors.New("claim is held")
 	// ErrServed: a healthy peer serves the subscription; see ClaimRefusedError.
 	ErrServed = errors.New("subscription is served")
-	// ErrHeld: the orphan is held (mass staleness, or a flapping peer); claims must wait; see ClaimRefusedError.
-	ErrHeld = errors.New("it is paused or resting, its former owner flaps, or its group is in mass staleness")
+	// ErrClaimDelayed: the subscription cannot be claimed yet; see ClaimRefusedError.
+	ErrClaimDelayed = errors.New("it is paused or resting, its former owner flaps, or its group is in mass staleness")
 	// ErrEnded: the claim, orphan or assignment has ended already.
 	ErrEnded = errors.New("has ended")
 	// ErrClaimantUnfit: a claimant must be able to serve; a draining, terminated or stale one cannot claim.
@@ -58,10 +58,10 @@ func (e *InvalidError) Error() string {
 // Unwrap makes errors.Is(err, ErrInvalid) hold.
 func (e *InvalidError) Unwrap() error { return ErrInvalid }
 
-// ClaimRefusedError names the obstacle and when to retry. It unwraps to ErrClaimHeld, ErrServed or ErrHeld.
+// ClaimRefusedError names the obstacle and when to retry. It unwraps to ErrClaimTaken, ErrServed or ErrClaimDelayed.
 type ClaimRefusedError struct {
 	Reason error
-	// Holder is the instance that holds the claim or serves the subscription; "" for ErrHeld.
+	// Holder is the instance that holds the claim or serves the subscription; "" for ErrClaimDelayed.
 	Holder string
 	// RetryAfter is 0 when waiting would not help.
 	RetryAfter time.Duration

@@ -140,10 +140,10 @@ type EventData struct {
 	SourceInstanceID string `json:"source_instance_id,omitempty"`
 	Priority         *int64 `json:"priority,omitempty"`
 
-	// StaleCount, PeerCount and HeldUntil stand in group.mass_staleness*.
-	StaleCount int        `json:"stale_count,omitempty"`
-	PeerCount  int        `json:"peer_count,omitempty"`
-	HeldUntil  *time.Time `json:"held_until,omitempty"`
+	// StaleCount, PeerCount and DelayedUntil are set in group.mass_staleness*.
+	StaleCount   int        `json:"stale_count,omitempty"`
+	PeerCount    int        `json:"peer_count,omitempty"`
+	DelayedUntil *time.Time `json:"held_until,omitempty"`
 
 	// Progress and ProgressAt stand in peer.stuck*: the peer's count, and when it last moved or the work began.
 	Progress   *int64     `json:"progress,omitempty"`
@@ -191,7 +191,7 @@ func (e Event) MarshalJSON() ([]byte, error) {
 	type plain Event
 	// The contract promises microseconds, which is all that parsers such as Python's take.
 	e.Timestamp = e.Timestamp.Truncate(time.Microsecond)
-	for _, at := range []**time.Time{&e.Data.Deadline, &e.Data.LastSeen, &e.Data.HeldUntil, &e.Data.ProgressAt} {
+	for _, at := range []**time.Time{&e.Data.Deadline, &e.Data.LastSeen, &e.Data.DelayedUntil, &e.Data.ProgressAt} {
 		if *at != nil {
 			*at = new((*at).Truncate(time.Microsecond))
 		}

@@ -5,10 +5,10 @@ import "fmt"
 // OrphanState is where an orphan is in its life.
 type OrphanState string
 
-// The states of an orphan. A held one is open but not told yet (mass staleness), and cannot be claimed.
+// The states of an orphan. A delayed orphan has not been announced yet, and cannot be claimed. The API calls it "held".
 const (
 	OrphanOpen     OrphanState = "open"
-	OrphanHeld     OrphanState = "held"
+	OrphanDelayed  OrphanState = "held"
 	OrphanResolved OrphanState = "resolved"
 )
 
@@ -67,9 +67,9 @@ type DirectiveKey struct {
 // ElectionState is where an election stands.
 type ElectionState string
 
-// The election states.
+// The election states. The API calls an active election "held".
 const (
-	ElectionHeld     ElectionState = "held"
+	ElectionActive   ElectionState = "held"
 	ElectionReleased ElectionState = "released"
 	// ElectionExpired: its holder did not renew in time.
 	ElectionExpired ElectionState = "expired"
@@ -97,7 +97,7 @@ type NotHolderError struct {
 
 // Holder is the identity that leads, "" for nobody.
 func (e *NotHolderError) Holder() string {
-	if e.State != ElectionHeld {
+	if e.State != ElectionActive {
 		return ""
 	}
 	return e.Last

@@ -18,7 +18,7 @@ type Lag struct {
 
 	Subscription string
 	// MovedAt is when the position last changed, or the peer began to be behind.
-	MovedAt time.Time
+	AdvancedAt time.Time
 	// Curve has the newest values of BehindSeconds, the oldest first.
 	Curve     []float32
 	sampledAt time.Time
@@ -88,9 +88,9 @@ func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.W
 			lag = &Lag{PeerKey: peer, Subscription: sub}
 			known[sub] = lag
 		}
-		if lag.MovedAt.IsZero() || lag.Position != w.Position || lag.HasPosition != w.HasPosition ||
+		if lag.AdvancedAt.IsZero() || lag.Position != w.Position || lag.HasPosition != w.HasPosition ||
 			(lag.BehindSeconds > 0) != (w.BehindSeconds > 0) {
-			lag.MovedAt, changed = now, append(changed, sub)
+			lag.AdvancedAt, changed = now, append(changed, sub)
 		}
 		l.update(now, lag, w)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Assign addresses subscriptions to a peer.
+// Assign creates an assignment, which asks one peer to serve some subscriptions.
 func (r *Rules) Assign(d *state.Draft, a *model.Assignment) (*state.Assignment, error) {
 	if d.Assignments.CountFor(a.Group, a.TargetInstanceID) >= r.maxOpen() {
 		return nil, fmt.Errorf("%w: %s has %d open assignments", model.ErrLimit, a.TargetInstanceID,
@@ -28,7 +28,7 @@ func (r *Rules) assign(d *state.Draft, id string, a *model.Assignment) *state.As
 	return made
 }
 
-// Acknowledge ends an assignment because its target takes it; doing so again changes nothing.
+// Acknowledge ends an assignment because its target has accepted it. Repeating the call changes nothing.
 func (*Rules) Acknowledge(d *state.Draft, id string) (*state.Assignment, error) {
 	a := d.Assignments.Get(id)
 	switch {
@@ -42,7 +42,8 @@ func (*Rules) Acknowledge(d *state.Draft, id string) (*state.Assignment, error) 
 	return endAssignment(d, a, model.AssignmentAcknowledged, model.EventAssignmentAcknowledged), nil
 }
 
-// Deliver notes that assignments were handed out for the first time, and returns those for which the entry has no room.
+// Deliver marks assignments as delivered after a heartbeat reply has included them. It returns the ids that did not fit
+// into this entry.
 func (*Rules) Deliver(d *state.Draft, ids []string) (rest []string) {
 	for i, id := range ids {
 		if d.Full() {
@@ -50,7 +51,8 @@ func (*Rules) Deliver(d *state.Draft, ids []string) (rest []string) {
 		}
 		if a := d.Assignments.Get(id); a != nil && a.State == model.AssignmentPending {
 			next := *a
-			next.State, next.DeliveredAt = model.AssignmentDelivered, d.Now.UTC()
+			next.State = model.AssignmentDelivered
+			next.DeliveredAt = d.Now.UTC()
 			d.PutAssignment(&next)
 			emitAssignment(d, &next, model.EventAssignmentDelivered)
 		}
@@ -62,7 +64,8 @@ func endAssignment(
 	d *state.Draft, a *state.Assignment, how model.AssignmentState, event model.EventType,
 ) *state.Assignment {
 	ended := *a
-	ended.State, ended.EndedAt = how, d.Now.UTC()
+	ended.State = how
+	ended.EndedAt = d.Now.UTC()
 	d.PutAssignment(&ended)
 	emitAssignment(d, &ended, event)
 	return &ended
@@ -76,14 +79,14 @@ func emitAssignment(d *state.Draft, a *state.Assignment, t model.EventType) {
 	})
 }
 
-// completeAssignments ends the assignments of a peer that serves all that it was asked to.
+// completeAssignments ends each assignment of a healthy peer that now serves all its subscriptions.
 func (*Rules) completeAssignments(d *state.Draft, p *state.Peer) {
 	if p.Status != model.StatusHealthy {
 		return
 	}
 	for _, id := range slices.Collect(d.Assignments.For(p.Group, p.ID)) {
 		if d.Full() {
-			d.Move(p.Name(), nil) // the rest is for the next entry
+			d.MarkPeer(p.Name(), nil) // continue in the next entry
 			return
 		}
 		a := d.Assignments.Get(id)
@@ -93,16 +96,16 @@ func (*Rules) completeAssignments(d *state.Draft, p *state.Peer) {
 	}
 }
 
-// expirePlanned ends what plans assigned to a peer that has left, so that another peer can be chosen. p is nil for a
-// removed peer. An assignment made by hand stays: its author may be waiting for a restart.
+// expirePlanned ends the assignments that plans gave to a departed peer, so that another peer can be chosen. Manual
+// assignments stay, because the operator may be waiting for a restart. p is nil if the peer was removed.
 func (*Rules) expirePlanned(d *state.Draft, name string, p *state.Peer) {
 	if p != nil && !p.Gone() {
 		return
 	}
-	target := state.Parts(name)
-	for _, id := range slices.Collect(d.Assignments.For(target[0], target[1])) {
+	group, target := state.SplitName(name)
+	for _, id := range slices.Collect(d.Assignments.For(group, target)) {
 		if d.Full() {
-			d.Move(name, nil) // the rest is for the next entry
+			d.MarkPeer(name, nil) // continue in the next entry
 			return
 		}
 		if a := d.Assignments.Get(id); a.Source == model.PlanSource {

@@ -9,16 +9,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// maxOpen bounds the active claims of one peer, and its open assignments: each heartbeat's answer has them all.
+// maxOpen limits the active claims and the open assignments of one peer, because every heartbeat reply lists them all.
 func (r *Rules) maxOpen() int { return max(r.MaxSubscriptions, 1000) }
 
-// Claim gives a subscription to one peer, with a token above all earlier ones. created is false when the peer
-// has it already.
+// Claim gives a peer the exclusive right to take over a subscription, with a fencing token above all earlier ones.
+// created is false if the peer already has the claim.
 func (r *Rules) Claim(
 	d *state.Draft, k model.SubscriptionKey, id string,
 ) (claim *state.Claim, created bool, err error) {
 	on := state.Name(k.Group, k.Subscription)
-	old, claimant := d.Claims.Get(on), r.peer(d, state.Name(k.Group, id))
+	old := d.Claims.Get(on)
+	claimant := r.currentPeer(d, state.Name(k.Group, id))
 	switch {
 	case claimant != nil && claimant.Gone():
 		return nil, false, fmt.Errorf("%w: %s is %s, and only a healthy peer can claim", model.ErrClaimantUnfit, id,
@@ -26,18 +27,18 @@ func (r *Rules) Claim(
 	case old.Active() && old.Holder == id:
 		return old, false, nil
 	case old.Active():
-		return nil, false, &model.ClaimRefusedError{Reason: model.ErrClaimHeld, Holder: old.Holder}
+		return nil, false, &model.ClaimRefusedError{Reason: model.ErrClaimTaken, Holder: old.Holder}
 	}
-	if by := servers(d, k.Group, k.Subscription, ""); len(by) > 0 {
+	if by := servingIDs(d, k.Group, k.Subscription, ""); len(by) > 0 {
 		return nil, false, &model.ClaimRefusedError{Reason: model.ErrServed, Holder: by[0]}
 	}
 	if err := claimObstacle(&d.State, k); err != nil {
 		return nil, false, err
 	}
-	orphan := unresolved(d, k)
-	if orphan != nil && orphan.Episode.Find(k.Subscription).State == model.OrphanHeld {
+	orphan := unresolvedOwner(d, k)
+	if orphan != nil && orphan.Episode.Find(k.Subscription).State == model.OrphanDelayed {
 		return nil, false, &model.ClaimRefusedError{
-			Reason: model.ErrHeld, RetryAfter: max(orphan.Episode.HeldUntil.Sub(d.Now), time.Second),
+			Reason: model.ErrClaimDelayed, RetryAfter: max(orphan.Episode.DelayedUntil.Sub(d.Now), time.Second),
 		}
 	}
 	if d.Claims.CountOwnedBy(k.Group, id) >= r.maxOpen() {
@@ -49,7 +50,8 @@ func (r *Rules) Claim(
 		ClaimedAt: d.Now.UTC(), Ready: ready(d, k),
 	}
 	if old != nil {
-		c.Token = max(c.Token, old.Token+1) // one entry may see several claims on a subscription
+		// One entry can have several claims on the same subscription.
+		c.Token = max(c.Token, old.Token+1)
 	}
 	if x := d.Placements.Get(on); x != nil {
 		c.Token = max(c.Token, x.Token+1)
@@ -66,9 +68,12 @@ func (r *Rules) Claim(
 		o := orphan.Episode.Find(k.Subscription)
 		c.OrphanID = o.ID
 		a := orphan.Episode
-		data.InstanceID, data.Cause, data.OrphanIDs, data.LastSeen = orphan.ID, a.CauseOf(o), []string{o.ID},
-			optional(a.LastSeen)
-		data.Intent, data.Deadline = a.Intent, optional(a.Deadline)
+		data.InstanceID = orphan.ID
+		data.Cause = a.CauseOf(o)
+		data.OrphanIDs = []string{o.ID}
+		data.LastSeen = optional(a.LastSeen)
+		data.Intent = a.Intent
+		data.Deadline = optional(a.Deadline)
 	}
 	d.PutClaim(c)
 	d.Emit(model.EventOrphanClaimed, data)
@@ -89,7 +94,8 @@ func ready(d *state.Draft, k model.SubscriptionKey) bool {
 		d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated) == nil
 }
 
-// NotBefore estimates when a claim turns ready; the zero time where it is, or nobody knows.
+// NotBefore estimates when a claim becomes ready. It returns the zero time if the claim is ready, or if no estimate is
+// possible.
 func (r *Rules) NotBefore(s *state.State, c *state.Claim) (at time.Time) {
 	if c.Ready || !c.Active() {
 		return at
@@ -106,7 +112,7 @@ func (r *Rules) NotBefore(s *state.State, c *state.Claim) (at time.Time) {
 	return at
 }
 
-// Release gives a claim back; doing so again changes nothing.
+// Release ends a claim at its holder's request. Repeating the call changes nothing.
 func (r *Rules) Release(d *state.Draft, name, id string) (*state.Claim, error) {
 	c := d.Claims.Get(name)
 	switch {
@@ -127,12 +133,15 @@ func (r *Rules) Release(d *state.Draft, name, id string) (*state.Claim, error) {
 
 func endClaim(d *state.Draft, c *state.Claim, how model.ClaimState) *state.Claim {
 	ended := *c
-	ended.State, ended.EndedAt, ended.Ready, ended.Until = how, d.Now.UTC(), false, time.Time{}
+	ended.State = how
+	ended.EndedAt = d.Now.UTC()
+	ended.Ready = false
+	ended.Until = time.Time{}
 	d.PutClaim(&ended)
 	return &ended
 }
 
-// reconcileClaims ends or readies the claims whose peers or orphans changed.
+// reconcileClaims ends the queued claims that no longer apply, and marks those ready whose previous owner has stopped.
 func (r *Rules) reconcileClaims(d *state.Draft) {
 	for name := range d.DirtyClaims() {
 		if c := d.Claims.Get(name); c.Active() {
@@ -148,11 +157,11 @@ func (*Rules) reconcileClaim(d *state.Draft, c *state.Claim) {
 	k := model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription}
 	holder := d.Peers.Get(state.Name(c.Group, c.Holder))
 	switch {
-	case holder != nil && holder.Gone(), holder == nil && c.Until.IsZero(): // it left, or was removed
+	case holder != nil && holder.Gone(), holder == nil && c.Until.IsZero(): // the holder left, or was removed
 		expireClaim(d, c)
 	case serves(holder, c.Subscription):
 		endClaim(d, c, model.ClaimDone)
-	case d.Peers.Served(c.Group, c.Subscription, ""), c.OrphanID != "" && unresolved(d, k) == nil:
+	case d.Peers.Served(c.Group, c.Subscription, ""), c.OrphanID != "" && unresolvedOwner(d, k) == nil:
 		endClaim(d, c, model.ClaimRevoked)
 	case holder != nil && !c.Until.IsZero(), !c.Ready && ready(d, k):
 		next := *c
@@ -167,13 +176,13 @@ func (*Rules) reconcileClaim(d *state.Draft, c *state.Claim) {
 	}
 }
 
-// serves reports whether a peer serves a subscription as a healthy one.
+// serves reports whether a peer is healthy and serves a subscription.
 func serves(p *state.Peer, subscription string) bool {
 	return p != nil && p.Status == model.StatusHealthy && slices.Contains(p.Serves, subscription)
 }
 
-// unresolved is who left a subscription behind that nobody took over; nil for nobody.
-func unresolved(d *state.Draft, k model.SubscriptionKey) *state.Peer {
+// unresolvedOwner returns the peer that has an unresolved orphan of a subscription, or nil.
+func unresolvedOwner(d *state.Draft, k model.SubscriptionKey) *state.Peer {
 	p := d.Peers.OrphanOwner(k.Group, k.Subscription)
 	if p == nil || p.Episode.Find(k.Subscription).State == model.OrphanResolved {
 		return nil
@@ -181,11 +190,11 @@ func unresolved(d *state.Draft, k model.SubscriptionKey) *state.Peer {
 	return p
 }
 
-// expireClaim ends a claim whose holder is gone. Survivors that follow events saw orphan.claimed last, so it emits
-// orphan.detected again.
+// expireClaim ends a claim whose holder has left. It emits orphan.detected again, because the last event that other
+// workers saw was orphan.claimed.
 func expireClaim(d *state.Draft, c *state.Claim) {
 	endClaim(d, c, model.ClaimExpired)
-	p := unresolved(d, model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
+	p := unresolvedOwner(d, model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
 	if p == nil {
 		return
 	}
@@ -195,8 +204,8 @@ func expireClaim(d *state.Draft, c *state.Claim) {
 	}
 }
 
-// expireClaims ends the claims of holders that sent no first heartbeat in time. An orphan belongs to a peer, so the
-// holder is recorded as stale if it leaves one.
+// expireClaims ends the claims whose holders sent no first heartbeat in time. If the subscription was no orphan before,
+// the holder is recorded as a stale peer, because every orphan needs a peer.
 func (r *Rules) expireClaims(d *state.Draft) {
 	for c := range state.WhileRoom(d, d.Claims.Expired(d.Now)) {
 		p := &state.Peer{Group: c.Group, ID: c.Holder, FirstSeen: c.ClaimedAt, Status: model.StatusUnknown}
@@ -207,7 +216,7 @@ func (r *Rules) expireClaims(d *state.Draft) {
 	}
 }
 
-// claimant is who claimed a subscription and serves it now; "" for nobody.
+// claimant returns the id of the peer that has claimed a subscription and now serves it, or "".
 func claimant(d *state.Draft, k model.SubscriptionKey) string {
 	c := d.Claims.Get(state.Name(k.Group, k.Subscription))
 	if c.Active() && serves(d.Peers.Get(state.Name(k.Group, c.Holder)), k.Subscription) {

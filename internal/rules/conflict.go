@@ -5,14 +5,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// updateConflicts notes whether more than one healthy peer serves what a peer serves, or served. Shared groups
-// do so on purpose.
+// updateConflicts begins or ends a conflict for each of the subscriptions, by whether several healthy peers serve it. A
+// group with shared subscriptions has no conflicts.
 func (r *Rules) updateConflicts(d *state.Draft, group string, subs []string) {
 	shared := r.settings(group).Shared
 	for _, sub := range subs {
 		var by []string
 		if !shared {
-			by = servers(d, group, sub, "")
+			by = servingIDs(d, group, sub, "")
 		}
 		name := state.Name(group, sub)
 		c := d.Conflicts.Get(name)
@@ -32,14 +32,14 @@ func (r *Rules) updateConflicts(d *state.Draft, group string, subs []string) {
 	}
 }
 
-// announceConflicts announces those that lasted for longer than a timeout.
+// announceConflicts emits subscription.conflict for each conflict that has lasted longer than the heartbeat timeout.
 func (*Rules) announceConflicts(d *state.Draft) {
 	for c := range state.WhileRoom(d, d.Conflicts.Unannounced(d.Now)) {
 		announced := *c
 		announced.Announced = true
 		d.PutConflict(&announced)
 		d.Emit(model.EventSubscriptionConflict, model.EventData{
-			Group: c.Group, Subscription: c.Subscription, Peers: servers(d, c.Group, c.Subscription, ""),
+			Group: c.Group, Subscription: c.Subscription, Peers: servingIDs(d, c.Group, c.Subscription, ""),
 		})
 	}
 }

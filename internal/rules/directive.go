@@ -8,11 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Ask asks a peer to do something. created is false when it is asked already.
-func (r *Rules) Ask(
+// RequestDirective stores an operator's request to a peer, such as to drain. created is false if the same request is
+// already open.
+func (r *Rules) RequestDirective(
 	d *state.Draft, k model.DirectiveKey, reason string,
 ) (ask *state.Directive, created bool, err error) {
-	p := r.peer(d, state.Name(k.Group, k.InstanceID))
+	p := r.currentPeer(d, state.Name(k.Group, k.InstanceID))
 	switch {
 	case p == nil:
 		return nil, false, model.ErrNotFound
@@ -31,8 +32,8 @@ func (r *Rules) Ask(
 	return ask, true, nil
 }
 
-// Withdraw takes back what a peer was asked.
-func (*Rules) Withdraw(d *state.Draft, k model.DirectiveKey) error {
+// WithdrawDirective cancels an open request to a peer.
+func (*Rules) WithdrawDirective(d *state.Draft, k model.DirectiveKey) error {
 	ask := d.Directives.Get(state.Name(k.Group, k.InstanceID, string(k.Type)))
 	if ask == nil || !d.Now.Before(ask.ExpiresAt) {
 		return model.ErrNotFound
@@ -41,8 +42,8 @@ func (*Rules) Withdraw(d *state.Draft, k model.DirectiveKey) error {
 	return nil
 }
 
-// endDirective tells how it ended. Of one that was followed peer.draining tells, of one whose process is gone
-// its next start.
+// endDirective deletes a directive and emits why it ended. An answered directive needs no event, because the peer's
+// drain or restart has its own.
 func endDirective(d *state.Draft, ask *state.Directive, how model.DirectiveState) {
 	d.EndDirective(ask.Name())
 	if how != model.DirectiveAnswered {
@@ -58,9 +59,11 @@ func emitDirective(d *state.Draft, ask *state.Directive, t model.EventType, reas
 	d.Emit(t, data)
 }
 
-// answer ends what a peer was asked that leaves, or runs as another process; p is nil where nobody knows it any more.
-func (*Rules) answer(d *state.Draft, name string, p *state.Peer) {
-	for _, ask := range maps.Collect(d.Directives.All(state.Parts(name)...)) { // ending one moves the others
+// endAnsweredDirectives ends the directives of a peer that has begun to drain, has restarted or was removed. p is nil
+// if it was removed.
+func (*Rules) endAnsweredDirectives(d *state.Draft, name string, p *state.Peer) {
+	// The loop deletes records, so it iterates over a copy.
+	for _, ask := range maps.Collect(d.Directives.All(state.Parts(name)...)) {
 		if p == nil || p.Drain != nil || ask.Incarnation != "" && p.Incarnation != ask.Incarnation {
 			endDirective(d, ask, model.DirectiveAnswered)
 		}

@@ -1,10 +1,14 @@
 // Package rules applies heartbeats, shutdown notifications and the passing of time to a draft. It is pure: the draft
 // has the time, and there is no clock, lock or I/O.
 //
-// A rule validates first, and then changes its own record and emits its events. Settle derives the effects on other
-// records afterwards.
+// A rule validates first, and then changes its own record and emits its events. The write marks the affected records
+// as dirty. Reconcile then updates those, and handles the deadlines that have passed.
 //
-//	healthy ──silence──▶ stale ──heartbeat──▶ healthy
-//	   │                                        ▲
-//	   └──notification──▶ draining ──deadline, or nothing left──▶ terminated ──another start, or work again──┘
+// Three files begin with the table of a state machine:
+//
+//   - drain.go: the status of a peer
+//   - episode.go: the state of an orphan
+//   - ownership.go: the phase of a placed subscription
+//
+// choice.go explains how placement chooses a worker.
 package rules

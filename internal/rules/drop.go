@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// dropRoom counts what a peer's record can still take of dropped subscriptions, orphans among them. The record must
-// fit into one entry, so it takes as much as one heartbeat may report by default.
+// dropRoom counts how many more dropped subscriptions and orphans fit into a peer's record. The record must fit into
+// one entry, so the limit is the default size of one heartbeat.
 type dropRoom struct{ names, bytes int }
 
 func roomIn(p *state.Peer) *dropRoom {
@@ -31,11 +31,12 @@ func roomIn(p *state.Peer) *dropRoom {
 }
 
 func (r *dropRoom) take(sub string) bool {
-	r.names, r.bytes = r.names-1, r.bytes-len(sub)
+	r.names--
+	r.bytes -= len(sub)
 	return r.names >= 0 && r.bytes >= 0
 }
 
-// without lists the names that are in none of the other lists.
+// without returns the names that are in none of the other lists.
 func without(names []string, others ...[]string) []string {
 	if len(names) == 0 {
 		return nil
@@ -44,7 +45,8 @@ func without(names []string, others ...[]string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return in[name] })
 }
 
-// drop records subscriptions that become orphans of the peer at due, unless a healthy peer reports them before.
+// drop records subscriptions that the peer no longer serves. They become its orphans at the time due, unless a healthy
+// peer reports them first.
 func drop(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 	if len(subs) == 0 {
 		return
@@ -59,7 +61,8 @@ func drop(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 	}
 }
 
-// dropUnreported drops what a healthy peer no longer serves. What it had lost does not wait: it was not its own.
+// dropUnreported drops the subscriptions that a healthy peer no longer reports. Its own ones become orphans after a
+// timeout. Those that it had already lost to another peer are due at once.
 func (r *Rules) dropUnreported(d *state.Draft, old, p *state.Peer) {
 	gone := without(old.Serves, p.Serves)
 	own := without(gone, slices.Collect(maps.Keys(old.Yields)))
@@ -67,7 +70,7 @@ func (r *Rules) dropUnreported(d *state.Draft, old, p *state.Peer) {
 	drop(d, p, without(gone, own), d.Now)
 }
 
-// dropClaimed drops what a leaving peer claimed and never reported, unless it is an orphan already.
+// dropClaimed drops the subscriptions that a leaving peer claimed but never reported, unless they are already orphans.
 func dropClaimed(d *state.Draft, p *state.Peer, due time.Time) {
 	var subs []string
 	for name := range d.Claims.OwnedBy(p.Group, p.ID) {
@@ -78,7 +81,7 @@ func dropClaimed(d *state.Draft, p *state.Peer, due time.Time) {
 	drop(d, p, without(subs, p.Serves), due)
 }
 
-// forgetDrops removes some of a peer's drops, and returns their subscriptions.
+// forgetDrops removes the peer's drops that match, and returns their subscriptions.
 func forgetDrops(p *state.Peer, which func(state.Drop) bool) (subs []string) {
 	var kept []state.Drop
 	for _, drop := range p.Drops {
@@ -92,14 +95,14 @@ func forgetDrops(p *state.Peer, which func(state.Drop) bool) (subs []string) {
 	return subs
 }
 
-// openDrops turns the drops that are due into orphans.
+// openDrops turns dropped subscriptions into orphans once their delay has passed.
 func (*Rules) openDrops(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Peers.WithDueDrop(d.Now)) {
 		p := *old
 		subs := forgetDrops(&p, func(drop state.Drop) bool { return !drop.Due.IsZero() && !d.Now.Before(drop.Due) })
 		subs = slices.DeleteFunc(subs, func(sub string) bool {
 			return d.Peers.Served(p.Group, sub, "") || withdrawal(d, p.Group, sub) != "" ||
-				unresolved(d, model.SubscriptionKey{Group: p.Group, Subscription: sub}) != nil
+				unresolvedOwner(d, model.SubscriptionKey{Group: p.Group, Subscription: sub}) != nil
 		})
 		if len(subs) > 0 {
 			orphanDropped(d, &p, subs)
@@ -124,13 +127,14 @@ func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 	d.Emit(model.EventOrphanDetected, orphanData(d, p, subs))
 }
 
-// keepDropped reduces the episode of a healthy peer to the unresolved orphans that it does not serve. The others go
-// to the history. It reports whether anything changed.
+// keepDropped cleans up the episode of a healthy peer. Orphans that the peer serves again are resolved as recovered.
+// Resolved orphans go to the history, and the others stay as dropped. It reports whether any went to the history.
 func keepDropped(d *state.Draft, p *state.Peer) bool {
 	if p.Episode == nil {
 		return false
 	}
-	serves, room := state.Set(p.Serves), roomIn(&state.Peer{Drops: p.Drops})
+	serves := state.Set(p.Serves)
+	room := roomIn(&state.Peer{Drops: p.Drops})
 	resolve(d, p, model.ResolvedRecovered, "", func(o *state.Orphan) bool { return serves[o.Subscription] })
 	resolve(d, p, model.ResolvedDismissed, "", func(o *state.Orphan) bool {
 		if !room.take(o.Subscription) {
@@ -141,7 +145,7 @@ func keepDropped(d *state.Draft, p *state.Peer) bool {
 	past := *p.Episode
 	kept := &state.Episode{
 		Number: past.Number, Cause: model.CauseDropped, OpenedAt: past.OpenedAt, LastSeen: past.LastSeen,
-		HeldUntil: past.HeldUntil,
+		DelayedUntil: past.DelayedUntil,
 	}
 	past.Orphans = nil
 	for _, o := range p.Episode.Orphans {
@@ -152,8 +156,9 @@ func keepDropped(d *state.Draft, p *state.Peer) bool {
 			kept.Orphans = append(kept.Orphans, o)
 		}
 	}
-	if p.Episode = kept; len(kept.Orphans) == 0 {
-		p.Episode = nil
+	p.Episode = nil
+	if len(kept.Orphans) > 0 {
+		p.Episode = kept
 	}
 	if len(past.Orphans) > 0 {
 		d.PutPast(&state.Past{Group: p.Group, ID: p.ID, ClosedAt: d.Now.UTC(), Episode: past})

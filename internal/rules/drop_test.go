@@ -15,7 +15,7 @@ import (
 // causes are those of the open orphans, by "peer subscription".
 func (w *world) causes() map[string]model.Status {
 	all := map[string]model.Status{}
-	isOpen := func(o state.Left) bool { return o.State == model.OrphanOpen }
+	isOpen := func(o state.OrphanRef) bool { return o.State == model.OrphanOpen }
 	for _, o := range w.draft.Orphans("", isOpen).From("") {
 		all[o.InstanceID+" "+o.Subscription] = o.Episode.CauseOf(o.Orphan)
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Acquire makes one attempt to lead an election. won is false when somebody else does. The holder itself goes on,
-// under its epoch.
+// Acquire makes one attempt to lead an election. won is false if another identity leads. If the caller already leads,
+// it keeps its epoch.
 func (r *Rules) Acquire(
 	d *state.Draft, k model.ElectionKey, identity string, ttl time.Duration,
 ) (e *state.Election, won bool, err error) {
@@ -25,29 +25,31 @@ func (r *Rules) Acquire(
 			k, r.MaxElections, model.ErrLimit)
 	}
 	e = &state.Election{
-		Group: k.Group, Name: k.Name, Identity: identity, Epoch: d.Number, State: model.ElectionHeld, TTL: ttl,
+		Group: k.Group, Name: k.Name, Identity: identity, Epoch: d.Number, State: model.ElectionActive, TTL: ttl,
 		AcquiredAt: d.Now.UTC(), Grouped: true,
 	}
 	if old != nil {
 		e.Epoch = max(e.Epoch, old.Epoch+1)
 	}
-	if old.Active() { // with another lease
-		e.Epoch, e.AcquiredAt, e.Grouped = old.Epoch, old.AcquiredAt, old.Grouped
+	if old.Active() { // the leader only changes the length of its lease
+		e.Epoch = old.Epoch
+		e.AcquiredAt = old.AcquiredAt
+		e.Grouped = old.Grouped
 	}
 	d.PutElection(e)
 	return e, true, nil
 }
 
-// roomForElection keeps one group from using up all names for good. Beyond the limit, each group may still have a
-// hundredth of it, until there are twice as many.
+// roomForElection enforces the limit on election names, which are never deleted. So that one group cannot block the
+// others, each group may have 1% of the limit in any case, up to twice the limit in total.
 func (r *Rules) roomForElection(d *state.Draft, group string) bool {
 	all := d.Elections.Len()
 	return all < r.MaxElections || all < 2*r.MaxElections && d.Elections.Select(group).Len < r.MaxElections/100
 }
 
-// ElectionOf returns the election of a call that names its group in the body; epoch is 0 if the call has none.
-// Version 4dae72d ignored that group. A term that it granted stays in the default group until it ends, or two would
-// lead.
+// ElectionOf returns the election that a request with a group in its body refers to. epoch is 0 if the request has
+// none. Version 4dae72d ignored that group. So a term that it granted stays in the default group until it ends, or
+// there would be two leaders.
 func ElectionOf(s *state.State, k model.ElectionKey, identity string, epoch uint64) model.ElectionKey {
 	own := s.Elections.Get(state.Name(k.Group, k.Name))
 	old := s.Elections.Get(state.Name(model.DefaultGroup, k.Name))
@@ -59,8 +61,8 @@ func ElectionOf(s *state.State, k model.ElectionKey, identity string, epoch uint
 	return k
 }
 
-// Holds returns an election that an identity holds under an epoch, or who does.
-func Holds(s *state.State, k model.ElectionKey, identity string, epoch uint64) (*state.Election, error) {
+// CheckHolder returns the election if identity leads it under epoch. Otherwise the error says who does.
+func CheckHolder(s *state.State, k model.ElectionKey, identity string, epoch uint64) (*state.Election, error) {
 	e := s.Elections.Get(state.Name(k.Group, k.Name))
 	switch {
 	case e == nil:
@@ -73,8 +75,8 @@ func Holds(s *state.State, k model.ElectionKey, identity string, epoch uint64) (
 	return e, nil
 }
 
-// Resign ends the holder's term, whose lease was last renewed at an instant; doing so again changes nothing.
-// Epoch 0 stands for any term of the identity.
+// Resign ends the leader's term at its request. renewed is the time of its last renewal. An epoch of 0 matches any term
+// of the identity. Repeating the call changes nothing.
 func (*Rules) Resign(
 	d *state.Draft, k model.ElectionKey, identity string, epoch uint64, renewed time.Time,
 ) (*state.Election, error) {
@@ -85,13 +87,14 @@ func (*Rules) Resign(
 	if e != nil && e.State == model.ElectionReleased && e.Identity == identity && e.Epoch == epoch {
 		return e, nil
 	}
-	if _, err := Holds(&d.State, k, identity, epoch); err != nil {
+	if _, err := CheckHolder(&d.State, k, identity, epoch); err != nil {
 		return nil, err
 	}
 	return endElection(d, e, model.ElectionReleased, renewed), nil
 }
 
-// ExpireElection ends the term of a holder that did not renew in time, but at an instant before.
+// ExpireElection ends the term of a leader that did not renew its lease in time. renewed is the time of its last
+// renewal.
 func (*Rules) ExpireElection(d *state.Draft, name string, renewed time.Time) {
 	if e := d.Elections.Get(name); e.Active() {
 		endElection(d, e, model.ElectionExpired, renewed)
@@ -102,7 +105,9 @@ func endElection(
 	d *state.Draft, e *state.Election, how model.ElectionState, renewed time.Time,
 ) *state.Election {
 	ended := *e
-	ended.State, ended.RenewedAt, ended.EndedAt = how, later(e.AcquiredAt, renewed.UTC()), d.Now.UTC()
+	ended.State = how
+	ended.RenewedAt = later(e.AcquiredAt, renewed.UTC())
+	ended.EndedAt = d.Now.UTC()
 	d.PutElection(&ended)
 	return &ended
 }

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -9,10 +8,34 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// leave moves a peer on to a status in which it serves no more, tells of it, and writes down what it leaves behind.
+// An orphan is in one of three states. state.Orphan and state.Episode have the invariants of their fields.
+// The API calls the state delayed "held".
+//
+//	from         to        when                                                        event
+//	-----------  --------  ----------------------------------------------------------  ----------------
+//	(none)       open      its peer drains or turns stale, or a drop is due (drop.go)  orphan.detected
+//	(none)       delayed   its peer turns stale while it flaps, or in mass staleness   none
+//	(none)       resolved  its peer leaves, but another healthy peer serves it         none
+//	delayed      open      the delay ends, or its peer announces a shutdown            orphan.detected
+//	open         open      a peer claims it                                            orphan.claimed
+//	open         open      the claim expires                                           orphan.detected
+//	open         open      its draining peer terminates                                orphan.escalated
+//	open         resolved  one of the resolutions below applies                        orphan.resolved
+//	delayed      resolved  the same                                                    none
+//
+//	taken_over   another healthy peer reports the subscription
+//	recovered    its own peer is healthy again, and reports the subscription
+//	dismissed    an operator dismisses it, or its peer has too many dropped subscriptions
+//	removed      its peer's record is removed
+//	paused       an operator has paused the subscription, and it has no owner
+//	retired      the subscription is no longer declared or offered
+
+// leave changes a peer's status to draining, terminated or stale. It emits the event, and opens an orphan for each of
+// the peer's subscriptions.
 func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event model.EventType) {
 	from := p.Status
-	p.Status, p.Since = as, d.Now.UTC()
+	p.Status = as
+	p.Since = d.Now.UTC()
 	emitStatus(d, event, p, from)
 	if as != model.StatusDraining {
 		endStuck(d, p, nil)
@@ -21,25 +44,34 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 	if p.Episode != nil {
 		a = clone(p.Episode)
 	}
-	if a.Cause == model.CauseDropped { // its orphans move into the episode that begins now
-		a.Number, a.Cause, a.OpenedAt = p.Episodes+1, "", p.Since
+	// The peer's dropped orphans become part of the new episode.
+	if a.Cause == model.CauseDropped {
+		a.Number = p.Episodes + 1
+		a.Cause = ""
+		a.OpenedAt = p.Since
 	}
-	a.HeldUntil = time.Time{}
+	a.DelayedUntil = time.Time{}
 	if as == model.StatusStale {
-		a.HeldUntil = r.hold(d, p)
+		a.DelayedUntil = r.orphanDelay(d, p)
 	}
 	escalates := as == model.StatusTerminated && a.Cause != "" && a.Cause != as
-	a.Cause, a.LastSeen = as, p.LastSeen
+	a.Cause = as
+	a.LastSeen = p.LastSeen
 	if p.Drain != nil {
-		a.Intent, a.Deadline = p.Drain.Intent, p.Drain.Deadline
+		a.Intent = p.Drain.Intent
+		a.Deadline = p.Drain.Deadline
 	}
-	p.Episodes, p.Episode = a.Number, a
-	found := r.orphan(d, p, p.Serves)
-	dropClaimed(d, p, later(d.Now, a.HeldUntil))
-	if !isOnHold(d, p) { // those of a stale peer that announced itself after all
+	p.Episodes = a.Number
+	p.Episode = a
+	found := r.addOrphans(d, p, p.Serves)
+	dropClaimed(d, p, later(d.Now, a.DelayedUntil))
+	// A stale peer has announced its shutdown, so its delayed orphans open.
+	if !isDelayed(d, p) {
 		for o := range a.Open() {
-			if o.State == model.OrphanHeld {
-				found, o.State, o.Dropped = true, model.OrphanOpen, false
+			if o.State == model.OrphanDelayed {
+				found = true
+				o.State = model.OrphanOpen
+				o.Dropped = false
 			}
 		}
 	}
@@ -52,20 +84,21 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 	}
 }
 
-// reviseEpisode follows a notification or a heartbeat that adds to what a leaving peer has said.
+// reviseEpisode updates a leaving peer's episode after a further notification or heartbeat. It adds orphans for subs.
 func (r *Rules) reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	p.Episode = clone(p.Episode)
-	p.Episode.Intent, p.Episode.Deadline = p.Drain.Intent, p.Drain.Deadline
-	found := r.orphan(d, p, subs)
+	p.Episode.Intent = p.Drain.Intent
+	p.Episode.Deadline = p.Drain.Deadline
+	found := r.addOrphans(d, p, subs)
 	d.PutPeer(p)
 	if found {
 		d.Emit(model.EventOrphanDetected, orphanData(d, p, subscriptions(p.Episode, "")))
 	}
 }
 
-// orphan adds an orphan for each subscription of the peer that its episode does not have yet, and reports whether
-// one is uncovered.
-func (*Rules) orphan(d *state.Draft, p *state.Peer, subs []string) (found bool) {
+// addOrphans adds an orphan for each of subs that the peer's episode does not have yet. It reports whether any new
+// orphan is open.
+func (*Rules) addOrphans(d *state.Draft, p *state.Peer, subs []string) (found bool) {
 	for _, sub := range subs {
 		if o := p.Episode.Find(sub); o != nil && (!o.Dropped || o.State != model.OrphanResolved) {
 			o.Dropped = false
@@ -76,10 +109,11 @@ func (*Rules) orphan(d *state.Draft, p *state.Peer, subs []string) (found bool) 
 		}
 		switch {
 		case d.Peers.Served(p.Group, sub, p.Name()):
-			o.State, o.Resolution, o.ResolvedAt = model.OrphanResolved, model.ResolvedTakenOver,
-				o.OpenedAt
-		case isOnHold(d, p):
-			o.State = model.OrphanHeld
+			o.State = model.OrphanResolved
+			o.Resolution = model.ResolvedTakenOver
+			o.ResolvedAt = o.OpenedAt
+		case isDelayed(d, p):
+			o.State = model.OrphanDelayed
 		default:
 			found = true
 		}
@@ -88,7 +122,7 @@ func (*Rules) orphan(d *state.Draft, p *state.Peer, subs []string) (found bool) 
 	return found
 }
 
-// putOrphan adds an orphan, in place of a resolved one of the same subscription.
+// putOrphan adds an orphan to an episode. It replaces a resolved orphan of the same subscription.
 func putOrphan(a *state.Episode, o *state.Orphan) {
 	if old := a.Find(o.Subscription); old != nil {
 		*old = *o
@@ -103,7 +137,8 @@ func clone(a *state.Episode) *state.Episode {
 	return &c
 }
 
-// subscriptions lists those of an episode whose orphans are in a state, "" for any, and have the episode's cause.
+// subscriptions returns the subscriptions of an episode's orphans in a state ("" for any). It omits orphans whose cause
+// differs from the episode's.
 func subscriptions(a *state.Episode, in model.OrphanState) (subs []string) {
 	for i := range a.Orphans {
 		if o := &a.Orphans[i]; a.CauseOf(o) == a.Cause && (in == "" || o.State == in) {
@@ -113,13 +148,14 @@ func subscriptions(a *state.Episode, in model.OrphanState) (subs []string) {
 	return subs
 }
 
-// orphanData describes some subscriptions of a peer's episode.
+// orphanData builds the payload of an orphan event about some of a peer's subscriptions.
 func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 	data := model.EventData{
 		Group: p.Group, InstanceID: p.ID, Cause: model.CauseDropped, Subscriptions: subs, Uncovered: []string{},
 		Intent: p.Episode.Intent, Deadline: optional(p.Episode.Deadline), LastSeen: optional(p.Episode.LastSeen),
 	}
-	most, room := max(1, maxNamedInAll/max(1, len(subs))), maxNamedBytes
+	most := max(1, maxNamedInAll/max(1, len(subs)))
+	room := maxNamedBytes
 	for _, sub := range subs {
 		o := p.Episode.Find(sub)
 		if !o.Dropped {
@@ -128,7 +164,7 @@ func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 		data.OrphanIDs = append(data.OrphanIDs, o.ID)
 		if o.State != model.OrphanResolved {
 			data.Uncovered = append(data.Uncovered, sub)
-		} else if by := servers(d, p.Group, sub, p.Name()); len(by) > 0 && room > 0 {
+		} else if by := servingIDs(d, p.Group, sub, p.Name()); len(by) > 0 && room > 0 {
 			if data.CoveredBy == nil {
 				data.CoveredBy = map[string][]string{}
 			}
@@ -142,15 +178,20 @@ func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 	return data
 }
 
-// An event names so many peers for one subscription; fewer, but one each, when there are many subscriptions; and only
-// while there is room.
-const maxNamed, maxNamedInAll, maxNamedBytes = 20, 200, 32 << 10
+// These limits keep covered_by in an event small: the peers for one subscription, the peers in all, and the bytes of
+// their ids. With many subscriptions, each gets fewer peers, but at least one while bytes are left.
+const (
+	maxNamed      = 20
+	maxNamedInAll = 200
+	maxNamedBytes = 32 << 10
+)
 
-// servers names the healthy peers but one that serve a subscription.
-func servers(d *state.Draft, group, sub, but string) (ids []string) {
+// servingIDs returns the instance ids of up to maxNamed healthy peers that serve a subscription. It ignores the peer
+// whose name is except.
+func servingIDs(d *state.Draft, group, sub, except string) (ids []string) {
 	for name := range d.Peers.ServedBy(group, sub) {
-		if name != but {
-			ids = append(ids, state.Parts(name)[1])
+		if name != except {
+			ids = append(ids, state.LastPart(name))
 		}
 		if len(ids) == maxNamed {
 			break
@@ -159,11 +200,16 @@ func servers(d *state.Draft, group, sub, but string) (ids []string) {
 	return ids
 }
 
-// comeBack makes a peer healthy: it serves what it reports, and those orphans are its own again.
-func (r *Rules) comeBack(d *state.Draft, p *state.Peer, event model.EventType) {
+// makeHealthy changes a peer's status to healthy, and emits the event. The orphans that it reports again are resolved
+// as recovered.
+func (r *Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType) {
 	from := p.Status
-	p.Status, p.Since, p.Serves = model.StatusHealthy, d.Now.UTC(), serving(p)
-	p.WorkFinished, p.Overdue, p.HandsOver = false, false, false
+	p.Status = model.StatusHealthy
+	p.Since = d.Now.UTC()
+	p.Serves = serving(p)
+	p.WorkFinished = false
+	p.Overdue = false
+	p.HandsOver = false
 	emitStatus(d, event, p, from)
 	r.rankReplaced(d, p, nil)
 	forgetDrops(p, func(drop state.Drop) bool { return drop.Due.IsZero() })
@@ -172,104 +218,4 @@ func (r *Rules) comeBack(d *state.Draft, p *state.Peer, event model.EventType) {
 		countReturn(d, p)
 	}
 	d.PutPeer(p)
-}
-
-// closeEpisode resolves what is open, and ends the episode.
-func (*Rules) closeEpisode(d *state.Draft, p *state.Peer, how model.Resolution) {
-	if p.Episode == nil {
-		return
-	}
-	resolve(d, p, how, "", func(*state.Orphan) bool { return true })
-	if len(p.Episode.Orphans) > 0 {
-		d.PutPast(&state.Past{Group: p.Group, ID: p.ID, ClosedAt: d.Now.UTC(), Episode: *p.Episode})
-	}
-	p.Episode = nil
-}
-
-// resolve ends some open orphans of a peer's episode together, and tells of them at once. It reports whether
-// there were any.
-func resolve(
-	d *state.Draft, p *state.Peer, how model.Resolution, claimant string, which func(*state.Orphan) bool,
-) bool {
-	var subs, emitted []string
-	a := clone(p.Episode)
-	for o := range a.Open() {
-		if which(o) {
-			if o.State == model.OrphanOpen { // nobody was told of what is held
-				emitted = append(emitted, o.Subscription)
-			}
-			o.State, o.Resolution, o.ResolvedAt = model.OrphanResolved, how, d.Now.UTC()
-			subs = append(subs, o.Subscription)
-		}
-	}
-	if len(subs) == 0 {
-		return false
-	}
-	p.Episode = a
-	if len(emitted) == 0 {
-		return true
-	}
-	data := orphanData(d, p, emitted)
-	data.Resolution, data.Claimant = how, claimant
-	d.Emit(model.EventOrphanResolved, data)
-	return true
-}
-
-// Dismiss ends one open orphan because somebody says so.
-func (*Rules) Dismiss(d *state.Draft, name, id, reason string) error {
-	old := d.Peers.Get(name)
-	if old == nil || old.Episode == nil {
-		return model.ErrNotFound
-	}
-	p := *old
-	if !resolve(d, &p, model.ResolvedDismissed, "", func(o *state.Orphan) bool {
-		if o.ID != id {
-			return false
-		}
-		o.Reason = reason
-		return true
-	}) {
-		return model.ErrEnded
-	}
-	d.PutPeer(&p)
-	return nil
-}
-
-// reconcileOrphans ends the orphans and drops that a healthy peer serves now. It writes one peer's record at a time.
-// If other peers left the same subscription behind, that write queues the next one.
-func (r *Rules) reconcileOrphans(d *state.Draft) {
-	for name, dirty := range d.DirtyOrphans() {
-		if old := d.Peers.Get(name); old != nil {
-			p := *old
-			served := forgetDrops(&p, func(drop state.Drop) bool {
-				return d.Peers.Served(p.Group, drop.Subscription, "") || withdrawal(d, p.Group, drop.Subscription) != ""
-			})
-			taken := r.takeOver(d, &p, dirty)
-			taken = withdraw(d, &p, dirty) || taken
-			if reduced := !p.Gone() && keepDropped(d, &p); reduced || taken || len(served) > 0 {
-				d.PutPeer(&p)
-			}
-		}
-		if d.Full() {
-			return
-		}
-	}
-}
-
-// takeOver resolves what somebody else serves now: one event for each who had claimed it, and one for the rest.
-func (*Rules) takeOver(d *state.Draft, p *state.Peer, dirty func(string) bool) (taken bool) {
-	by := map[string]string{}
-	for o := range p.Episode.Open() {
-		if dirty(o.Subscription) && d.Peers.Served(p.Group, o.Subscription, p.Name()) {
-			by[o.Subscription] = claimant(d, model.SubscriptionKey{Group: p.Group, Subscription: o.Subscription})
-		}
-	}
-	claimants := slices.Compact(slices.Sorted(maps.Values(by)))
-	for _, who := range claimants {
-		taken = resolve(d, p, model.ResolvedTakenOver, who, func(o *state.Orphan) bool {
-			claimed, is := by[o.Subscription]
-			return is && claimed == who
-		}) || taken
-	}
-	return taken
 }

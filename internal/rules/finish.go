@@ -7,34 +7,39 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// finishes reports whether a notification proves that the peer runs nothing any more.
+// finishes reports whether a notification proves that the peer has stopped all its work.
 func finishes(p *state.Peer, n *model.Shutdown, drain *state.Drain) bool {
 	if !p.WorkFinished && p.Status != model.StatusStale && p.Incarnation != "" && drain.Incarnation != p.Incarnation {
-		return false // it says nothing about the process that the heartbeats came from
+		return false // the notification is from a different process than the heartbeats
 	}
 	if drain.Unconfirmed && !p.Gone() && len(p.Earlier) > 0 {
-		return false // it may be the previous process's
+		return false // the notification may be from the previous process
 	}
-	// Workers that do not know "finished" send an empty heartbeat, then a notification without a window.
+	// A worker without support for "finished" sends an empty heartbeat instead, and then a notification with a drain
+	// timeout of 0.
 	emptied := !p.Gone() && len(p.Serves) == 0 && len(p.Drops) > 0 && n.InFlightCount == 0
 	return n.Finished || emptied && n.HasDrainTimeout && n.DrainTimeout == 0
 }
 
-// markFinished records that the process has stopped, and makes its drops due. p.Drain must not be stored yet.
+// markFinished records that the process has stopped, so its dropped subscriptions become orphans now. It modifies
+// p.Drain, which must not be a stored value.
 func markFinished(d *state.Draft, p *state.Peer) {
-	p.Drain.FinishedAt, p.Drain.InFlightCount, p.Drain.Final = d.Now.UTC(), 0, true
-	p.Reported, p.Pending = nil, nil
+	p.Drain.FinishedAt = d.Now.UTC()
+	p.Drain.InFlightCount = 0
+	p.Drain.Final = true
+	p.Reported = nil
+	p.Pending = nil
 	drop(d, p, forgetDrops(p, func(state.Drop) bool { return true }), d.Now)
 }
 
-// overtaken reports whether a notification comes from a process that has finished already. It must not begin a second
-// drain, for which the next owner would wait.
-func (r *Rules) overtaken(d *state.Draft, p *state.Peer, n *model.Shutdown) bool {
+// followsFinished reports whether a notification arrives after its process reported that it had finished. It must not
+// begin a second drain, because the next owner would wait for that.
+func (r *Rules) followsFinished(d *state.Draft, p *state.Peer, n *model.Shutdown) bool {
 	done := p.Drain.FinishedAt
 	return !done.IsZero() && len(p.Reported) == 0 && (n.Incarnation != "" || d.Now.Sub(done) < r.Timeout(p.Group))
 }
 
-// closing folds a process's last notification into its drain. The window stays as announced.
+// closing merges a process's final notification into its drain. The deadline stays as it was announced.
 func closing(live, last *state.Drain) *state.Drain {
 	drain := *live
 	drain.Intent = merged(live, last).Intent
@@ -49,7 +54,7 @@ func predates(p *state.Peer, n *model.Shutdown, clock model.Clock) bool {
 	sent := n.ReceivedAt
 	if !n.InitiatedAt.IsZero() {
 		sent = n.InitiatedAt.Add(clock.Offset)
-		if n.InitiatedAt.Nanosecond() == 0 { // the sender may have cut the fraction off
+		if n.InitiatedAt.Nanosecond() == 0 { // the sender may have truncated it to whole seconds
 			sent = sent.Add(time.Second - 1)
 		}
 	}

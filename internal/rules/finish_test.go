@@ -90,7 +90,8 @@ func TestHandsOver_PendingHandsOverOneSubscriptionAtATime(t *testing.T) {
 		w.beat(hb)
 		w.leaves(0, "a", time.Minute)
 		assert.False(t, w.mayBegin("quick"))
-		if hb = heartbeatOf(0, "running", "just begun"); uses {
+		hb = heartbeatOf(0, "running", "just begun")
+		if uses {
 			hb.Pending, hb.HasPending = []string{"slow"}, true
 		}
 		w.beat(hb)

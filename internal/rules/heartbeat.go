@@ -9,11 +9,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Known reports whether a heartbeat brings nothing that lasts, so that presence alone has to hear of it.
-func Known(p *state.Peer, hb *model.Heartbeat) bool {
-	if p == nil || p.Stuck != nil ||
-		p.Status != model.StatusHealthy &&
-			(p.Status != model.StatusDraining || !busy(hb) || isAnother(p.Drain, hb)) {
+// Unchanged reports whether a heartbeat would change nothing in the peer's record. The coordinator then answers it from
+// memory.
+func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
+	if p == nil || p.Stuck != nil {
+		return false
+	}
+	keepsDraining := p.Status == model.StatusDraining && busy(hb) && !isAnother(p.Drain, hb)
+	if p.Status != model.StatusHealthy && !keepsDraining {
 		return false
 	}
 	return (hb.Incarnation == "" || hb.Incarnation == p.Incarnation) && slices.Equal(p.Reported, hb.Subscriptions) &&
@@ -24,7 +27,8 @@ func handsOver(p *state.Peer, hb *model.Heartbeat) bool {
 	return p.Drain != nil && hb.HasPending && hb.HasSubscriptions
 }
 
-// serving is what a healthy peer serves: what it reports, and what it served before and is still stopping.
+// serving returns the subscriptions that a healthy peer is responsible for: those that it reports, and those that it
+// served before and is still stopping.
 func serving(p *state.Peer) []string {
 	if len(p.Pending) == 0 {
 		return p.Reported
@@ -33,10 +37,10 @@ func serving(p *state.Peer) []string {
 	return slices.Concat(p.Reported, without(p.Pending, p.Reported, starting))
 }
 
-// Heartbeat takes in one that brings something new; lives: somebody was heard under its id within the timeout.
-// ErrLimit: there is no room for a new peer.
+// Heartbeat applies a heartbeat that may change the peer's record. alive is true if the peer sent one within its
+// timeout. It returns ErrLimit if there is no room for a new peer.
 func (r *Rules) Heartbeat(
-	d *state.Draft, hb *model.Heartbeat, lives bool, seen model.Seen,
+	d *state.Draft, hb *model.Heartbeat, alive bool, seen model.Seen,
 ) (model.Outcome, error) {
 	offer, err := newOffer(d, hb)
 	if err != nil {
@@ -45,7 +49,7 @@ func (r *Rules) Heartbeat(
 	if gap, revealed := revealedRestore(&d.State, hb); revealed {
 		d.VoidTokens(hb.Group, gap.Began)
 	}
-	outcome, err := r.heartbeat(d, hb, lives, seen)
+	outcome, err := r.heartbeat(d, hb, alive, seen)
 	if p := d.Peers.Get(state.Name(hb.Group, hb.InstanceID)); offer != nil && p.Placed() && !p.Gone() &&
 		p.Worker.Offer == offer.ID {
 		d.PutOffer(offer)
@@ -53,19 +57,19 @@ func (r *Rules) Heartbeat(
 	return outcome, err
 }
 
-func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, lives bool, seen model.Seen) (model.Outcome, error) {
-	old := r.peer(d, state.Name(hb.Group, hb.InstanceID))
+func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen model.Seen) (model.Outcome, error) {
+	old := r.currentPeer(d, state.Name(hb.Group, hb.InstanceID))
 	if old == nil {
 		if err := r.admit(d, hb.Group); err != nil {
 			return "", err
 		}
 		p := &state.Peer{Group: hb.Group, ID: hb.InstanceID, FirstSeen: d.Now}
-		r.report(d, p, hb, true)
-		r.comeBack(d, p, model.EventPeerJoined)
+		r.applyReport(d, p, hb, true)
+		r.makeHealthy(d, p, model.EventPeerJoined)
 		return model.OutcomeAccepted, nil
 	}
-	if superseded(old, hb.Incarnation, hb.Timestamp, lives) {
-		if lives {
+	if superseded(old, hb.Incarnation, hb.Timestamp, alive) {
+		if alive {
 			r.noteIDConflict(d, old, hb)
 		}
 		return model.OutcomeIgnoredStale, nil
@@ -75,11 +79,13 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, lives bool, seen 
 	if restarted {
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
-		p.StartedAt, seen = d.Now.UTC(), model.Seen{Newest: true}
+		p.StartedAt = d.Now.UTC()
+		seen = model.Seen{Newest: true}
 	} else if hb.CanServe != nil && p.Worker != nil && uint64(hb.Follows) < p.Worker.Follows {
-		seen.Newest = false // it was overtaken, whatever the clocks say
+		// An older revision proves that a newer heartbeat overtook this one, whatever the timestamps say.
+		seen.Newest = false
 	}
-	r.report(d, &p, hb, seen.Newest)
+	r.applyReport(d, &p, hb, seen.Newest)
 	if seen.Newest {
 		endStuck(d, &p, hb)
 	}
@@ -94,52 +100,61 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, lives bool, seen 
 		r.dropUnreported(d, old, &p)
 		d.PutPeer(&p)
 	case p.Drain == nil:
-		r.comeBack(d, &p, model.EventPeerRecovered)
+		r.makeHealthy(d, &p, model.EventPeerRecovered)
 	case seen.Newest && r.rejoins(d, &p, hb, &seen):
-		p.Undone, p.Drain, p.Overdue = p.Drain, nil, false
-		r.comeBack(d, &p, model.EventPeerRejoined)
+		p.Undone = p.Drain
+		p.Drain = nil
+		p.Overdue = false
+		r.makeHealthy(d, &p, model.EventPeerRejoined)
 		outcome = model.OutcomeRejoined
 	default:
-		r.drainOn(d, old, &p, hb, &seen)
+		r.heartbeatInDrain(d, old, &p, hb, &seen)
 	}
 	return outcome, nil
 }
 
-// report takes what a heartbeat says of its sender.
-func (r *Rules) report(d *state.Draft, p *state.Peer, hb *model.Heartbeat, newest bool) {
+// applyReport copies a heartbeat's content into the peer's record. If newest is false, it keeps the content that the
+// record has.
+func (r *Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, newest bool) {
 	p.LastSeen = d.Now.UTC()
 	if p.Incarnation == "" && hb.Incarnation != "" {
-		p.Incarnation, p.StartedAt = hb.Incarnation, p.LastSeen
+		p.Incarnation = hb.Incarnation
+		p.StartedAt = p.LastSeen
 	}
 	if newest {
-		p.Reported, p.Labels, p.Worker = hb.Subscriptions, hb.Labels, r.workerOf(hb)
-		p.Pending, p.HandsOver = hb.Pending, handsOver(p, hb)
+		p.Reported = hb.Subscriptions
+		p.Labels = hb.Labels
+		p.Worker = r.workerOf(hb)
+		p.Pending = hb.Pending
+		p.HandsOver = handsOver(p, hb)
 	}
 }
 
 // maxEarlier is how many earlier incarnations are remembered.
 const maxEarlier = 8
 
-// superseded: it was followed by another one that lives, or was sent before that one began. When the later one has
-// fallen silent or finished, whoever sends is the peer: process numbers come again, and versions are rolled back.
-func superseded(p *state.Peer, incarnation string, sent time.Time, lives bool) bool {
-	if !Earlier(p, incarnation) {
+// superseded reports whether a message from a replaced process must be ignored. It is ignored while the current process
+// is alive, or if it was sent before that one began. Otherwise the old incarnation is accepted again, because process
+// ids repeat and versions are rolled back.
+func superseded(p *state.Peer, incarnation string, sent time.Time, alive bool) bool {
+	if !IsEarlierIncarnation(p, incarnation) {
 		return false
 	}
-	return lives && p.Status != model.StatusTerminated || !sent.IsZero() && !sent.After(p.Began)
+	return alive && p.Status != model.StatusTerminated || !sent.IsZero() && !sent.After(p.Began)
 }
 
-// Earlier reports whether an incarnation was followed by another one. What it sends says nothing about whether
-// that one lives.
-func Earlier(p *state.Peer, incarnation string) bool {
+// IsEarlierIncarnation reports whether a newer process has replaced an incarnation. A heartbeat from it does not prove
+// that the current process is alive.
+func IsEarlierIncarnation(p *state.Peer, incarnation string) bool {
 	return p != nil && incarnation != "" && slices.Contains(p.Earlier, incarnation)
 }
 
-// noteIDConflict takes down that an earlier process is heard while the present one lives. One heartbeat may have been
-// under way when the process was restarted; one that was sent after that, or a second one, shows two processes under
-// one id.
+// noteIDConflict records a heartbeat from a replaced process while the current one is alive. A single heartbeat may
+// have been in transit during the restart. A second one, or one sent after the restart, proves that two processes use
+// the id.
 func (r *Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartbeat) {
-	p, now := *old, d.Now.UTC()
+	p := *old
+	now := d.Now.UTC()
 	again := HasIDConflict(old, now, r.Timeout(p.Group))
 	late := hb.Timestamp.IsZero() || !p.Began.IsZero() && hb.Timestamp.After(p.Began)
 	confirmed := again && old.IDConflict.Confirmed
@@ -153,23 +168,25 @@ func (r *Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartb
 	}
 }
 
-// HasIDConflict reports whether another process was heard under a peer's id within the timeout.
+// HasIDConflict reports whether a replaced process has sent a heartbeat under the peer's id within the timeout.
 func HasIDConflict(p *state.Peer, now time.Time, timeout time.Duration) bool {
 	return p.IDConflict != nil && now.Sub(p.IDConflict.LastSeen) <= timeout
 }
 
-// supersede makes an incarnation the present one: the process was started anew under its id.
+// supersede makes an incarnation the current one after the peer has restarted under the same id.
 func supersede(p *state.Peer, incarnation string, sent time.Time) {
 	earlier := slices.DeleteFunc(slices.Clone(p.Earlier), func(e string) bool { return e == incarnation })
 	if p.Incarnation != "" {
 		earlier = append(earlier, p.Incarnation)
 	}
 	p.Earlier = earlier[max(0, len(earlier)-maxEarlier):]
-	p.Incarnation, p.Began, p.IDConflict = incarnation, sent, nil
+	p.Incarnation = incarnation
+	p.Began = sent
+	p.IDConflict = nil
 }
 
-// ExpirePeer concludes that a peer was not heard for its timeout since an instant: it is stale, or whoever waits for
-// its end need not wait any more.
+// ExpirePeer applies a heartbeat timeout. A healthy peer turns stale. A leaving peer counts as stopped, so the next
+// owners no longer wait for it. since is the arrival of its last heartbeat.
 func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	old := d.Peers.Get(name)
 	switch {
@@ -180,16 +197,18 @@ func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 		r.leave(d, &p, model.StatusStale, model.EventPeerStale)
 	case old.Status == model.StatusDraining && old.Placed():
 		p := *old
-		p.LastSeen, p.WorkFinished = later(p.LastSeen, since.UTC()), true
+		p.LastSeen = later(p.LastSeen, since.UTC())
+		p.WorkFinished = true
 		r.leave(d, &p, model.StatusTerminated, model.EventPeerTerminated)
 	case old.Status == model.StatusTerminated && !old.WorkFinished:
 		p := *old
-		p.WorkFinished, p.Overdue = true, false
+		p.WorkFinished = true
+		p.Overdue = false
 		d.PutPeer(&p)
 	}
 }
 
-// Remove forgets a peer at once; what it left open is resolved as removed. False: nobody knows it.
+// Remove deletes a peer's record, and resolves its orphans as removed. It returns false if the peer is unknown.
 func (r *Rules) Remove(d *state.Draft, name, reason string) bool {
 	old := d.Peers.Get(name)
 	if old == nil {

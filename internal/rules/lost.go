@@ -5,13 +5,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// rankReplaced updates Yields of a peer that is about to be stored as healthy; before is what it served as a healthy
-// peer until now. Peers that merely serve the same subscription keep equal ranks: that is a conflict, without a loser.
+// rankReplaced updates p.Yields before p is stored as healthy. A peer that starts to report a subscription which
+// another has taken over ranks behind that one. Two peers that simply both serve it keep equal ranks, which is a
+// conflict. before lists the subscriptions that p already served as a healthy peer.
 func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 	if r.Shared(p.Group) {
 		return
 	}
-	served, ranks := state.Set(before), map[string]int{}
+	served := state.Set(before)
+	ranks := map[string]int{}
 	for _, sub := range p.Serves {
 		rank := 0
 		if served[sub] {
@@ -28,23 +30,26 @@ func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 			ranks[sub] = rank
 		}
 	}
-	if p.Yields = nil; len(ranks) > 0 {
+	p.Yields = nil
+	if len(ranks) > 0 {
 		p.Yields = ranks
 	}
 }
 
-// replaced reports whether p comes too late for a subscription that another peer serves: p had left it behind, p's
-// claim has ended, or the other peer has claimed it.
+// replaced reports whether p must yield a subscription to the peer by. It must if p had left the subscription behind,
+// or if either of them has claimed it.
 func replaced(d *state.Draft, p, by *state.Peer, sub string) bool {
 	c := d.Claims.Get(state.Name(p.Group, sub))
 	return p.Episode.Find(sub) != nil || c != nil && (c.Holder == p.ID || c.Holder == by.ID)
 }
 
-// owner is the healthy peer with the lowest rank that serves a subscription, leaving one id out; nil for none.
-func owner(s *state.State, group, sub, but string) (best *state.Peer) {
+// owner returns the healthy peer with the lowest rank among those that serve a subscription, or nil. It ignores the
+// instance id except.
+func owner(s *state.State, group, sub, except string) (best *state.Peer) {
 	for name := range s.Peers.ServedBy(group, sub) {
-		if p := s.Peers.Get(name); p.ID != but && (best == nil || p.Yields[sub] < best.Yields[sub]) {
-			if best = p; p.Yields[sub] == 0 {
+		if p := s.Peers.Get(name); p.ID != except && (best == nil || p.Yields[sub] < best.Yields[sub]) {
+			best = p
+			if p.Yields[sub] == 0 {
 				break
 			}
 		}
@@ -52,7 +57,7 @@ func owner(s *state.State, group, sub, but string) (best *state.Peer) {
 	return best
 }
 
-// stillDraining is the id of another peer that may still run a subscription in its drain; "" for none.
+// stillDraining returns the id of a draining peer other than p that may still run a subscription, or "".
 func stillDraining(s *state.State, p *state.Peer, sub string) string {
 	if by := s.Peers.LastToLeave(p.Group, sub, model.StatusDraining); by != nil && by.ID != p.ID {
 		return by.ID
@@ -60,7 +65,8 @@ func stillDraining(s *state.State, p *state.Peer, sub string) string {
 	return ""
 }
 
-// placedElsewhere is the record of a subscription that the service gave to another worker; nil for none.
+// placedElsewhere returns a subscription's placement if a worker other than p is starting or serving it, and nil
+// otherwise.
 func placedElsewhere(s *state.State, p *state.Peer, sub string) *state.Placement {
 	x := s.Placements.Get(state.Name(p.Group, sub))
 	if !x.Owned() || x.Phase == model.PhaseStopping || x.Owner.ID == p.ID {
@@ -69,7 +75,7 @@ func placedElsewhere(s *state.State, p *state.Peer, sub string) *state.Placement
 	return x
 }
 
-// tokenOf is the fencing token that a peer may work with by a claim; 0 for none.
+// tokenOf returns the fencing token of a claim if the peer id holds it and may work, and 0 otherwise.
 func tokenOf(c *state.Claim, id string) uint64 {
 	if c == nil || c.Holder != id || !c.Ready && c.State != model.ClaimDone {
 		return 0
@@ -77,15 +83,16 @@ func tokenOf(c *state.Claim, id string) uint64 {
 	return c.Token
 }
 
-// Lost lists the subscriptions of a heartbeat that belong to another process now. It takes constant time for a healthy
-// peer that was not replaced.
+// Lost returns the subscriptions that a heartbeat reports although another process has taken them over. For a healthy
+// peer that was never replaced, it takes constant time.
 func (r *Rules) Lost(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost []model.Loss) {
-	earlier := Earlier(p, hb.Incarnation)
+	earlier := IsEarlierIncarnation(p, hb.Incarnation)
 	if p == nil || !earlier && !p.Gone() && len(p.Yields) == 0 || r.Shared(p.Group) {
 		return nil
 	}
 	for _, sub := range hb.Subscriptions {
-		c, holder := s.Claims.Get(state.Name(p.Group, sub)), ""
+		c := s.Claims.Get(state.Name(p.Group, sub))
+		holder := ""
 		if by := owner(s, p.Group, sub, ""); by != nil {
 			holder = by.ID
 		} else if c.Active() && c.Ready {
@@ -96,7 +103,8 @@ func (r *Rules) Lost(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost [
 		}
 		token := tokenOf(c, holder)
 		if x := placedElsewhere(s, p, sub); x != nil {
-			holder, token = x.Owner.ID, x.Token
+			holder = x.Owner.ID
+			token = x.Token
 		}
 		switch {
 		case holder == "":

@@ -5,12 +5,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// minMass is the least number of peers that can be a mass.
+// minMass is the smallest group in which mass staleness is detected.
 const minMass = 4
 
-// DetectMassStaleness is asked of the peers of a group that were not heard for their timeouts, all at once, before any
-// of them is stale: where half of a group falls silent within one timeout, that is rather the network's trouble than
-// theirs, and what they leave behind is told one timeout later.
+// DetectMassStaleness checks whether half of a group has timed out within one timeout. That suggests a network fault,
+// so the orphan events are delayed by another timeout. Call it with the names of the timed-out peers, before marking
+// them stale.
 func (r *Rules) DetectMassStaleness(d *state.Draft, group string, names []string) {
 	silent := 0
 	for _, name := range names {
@@ -22,7 +22,7 @@ func (r *Rules) DetectMassStaleness(d *state.Draft, group string, names []string
 		return
 	}
 	old := d.StaleGroups.Get(group)
-	if old != nil && !old.HeldUntil.IsZero() {
+	if old != nil && !old.DelayedUntil.IsZero() {
 		return
 	}
 	end := d.Now.Add(r.Timeout(group)).UTC()
@@ -33,7 +33,8 @@ func (r *Rules) DetectMassStaleness(d *state.Draft, group string, names []string
 	w.Peers = d.Peers.CountIn(group, model.StatusHealthy) + w.Stale
 	w.Stale += silent
 	if w.Peers >= minMass && 2*w.Stale >= w.Peers {
-		w.Until, w.HeldUntil = end, end
+		w.Until = end
+		w.DelayedUntil = end
 		emitMassStaleness(d, &w, model.EventGroupMassStaleness)
 	}
 	if w.Peers >= minMass {
@@ -43,31 +44,34 @@ func (r *Rules) DetectMassStaleness(d *state.Draft, group string, names []string
 
 func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t model.EventType) {
 	d.Emit(t, model.EventData{
-		Group: w.Group, StaleCount: w.Stale, PeerCount: w.Peers, HeldUntil: optional(w.HeldUntil),
+		Group: w.Group, StaleCount: w.Stale, PeerCount: w.Peers, DelayedUntil: optional(w.DelayedUntil),
 	})
 }
 
-// endMassStaleness ends the holds whose time is up, and forgets what came to no mass.
+// endMassStaleness deletes the expired windows of staleness. For a window with mass staleness, it emits that this has
+// ended.
 func (r *Rules) endMassStaleness(d *state.Draft) {
 	for w := range state.WhileRoom(d, d.StaleGroups.Over(d.Now)) {
-		if !w.HeldUntil.IsZero() {
+		if !w.DelayedUntil.IsZero() {
 			emitMassStaleness(d, w, model.EventGroupMassStalenessEnded)
 		}
 		d.ForgetStaleGroup(w.Group)
 	}
 }
 
-// isOnHold reports whether nobody is told yet of what a stale peer left behind.
-func isOnHold(d *state.Draft, p *state.Peer) bool { return d.Now.Before(p.Episode.HeldUntil) }
+// isDelayed reports whether the orphan events of a stale peer are still delayed.
+func isDelayed(d *state.Draft, p *state.Peer) bool { return d.Now.Before(p.Episode.DelayedUntil) }
 
-// openHeld opens what is held no longer.
-func (*Rules) openHeld(d *state.Draft) {
-	for old := range state.WhileRoom(d, d.Peers.NoLongerHeld(d.Now)) {
+// openDelayed opens the delayed orphans whose delay has ended, and emits orphan.detected.
+func (*Rules) openDelayed(d *state.Draft) {
+	for old := range state.WhileRoom(d, d.Peers.DelayExpired(d.Now)) {
 		p := *old
 		p.Episode = clone(p.Episode)
 		for o := range p.Episode.Open() {
-			if o.State == model.OrphanHeld { // the event must name it, so it gets the episode's cause
-				o.State, o.Dropped = model.OrphanOpen, !p.Gone()
+			// The event names only orphans with the episode's cause, so this one gets that cause.
+			if o.State == model.OrphanDelayed {
+				o.State = model.OrphanOpen
+				o.Dropped = !p.Gone()
 			}
 		}
 		d.PutPeer(&p)

@@ -42,21 +42,21 @@ func TestDetectMassStaleness_HalfOfAGroupOfFourOrMoreThatFallsSilentIsAMass(t *t
 	t.Parallel()
 	for _, c := range []struct{ peers, living, held int }{{3, 0, 0}, {4, 2, 2}, {5, 3, 0}, {10, 5, 5}, {10, 0, 10}} {
 		w := group(t, c.peers, c.living)
-		assert.Equal(t, c.held, w.orphans(model.OrphanHeld), "%+v", c)
+		assert.Equal(t, c.held, w.orphans(model.OrphanDelayed), "%+v", c)
 		assert.Equal(t, c.peers-c.living, w.draft.Peers.Count(model.StatusStale), "statuses show the truth")
 		if c.held == 0 {
 			continue
 		}
 		w.beats(timeout+2, "late", 0)
 		_, err := w.claims("late", fmt.Sprint("s", c.peers-1))
-		require.ErrorIs(t, err, model.ErrHeld)
+		require.ErrorIs(t, err, model.ErrClaimDelayed)
 		for i := range c.living {
 			w.beats(timeout+time.Second, fmt.Sprint("w", i), 1, fmt.Sprint("s", i))
 		}
 		w.beats(2*timeout, "late", 0)
-		assert.Equal(t, c.held, w.orphans(model.OrphanHeld))
+		assert.Equal(t, c.held, w.orphans(model.OrphanDelayed))
 		w.status(2*timeout+1, "")
-		assert.Zero(t, w.orphans(model.OrphanHeld), "one timeout later")
+		assert.Zero(t, w.orphans(model.OrphanDelayed), "one timeout later")
 		assert.Contains(t, w.says(), "group.mass_staleness_ended ")
 	}
 }
@@ -92,7 +92,7 @@ func TestHold_WhatAFlappingPeerLeavesIsHeldTwiceAsLongEachTime(t *testing.T) {
 	for _, held := range []time.Duration{timeout, 2 * timeout, 4 * timeout, 8 * timeout, 8 * timeout} {
 		at += timeout + time.Second
 		w.status(at, "a")
-		assert.Equal(t, held, w.peer("a").Episode.HeldUntil.Sub(w.peer("a").Since))
+		assert.Equal(t, held, w.peer("a").Episode.DelayedUntil.Sub(w.peer("a").Since))
 		w.beats(at, "a", 1, "s")
 	}
 	w.status(at+model.FlappingWindow-1, "a")
@@ -189,7 +189,7 @@ func TestOpenHeld_AHeldOrphanOpensAfterTheHoldIfItsPeerComesBackWithoutIt(t *tes
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")
 	w.beats(at+timeout+3*time.Second, "a", 1)
-	assert.Equal(t, 1, w.orphans(model.OrphanHeld))
+	assert.Equal(t, 1, w.orphans(model.OrphanDelayed))
 	w.beats(at+2*timeout+time.Second, "a", 1)
 	assert.Equal(t, []string{"orphan.detected a [s]"}, w.says())
 }

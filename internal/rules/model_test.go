@@ -98,7 +98,7 @@ func (m *naive) claim(sub, id string) error {
 	case p != nil && p.gone():
 		return model.ErrClaimantUnfit
 	case c != nil && c.Holder != id:
-		return model.ErrClaimHeld
+		return model.ErrClaimTaken
 	case c == nil && m.served(sub):
 		return model.ErrServed
 	}
@@ -153,7 +153,8 @@ func (m *naive) step(w *world, rnd *rand.Rand) {
 		}
 	case n < 65 && p != nil && p.gone(): // it has finished
 		w.beats(w.now.Sub(start), id, 0)
-		if p.heard, p.idle, p.reported = w.now, true, nil; p.status == model.StatusDraining && p.worked {
+		p.heard, p.idle, p.reported = w.now, true, nil
+		if p.status == model.StatusDraining && p.worked {
 			p.status = model.StatusTerminated
 		} else if p.status == model.StatusStale {
 			p.comeBack()
@@ -174,7 +175,7 @@ func (m *naive) step(w *world, rnd *rand.Rand) {
 		delete(m.peers, id)
 		clear(m.owed) // its orphans are removed with it
 		for sub, c := range m.claims {
-			if p != nil && c.Holder == id || c.OrphanID != "" && unresolved(&w.draft, on(sub)) == nil {
+			if p != nil && c.Holder == id || c.OrphanID != "" && unresolvedOwner(&w.draft, on(sub)) == nil {
 				delete(m.claims, sub)
 			}
 		}
@@ -201,7 +202,7 @@ func (m *naive) tryClaim(w *world, sub, id string) {
 	})
 	var held *model.ClaimRefusedError
 	if errors.As(err, &held) {
-		if err = held.Reason; errors.Is(err, model.ErrHeld) { // who left it flaps
+		if err = held.Reason; errors.Is(err, model.ErrClaimDelayed) { // who left it flaps
 			require.False(w.t, m.served(sub))
 			return
 		}

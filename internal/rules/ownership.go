@@ -10,27 +10,43 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-const (
-	// A subscription rests when it has lost restAfter owners within restWindow. Rests double from a minute, and after
-	// maxRests of them it waits for an operator.
-	restAfter, restWindow, maxRests = 3, 10 * time.Minute, 5
-	// The wait after a failure doubles from a second. A subscription that ran for steadyAfter begins again.
-	maxRetryWait, steadyAfter = 5 * time.Minute, time.Minute
-	// cutOffMargin is added to the timeout after which a worker stops by itself.
-	cutOffMargin = 2 * time.Second
-)
+// A subscription that should run is in one of four phases. state.Placement has the invariants of its fields.
+//
+//	from       to         when
+//	---------  ---------  ------------------------------------------------------------------------------------
+//	free       starting   a worker is chosen, or the only worker that already runs it adopts it: see place
+//	starting   serving    the owner follows the list with the grant, and reports the subscription
+//	serving    starting   the owner no longer reports it
+//	starting   stopping   the start takes longer than start_within
+//	owned*     starting   the owner gets a new fencing token after a failover or a restore: see restore.go
+//	owned*     stopping   the owner refuses it, is unfit, or drains; an operator pauses it; or balance moves it
+//	owned*     stopping   the owner is lost, and may need time to stop by itself (when_cut_off: stop)
+//	owned*     free       the owner is lost: it finished, turned stale, restarted or was removed
+//	stopping   free       the owner follows the list without it, and no longer runs it
+//	stopping   free       the owner is lost and StoppedBy has passed, or an operator forces the handover
+//	any        free       the workload turns placement off
+//	free       (deleted)  it is no longer declared or offered, and its orphans need no record
+//
+//	* owned: starting or serving
+//
+// A subscription passes through free between two owners. So two workers never have it in their lists at once.
 
-// ownership is one look at one subscription. It changes a copy of the record.
+// cutOffMargin is how much longer than its heartbeat timeout an unreachable worker may need to stop by itself.
+const cutOffMargin = 2 * time.Second
+
+// ownership evaluates one subscription once. Its methods change a copy of the record, which the caller then stores.
 type ownership struct {
 	*state.Placement
 
 	r        *Rules
 	d        *state.Draft
 	workload model.Workload
-	wanted   bool
+	// wanted is true if the subscription is declared, or offered by a healthy worker.
+	wanted bool
 }
 
-// placementOf is the record of a subscription, which may not be stored yet; nil if it should not run.
+// placementOf returns a subscription's placement. If it is declared or offered but has no record yet, placementOf
+// returns a new, free one. Otherwise it returns nil.
 func placementOf(d *state.Draft, group, sub string) *state.Placement {
 	if x := d.Placements.Get(state.Name(group, sub)); x != nil || !d.Wanted(group, sub) {
 		return x
@@ -38,33 +54,35 @@ func placementOf(d *state.Draft, group, sub string) *state.Placement {
 	return &state.Placement{Group: group, Subscription: sub, Phase: model.PhaseFree, Since: d.Now.UTC()}
 }
 
-// reconcilePlacement moves a subscription on by at most one phase. A record that changed is marked dirty again.
+// reconcilePlacement advances a subscription by at most one phase. Storing the record queues it for the next step.
 func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
-	key := state.Parts(name)
-	old := placementOf(d, key[0], key[1])
+	group, sub := state.SplitName(name)
+	old := placementOf(d, group, sub)
 	if old == nil {
 		return
 	}
-	o := ownership{new(*old), r, d, d.Workloads.Of(key[0]), d.Wanted(key[0], key[1])}
-	o.Waiting, o.Retired, o.Due = false, false, time.Time{}
+	o := ownership{Placement: new(*old), r: r, d: d, workload: d.Workloads.Of(group), wanted: d.Wanted(group, sub)}
+	// Every evaluation derives these three fields again.
+	o.Waiting = false
+	o.Retired = false
+	o.Due = time.Time{}
 	o.endWaits(events)
 	switch {
 	case o.Owned():
 		o.checkOwner()
 	case o.Pause != nil:
 		o.Next = ""
-		d.MarkOrphans(o.Group, o.Subscription)
-	case o.wanted || o.Crashed && unresolved(d, o.key()) != nil:
+		d.MarkOrphans(group, sub)
+	case o.wanted, o.Crashed && unresolvedOwner(d, o.key()) != nil:
 		o.place()
 	default:
-		// Workers that claim may want what placed workers leave behind, so its orphans stay for them.
-		o.Next, o.Retired = "", !o.Crashed && d.Peers.Choosers(o.Group) == 0 && d.MarkOrphans(o.Group, o.Subscription)
-		if o.endAlarm(events, "retired"); !o.Retired {
+		o.retire(events)
+		if !o.Retired {
 			d.PutPlacement(name, nil)
 			return
 		}
 	}
-	o.watch(events)
+	o.updateAlarm(events)
 	if !reflect.DeepEqual(o.Placement, d.Placements.Get(name)) {
 		d.PutPlacement(name, o.Placement)
 	}
@@ -74,8 +92,10 @@ func (o *ownership) key() model.SubscriptionKey {
 	return model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
 }
 
-// before reports whether a deadline is still to come, and then has the record looked at again.
-func (o *ownership) before(deadline time.Time) bool {
+func (o *ownership) peer(id string) *state.Peer { return o.d.Peers.Get(state.Name(o.Group, id)) }
+
+// waitsUntil reports whether a deadline is in the future. If so, it schedules the record's next evaluation for then.
+func (o *ownership) waitsUntil(deadline time.Time) bool {
 	future := o.d.Now.Before(deadline)
 	if future && (o.Due.IsZero() || deadline.Before(o.Due)) {
 		o.Due = deadline.UTC()
@@ -83,38 +103,60 @@ func (o *ownership) before(deadline time.Time) bool {
 	return future
 }
 
+// endWaits ends a pause, a rest or a wait before the next grant if it has expired.
 func (o *ownership) endWaits(events *batch) {
-	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.before(o.Pause.Until) {
+	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.waitsUntil(o.Pause.Until) {
 		o.Pause = nil
 		events.add(o.Placement, model.EventSubscriptionResumed, "expired")
 	}
-	if o.Resting && slices.ContainsFunc(o.Losses, o.returned) { // the owner was cut off, and did not crash
-		o.Resting, o.Rests, o.NotBefore, o.Losses = false, o.Rests-1, time.Time{}, o.recentLosses()
+	// A lost owner that is back was only unreachable. So the subscription did not crash it, and need not rest.
+	if o.Resting && slices.ContainsFunc(o.Losses, o.returned) {
+		o.Resting = false
+		o.Rests--
+		o.NotBefore = time.Time{}
+		o.Losses = o.recentLosses()
 	}
-	if !o.NotBefore.IsZero() && !o.before(o.NotBefore) {
-		o.NotBefore, o.Returns, o.Resting = time.Time{}, false, false
+	if !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {
+		o.NotBefore = time.Time{}
+		o.Returns = false
+		o.Resting = false
 	}
 }
 
-func (o *ownership) peer(id string) *state.Peer { return o.d.Peers.Get(state.Name(o.Group, id)) }
+// retire handles a free subscription that is no longer declared or offered. It sets Retired if orphans must be
+// resolved before the record is deleted.
+func (o *ownership) retire(events *batch) {
+	o.Next = ""
+	// Peers that choose their own work may want the subscription. In a group with such peers, its orphans stay open.
+	if !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
+		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription)
+	}
+	o.endAlarm(events, "retired")
+}
 
+// checkOwner applies the transitions of a subscription that has an owner.
 func (o *ownership) checkOwner() {
 	p := o.peer(o.Owner.ID)
 	switch {
 	case o.workload.WatchOnly:
-		o.free(false)
+		o.free()
 		return
 	case !p.Placed() || p.Process() != o.Owner:
 		o.loseOwner(p)
 		return
 	}
-	informed, reported := p.Worker.Follows >= o.Listed, slices.Contains(p.Reported, o.Subscription)
+	o.StoppedBy = time.Time{} // the owner is reachable, so it will report its stop
+	informed := p.Worker.Follows >= o.Listed
+	reported := slices.Contains(p.Reported, o.Subscription)
 	reason, refuses := p.Worker.Cannot[o.Subscription]
-	switch o.StoppedBy = (time.Time{}); {
+	switch {
 	case o.Phase == model.PhaseStopping:
-		// Lacking it is not enough: a worker with an older list may be about to start it.
+		// A heartbeat without the name is not enough: a worker with an older list may be about to start it.
 		if informed && !p.Runs(o.Subscription) {
-			o.free(p.Gone())
+			if p.Gone() {
+				o.awaitReturn()
+			}
+			o.free()
 		}
 	case refuses && informed:
 		o.fail(reason)
@@ -122,35 +164,51 @@ func (o *ownership) checkOwner() {
 		o.revoke("")
 	case needsNewToken(&o.d.State, o.Placement, p, reported):
 		o.replaceToken(p)
-	case p.Gone() && o.handOver():
-	case o.Phase == model.PhaseStarting && informed && reported:
-		o.enter(model.PhaseServing)
-	case o.Phase == model.PhaseStarting && !o.before(o.Since.Add(o.workload.StartWithin)):
-		o.fail("the start took longer than start_within")
-	case o.Phase == model.PhaseServing && !reported:
-		o.enter(model.PhaseStarting)
-	case o.Phase == model.PhaseServing && (o.Rests > 0 || o.FailedOn != "") && !o.before(o.Since.Add(restWindow)):
-		o.Rests, o.Failures, o.FailedOn, o.Failure = 0, 0, "", ""
+	default:
+		if p.Gone() {
+			o.handOver()
+		}
+		o.followReport(informed, reported)
 	}
 }
 
-// unfit reports whether the owner no longer offers the subscription, has too many, or a worker that chooses its own
-// work serves it by right.
+// followReport switches between starting and serving, by the owner's newest heartbeat. informed is true if the owner
+// has received the grant, and reported if it lists the subscription as running.
+func (o *ownership) followReport(informed, reported bool) {
+	starting := o.Phase == model.PhaseStarting
+	serving := o.Phase == model.PhaseServing
+	switch {
+	case starting && informed && reported:
+		o.enter(model.PhaseServing)
+	case starting && !o.waitsUntil(o.Since.Add(o.workload.StartWithin)):
+		o.fail("the start took longer than start_within")
+	case serving && !reported:
+		o.enter(model.PhaseStarting)
+	case serving && (o.Rests > 0 || o.FailedOn != "") && !o.waitsUntil(o.Since.Add(restWindow)):
+		forgetFailures(o.Placement)
+	}
+}
+
+// unfit reports whether the owner must give up the subscription: it no longer offers it, it is over its capacity, or a
+// peer that chooses its own work rightfully serves it.
 func (o *ownership) unfit(p *state.Peer) bool {
 	offers := &o.d.Offers
-	if !p.Gone() && offers.Get(state.Name(o.Group, p.Worker.Offer)) != nil &&
-		!offers.Has(o.Group, p.Worker.Offer, o.Subscription) {
+	offerKnown := !p.Gone() && offers.Get(state.Name(o.Group, p.Worker.Offer)) != nil
+	if offerKnown && !offers.Has(o.Group, p.Worker.Offer, o.Subscription) {
 		return true
 	}
-	return o.d.Placements.Load(o.Group, p.ID) > p.Worker.Capacity ||
-		o.d.Peers.Choosers(o.Group) > 0 && slices.ContainsFunc(runnersOf(&o.d.State, o.Placement),
-			func(by *state.Peer) bool {
-				return by.Worker == nil && serves(by, o.Subscription) && by.Yields[o.Subscription] == 0
-			})
+	if o.d.Placements.Load(o.Group, p.ID) > p.Worker.Capacity {
+		return true
+	}
+	servesByRight := func(by *state.Peer) bool {
+		return by.Worker == nil && serves(by, o.Subscription) && by.Yields[o.Subscription] == 0
+	}
+	return o.d.Peers.Choosers(o.Group) > 0 && slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight)
 }
 
-// handOver takes a subscription from a leaving owner, unless no worker could take it.
-func (o *ownership) handOver() bool {
+// handOver revokes a subscription from a draining owner. If it needs a successor and no worker fits, the owner keeps
+// serving it for now.
+func (o *ownership) handOver() {
 	if o.workload.ReturnWithin > 0 || !o.wanted || o.d.Claims.Get(o.Name()).Active() {
 		o.revoke("")
 	} else if to := o.r.pick(o.d, o.Placement); to != nil {
@@ -158,141 +216,120 @@ func (o *ownership) handOver() bool {
 	} else {
 		o.Waiting = true
 	}
-	return !o.Waiting
 }
 
-// loseOwner is for an owner that finished, turned stale, or was replaced or removed. p is the record under its id.
+// loseOwner handles an owner that finished, turned stale, restarted, was removed or no longer sends can_serve.
+// p is the current record under the owner's instance id, or nil.
 func (o *ownership) loseOwner(p *state.Peer) {
 	same := p != nil && p.Process() == o.Owner
 	var drain *state.Drain
 	if p != nil {
 		drain = cmp.Or(p.Drain, p.Undone)
 	}
-	drained := drain != nil && drain.Incarnation == o.Owner.Incarnation && (!same || p.Gone() && p.Drain != nil)
+	drained := drain != nil && drain.Incarnation == o.Owner.Incarnation && (!same || p.Drain != nil)
+	finished := drained && !drain.FinishedAt.IsZero()
 	optedOut := same && !p.Gone()
-	if o.StoppedBy.IsZero() {
-		if o.Crashed = !drained && !optedOut; o.Crashed && p != nil && o.Phase != model.PhaseStopping {
+	if o.StoppedBy.IsZero() { // this is the first evaluation since the loss
+		o.Crashed = !drained && !optedOut
+		if o.Crashed && p != nil && o.Phase != model.PhaseStopping {
 			o.countLoss(p)
 		}
-		if o.workload.StopWhenCutOff && !optedOut && (!drained || drain.FinishedAt.IsZero()) {
+		if o.workload.StopWhenCutOff && !optedOut && !finished {
 			wait := cutOffMargin
-			if !same { // else its timeout has passed already
+			if !same { // a stale process has used up its timeout, but a replaced one has not
 				wait += o.r.Timeout(o.Group)
 			}
 			o.revoke("")
 			o.StoppedBy = o.d.Now.Add(wait).UTC()
 		}
 	}
-	if !o.before(o.StoppedBy) {
-		o.free(!optedOut)
-	}
-}
-
-func (o *ownership) countLoss(p *state.Peer) {
-	// A worker that died unnoticed before it got the subscription says nothing about the subscription.
-	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
+	if o.waitsUntil(o.StoppedBy) {
 		return
 	}
-	o.Losses = append(o.recentLosses(), state.OwnerLoss{Process: o.Owner, At: o.d.Now.UTC(), Version: p.Version()})
-	o.Losses = o.Losses[max(0, len(o.Losses)-restAfter):]
-	if o.Rests == 0 && len(o.Losses) < restAfter {
-		return
+	if !optedOut {
+		o.awaitReturn()
 	}
-	o.Resting, o.NotBefore = true, time.Time{}
-	if o.Rests < maxRests {
-		o.NotBefore = o.d.Now.Add(time.Minute << o.Rests).UTC()
+	o.free()
+}
+
+// awaitReturn reserves the subscription for the restart of its departed owner, if the workload sets return_within.
+func (o *ownership) awaitReturn() {
+	if o.workload.ReturnWithin > 0 && !o.Resting && o.NotBefore.IsZero() {
+		o.NotBefore = o.d.Now.Add(o.workload.ReturnWithin).UTC()
+		o.Returns = true
 	}
-	o.Rests++
 }
 
-func (o *ownership) returned(l state.OwnerLoss) bool {
-	p := o.peer(l.ID)
-	return p.Placed() && p.Process() == l.Process
+func (o *ownership) enter(phase model.Phase) {
+	o.Phase = phase
+	o.Since = o.d.Now.UTC()
 }
 
-func (o *ownership) recentLosses() (recent []state.OwnerLoss) {
-	for _, l := range o.Losses {
-		if o.d.Now.Sub(l.At) <= restWindow && !o.returned(l) {
-			recent = append(recent, l)
-		}
-	}
-	return recent
-}
-
-func (o *ownership) enter(phase model.Phase) { o.Phase, o.Since = phase, o.d.Now.UTC() }
-
-func (o *ownership) revoke(next string) {
-	o.enter(model.PhaseStopping)
-	o.Listed, o.Next = o.d.Number, next
-}
-
-// fail revokes the subscription: a start that is late may still succeed, so it is not free yet.
-func (o *ownership) fail(reason string) {
-	if o.Phase == model.PhaseServing && o.d.Now.Sub(o.Since) >= steadyAfter {
-		o.Failures = 0
-	}
-	o.NotBefore = o.d.Now.Add(min(time.Second<<min(o.Failures, 10), maxRetryWait)).UTC()
-	o.Failures, o.FailedOn, o.Failure = o.Failures+1, o.Owner.ID, reason
-	o.revoke("")
-}
-
-func (o *ownership) free(ownerLeft bool) {
-	if ownerLeft && o.workload.ReturnWithin > 0 && !o.Resting && o.NotBefore.IsZero() {
-		o.NotBefore, o.Returns = o.d.Now.Add(o.workload.ReturnWithin).UTC(), true
-	}
-	o.enter(model.PhaseFree)
-	o.Owner, o.StoppedBy = state.Process{}, time.Time{}
-}
-
+// grant adds the subscription to a worker's list, with a fencing token above all earlier ones.
 func (o *ownership) grant(to *state.Peer) {
 	o.enter(model.PhaseStarting)
-	o.Owner, o.Last, o.Listed, o.Token = to.Process(), to.ID, o.d.Number, o.d.Number
+	o.Owner = to.Process()
+	o.Last = to.ID
+	o.Listed = o.d.Number
+	o.Token = o.d.Number
 	if c := o.d.Claims.Get(o.Name()); c != nil {
 		o.Token = max(o.Token, c.Token+1)
 	}
 	o.Abandoned = slices.DeleteFunc(slices.Clone(o.Abandoned), func(a state.Process) bool { return a == o.Owner })
-	o.NotBefore, o.Returns, o.Next, o.Crashed, o.Losses = time.Time{}, false, "", false, o.recentLosses()
+	o.NotBefore = time.Time{}
+	o.Returns = false
+	o.Next = ""
+	o.Crashed = false
+	o.Losses = o.recentLosses()
 }
 
-// runnersOf lists enough of the peers that run a subscription to tell none, one and several apart.
-func runnersOf(s *state.State, x *state.Placement) []*state.Peer {
-	return slices.DeleteFunc(s.Peers.Runners(x.Group, x.Subscription, 3+len(x.Abandoned)),
-		func(p *state.Peer) bool { return slices.Contains(x.Abandoned, p.Process()) })
+// revoke removes the subscription from its owner's list. next is the id of the chosen successor, or "".
+func (o *ownership) revoke(next string) {
+	o.enter(model.PhaseStopping)
+	o.Listed = o.d.Number
+	o.Next = next
 }
 
-// adopter is the worker that runs a free subscription already and may keep it; nil for none.
-func (r *Rules) adopter(s *state.State, now time.Time, x *state.Placement, runners []*state.Peer) *state.Peer {
-	if len(runners) != 1 || x.Pause != nil || x.Resting || s.Claims.Get(x.Name()).Active() ||
-		now.Before(x.NotBefore) && !x.Returns || !r.fits(s, runners[0], x) {
-		return nil
-	}
-	return runners[0]
+// free ends the ownership. The former owner has stopped, or the rules no longer wait for it.
+func (o *ownership) free() {
+	o.enter(model.PhaseFree)
+	o.Owner = state.Process{}
+	o.StoppedBy = time.Time{}
 }
 
-// place finds an owner for a free subscription.
+// place grants a free subscription to a worker, unless it must wait.
 func (o *ownership) place() {
-	s, next := &o.d.State, o.Next
+	s := &o.d.State
 	runners := runnersOf(s, o.Placement)
 	var to *state.Peer
 	switch {
 	case o.workload.WatchOnly:
 	case len(runners) > 0:
+		// A peer already runs it, as after a migration to placement. No other worker may start it.
 		to = o.r.adopter(s, o.d.Now, o.Placement, runners)
 		o.Waiting = runners[0].Worker != nil
 	case o.Returns:
-		if o.Waiting = true; o.r.fits(s, o.peer(o.Last), o.Placement) {
+		o.Waiting = true
+		if o.r.fits(s, o.peer(o.Last), o.Placement) {
 			to = o.peer(o.Last)
 		}
 	case o.Resting, !o.NotBefore.IsZero(), s.Claims.Get(o.Name()).Active():
 	case o.r.Awaited(s, o.d.Now, o.Group, o.Subscription) != nil:
-		o.before(o.d.Now.Truncate(5 * time.Second).Add(5 * time.Second))
-	case o.r.fits(s, o.peer(next), o.Placement):
-		to = o.peer(next) // choosing again would let balance and the preferred version undo one another
+		// The end of an assignment does not queue the placement, so the rules poll.
+		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
+	case o.r.fits(s, o.peer(o.Next), o.Placement):
+		// Keep the successor from the revocation. A new choice could prefer the newest version, and undo a balancing move.
+		to = o.peer(o.Next)
 	default:
-		to, o.Waiting = o.r.pick(o.d, o.Placement), o.d.Offers.Any(o.Group, o.Subscription)
+		to = o.r.pick(o.d, o.Placement)
+		o.Waiting = o.d.Offers.Any(o.Group, o.Subscription)
 	}
-	if o.Next = ""; to != nil {
+	o.Next = ""
+	if to != nil {
 		o.grant(to)
 		o.Waiting = false
 	}
 }
+
+// assignmentPoll is how often a free subscription is evaluated while it waits for the target of an assignment.
+const assignmentPoll = 5 * time.Second

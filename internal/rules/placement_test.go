@@ -30,7 +30,8 @@ func newCrew(t testing.TB) *crew {
 func (c *crew) declare(change func(*model.Workload), subs ...string) {
 	c.t.Helper()
 	w := model.DefaultWorkload(model.DefaultGroup)
-	if w.Subscriptions = subs; change != nil {
+	w.Subscriptions = subs
+	if change != nil {
 		change(&w)
 	}
 	require.NoError(c.t, c.entry(func(d *state.Draft) error { return c.rules.Declare(d, &w) }))
@@ -286,7 +287,7 @@ func TestPause_LeavesNoOrphanAndRefusesClaims(t *testing.T) {
 	assert.Zero(t, c.draft.Peers.Orphaned(""))
 	assert.Equal(t, state.Paused, c.record("s").Condition())
 	_, err := c.claims("x", "s")
-	require.ErrorIs(t, err, model.ErrHeld)
+	require.ErrorIs(t, err, model.ErrClaimDelayed)
 	require.ErrorIs(t, c.edit(c.rules.Resume, "typo"), model.ErrNotFound)
 	require.NoError(t, c.edit(c.rules.Resume, "s"))
 	assert.Equal(t, []string{"s"}, c.list("a"))

@@ -9,16 +9,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
+// Plans and auto_assign are frozen: they keep working, and get no new features. Placement (ownership.go) replaces them.
+
 const (
-	// planTTL is how long a plan can be applied, maxPlans how many are kept; the oldest go first.
-	planTTL  = 15 * time.Minute
+	// planTTL is how long a plan can be applied.
+	planTTL = 15 * time.Minute
+	// maxPlans is how many plans are kept. The oldest are deleted first.
 	maxPlans = 100
-	// maxPlanned bounds the subscriptions of one plan: it is one record.
+	// maxPlanned limits the subscriptions of one plan, because a plan is stored as one record.
 	maxPlanned = 500
 )
 
-// Awaited is an assignment of a subscription whose target may still begin; nil for none. After a target acknowledged,
-// it has one timeout to claim or report the subscription.
+// Awaited returns an assignment of a subscription whose target may still start it, or nil. After acknowledging, the
+// target has one timeout to claim or report the subscription.
 func (r *Rules) Awaited(s *state.State, now time.Time, group, subscription string) *state.Assignment {
 	for id := range s.Assignments.Of(group, subscription) {
 		a := s.Assignments.Get(id)
@@ -33,20 +36,20 @@ func (r *Rules) Awaited(s *state.State, now time.Time, group, subscription strin
 	return nil
 }
 
-// vacant reports whether a plan may give a subscription away: the orphan is its newest open one, and nobody claims it
-// or was assigned it.
+// vacant reports whether a plan may assign a subscription. The orphan must be its newest open one, and must be neither
+// claimed nor assigned.
 func (r *Rules) vacant(s *state.State, now time.Time, group string, v *model.Vacancy) bool {
 	return s.Peers.OpenOrphan(group, v.Subscription, v.OrphanID) &&
 		claimObstacle(s, model.SubscriptionKey{Group: group, Subscription: v.Subscription}) == nil &&
 		!s.Claims.Get(state.Name(group, v.Subscription)).Active() && r.Awaited(s, now, group, v.Subscription) == nil
 }
 
-// vacancies lists the oldest of a group that have lasted for after, as many as one plan takes. omitted counts the
-// others. Beyond maxPlanned of them it is an upper bound, so that the cost does not grow with the orphans.
+// vacancies returns a group's oldest assignable orphans that have been open for the duration after, up to maxPlanned.
+// omitted counts the others. Above maxPlanned, it is only an upper bound, which keeps the cost bounded.
 func (r *Rules) vacancies(
 	s *state.State, now time.Time, group string, after time.Duration,
 ) (found []model.Vacancy, omitted int) {
-	open := s.OldestOrphans(group, func(o state.Left) bool {
+	open := s.OldestOrphans(group, func(o state.OrphanRef) bool {
 		return o.State == model.OrphanOpen && !s.IsClaimed(o) && !s.IsPlanned(o)
 	})
 	unseen := open.Len
@@ -101,8 +104,8 @@ func Candidates(s *state.State, group string) (able []model.Candidate) {
 	return able
 }
 
-// Propose chooses who takes over what nobody serves in a group. It compares every candidate, so it reads a view and
-// does not run in the writer.
+// Propose builds a plan that distributes a group's orphans over its healthy peers. It compares every candidate, which
+// is too slow for the writer, so it reads a snapshot.
 func (r *Rules) Propose(s *state.State, now time.Time, group string, by model.Strategy) *state.Plan {
 	vacant, omitted := r.vacancies(s, now, group, 0)
 	able := Candidates(s, group)
@@ -112,15 +115,17 @@ func (r *Rules) Propose(s *state.State, now time.Time, group string, by model.St
 	}
 }
 
-// Plan keeps a proposal. It assigns nothing.
+// Plan stores a proposal from Propose. It creates no assignments.
 func (*Rules) Plan(d *state.Draft, proposal *state.Plan) *state.Plan {
 	p := *proposal
-	p.ID, p.CreatedAt, p.ExpiresAt = d.ID("pln"), d.Now.UTC(), d.Now.Add(planTTL).UTC()
+	p.ID = d.ID("pln")
+	p.CreatedAt = d.Now.UTC()
+	p.ExpiresAt = d.Now.Add(planTTL).UTC()
 	d.PutPlan(&p)
 	return &p
 }
 
-// CurrentBasis is the basis that a plan would have now; "" for an unknown plan. Like Propose it reads a view.
+// CurrentBasis returns the hash of the candidates that a plan would have now, or "" for an unknown plan.
 func CurrentBasis(s *state.State, id string) string {
 	p := s.Plans.Get(id)
 	if p == nil {
@@ -129,8 +134,8 @@ func CurrentBasis(s *state.State, id string) string {
 	return model.Basis(p.Strategy, Candidates(s, p.Group))
 }
 
-// Apply turns a plan into assignments, if what it rests on is still so; doing so again changes nothing. They are made
-// as entries have room.
+// Apply accepts a plan if its orphans and candidates are unchanged. assignPlanned then creates the assignments, over
+// several entries if necessary. Repeating the call changes nothing.
 func (r *Rules) Apply(d *state.Draft, id, currentBasis string) (*state.Plan, error) {
 	old := d.Plans.Get(id)
 	switch {
@@ -139,7 +144,7 @@ func (r *Rules) Apply(d *state.Draft, id, currentBasis string) (*state.Plan, err
 	case !old.AppliedAt.IsZero():
 		return old, nil
 	}
-	if err := r.stillHolds(d, old, currentBasis); err != nil {
+	if err := r.checkPlan(d, old, currentBasis); err != nil {
 		return nil, err
 	}
 	p := *old
@@ -151,8 +156,8 @@ func (r *Rules) Apply(d *state.Draft, id, currentBasis string) (*state.Plan, err
 	return &p, nil
 }
 
-// stillHolds looks at what a plan rests on.
-func (r *Rules) stillHolds(d *state.Draft, p *state.Plan, currentBasis string) error {
+// checkPlan returns an error if a plan has expired, or if its orphans or candidates have changed.
+func (r *Rules) checkPlan(d *state.Draft, p *state.Plan, currentBasis string) error {
 	if !d.Now.Before(p.ExpiresAt) {
 		return &model.ChangedError{What: "it could be applied until " + p.ExpiresAt.Format(time.RFC3339)}
 	}
@@ -167,25 +172,26 @@ func (r *Rules) stillHolds(d *state.Draft, p *state.Plan, currentBasis string) e
 	return nil
 }
 
-// target is who is to take some subscriptions over.
+// target is a peer and the subscriptions that a plan assigns to it.
 type target struct {
 	id   string
 	subs []string
 }
 
-// targets are the choices by who is chosen, in their order.
+// targets groups choices by their target peer, in the order of first appearance.
 func targets(choices []model.Choice) (all []target) {
 	for _, c := range choices {
 		i := slices.IndexFunc(all, func(t target) bool { return t.id == c.TargetInstanceID })
 		if i < 0 {
-			i, all = len(all), append(all, target{id: c.TargetInstanceID})
+			i = len(all)
+			all = append(all, target{id: c.TargetInstanceID})
 		}
 		all[i].subs = append(all[i].subs, c.Subscription)
 	}
 	return all
 }
 
-// assignPlanned makes the assignments of the plans that were applied.
+// assignPlanned creates the assignments of applied plans until the entry is full.
 func (r *Rules) assignPlanned(d *state.Draft) {
 	for old := range state.WhileRoom(d, slices.Values(d.Plans.ToAssign())) {
 		p := *old
@@ -195,8 +201,9 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 				SourceInstanceID: model.PlanSource,
 				AssignedAt:       p.AppliedAt,
 			})
-			d.Move(state.Name(p.Group, to.id), nil) // it may have left since the plan was applied
-			if p.Assigned++; d.Full() {
+			d.MarkPeer(state.Name(p.Group, to.id), nil) // the target may have left since the plan was applied
+			p.Assigned++
+			if d.Full() {
 				break
 			}
 		}
@@ -204,7 +211,7 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 	}
 }
 
-// obstacle says why a choice cannot be assigned any more; "" if it can.
+// obstacle returns the reason why a choice can no longer be assigned, or "".
 func (r *Rules) obstacle(d *state.Draft, group string, c *model.Choice) string {
 	switch {
 	case !r.vacant(&d.State, d.Now, group, &c.Vacancy):
@@ -215,7 +222,8 @@ func (r *Rules) obstacle(d *state.Draft, group string, c *model.Choice) string {
 	return ""
 }
 
-// ChooseVacant chooses targets for what nobody took over for so long. Like Propose it reads a view.
+// ChooseVacant chooses a target for each orphan that has been open for the duration after. Like Propose, it reads a
+// snapshot.
 func (r *Rules) ChooseVacant(
 	s *state.State, now time.Time, group string, by model.Strategy, after time.Duration,
 ) []model.Choice {
@@ -229,7 +237,7 @@ func (r *Rules) ChooseVacant(
 	return model.Distribute(by, vacant, Candidates(s, group))
 }
 
-// AssignVacant assigns the choices that still hold, as far as the entry has room.
+// AssignVacant creates assignments for the choices that are still valid, until the entry is full.
 func (r *Rules) AssignVacant(d *state.Draft, group string, choices []model.Choice) {
 	choices = slices.DeleteFunc(choices, func(c model.Choice) bool { return r.obstacle(d, group, &c) != "" })
 	for _, to := range targets(choices) {
@@ -243,7 +251,7 @@ func (r *Rules) AssignVacant(d *state.Draft, group string, choices []model.Choic
 	}
 }
 
-// forgetPlans removes those that are of no use any more.
+// forgetPlans deletes the plans that expired long ago, and the oldest ones beyond maxPlans.
 func (*Rules) forgetPlans(d *state.Draft) {
 	for oldest := range state.Consume(d, d.Plans.Oldest) {
 		if d.Plans.Len() <= maxPlans && d.Now.Before(oldest.ExpiresAt.Add(planTTL)) {

@@ -121,7 +121,7 @@ func TestCandidates_APlanGivesNothingToAStuckPeerNorToOneThatIsToDrain(t *testin
 	}
 	require.NoError(t, w.entry(func(d *state.Draft) error {
 		w.rules.MarkStuck(d, w.peer("stuck").Name(), 1, 1, start)
-		_, _, err := w.rules.Ask(d,
+		_, _, err := w.rules.RequestDirective(d,
 			model.DirectiveKey{PeerKey: w.peer("asked").Key(), Type: model.DirectiveDrain}, "")
 		return err
 	}))

@@ -8,11 +8,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A leader cannot see whether its store was restored. If so, a token that it inherits may be below one that is in use.
-// So work may go on under an inherited token, but no work starts under one.
+// A new leader cannot tell whether its store was restored from a backup. If it was, a stored fencing token may be lower
+// than one that is in use. So running work may keep a token from an earlier leader, but work never starts with one.
 
-// needsNewToken reports whether the owner p would start a subscription under an inherited token, or runs it under one
-// that a restore has made void. reported: p lists it in subscriptions.
+// needsNewToken reports whether the owner p would start a subscription with an earlier leader's token, or runs it with
+// a token that a restore has invalidated. reported is true if p lists it as running.
 func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported bool) bool {
 	if x.Phase == model.PhaseStopping || !s.Terms.Inherited(x.Token) {
 		return false
@@ -20,27 +20,28 @@ func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported b
 	if f := s.Fleets.Get(x.Group); f != nil && x.Token <= f.VoidTokens {
 		return true
 	}
-	// With an older list it runs under an older token, and restarts. A worker that sends no follows cannot show that.
+	// A worker that follows an older list has an older token, and will restart the subscription. A worker that sends no
+	// revision cannot show this.
 	if p.Worker.Follows != 0 && p.Worker.Follows < x.Listed {
 		return true
 	}
-	// A worker that stops when it is cut off lists in pending what it is stopping, and would then start it again.
+	// With when_cut_off: stop, a pending subscription may be one that the worker is stopping. It would then start it
+	// again.
 	return !reported && (s.Workloads.Of(x.Group).StopWhenCutOff || !slices.Contains(p.Pending, x.Subscription))
 }
 
-// replaceToken grants a subscription to its owner again. If the owner is leaving, or another worker runs it too, the
-// usual handover decides who gets it.
+// replaceToken grants a subscription to its owner again, with a new token. If the owner is leaving, or another worker
+// also runs it, replaceToken revokes it instead.
 func (o *ownership) replaceToken(owner *state.Peer) {
-	shared := slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), func(p *state.Peer) bool { return p != owner })
-	if owner.Gone() || shared {
+	if owner.Gone() || runsElsewhere(&o.d.State, o.Placement, owner) {
 		o.revoke("")
 		return
 	}
 	o.grant(owner)
 }
 
-// revealedRestore returns the gap of a restore that a heartbeat proves, and that its group has not acted on yet. The
-// proof is a revision that this store never had.
+// revealedRestore reports whether a heartbeat proves a restore that its group has not handled yet. The proof is a
+// revision that this store never had.
 func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, revealed bool) {
 	gap, lost := s.Terms.GapOf(uint64(hb.Follows))
 	if !lost || hb.CanServe == nil {
@@ -50,7 +51,8 @@ func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, reveal
 	return gap, f != nil && f.VoidTokens < gap.Began
 }
 
-// EndInheritedTerm ends a candidate's own term if an earlier leader granted it, so that Acquire grants a new epoch.
+// EndInheritedTerm ends a candidate's own term if an earlier leader of the service granted it, so that Acquire grants a
+// new epoch.
 func (*Rules) EndInheritedTerm(d *state.Draft, k model.ElectionKey, identity string) {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
 	if e.Active() && e.Identity == identity && d.Terms.Inherited(e.Epoch) {

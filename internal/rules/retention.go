@@ -7,27 +7,27 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// keptEnded is how many ended claims, ended assignments and past episodes are kept, each.
+// keptEnded is how many records are kept of each kind: ended claims, ended assignments and past episodes.
 const keptEnded = 1000
 
-// keptNames bounds the subscriptions in all ended assignments, and those in all past episodes.
+// keptNames limits the total number of subscriptions in ended assignments, and separately in past episodes.
 const keptNames = 50_000
 
-// byteBudget is the size allowed to a list of at most so many events. One event can name a thousand subscriptions, so a
-// count alone does not bound memory.
+// byteBudget returns the size limit in bytes for a list that is limited to a number of events. One event can name a
+// thousand subscriptions, so a count alone does not bound memory.
 func byteBudget(events int) int { return max(events*4<<10, 4<<20) }
 
-// forget removes what nobody needs any more: peers that have been gone for the retention and left nothing open, and the
-// oldest of what ended.
+// forget deletes old records: peers that left longer ago than the retention time and have no unresolved orphan, and the
+// oldest ended claims, assignments and episodes.
 func (r *Rules) forget(d *state.Draft) {
-	for p := range state.Consume(d, func() *state.Peer { return d.Peers.LongestGone("") }) {
+	for p := range state.Consume(d, func() *state.Peer { return d.Peers.OldestRemovable("") }) {
 		if d.Now.Sub(p.Since) <= r.PeerRetention {
 			break
 		}
 		r.Remove(d, p.Name(), "retention")
 	}
 	for c := range state.Consume(d, d.Claims.OldestEnded) {
-		// The next claim's token must be larger than the one that nobody remembers.
+		// Keep a claim until the entry number has passed its token. Otherwise the next claim could get the same token.
 		if d.Claims.Ended() <= keptEnded || c.Token >= d.Number {
 			break
 		}
@@ -47,17 +47,21 @@ func (r *Rules) forget(d *state.Draft) {
 	}
 }
 
-// admit makes room for one more peer of a group: who has been gone for longest and left nothing open goes. Who
-// lives never does. Where a limit was lowered below what there is, each new peer still takes the place of one.
+// admit makes room for a new peer. At a limit, it removes the peer that left first and has no unresolved orphan, or
+// returns ErrLimit. It removes only one, even if the limit was lowered.
 func (r *Rules) admit(d *state.Draft, group string) error {
-	of, setting, most := "", "max-peers", r.MaxPeers
+	of := ""
+	setting := "max-peers"
+	most := r.MaxPeers
 	switch {
 	case d.Peers.In(group) >= r.MaxPeersPerGroup:
-		of, setting, most = group, "max-peers-per-group", r.MaxPeersPerGroup
+		of = group
+		setting = "max-peers-per-group"
+		most = r.MaxPeersPerGroup
 	case d.Peers.Len() < r.MaxPeers:
 		return nil
 	}
-	p := d.Peers.LongestGone(of)
+	p := d.Peers.OldestRemovable(of)
 	if p == nil {
 		return fmt.Errorf("%w: --%s is %d, and every peer is alive or has open orphans", model.ErrLimit,
 			setting, most)

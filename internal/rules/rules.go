@@ -7,14 +7,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Rules are those of one service, by its settings.
+// Rules has the service's settings. Its methods are the rules that depend on them.
 type Rules struct {
 	model.Config
 
-	// AssignmentTTL and DirectiveTTL are how long an assignment and a directive wait for their peer.
+	// AssignmentTTL and DirectiveTTL are how long an assignment and a directive stay open if their peer does not react.
 	AssignmentTTL, DirectiveTTL time.Duration
 	Sending                     Sending
-	// MaxSubscriptions is how many one peer may serve.
+	// MaxSubscriptions is the most subscriptions that one peer may serve.
 	MaxSubscriptions int
 	// MaxDrain is the longest drain; 0 stands for the default.
 	MaxDrain time.Duration
@@ -27,28 +27,30 @@ func (r *Rules) settings(group string) *model.GroupSettings {
 	return &r.Default
 }
 
-// Timeout is the silence after which a peer of the group is stale.
+// Timeout returns the time without a heartbeat after which a peer of the group is stale.
 func (r *Rules) Timeout(group string) time.Duration { return r.settings(group).HeartbeatTimeout }
 
 // Shared reports whether several peers of the group serve a subscription on purpose.
 func (r *Rules) Shared(group string) bool { return r.settings(group).Shared }
 
-// StuckAfter is the time without progress after which a peer of the group is stuck; 0: nobody is called that.
+// StuckAfter returns the time without progress after which a peer of the group is stuck. 0 turns the check off.
 func (r *Rules) StuckAfter(group string) time.Duration { return r.settings(group).StuckAfter }
 
-// DisconnectTimeout is how long a peer of the group has to come back after its held heartbeat broke; 0 for off.
+// DisconnectTimeout returns how long a peer of the group has to reconnect after its held heartbeat's connection closed.
+// 0 turns the check off.
 func (r *Rules) DisconnectTimeout(group string) time.Duration {
 	return r.settings(group).DisconnectTimeout
 }
 
-// Conclude draws the conclusions that are due, until the entry is full.
-func (r *Rules) Conclude(d *state.Draft) {
+// Reconcile updates the records that earlier changes marked as dirty, and those whose deadlines have passed. It stops
+// when the entry is full, and continues in the next entry.
+func (r *Rules) Reconcile(d *state.Draft) {
 	r.shortenEndlessDrains(d)
 	r.expireDrains(d)
 	for _, step := range []func(*state.Draft){
 		r.reconcilePeers, r.reconcileOrphans, r.reconcileClaims, r.expireClaims, r.Place, r.openDrops,
 		r.expireAssignments, r.expireDirectives,
-		r.announceConflicts, r.endMassStaleness, r.openHeld, r.endFlapping, r.assignPlanned,
+		r.announceConflicts, r.endMassStaleness, r.openDelayed, r.endFlapping, r.assignPlanned,
 		r.forget, r.forgetPlans, r.endSilences, r.forgetWebhooks,
 	} {
 		if !d.Full() {
@@ -66,16 +68,16 @@ func (r *Rules) reconcilePeers(d *state.Draft) {
 		}
 		r.expirePlanned(d, m.Name, p)
 		forgetWithheld(d, m.Name)
-		r.answer(d, m.Name, p)
+		r.endAnsweredDirectives(d, m.Name, p)
 		r.endLeftStalls(d, m.Name, p)
-		r.updateConflicts(d, state.Parts(m.Name)[0], m.Served)
+		r.updateConflicts(d, state.GroupOf(m.Name), m.Changed)
 		if d.Full() {
 			return
 		}
 	}
 }
 
-// emitStatus emits an event about a peer itself, as it is from now on.
+// emitStatus emits the event for a change of a peer's status. p already has the new status.
 func emitStatus(d *state.Draft, t model.EventType, p *state.Peer, from model.Status) {
 	data := model.EventData{
 		Group: p.Group, InstanceID: p.ID, Status: p.Status, PreviousStatus: from, Incarnation: p.Incarnation,
@@ -83,13 +85,15 @@ func emitStatus(d *state.Draft, t model.EventType, p *state.Peer, from model.Sta
 	}
 	if n := p.Drain; n != nil {
 		inFlight := n.InFlightCount
-		data.Intent, data.Deadline, data.InFlightCount, data.Metadata = n.Intent, optional(n.Deadline), &inFlight,
-			n.Metadata
+		data.Intent = n.Intent
+		data.Deadline = optional(n.Deadline)
+		data.InFlightCount = &inFlight
+		data.Metadata = n.Metadata
 	}
 	d.Emit(t, data)
 }
 
-// optional drops the zero time.
+// optional returns nil for the zero time, so that JSON omits it.
 func optional(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// silencing is the silence that an event falls under, the oldest one; nil for none.
+// silencing returns the first active silence that matches an event, or nil.
 func silencing(d *state.Draft, e *model.Event) *state.Silence {
 	for _, s := range d.Silences.All() {
 		if d.Now.Before(s.End()) && silences(s, e) {
@@ -20,8 +20,8 @@ func silencing(d *state.Draft, e *model.Event) *state.Silence {
 	return nil
 }
 
-// silences reports whether an event is about what a silence names. What is about no peer of any group, such as
-// leader.changed, is never silenced. A pattern fits what an event does not name only if it fits the empty text.
+// silences reports whether a silence matches an event. An event without a group, such as leader.changed, never matches.
+// If the event lacks an instance id or a subscription, the pattern is compared with "".
 func silences(s *state.Silence, e *model.Event) bool {
 	if e.Data.Group == "" || s.Group != "" && s.Group != e.Data.Group ||
 		s.InstanceID != "" && !glob.MatchPlain(s.InstanceID, e.Data.InstanceID) {
@@ -35,9 +35,10 @@ func silences(s *state.Silence, e *model.Event) bool {
 		!slices.ContainsFunc(about, func(name string) bool { return !glob.MatchPlain(s.Subscription, name) })
 }
 
-// withhold counts what a silence keeps from being sent, and remembers orphans that may still be open when it is over.
+// withhold counts an event that a silence suppresses. It stores an orphan.detected, which must be sent later if an
+// orphan outlasts the silence.
 func withhold(
-	d *state.Draft, s *state.Silence, e *model.Event, text json.RawMessage, place string, endpoints int,
+	d *state.Draft, s *state.Silence, e *model.Event, text json.RawMessage, eventKey string, endpoints int,
 ) {
 	counted := *s
 	counted.Silenced += endpoints
@@ -47,7 +48,7 @@ func withhold(
 		return
 	}
 	w := &state.Withheld{
-		Silence: s.ID, At: place, Event: text, Peer: state.Name(e.Data.Group, e.Data.InstanceID),
+		Silence: s.ID, At: eventKey, Event: text, Peer: state.Name(e.Data.Group, e.Data.InstanceID),
 		Orphans: e.Data.OrphanIDs,
 	}
 	for _, earlier := range d.Withheld.About(w.Peer) {
@@ -59,7 +60,7 @@ func withhold(
 	d.PutWithheld(w)
 }
 
-// forgetWithheld removes the withheld events about a peer whose orphans are all resolved.
+// forgetWithheld deletes each withheld event about a peer once all orphans in that event are resolved.
 func forgetWithheld(d *state.Draft, name string) {
 	withheld := d.Withheld.About(name)
 	if len(withheld) == 0 {
@@ -68,7 +69,7 @@ func forgetWithheld(d *state.Draft, name string) {
 	open := isOpen(d, name)
 	for _, w := range withheld {
 		if d.Full() {
-			d.Move(name, nil) // the rest is for the next entry
+			d.MarkPeer(name, nil) // continue in the next entry
 			return
 		}
 		if !slices.ContainsFunc(w.Orphans, open) {
@@ -77,14 +78,15 @@ func forgetWithheld(d *state.Draft, name string) {
 	}
 }
 
-// silenceRetention is how long a silence is kept that is over.
+// silenceRetention is how long an ended silence is kept.
 const silenceRetention = 24 * time.Hour
 
-// endSilences sends what silences withheld that are over, where an orphan is still open.
+// endSilences sends the events that ended silences withheld, if an orphan in them is still open. It also deletes old
+// silences.
 func (r *Rules) endSilences(d *state.Draft) {
 	for s := range state.WhileRoom(d, d.Silences.Ended(d.Now)) {
 		for w := range state.Consume(d, func() *state.Withheld { return d.Withheld.First(s.ID) }) {
-			r.release(d, w)
+			r.sendWithheld(d, w)
 		}
 		if d.Full() {
 			return
@@ -101,19 +103,21 @@ func (r *Rules) endSilences(d *state.Draft) {
 	}
 }
 
-// release sends one event, as far as the entry has room; the endpoints that are left are for the next.
-func (*Rules) release(d *state.Draft, w *state.Withheld) {
+// sendWithheld creates the deliveries of one withheld event. If the entry fills up, it stores the remaining webhooks
+// for the next entry.
+func (*Rules) sendWithheld(d *state.Draft, w *state.Withheld) {
 	d.ForgetWithheld(w)
 	var e model.Event
 	if err := json.Unmarshal(w.Event, &e); err != nil {
 		panic(err) // Emit wrote it
 	}
-	to, rest := w.To, *w
+	to := w.To
+	rest := *w
 	if len(to) == 0 {
 		if !slices.ContainsFunc(w.Orphans, isOpen(d, w.Peer)) {
 			return
 		}
-		if s := silencing(d, &e); s != nil { // another one lasts
+		if s := silencing(d, &e); s != nil { // another silence still matches
 			rest.Silence = s.ID
 			d.PutWithheld(&rest)
 			return
@@ -125,7 +129,8 @@ func (*Rules) release(d *state.Draft, w *state.Withheld) {
 		}
 	}
 	for i, id := range to {
-		if d.PutDelivery(NewDelivery(d.Now, id, &e, w.Event, w.At)); d.Full() && i+1 < len(to) {
+		d.PutDelivery(NewDelivery(d.Now, id, &e, w.Event, w.At))
+		if d.Full() && i+1 < len(to) {
 			rest.To = to[i+1:]
 			d.PutWithheld(&rest)
 			return
@@ -133,7 +138,7 @@ func (*Rules) release(d *state.Draft, w *state.Withheld) {
 	}
 }
 
-// isOpen returns a test for the ids of a peer's unresolved orphans.
+// isOpen returns a function that reports whether an id belongs to one of a peer's unresolved orphans.
 func isOpen(d *state.Draft, name string) func(id string) bool {
 	open := map[string]bool{}
 	if p := d.Peers.Get(name); p != nil {

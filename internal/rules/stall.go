@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Stalls reports whether work is behind at a given position.
-func Stalls(w model.Work, position int64) bool {
+// StandsStill reports whether a subscription's reported work is behind, and is still at position.
+func StandsStill(w model.Work, position int64) bool {
 	return w.HasPosition && w.Position == position && w.BehindSeconds > 0
 }
 
@@ -16,7 +16,7 @@ func mayStall(p *state.Peer, sub string) bool {
 	return p != nil && (!p.Gone() || p.Leaving()) && slices.Contains(p.Reported, sub)
 }
 
-// MarkStalled concludes that a subscription has been behind at one position for the group's StuckAfter.
+// MarkStalled records and emits that a subscription has been behind at the same position for the group's StuckAfter.
 func (*Rules) MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 	if d.Stalls.Get(s.Name()) != nil || !mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
 		return
@@ -28,7 +28,7 @@ func (*Rules) MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64)
 	})
 }
 
-// EndStalls ends stalls by name, and returns those for which the entry has no room.
+// EndStalls ends the named stalls. It returns the names that did not fit into this entry.
 func (*Rules) EndStalls(d *state.Draft, names []string) (rest []string) {
 	for i, name := range names {
 		if d.Full() {
@@ -44,7 +44,7 @@ func (*Rules) EndStalls(d *state.Draft, names []string) (rest []string) {
 	return nil
 }
 
-// endLeftStalls ends the stalls of what a peer no longer runs. p is nil for a removed peer.
+// endLeftStalls ends the stalls of the subscriptions that a peer no longer runs. p is nil if the peer was removed.
 func (r *Rules) endLeftStalls(d *state.Draft, name string, p *state.Peer) {
 	var over []string
 	for key, s := range d.Stalls.All(name) {
@@ -53,6 +53,6 @@ func (r *Rules) endLeftStalls(d *state.Draft, name string, p *state.Peer) {
 		}
 	}
 	if len(r.EndStalls(d, over)) > 0 {
-		d.Move(name, nil) // the rest is for the next entry
+		d.MarkPeer(name, nil) // continue in the next entry
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// MarkStuck concludes that a peer has had work in flight for too long without progress.
+// MarkStuck records and emits that a peer has had work in flight for too long without progress.
 func (*Rules) MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time.Time) {
 	old := d.Peers.Get(name)
 	if old == nil || old.Stuck != nil ||
@@ -23,8 +23,8 @@ func (*Rules) MarkStuck(d *state.Draft, name string, progress, inFlight int64, s
 	})
 }
 
-// endStuck ends it: there was progress, the work ended, or nothing is known of it any more. hb is nil where
-// nobody was heard.
+// endStuck clears a peer's stuck mark, unless hb shows work in flight with the same progress count. With a nil hb, as
+// after a timeout or a restart, it always clears the mark.
 func endStuck(d *state.Draft, p *state.Peer, hb *model.Heartbeat) {
 	if p.Stuck == nil || hb != nil && hb.HasProgress && hb.InFlightCount > 0 && hb.Progress == p.Stuck.Progress {
 		return
@@ -32,8 +32,10 @@ func endStuck(d *state.Draft, p *state.Peer, hb *model.Heartbeat) {
 	p.Stuck = nil
 	data := model.EventData{Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation}
 	if hb != nil && hb.HasProgress {
-		progress, inFlight := hb.Progress, hb.InFlightCount
-		data.Progress, data.InFlightCount = &progress, &inFlight
+		progress := hb.Progress
+		inFlight := hb.InFlightCount
+		data.Progress = &progress
+		data.InFlightCount = &inFlight
 	}
 	d.Emit(model.EventPeerStuckEnded, data)
 }

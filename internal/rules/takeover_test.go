@@ -51,7 +51,7 @@ func TestClaim_OneSurvivorTakesOverAndMayBeginWhenTheOldOwnerIsGone(t *testing.T
 	require.NoError(t, err)
 	assert.Equal(t, first.Token, again.Token)
 	_, err = w.claims("late", "s")
-	require.ErrorIs(t, err, model.ErrClaimHeld)
+	require.ErrorIs(t, err, model.ErrClaimTaken)
 	_, err = w.claims("old", "s")
 	require.ErrorIs(t, err, model.ErrClaimantUnfit)
 
@@ -87,7 +87,7 @@ func TestClaim_WhatAFlappingPeerLeftIsClaimedAfterItsHoldOrOnceAnotherOneLeavesI
 	_, err := w.claims("new", "s")
 	var held *model.ClaimRefusedError
 	require.ErrorAs(t, err, &held)
-	require.ErrorIs(t, err, model.ErrHeld)
+	require.ErrorIs(t, err, model.ErrClaimDelayed)
 	assert.Equal(t, timeout, held.RetryAfter)
 	w.at(w.now.Add(time.Second))
 	w.announce(&model.Shutdown{
@@ -208,7 +208,7 @@ func TestAsk_ADirectiveEndsWhenItIsFollowedTakenBackOrOver(t *testing.T) {
 	}
 	ask := func(w *world) (created bool, err error) {
 		err = w.entry(func(d *state.Draft) (refused error) {
-			_, created, refused = w.rules.Ask(d, k, "a rollout")
+			_, created, refused = w.rules.RequestDirective(d, k, "a rollout")
 			return refused
 		})
 		return created, err
@@ -216,7 +216,7 @@ func TestAsk_ADirectiveEndsWhenItIsFollowedTakenBackOrOver(t *testing.T) {
 	for want, end := range map[string]func(w *world){
 		"peer.draining a": func(w *world) { w.leaves(0, "a", time.Hour) },
 		"peer.drain_request_ended a": func(w *world) {
-			require.NoError(t, w.entry(func(d *state.Draft) error { return w.rules.Withdraw(d, k) }))
+			require.NoError(t, w.entry(func(d *state.Draft) error { return w.rules.WithdrawDirective(d, k) }))
 		},
 		"peer.drain_request_ended a ": func(w *world) { w.status(time.Minute, "b") },
 	} {

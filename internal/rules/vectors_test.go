@@ -57,13 +57,13 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 	w.t.Helper()
 	w.draft.Open(w.now)
 	err := w.draft.Try(change)
-	w.rules.Conclude(&w.draft)
+	w.rules.Reconcile(&w.draft)
 	silent := slices.Collect(w.presence.PopExpired())
 	w.rules.DetectMassStaleness(&w.draft, model.DefaultGroup, silent)
 	for _, name := range silent {
 		w.rules.ExpirePeer(&w.draft, name, w.presence.LastSeen(name))
 	}
-	w.rules.Conclude(&w.draft)
+	w.rules.Reconcile(&w.draft)
 	w.emitted, w.size = nil, 0
 	for key, value := range w.draft.Close() {
 		w.size += len(key) + len(value)
@@ -77,7 +77,7 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 		}
 	}
 	for name, p := range w.draft.Peers.All() {
-		if p.Timed() {
+		if p.HasTimeout() {
 			w.presence.Expect(name, w.rules.Timeout(p.Group))
 		}
 	}

@@ -13,25 +13,26 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Sending is how events are sent to endpoints.
+// Sending has the settings for webhook deliveries.
 type Sending struct {
-	// Schedule holds the waits between attempts; after the last a delivery is given up.
+	// Schedule lists the waits between attempts. If the attempt after the last wait fails, the delivery is given up.
 	Schedule []time.Duration
 	// DisableAfter is how long an endpoint may fail before it is disabled.
 	DisableAfter time.Duration
-	// Queue bounds what waits for one endpoint, Log what is kept of its deliveries that are over.
+	// Queue limits the pending deliveries of one webhook. Log limits how many of its finished deliveries are kept.
 	Queue, Log int
 }
 
-// Why a delivery is given up.
+// The reasons why a delivery is given up.
 const (
 	DeadExhausted = "attempts_exhausted"
 	DeadQueueFull = "queue_full"
 	DeadGone      = "gone"
 )
 
-// Recipients says to which endpoints an event is to be sent, as filters and silences stand now.
-func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, place string) (to []string) {
+// Recipients returns the ids of the webhooks that must receive an event, by the current filters and silences. For a
+// webhook whose queue is full, it records a dead delivery instead.
+func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
 		if wants(w, e) {
 			to = append(to, id)
@@ -41,14 +42,14 @@ func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage,
 		return nil
 	}
 	if s := silencing(d, e); s != nil {
-		withhold(d, s, e, text, place, len(to))
+		withhold(d, s, e, text, eventKey, len(to))
 		return nil
 	}
 	return slices.DeleteFunc(to, func(id string) bool {
 		full := Waiting(&d.State, id) >= r.Sending.Queue ||
-			d.Deliveries.Bytes(id, "pending") >= byteBudget(r.Sending.Queue)
+			d.Deliveries.Bytes(id, state.DeliveryPending) >= byteBudget(r.Sending.Queue)
 		if full && !d.Full() {
-			dead := NewDelivery(d.Now, id, e, text, place)
+			dead := NewDelivery(d.Now, id, e, text, eventKey)
 			finish(d, dead, DeadQueueFull)
 			d.Refused++
 			d.PutDelivery(dead)
@@ -58,12 +59,12 @@ func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage,
 	})
 }
 
-// Waiting counts what an endpoint is yet to be sent, or sent again.
+// Waiting counts the events that wait for a first attempt or a retry to a webhook.
 func Waiting(s *state.State, webhook string) int {
-	return s.Dues.Count(webhook) + s.Deliveries.Count(webhook, "pending")
+	return s.Unsent.Count(webhook) + s.Deliveries.Count(webhook, state.DeliveryPending)
 }
 
-// wants reports whether an endpoint asked for an event. Events of no group fit whatever the groups are.
+// wants reports whether a webhook subscribes to an event. An event without a group passes any group filter.
 func wants(w *state.Webhook, e *model.Event) bool {
 	if !w.Enabled || w.Deleted || len(w.Groups) > 0 && e.Data.Group != "" && !slices.Contains(w.Groups, e.Data.Group) {
 		return false
@@ -73,43 +74,47 @@ func wants(w *state.Webhook, e *model.Event) bool {
 	})
 }
 
-// DeliveryID is that of an event on its way to an endpoint: the same on every attempt of every leader.
+// DeliveryID returns the id of an event's delivery to a webhook. It is the same for every attempt and every leader, so
+// receivers can drop duplicates.
 func DeliveryID(event, webhook string) string {
 	sum := sha256.Sum256([]byte(event + "\x00" + webhook))
 	return "msg_" + strings.ToLower(base32.HexEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:16]))
 }
 
-// NewDelivery is an event that is to be sent to an endpoint at once.
+// NewDelivery returns a delivery of an event to a webhook, whose first attempt is due now.
 func NewDelivery(
-	now time.Time, webhook string, e *model.Event, text json.RawMessage, place string,
+	now time.Time, webhook string, e *model.Event, text json.RawMessage, eventKey string,
 ) *state.Delivery {
 	return &state.Delivery{
-		ID: DeliveryID(e.ID, webhook), WebhookID: webhook, At: place, EventID: e.ID, EventType: e.Type,
+		ID: DeliveryID(e.ID, webhook), WebhookID: webhook, At: eventKey, EventID: e.ID, EventType: e.Type,
 		EventTimestamp: e.Timestamp, CreatedAt: e.Timestamp, NextAttemptAt: now.UTC(), Event: text,
 	}
 }
 
 func finish(d *state.Draft, r *state.Delivery, dead string) {
-	r.Dead, r.FinishedAt, r.NextAttemptAt, r.Manual = dead, d.Now.UTC(), time.Time{}, false
+	r.Dead = dead
+	r.FinishedAt = d.Now.UTC()
+	r.NextAttemptAt = time.Time{}
+	r.Manual = false
 }
 
-// AttemptResult is an attempt, and what became of it.
+// AttemptResult is the outcome of one attempt to deliver an event.
 type AttemptResult struct {
 	Webhook string
-	// ID is that of the delivery, Place the event's, for a first attempt.
-	ID, Place string
-	// Due is when the attempt was due: a delivery that is due at another time was retried by hand meanwhile.
+	// ID is the delivery's id. EventKey locates the event for a first attempt, which has no Delivery record yet.
+	ID, EventKey string
+	// Due is when the attempt was due. If the delivery has a different time now, an operator has retried it meanwhile.
 	Due     time.Time
 	Attempt state.Attempt
-	// Success and Gone are by the answer; Next is when to try again, if the schedule allows it.
+	// Success is true for a 2xx response. Gone is true for 410, which disables the webhook.
 	Success, Gone bool
-	// Jitter is in [0, 1).
+	// Jitter is a random number in [0, 1). The caller supplies it, because the rules are pure.
 	Jitter float64
 }
 
-// Record takes down an attempt, and what it means for its delivery and its endpoint. It returns the delivery; nil
-// where it is gone.
-func (r *Rules) Record(d *state.Draft, s *AttemptResult) *state.Delivery {
+// RecordAttempt stores the result of an attempt, and updates its delivery and its webhook. It returns the delivery, or
+// nil if that or the webhook no longer exists.
+func (r *Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	w := d.Webhooks.Get(s.Webhook)
 	one := attempted(d, s)
 	if w == nil || one == nil {
@@ -122,12 +127,12 @@ func (r *Rules) Record(d *state.Draft, s *AttemptResult) *state.Delivery {
 	switch {
 	case s.Success:
 		finish(d, one, "")
-	case superseded: // it stays due as the person asked
+	case superseded: // keep the retry that the operator asked for
 	case s.Gone:
 		one.Series++
 		finish(d, one, DeadGone)
 	default:
-		r.tryAgain(d, one, s)
+		r.scheduleRetry(d, one, s)
 	}
 	d.PutDelivery(one)
 	r.updateEndpoint(d, w, one, s)
@@ -135,43 +140,46 @@ func (r *Rules) Record(d *state.Draft, s *AttemptResult) *state.Delivery {
 	return one
 }
 
-// trimLog removes the oldest finished deliveries of an endpoint beyond the limit, as far as the entry has room.
+// trimLog deletes a webhook's oldest finished deliveries beyond the limit, until the entry is full.
 func (r *Rules) trimLog(d *state.Draft, id string) {
 	log := &d.Deliveries
-	for !d.Full() && (log.Count(id, "delivered")+log.Count(id, "dead") > r.Sending.Log ||
-		log.Bytes(id, "delivered")+log.Bytes(id, "dead") > byteBudget(r.Sending.Log)) {
-		d.ForgetDelivery(log.Oldest(id, "delivered", "dead").ID)
+	for !d.Full() && (log.Count(id, state.DeliveryDelivered)+log.Count(id, state.DeliveryDead) > r.Sending.Log ||
+		log.Bytes(id, state.DeliveryDelivered)+log.Bytes(id, state.DeliveryDead) > byteBudget(r.Sending.Log)) {
+		d.ForgetDelivery(log.Oldest(id, state.DeliveryDelivered, state.DeliveryDead).ID)
 	}
 }
 
-// maxAttempts bounds the record of a delivery that is retried by hand again and again.
+// maxAttempts limits the attempts that one delivery's record keeps, because manual retries have no limit.
 const maxAttempts = 100
 
-// attempted is the delivery of an attempt: its record, or a new one where it was the first.
+// attempted returns a copy of the attempt's delivery. For a first attempt, it creates the delivery and removes the
+// event from the unsent ones.
 func attempted(d *state.Draft, s *AttemptResult) *state.Delivery {
 	if old := d.Deliveries.Get(s.ID); old != nil {
 		one := *old
 		return &one
 	}
-	if !slices.Contains(slices.Collect(d.Dues.To(s.Place)), s.Webhook) {
+	if !slices.Contains(slices.Collect(d.Unsent.To(s.EventKey)), s.Webhook) {
 		return nil
 	}
-	d.RemoveDue(s.Place, s.Webhook)
-	return FirstDelivery(&d.State, s.Webhook, s.Place)
+	d.RemoveUnsent(s.EventKey, s.Webhook)
+	return FirstDelivery(&d.State, s.Webhook, s.EventKey)
 }
 
-// FirstDelivery is an event that an endpoint is to be sent for the first time.
-func FirstDelivery(s *state.State, webhook, place string) *state.Delivery {
-	emitted := s.Event(place)
+// FirstDelivery builds the delivery for an event's first attempt to a webhook.
+func FirstDelivery(s *state.State, webhook, eventKey string) *state.Delivery {
+	emitted := s.Event(eventKey)
 	e := model.Event{ID: emitted.ID, Type: emitted.Type, Timestamp: emitted.Timestamp}
-	return NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, place)
+	return NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, eventKey)
 }
 
-// jitterShare is the largest share of a wait that is added: enough to spread a herd, never earlier than promised.
+// jitterShare is the largest fraction that is randomly added to a wait. It spreads retries out, and never shortens a
+// wait.
 const jitterShare = 0.1
 
-// tryAgain sets when a delivery is due again, or gives it up. A receiver's Retry-After can only make the wait longer.
-func (r *Rules) tryAgain(d *state.Draft, one *state.Delivery, s *AttemptResult) {
+// scheduleRetry sets the time of a delivery's next attempt, or gives the delivery up. A Retry-After header can only
+// lengthen the wait.
+func (r *Rules) scheduleRetry(d *state.Draft, one *state.Delivery, s *AttemptResult) {
 	one.Series++
 	one.Manual = false
 	if one.Test || one.Series > len(r.Sending.Schedule) {
@@ -182,9 +190,11 @@ func (r *Rules) tryAgain(d *state.Draft, one *state.Delivery, s *AttemptResult) 
 	one.NextAttemptAt = d.Now.Add(wait + time.Duration(s.Jitter*jitterShare*float64(wait))).UTC()
 }
 
-// updateEndpoint notes in an endpoint's record what an attempt says of it. A test never counts as a failure.
+// updateEndpoint tracks how long a webhook has been failing, and disables it if that is too long. A failed test
+// delivery does not count.
 func (r *Rules) updateEndpoint(d *state.Draft, old *state.Webhook, one *state.Delivery, s *AttemptResult) {
-	w, now := *old, d.Now.UTC()
+	w := *old
+	now := d.Now.UTC()
 	switch {
 	case !w.Enabled, one.Test && !s.Gone:
 		return
@@ -194,9 +204,11 @@ func (r *Rules) updateEndpoint(d *state.Draft, old *state.Webhook, one *state.De
 	case s.Success && w.FailingSince.IsZero():
 		return
 	case s.Success:
-		w.FailingSince, w.LastFailureAt = time.Time{}, time.Time{}
-	case w.FailingSince.IsZero() || now.Sub(w.LastFailureAt) > r.Sending.quiet():
-		w.FailingSince, w.LastFailureAt = now, now
+		w.FailingSince = time.Time{}
+		w.LastFailureAt = time.Time{}
+	case w.FailingSince.IsZero() || now.Sub(w.LastFailureAt) > r.Sending.maxFailureGap():
+		w.FailingSince = now
+		w.LastFailureAt = now
 	case !now.Before(w.FailingSince.Add(r.Sending.DisableAfter)):
 		w.LastFailureAt = now
 		r.disable(d, &w, "no attempt has succeeded since "+w.FailingSince.Format(time.RFC3339))
@@ -209,8 +221,9 @@ func (r *Rules) updateEndpoint(d *state.Draft, old *state.Webhook, one *state.De
 	d.PutWebhook(&w)
 }
 
-// quiet: failures further apart than this, twice the longest wait, are not one stretch of failing.
-func (s *Sending) quiet() time.Duration {
+// maxFailureGap returns the longest gap between two failures that still belong to one outage: twice the longest wait
+// between attempts, and at least two days.
+func (s *Sending) maxFailureGap() time.Duration {
 	longest := 24 * time.Hour
 	for _, wait := range s.Schedule {
 		longest = max(longest, wait)
@@ -218,16 +231,19 @@ func (s *Sending) quiet() time.Duration {
 	return 2 * longest
 }
 
-// disable stops sending to an endpoint: it failed for too long, or said that it is gone.
+// disable turns a webhook off, and emits webhook.disabled with the reason.
 func (*Rules) disable(d *state.Draft, w *state.Webhook, reason string) {
-	w.Enabled, w.DisabledReason, w.DisabledAt, w.UpdatedAt = false, reason, d.Now.UTC(), d.Now.UTC()
+	w.Enabled = false
+	w.DisabledReason = reason
+	w.DisabledAt = d.Now.UTC()
+	w.UpdatedAt = d.Now.UTC()
 	d.PutWebhook(w)
 	d.Emit(model.EventWebhookDisabled, model.EventData{
 		WebhookID: w.ID, URL: PublicURL(w.URL), Reason: reason,
 	})
 }
 
-// PublicURL is fit for events and logs: no credentials, no query.
+// PublicURL returns a URL without credentials and query, so that it is safe in events and logs.
 func PublicURL(raw string) string {
 	u, err := url.Parse(raw)
 	if err != nil {
@@ -236,19 +252,21 @@ func PublicURL(raw string) string {
 	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath}).String()
 }
 
-// forgetWebhooks removes what is left of endpoints that are gone.
+// forgetWebhooks removes the unsent events and the deliveries of each deleted webhook, and then its record.
 func (*Rules) forgetWebhooks(d *state.Draft) {
 	for _, id := range slices.Collect(d.Webhooks.Deleted()) {
 		firstDue := func() string {
-			for place := range d.Dues.For(id) {
-				return place
+			for eventKey := range d.Unsent.For(id) {
+				return eventKey
 			}
 			return ""
 		}
-		for place := range state.Consume(d, firstDue) {
-			d.RemoveDue(place, id)
+		for eventKey := range state.Consume(d, firstDue) {
+			d.RemoveUnsent(eventKey, id)
 		}
-		oldest := func() *state.Delivery { return d.Deliveries.Oldest(id, "pending", "delivered", "dead") }
+		oldest := func() *state.Delivery {
+			return d.Deliveries.Oldest(id, state.DeliveryPending, state.DeliveryDelivered, state.DeliveryDead)
+		}
 		for one := range state.Consume(d, oldest) {
 			d.ForgetDelivery(one.ID)
 		}
@@ -259,17 +277,17 @@ func (*Rules) forgetWebhooks(d *state.Draft) {
 	}
 }
 
-// ForgetEvents removes the oldest until at most so many are left. What is still to be sent becomes a delivery
-// with its own copy.
+// ForgetEvents trims the journal to the newest most events. An event that is still unsent is first copied into a
+// delivery.
 func (r *Rules) ForgetEvents(d *state.Draft, most int) {
 	for number := range state.Consume(d, d.Events.Oldest) {
 		if d.Events.Count() <= most && d.Events.Bytes() <= byteBudget(most) {
 			return
 		}
-		for place := range d.Dues.Of(number) {
-			for webhook := range d.Dues.To(place) {
-				d.RemoveDue(place, webhook)
-				d.PutDelivery(FirstDelivery(&d.State, webhook, place))
+		for eventKey := range d.Unsent.Of(number) {
+			for webhook := range d.Unsent.To(eventKey) {
+				d.RemoveUnsent(eventKey, webhook)
+				d.PutDelivery(FirstDelivery(&d.State, webhook, eventKey))
 				if d.Full() {
 					return
 				}

@@ -32,7 +32,7 @@ func sending(t *testing.T, types map[string][]string) *world {
 
 // due are the types of the events that an endpoint is yet to be sent for the first time.
 func (w *world) due(webhook string) (types []model.EventType) {
-	for place := range w.draft.Dues.For(webhook) {
+	for place := range w.draft.Unsent.For(webhook) {
 		types = append(types, w.draft.Event(place).Type)
 	}
 	return types
@@ -42,8 +42,8 @@ func (w *world) due(webhook string) (types []model.EventType) {
 func (w *world) tries(webhook string, success, gone bool) *state.Delivery {
 	w.t.Helper()
 	s := &AttemptResult{Webhook: webhook, Success: success, Gone: gone, Attempt: state.Attempt{At: w.now}}
-	for place := range w.draft.Dues.For(webhook) {
-		s.Place, s.ID = place, FirstDelivery(&w.draft.State, webhook, place).ID
+	for place := range w.draft.Unsent.For(webhook) {
+		s.EventKey, s.ID = place, FirstDelivery(&w.draft.State, webhook, place).ID
 		break
 	}
 	if s.ID == "" {
@@ -53,7 +53,7 @@ func (w *world) tries(webhook string, success, gone bool) *state.Delivery {
 		}
 	}
 	var one *state.Delivery
-	require.NoError(w.t, w.entry(func(d *state.Draft) error { one = w.rules.Record(d, s); return nil }))
+	require.NoError(w.t, w.entry(func(d *state.Draft) error { one = w.rules.RecordAttempt(d, s); return nil }))
 	return one
 }
 
@@ -140,7 +140,7 @@ func TestForgetEvents_WhatIsYetToBeSentOutlivesTheJournalAndADeletedEndpointLeav
 		d.PutWebhook(&gone)
 		return nil
 	}))
-	assert.Zero(t, w.draft.Webhooks.Len()+w.draft.Dues.Len()+w.draft.Deliveries.Len())
+	assert.Zero(t, w.draft.Webhooks.Len()+w.draft.Unsent.Len()+w.draft.Deliveries.Len())
 }
 
 func TestWithhold_ASilenceHoldsBackWhatItIsAboutAndOpenOrphansAreToldAfterwards(t *testing.T) {
@@ -269,7 +269,7 @@ func TestFirstDeliveryDoesNotDecodeItsEvent(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"all": {"*"}})
 	w.beats(0, "a", 1)
-	place := state.EventPlace(w.draft.Number, 0)
+	place := state.EventKey(w.draft.Number, 0)
 	w.draft.Event(place).JSON = nil
 	assert.Equal(t, DeliveryID(w.emitted[0].ID, "all"), FirstDelivery(&w.draft.State, "all", place).ID)
 }

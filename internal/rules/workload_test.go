@@ -29,7 +29,7 @@ func TestClaim_AGroupMovesFromClaimsToPlacementAndBack(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("new"))
 	c.beats(gatherFor, "back", 0)
 	_, err := c.claims("back", "s")
-	require.ErrorIs(t, err, model.ErrClaimHeld, "it is starting")
+	require.ErrorIs(t, err, model.ErrClaimTaken, "it is starting")
 	c.obey("new")
 	placed := c.record("s").Token
 
@@ -73,7 +73,7 @@ func TestOfferKnown_ANewerRevisionIsNewsOnlyIfItConfirmsSomething(t *testing.T) 
 	known := func(id string) bool {
 		hb := *c.beating[id]
 		hb.Follows = int64(c.draft.Number)
-		return c.rules.OfferKnown(&c.draft.State, c.peer(id), &hb)
+		return c.rules.OfferUnchanged(&c.draft.State, c.peer(id), &hb)
 	}
 	c.pause("s", time.Time{})
 	assert.False(t, known("a"))

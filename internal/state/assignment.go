@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Assignment addresses subscriptions to one peer.
+// Assignment asks one peer to serve some subscriptions.
 type Assignment struct {
 	ID            string                `json:"id"`
 	Group         string                `json:"group"`
@@ -22,12 +22,12 @@ type Assignment struct {
 	EndedAt       time.Time             `json:"ended_at,omitzero"`
 }
 
-// Open reports whether the target may yet take it.
+// Open reports whether the target peer may still accept the assignment.
 func (a *Assignment) Open() bool {
 	return a.State == model.AssignmentPending || a.State == model.AssignmentDelivered
 }
 
-// planned lists the subscriptions of an open assignment that a plan made.
+// planned returns the subscriptions of an open assignment that a plan created, and nil for any other assignment.
 func (a *Assignment) planned() []string {
 	if a == nil || !a.Open() || a.Source != model.PlanSource {
 		return nil
@@ -35,103 +35,98 @@ func (a *Assignment) planned() []string {
 	return a.Subscriptions
 }
 
-// Assignments are those that are remembered, by id.
-type Assignments struct{ Table[Assignment] }
+// Assignments is the table of open and recently ended assignments, keyed by id.
+type Assignments struct {
+	Table[Assignment]
 
-const (
-	byTarget = iota
-	assignmentsByDeadline
-	assignmentsByEnd
-	assignmentsByPlace
-	assignmentsBySubscription
-
-	countPlanned = 1
-)
+	byTarget, byDeadline, byEnd, byScope, bySubscription indexID
+	endedCounts, plannedCounts                           tallyID
+}
 
 func newAssignments() Assignments {
-	t := newTable[Assignment]("assignment")
-	t.by(func(a *Assignment, list func(key ...string)) { // byTarget
+	t := Assignments{Table: newTable[Assignment]("assignment")}
+	t.byTarget = t.addIndex(func(a *Assignment, list func(key ...string)) {
 		if a.Open() {
 			list(a.Group, a.Target)
 		}
 	})
-	t.by(func(a *Assignment, list func(key ...string)) { // assignmentsByDeadline
+	t.byDeadline = t.addIndex(func(a *Assignment, list func(key ...string)) {
 		if a.Open() {
-			list(dueKey(a.ExpiresAt))
+			list(timeKey(a.ExpiresAt))
 		}
 	})
-	t.by(func(a *Assignment, list func(key ...string)) { // assignmentsByEnd
+	t.byEnd = t.addIndex(func(a *Assignment, list func(key ...string)) {
 		if !a.Open() {
-			list(dueKey(a.EndedAt))
+			list(timeKey(a.EndedAt))
 		}
 	})
-	t.by(func(a *Assignment, list func(key ...string)) { // assignmentsByPlace
+	t.byScope = t.addIndex(func(a *Assignment, list func(key ...string)) {
 		for _, scope := range scopes(a.Group, a.Target) {
-			list(string(scope), string(a.State), Place(a.ID))
+			list(string(scope), string(a.State), SortKey(a.ID))
 		}
 	})
-	t.by(func(a *Assignment, list func(key ...string)) { // assignmentsBySubscription
+	t.bySubscription = t.addIndex(func(a *Assignment, list func(key ...string)) {
 		if a.Open() || a.State == model.AssignmentAcknowledged {
 			for _, sub := range a.Subscriptions {
 				list(a.Group, sub)
 			}
 		}
 	})
-	t.counting(func(a *Assignment, count func(n int, of ...string)) {
+	t.endedCounts = t.addTally(func(a *Assignment, count func(n int, of ...string)) {
 		if !a.Open() {
 			count(1)
 			count(len(a.Subscriptions), "subscriptions")
 		}
 	})
-	t.counting(func(a *Assignment, count func(n int, of ...string)) { // countPlanned
+	t.plannedCounts = t.addTally(func(a *Assignment, count func(n int, of ...string)) {
 		for _, sub := range a.planned() {
 			count(1, a.Group, sub)
 		}
 	})
-	t.joined = (*State).indexAssignment
-	return Assignments{t}
+	t.updateJoined = (*State).indexAssignment
+	return t
 }
 
 // Newest lists the assignments of a scope in some states (none for all), newest first.
 func (t *Assignments) Newest(scope Scope, states ...model.AssignmentState) List[*Assignment] {
-	return inStates(t.span(assignmentsByPlace, string(scope)), states, t.byPlace)
+	return inStates(t.span(t.byScope, string(scope)), states, t.readSortKey)
 }
 
-// Of are the ids of the open and the acknowledged assignments of a subscription.
+// Of yields the ids of the open and the acknowledged assignments that include a subscription.
 func (t *Assignments) Of(group, subscription string) iter.Seq[string] {
-	return t.listed(assignmentsBySubscription, group, subscription)
+	return t.listed(t.bySubscription, group, subscription)
 }
 
 // CountFor counts the open assignments of a peer.
-func (t *Assignments) CountFor(group, id string) int { return t.span(byTarget, group, id).count() }
+func (t *Assignments) CountFor(group, id string) int { return t.span(t.byTarget, group, id).count() }
 
-// EndedSubscriptions counts the subscriptions of all assignments that are over.
-func (t *Assignments) EndedSubscriptions() int { return t.counted(0, "subscriptions") }
+// EndedSubscriptions counts the subscriptions in all ended assignments.
+func (t *Assignments) EndedSubscriptions() int { return t.counted(t.endedCounts, "subscriptions") }
 
-// Open counts the assignments that may yet be taken.
+// Open counts the assignments that their targets may still accept.
 func (t *Assignments) Open() int { return t.Len() - t.Ended() }
 
-// Ended counts the assignments that are over.
-func (t *Assignments) Ended() int { return t.counted(0) }
+// Ended counts the assignments that are no longer open.
+func (t *Assignments) Ended() int { return t.counted(t.endedCounts) }
 
-// OldestEnded is the assignment that has been over for longest; nil for none.
-func (t *Assignments) OldestEnded() *Assignment { return first(&t.Table, assignmentsByEnd) }
+// OldestEnded returns the assignment that ended first, or nil.
+func (t *Assignments) OldestEnded() *Assignment { return first(&t.Table, t.byEnd) }
 
 // ForgetAssignment removes an assignment's record.
 func (d *Draft) ForgetAssignment(id string) { put(d, &d.Assignments.Table, id, nil) }
 
-// For are the ids of the open assignments of a peer.
-func (t *Assignments) For(group, id string) iter.Seq[string] { return t.listed(byTarget, group, id) }
+// For yields the ids of a peer's open assignments.
+func (t *Assignments) For(group, id string) iter.Seq[string] { return t.listed(t.byTarget, group, id) }
 
-// Expired yields the open assignments whose time is up.
+// Expired yields the open assignments whose deadline has passed.
 func (t *Assignments) Expired(now time.Time) iter.Seq[*Assignment] {
-	return due(&t.Table, assignmentsByDeadline, now)
+	return due(&t.Table, t.byDeadline, now)
 }
 
 // PutAssignment writes an assignment's record.
 func (d *Draft) PutAssignment(a *Assignment) {
 	put(d, &d.Assignments.Table, a.ID, a)
-	d.addressed = append(d.addressed, Name(a.Group, a.Target))
+	d.changedReplies = append(d.changedReplies, Name(a.Group, a.Target))
 	if a.State == model.AssignmentPending {
 		d.assigned = append(d.assigned, a)
 	}

@@ -8,12 +8,12 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// packAbove is the size from which on a record is compressed: a peer with a thousand subscriptions names
-// them several times.
+// packAbove is the size in bytes above which a record is compressed. A peer's record lists each subscription several
+// times, so it compresses well.
 const packAbove = 4 << 10
 
-// codec writes records as JSON, the large ones compressed. A frame of Zstandard begins with another byte
-// than JSON does.
+// codec encodes records as JSON, and compresses the large ones with Zstandard. The first bytes of a stored value show
+// which form it has.
 type codec struct {
 	packer   *zstd.Encoder
 	unpacker *zstd.Decoder
@@ -22,7 +22,7 @@ type codec struct {
 func newCodec() *codec {
 	packer, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest))
 	if err != nil {
-		panic(err) // these options are right
+		panic(err) // only invalid options fail, and these are constant
 	}
 	unpacker, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
 	if err != nil {
@@ -34,7 +34,7 @@ func newCodec() *codec {
 func (c *codec) pack(record any) []byte {
 	value, err := json.Marshal(record)
 	if err != nil {
-		panic(fmt.Sprintf("encode %T: %v", record, err)) // a fault of the rule that made it
+		panic(fmt.Sprintf("encode %T: %v", record, err)) // a bug in the rule that built the record
 	}
 	if len(value) <= packAbove {
 		return value

@@ -11,95 +11,114 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// What one entry holds. Stores take at least MostRecords and MostBytes. Conclusions are drawn until an entry is full,
-// and commands are taken up to less than that, so that neither keeps the other out. One more step of a rule, whatever
-// it is about, and one more command of any size fit in between that and most.
+// Every store accepts an entry of MostRecords records and MostBytes bytes.
 const (
-	MostRecords, fullRecords, commandRecords = 126, 100, 50
-	MostBytes, fullBytes, commandBytes       = 360 << 10, 110 << 10, 48 << 10
+	MostRecords = 126
+	MostBytes   = 360 << 10
 )
 
-// Draft is the next entry while it is made: the writer's own state, at one instant.
+// The rules stop adding to an entry at this size. The rest, up to MostRecords and MostBytes, has room for the largest
+// single step of a rule.
+const (
+	fullRecords = 100
+	fullBytes   = 110 << 10
+)
+
+// The writer stops taking commands for an entry at this size. That leaves room for the largest command, and keeps a
+// flood of commands from delaying timeouts.
+const (
+	commandRecords = 50
+	commandBytes   = 48 << 10
+)
+
+// Draft is the ledger's next entry while the writer builds it. It has the state with this entry's changes applied.
 type Draft struct {
 	State
 	pending
-	touched
+	dirty
 	placing
 
+	// Now is the time of the entry. The rules read no other clock.
 	Now time.Time
-	// QuietUntil is the end of the grace after an interruption. No subscription.unserved is emitted before.
+	// QuietUntil is the end of the grace period after a failover or a pause. The rules emit no subscription.unserved
+	// before it.
 	QuietUntil time.Time
-	// Epoch is that of the term that writes.
+	// Epoch is the epoch of the leader that writes the entry.
 	Epoch uint64
-	// Small makes entries a quarter as full, for a store with lower limits, such as Consul before 1.14.
+	// Small limits entries to a quarter of the usual size, for a store with lower limits, such as Consul before 1.14.
 	Small bool
-	// Cause is the trace that the change at hand belongs to, as a traceparent; "": none.
+	// Cause is the W3C traceparent of the request that is being applied, or "". Emit copies it into events.
 	Cause string
-	// Actor names the operator who asked for that change; "": none.
+	// Actor is the name of the operator who sent the request that is being applied, or "". Emit copies it into events.
 	Actor string
-	// Recipients says to which endpoints an event is to be sent; nil: to none.
-	Recipients func(d *Draft, e *model.Event, text json.RawMessage, place string) []string
+	// Recipients returns the ids of the webhooks that must receive an event. If it is nil, no webhook does.
+	Recipients func(d *Draft, e *model.Event, text json.RawMessage, eventKey string) []string
 }
 
-// pending is what the entry is made of so far.
+// pending holds the changes of the entry that is being built. Open resets it.
 type pending struct {
-	// writes are the records that the entry writes, by stored key; nil deletes.
-	writes map[string][]byte
-	undo   []func()
-	named  int
+	// writes maps each stored key that the entry changes to its new value. A nil value deletes the key.
+	writes    map[string][]byte
+	undo      []func()
+	idsIssued int
 	results
 }
 
-// results are what the entry leads to beside its records.
+// results holds the side effects of an entry, apart from its records. Try restores them if a change is refused.
 type results struct {
 	bytes int
-	// emitted are its events, and recipients to which endpoints each of them is to be sent.
+	// emitted are the entry's events. recipients has, at the same index, the webhooks that must receive each one.
 	emitted    []Event
 	recipients [][]string
-	// moved are the peers and elected the elections whose records it touched, assigned the assignments that it made.
-	moved, elected []string
-	assigned       []*Assignment
-	// handovers are the groups whose orphans or claims it changed.
+	// writtenPeers and writtenElections name the records that the entry wrote or deleted.
+	writtenPeers, writtenElections []string
+	// assigned are the assignments that the entry created.
+	assigned []*Assignment
+	// handovers are the groups whose orphans or claims the entry changed.
 	handovers []string
-	// addressed are the peers whose heartbeat answers it changed, redeclared the groups whose workloads it changed.
-	addressed, redeclared []string
-	granted               []*Placement
-	// reduced are the Due records that Close must encode.
+	// changedReplies names the peers whose heartbeat replies the entry changed.
+	changedReplies []string
+	// redeclared are the groups whose workloads the entry changed.
+	redeclared []string
+	// granted are the placements that the entry gave to a worker.
+	granted []*Placement
+	// reduced names the Unsent records that RemoveUnsent changed in memory. Close encodes them.
 	reduced []string
-	// Silenced counts deliveries that a silence kept from being made, Refused those for which an endpoint's
-	// queue had no room.
+	// Silenced counts the webhook deliveries that a silence suppressed. Refused counts those that a full queue
+	// rejected.
 	Silenced, Refused int
-	// Restored are the groups in which a worker has proved that the store was restored.
+	// Restored are the groups in which a worker's heartbeat proved that the store was restored from a backup.
 	Restored []string
-	// ExpiredSilences are the silences that reached their time.
+	// ExpiredSilences are the silences that expired in this entry.
 	ExpiredSilences []*Silence
 }
 
-// touched holds the records that a change has marked dirty.
-type touched struct {
-	// dirtyOrphans are names of peers, alone or followed by one subscription; see DirtyOrphans.
+// dirty queues the records that the rules must evaluate again after a change. The queues outlive an entry.
+type dirty struct {
+	// dirtyOrphans has the names of peers whose orphans may have changed. A name that ends with a subscription limits
+	// the work to that orphan.
 	dirtyOrphans btree.Set[string]
-	// moves are what peers began or ceased to serve; see DirtyPeers.
-	moves []Move
-	// dirtyClaims are the claims around which something moved; see DirtyClaims.
+	// dirtyPeers has the changed peers, in the order of their changes.
+	dirtyPeers []DirtyPeer
+	// dirtyClaims has the names of the claims whose holder, orphan or placement changed.
 	dirtyClaims btree.Set[string]
 }
 
-// Move is what a peer serves, or served before.
-type Move struct {
-	Name   string
-	Served []string
+// DirtyPeer is a peer whose record changed, with the subscriptions that it began or ceased to serve.
+type DirtyPeer struct {
+	Name    string
+	Changed []string
 }
 
-// DirtyPeers pops the changed peers, each with what it began or ceased to serve. The rest stays for the next entry.
-func (d *Draft) DirtyPeers() iter.Seq[Move] {
-	return func(yield func(Move) bool) {
-		for range len(d.moves) + maxRemarked {
-			if len(d.moves) == 0 {
+// DirtyPeers pops and yields the changed peers. If the caller stops early, the others stay queued for the next entry.
+func (d *Draft) DirtyPeers() iter.Seq[DirtyPeer] {
+	return func(yield func(DirtyPeer) bool) {
+		for range len(d.dirtyPeers) + maxRemarked {
+			if len(d.dirtyPeers) == 0 {
 				return
 			}
-			next := d.moves[0]
-			d.moves = d.moves[1:]
+			next := d.dirtyPeers[0]
+			d.dirtyPeers = d.dirtyPeers[1:]
 			if !yield(next) {
 				return
 			}
@@ -107,48 +126,50 @@ func (d *Draft) DirtyPeers() iter.Seq[Move] {
 	}
 }
 
-// movedAtOnce is how many subscriptions one move has: each may lead to a record.
-const movedAtOnce = 20
+// maxChangedAtOnce bounds the subscriptions of one DirtyPeer. Each may cause a write, and all of those must fit into
+// one entry.
+const maxChangedAtOnce = 20
 
-// Move has the rules look at a peer, and at what it began or ceased to serve.
-func (d *Draft) Move(name string, served []string) {
-	for len(served) > movedAtOnce {
-		d.moves = append(d.moves, Move{name, served[:movedAtOnce]})
-		served = served[movedAtOnce:]
+// MarkPeer queues a peer for the rules, with the subscriptions that it began or ceased to serve.
+func (d *Draft) MarkPeer(name string, changed []string) {
+	for len(changed) > maxChangedAtOnce {
+		d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed[:maxChangedAtOnce]})
+		changed = changed[maxChangedAtOnce:]
 	}
-	d.moves = append(d.moves, Move{name, served})
+	d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed})
 }
 
-// DirtyClaims pops the names of the claims that must be re-evaluated.
-func (d *Draft) DirtyClaims() iter.Seq[string] { return taken(&d.dirtyClaims) }
+// DirtyClaims pops and yields the names of the claims that the rules must evaluate again.
+func (d *Draft) DirtyClaims() iter.Seq[string] { return popAll(&d.dirtyClaims) }
 
-// Moved are the names of the peers that the entry wrote of, or forgot.
-func (d *Draft) Moved() []string { return d.moved }
+// WrittenPeers returns the names of the peers that the entry wrote or deleted.
+func (d *Draft) WrittenPeers() []string { return d.writtenPeers }
 
-// Elected are the names of the elections that the entry wrote of.
-func (d *Draft) Elected() []string { return d.elected }
+// WrittenElections returns the names of the elections that the entry wrote.
+func (d *Draft) WrittenElections() []string { return d.writtenElections }
 
-// Handovers are the groups whose orphans or claims the entry changed, some repeatedly.
+// Handovers returns the groups whose orphans or claims the entry changed. It may have duplicates.
 func (d *Draft) Handovers() []string { return d.handovers }
 
-// Addressed are the peers whose claims, assignments, directives or placements the entry changed, some repeatedly.
-func (d *Draft) Addressed() []string { return d.addressed }
+// ChangedReplies returns the names of the peers whose claims, assignments, directives or placements the entry changed.
+// It may have duplicates.
+func (d *Draft) ChangedReplies() []string { return d.changedReplies }
 
-// Redeclared are the groups whose workloads it changed.
+// Redeclared returns the groups whose workloads the entry changed.
 func (d *Draft) Redeclared() []string { return d.redeclared }
 
-// Granted are the placements that it gave to a worker.
+// Granted returns the placements that the entry gave to a worker.
 func (d *Draft) Granted() []*Placement { return d.granted }
 
-// Assigned are the assignments that the entry made.
+// Assigned returns the assignments that the entry created.
 func (d *Draft) Assigned() []*Assignment { return d.assigned }
 
-// DirtyOrphans pops the peers whose orphans must be re-evaluated, including those marked meanwhile. With each comes
-// a test for the subscriptions that are concerned. The rest stays for the next entry.
+// DirtyOrphans pops and yields the peers whose orphans the rules must evaluate again, including peers that the caller
+// marks meanwhile. The function that comes with each peer reports which subscriptions are affected.
 func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool] {
 	return func(yield func(string, func(string) bool) bool) {
-		for first := range taken(&d.dirtyOrphans) {
-			name := Name(Parts(first)[:2]...)
+		for first := range popAll(&d.dirtyOrphans) {
+			name := PeerName(PeerKeyOf(first))
 			subs := map[string]bool{strings.TrimPrefix(first, name+sep): true}
 			for key, _ := d.dirtyOrphans.Min(); strings.HasPrefix(key, name+sep); key, _ = d.dirtyOrphans.Min() {
 				d.dirtyOrphans.Delete(key)
@@ -161,27 +182,28 @@ func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool]
 	}
 }
 
-// MarkAllDirty queues every record that a change can affect. A new leader does not know what was pending.
+// MarkAllDirty queues every record that may need evaluating. A new leader calls it, because the previous leader's
+// queues were only in memory.
 func (d *Draft) MarkAllDirty() {
 	d.markAllPlacements()
 	for _, a := range d.Assignments.All() {
 		if a.Open() {
-			d.Move(Name(a.Group, a.Target), nil)
+			d.MarkPeer(Name(a.Group, a.Target), nil)
 		}
 	}
 	for _, r := range d.Directives.All() {
-		d.Move(Name(r.Group, r.ID), nil)
+		d.MarkPeer(Name(r.Group, r.ID), nil)
 	}
 	for _, w := range d.Withheld.All() {
-		d.Move(w.Peer, nil)
+		d.MarkPeer(w.Peer, nil)
 	}
-	for name, peers := range d.Peers.tallies[countSubscriptions].counts.Scan {
+	for name, peers := range d.Peers.tallies[d.Peers.subscriptionCounts].counts.Scan {
 		if group, sub, _ := strings.Cut(name, sep); peers > 1 {
-			d.Move(Name(group, ""), []string{sub})
+			d.MarkPeer(Name(group, ""), []string{sub})
 		}
 	}
 	for _, c := range d.Conflicts.All() {
-		d.Move(Name(c.Group, ""), []string{c.Subscription})
+		d.MarkPeer(Name(c.Group, ""), []string{c.Subscription})
 	}
 	for name, c := range d.Claims.All() {
 		if c.Active() {
@@ -198,28 +220,30 @@ func (d *Draft) MarkAllDirty() {
 // Open begins the next entry.
 func (d *Draft) Open(now time.Time) {
 	d.Number++
-	d.Now, d.pending = now, pending{writes: map[string][]byte{}}
+	d.Now = now
+	d.pending = pending{writes: map[string][]byte{}}
 }
 
-// Full reports whether what is still to be concluded is for the next entry.
-func (d *Draft) Full() bool { return d.holds(fullRecords, fullBytes) }
+// Full reports whether the entry is full. The rules then leave their remaining work for the next entry.
+func (d *Draft) Full() bool { return d.reaches(fullRecords, fullBytes) }
 
-// HalfFull reports whether the next command is for the next entry.
-func (d *Draft) HalfFull() bool { return d.holds(commandRecords, commandBytes) }
+// HalfFull reports whether the entry takes no more commands. The remaining room is for the rules.
+func (d *Draft) HalfFull() bool { return d.reaches(commandRecords, commandBytes) }
 
-func (d *Draft) holds(records, bytes int) bool {
+func (d *Draft) reaches(records, bytes int) bool {
 	if d.Small {
-		records, bytes = records/4, bytes/4
+		records = records / 4
+		bytes = bytes / 4
 	}
 	return len(d.writes) >= records || d.bytes >= bytes
 }
 
-// Close ends the entry, and returns what it writes: nothing, where nothing changed.
+// Close ends the entry and returns its writes. If there are none, the next entry reuses its number.
 func (d *Draft) Close() map[string][]byte {
 	if len(d.emitted) > 0 {
 		d.record(d.emitted)
 	}
-	d.recordDues()
+	d.recordUnsent()
 	d.undo = nil
 	if len(d.writes) == 0 {
 		d.Number--
@@ -227,10 +251,11 @@ func (d *Draft) Close() map[string][]byte {
 	return d.writes
 }
 
-// Try makes a change that leaves no trace if it is refused, or panics.
+// Try applies a change. If the change returns an error or panics, Try undoes its writes and events.
 func (d *Draft) Try(change func(*Draft) error) (err error) {
 	d.undo = nil
-	before, done := d.results, false
+	before := d.results
+	done := false
 	defer func() {
 		if err == nil && done {
 			return
@@ -245,7 +270,7 @@ func (d *Draft) Try(change func(*Draft) error) (err error) {
 	return err
 }
 
-// put replaces a record, nil for none.
+// put replaces a record in its table and in the entry. If r is nil, it deletes the record.
 func put[R any](d *Draft, t *Table[R], name string, r *R) {
 	old := t.Get(name)
 	if old == nil && r == nil {
@@ -256,7 +281,7 @@ func put[R any](d *Draft, t *Table[R], name string, r *R) {
 	d.undo = append(d.undo, func() { t.set(&d.State, name, old) })
 }
 
-// write adds a record to the entry, and leaves the table to the caller.
+// write adds a record to the entry's writes. The caller must update the table.
 func write[R any](d *Draft, t *Table[R], name string, r *R) {
 	stored := key(t.family, name)
 	written, was := d.writes[stored]
@@ -276,5 +301,5 @@ func write[R any](d *Draft, t *Table[R], name string, r *R) {
 	})
 }
 
-// Emitted are the events of the entry.
+// Emitted returns the events of the entry.
 func (d *Draft) Emitted() []Event { return d.emitted }

@@ -6,7 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Election is the newest term of one election of workers.
+// Election is the current or latest term of a leader election among workers.
 type Election struct {
 	Group      string              `json:"group"`
 	Name       string              `json:"name"`
@@ -15,44 +15,49 @@ type Election struct {
 	State      model.ElectionState `json:"state"`
 	TTL        time.Duration       `json:"ttl_ns"`
 	AcquiredAt time.Time           `json:"acquired_at"`
-	// RenewedAt is when the lease was last extended, once it is over: until then only memory knows.
+	// RenewedAt is the last renewal of an ended term. Renewals of an active term are not stored.
 	RenewedAt time.Time `json:"renewed_at,omitzero"`
 	EndedAt   time.Time `json:"ended_at,omitzero"`
-	// Grouped: the version that granted the term read the group from request bodies too.
+	// Grouped is false if version 4dae72d granted the term. That version ignored a group in the request body.
 	Grouped bool `json:"grouped,omitempty"`
 }
 
-// Key names the election.
+// Key returns the election's group and name.
 func (e *Election) Key() model.ElectionKey {
 	return model.ElectionKey{Group: e.Group, Name: e.Name}
 }
 
-// Active reports whether somebody leads.
-func (e *Election) Active() bool { return e != nil && e.State == model.ElectionHeld }
+// Active reports whether the election has a leader.
+func (e *Election) Active() bool { return e != nil && e.State == model.ElectionActive }
 
-// Elections are all there ever were, by group and name: their epochs must only grow.
-type Elections struct{ Table[Election] }
+// Elections is the table of elections, keyed by group and name. No record is ever deleted, because epochs must only
+// grow.
+type Elections struct {
+	Table[Election]
+
+	byState indexID
+}
 
 func newElections() Elections {
-	t := newTable[Election]("election")
-	t.by(func(e *Election, list func(key ...string)) {
+	t := Elections{Table: newTable[Election]("election")}
+	t.byState = t.addIndex(func(e *Election, list func(key ...string)) {
 		list("", string(e.State))
 		list(e.Group, string(e.State))
 	})
-	return Elections{t}
+	return t
 }
 
 // Count counts the elections in a state.
-func (t *Elections) Count(s model.ElectionState) int { return t.span(0, "", string(s)).count() }
+func (t *Elections) Count(s model.ElectionState) int { return t.span(t.byState, "", string(s)).count() }
 
 // Select lists the elections of a group ("" for all) in some states (none for all), by name.
 func (t *Elections) Select(group string, states ...model.ElectionState) List[*Election] {
-	return inStates(t.span(0, group), states, t.byName)
+	return inStates(t.span(t.byState, group), states, t.readName)
 }
 
 // PutElection writes an election's record.
 func (d *Draft) PutElection(e *Election) {
 	name := Name(e.Group, e.Name)
 	put(d, &d.Elections.Table, name, e)
-	d.elected = append(d.elected, name)
+	d.writtenElections = append(d.writtenElections, name)
 }

@@ -4,21 +4,23 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// EntryEvents are the events of one entry: stored with it, so that none says what did not happen, and none comes twice.
+// EntryEvents are the events of one entry. They are stored atomically with its changes, so each event is true and
+// appears once.
 type EntryEvents struct {
 	Events []Event `json:"events"`
 }
 
-// Event is one of them, in its public form.
+// Event is a stored event. JSON has its public form, as webhooks and streams send it.
 type Event struct {
 	JSON json.RawMessage `json:"event"`
 
-	// What events are asked for by follows from that.
+	// These fields are copies from JSON, so that filters need not decode it.
 	ID         string          `json:"-"`
 	Type       model.EventType `json:"-"`
 	Group      string          `json:"-"`
@@ -54,14 +56,18 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Events are those of the entries, by their numbers.
-type Events struct{ Table[EntryEvents] }
+// Events is the journal: the table of events, keyed by entry number.
+type Events struct {
+	Table[EntryEvents]
 
-const countEvents, countFiltered = 0, 1
+	byFilter             indexID
+	totals, filterCounts tallyID
+}
 
 func newEvents() Events {
-	t := newTable[EntryEvents]("event")
-	t.counting(func(r *EntryEvents, count func(n int, of ...string)) {
+	t := Events{Table: newTable[EntryEvents]("event")}
+	t.byFilter = t.addIndex((*EntryEvents).filterKeys)
+	t.totals = t.addTally(func(r *EntryEvents, count func(n int, of ...string)) {
 		size := 0
 		for i := range r.Events {
 			size += len(r.Events[i].JSON)
@@ -69,46 +75,66 @@ func newEvents() Events {
 		count(len(r.Events))
 		count(size, "bytes")
 	})
-	t.by((*EntryEvents).filterKeys)
-	t.counting(func(r *EntryEvents, count func(n int, of ...string)) { // countFiltered
+	t.filterCounts = t.addTally(func(r *EntryEvents, count func(n int, of ...string)) {
 		r.filterKeys(func(key ...string) { count(1, key...) })
 	})
-	return Events{t}
+	return t
 }
 
-// Count is how many events there are.
-func (e *Events) Count() int { return e.counted(countEvents) }
+// Count returns the number of events in the journal.
+func (e *Events) Count() int { return e.counted(e.totals) }
 
-// Bytes is their size as JSON.
-func (e *Events) Bytes() int { return e.counted(countEvents, "bytes") }
+// Bytes returns the size of the journal's events as JSON.
+func (e *Events) Bytes() int { return e.counted(e.totals, "bytes") }
 
-// EventName is the name of an entry's events: in order, as long as there are fewer than ten billion billions.
+// EventName formats a number with 20 digits, so that numbers sort as text. It names the record of an entry's events.
 func EventName(number uint64) string { return padded(number, 20) }
 
-// EventNumber undoes EventName.
+// EventNumber parses a name that EventName returned.
 func EventNumber(name string) uint64 {
-	n, _ := strconv.ParseUint(name, 10, 64) // what stands in the table was written by EventName
+	n, _ := strconv.ParseUint(name, 10, 64) // EventName wrote a valid number
 	return n
 }
 
-// Emit adds an event to the entry. Its id is the entry's number and its place there.
+// EventKey returns a text that identifies an event and sorts oldest first: its entry's number, and its index there.
+func EventKey(number uint64, i int) string { return padded(number, 20) + "-" + padded(uint64(i), 6) }
+
+// parseEventKey returns the name of the event's entry, and the event's index in it.
+func parseEventKey(eventKey string) (entry string, i int) {
+	entry, index, _ := strings.Cut(eventKey, "-")
+	i, _ = strconv.Atoi(index) // EventKey wrote a valid number
+	return entry, i
+}
+
+// Event returns the event with an EventKey, or nil if the journal has dropped it.
+func (s *State) Event(eventKey string) *Event {
+	entry, i := parseEventKey(eventKey)
+	if r := s.Events.Get(entry); r != nil && i < len(r.Events) {
+		return &r.Events[i]
+	}
+	return nil
+}
+
+// Emit adds an event to the entry. The event's id has the entry's number and the event's index in the entry.
 func (d *Draft) Emit(t model.EventType, data model.EventData) {
-	data.Epoch, data.By = d.Epoch, d.Actor
+	data.Epoch = d.Epoch
+	data.By = d.Actor
 	e := model.Event{
 		ID: fmt.Sprintf("evt_%d_%d", d.Number, len(d.emitted)), Type: t, Data: data, Traceparent: d.Cause,
-		Timestamp: d.Now.UTC().Truncate(time.Microsecond), // as in its JSON, which the next leader reads
+		// The JSON has microseconds, and the next leader reads the time from there.
+		Timestamp: d.Now.UTC().Truncate(time.Microsecond),
 	}
 	text, err := json.Marshal(e)
 	if err != nil {
-		panic(fmt.Sprintf("encode %s: %v", t, err)) // a fault of the rule that emits it
+		panic(fmt.Sprintf("encode %s: %v", t, err)) // a bug in the rule that emits the event
 	}
-	place := EventPlace(d.Number, len(d.emitted))
+	eventKey := EventKey(d.Number, len(d.emitted))
 	d.emitted = append(d.emitted, Event{
 		JSON: text, ID: e.ID, Type: t, Group: data.Group, InstanceID: data.InstanceID, Timestamp: e.Timestamp,
 	})
 	var to []string
 	if d.Recipients != nil {
-		to = d.Recipients(d, &e, text, place)
+		to = d.Recipients(d, &e, text, eventKey)
 	}
 	d.recipients = append(d.recipients, to)
 	d.bytes += len(text) + 32*len(to)
@@ -119,7 +145,7 @@ func (d *Draft) record(events []Event) {
 	put(d, &d.Events.Table, EventName(d.Number), &EntryEvents{events})
 }
 
-// Oldest is the name of the oldest events; "" for none.
+// Oldest returns the name of the oldest entry with events, or "".
 func (e *Events) Oldest() string {
 	for name := range e.All() {
 		return name
@@ -127,5 +153,5 @@ func (e *Events) Oldest() string {
 	return ""
 }
 
-// ForgetOldestEvents removes those of the oldest entry that has any.
+// ForgetOldestEvents deletes the events of the oldest entry in the journal.
 func (d *Draft) ForgetOldestEvents() { put(d, &d.Events.Table, d.Events.Oldest(), nil) }

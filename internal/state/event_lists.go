@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// filterKeys lists each event by group, instance id and type. "" is any group, or any id.
+// filterKeys indexes each event by group, instance id and type. It adds keys with "" for a filter that matches any
+// group or id.
 func (r *EntryEvents) filterKeys(list func(key ...string)) {
 	for i := range r.Events {
 		e := &r.Events[i]
@@ -20,31 +21,36 @@ func (r *EntryEvents) filterKeys(list func(key ...string)) {
 	}
 }
 
-// EventSelection finds the entries that have events for a filter, without visiting the others.
+// EventSelection iterates over the entries that have events matching a filter, without reading the other entries.
 type EventSelection struct {
-	// Len counts the events.
+	// Len is the number of matching events.
 	Len   int
 	table *Events
 	types []span
 }
 
-// Select filters by group and instance id ("" for any), and by the types that keep accepts.
+// Select returns the events of a group and an instance id ("" for any) whose type keep accepts.
 func (e *Events) Select(group, id string, keep func(model.EventType) bool) EventSelection {
 	s := EventSelection{table: e}
-	for t, in := range e.span(0, group, id).branches() {
+	for t, in := range e.span(e.byFilter, group, id).branches() {
 		if keep(model.EventType(t)) {
-			s.Len += e.counted(countFiltered, group, id, t)
+			s.Len += e.counted(e.filterCounts, group, id, t)
 			s.types = append(s.types, in)
 		}
 	}
 	return s
 }
 
-// Entries yields the entries from a number on, each with all its events.
+// Entries yields the selected entries, starting at the number from. Each comes with all its events, so the caller must
+// filter again.
 func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64, []Event] {
-	seek, nearest, step := s.table.indexes[0].set.Descend, slices.Max[[]string], -1
+	seek := s.table.indexes[s.table.byFilter].set.Descend
+	nearest := slices.Max[[]string]
+	step := -1
 	if oldestFirst {
-		seek, nearest, step = s.table.indexes[0].set.Ascend, slices.Min[[]string], 1
+		seek = s.table.indexes[s.table.byFilter].set.Ascend
+		nearest = slices.Min[[]string]
+		step = 1
 	}
 	return func(yield func(uint64, []Event) bool) {
 		for number := from; ; number += uint64(step) {
@@ -61,7 +67,8 @@ func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64,
 				return
 			}
 			name := nearest(next)
-			if number = EventNumber(name); !yield(number, s.table.Get(name).Events) {
+			number = EventNumber(name)
+			if !yield(number, s.table.Get(name).Events) {
 				return
 			}
 		}

@@ -5,45 +5,49 @@ import (
 	"time"
 )
 
-// StaleGroup is a group of which peers fall silent one after the other.
+// StaleGroup counts the peers of a group that turn stale within one timeout, to detect mass staleness.
 type StaleGroup struct {
 	Group string `json:"group"`
-	// Until is when who falls silent has nothing to do with them any more.
+	// Until is the end of the window. A peer that turns stale later begins a new window.
 	Until time.Time `json:"until"`
-	// Peers were healthy, Stale of them are not any more.
+	// Peers counts the group's peers that are healthy, or turned stale in this window. Stale counts the latter.
 	Peers int `json:"peers"`
 	Stale int `json:"stale"`
-	// HeldUntil is set once it is a mass: nobody is told before of what they left behind.
-	HeldUntil time.Time `json:"held_until,omitzero"`
+	// DelayedUntil is set once half of the peers are stale. Their orphan events are delayed until then.
+	DelayedUntil time.Time `json:"held_until,omitzero"`
 }
 
-// StaleGroups are those that last, by group.
-type StaleGroups struct{ Table[StaleGroup] }
+// StaleGroups is the table of the current windows of staleness, keyed by group.
+type StaleGroups struct {
+	Table[StaleGroup]
+
+	byEnd, delayed indexID
+}
 
 func newStaleGroups() StaleGroups {
-	t := newTable[StaleGroup]("stale-group")
-	t.by(func(w *StaleGroup, list func(key ...string)) { list(dueKey(w.Until)) })
-	t.by(func(w *StaleGroup, list func(key ...string)) {
-		if !w.HeldUntil.IsZero() {
+	t := StaleGroups{Table: newTable[StaleGroup]("stale-group")}
+	t.byEnd = t.addIndex(func(w *StaleGroup, list func(key ...string)) { list(timeKey(w.Until)) })
+	t.delayed = t.addIndex(func(w *StaleGroup, list func(key ...string)) {
+		if !w.DelayedUntil.IsZero() {
 			list()
 		}
 	})
-	return StaleGroups{t}
+	return t
 }
 
-// Held are the groups in mass staleness.
-func (t *StaleGroups) Held() iter.Seq[string] { return t.listed(1) }
+// Delayed yields the groups that are in mass staleness, whose orphan events are delayed.
+func (t *StaleGroups) Delayed() iter.Seq[string] { return t.listed(t.delayed) }
 
 // Over yields the records whose window has ended.
-func (t *StaleGroups) Over(now time.Time) iter.Seq[*StaleGroup] { return due(&t.Table, 0, now) }
+func (t *StaleGroups) Over(now time.Time) iter.Seq[*StaleGroup] { return due(&t.Table, t.byEnd, now) }
 
-// PutStaleGroup writes such a record.
+// PutStaleGroup writes a group's window of staleness.
 func (d *Draft) PutStaleGroup(w *StaleGroup) { put(d, &d.StaleGroups.Table, w.Group, w) }
 
-// ForgetStaleGroup removes the record of a group.
+// ForgetStaleGroup deletes a group's window of staleness.
 func (d *Draft) ForgetStaleGroup(group string) { put(d, &d.StaleGroups.Table, group, nil) }
 
-// Past is an episode that is over.
+// Past is an ended episode of a peer. It is kept so that resolved orphans can still be listed.
 type Past struct {
 	Group    string    `json:"group"`
 	ID       string    `json:"id"`
@@ -51,27 +55,32 @@ type Past struct {
 	Episode  Episode   `json:"episode"`
 }
 
-// PastEpisodes are the newest ones, the oldest first.
-type PastEpisodes struct{ Table[Past] }
+// PastEpisodes is the table of recently ended episodes, oldest first.
+type PastEpisodes struct {
+	Table[Past]
+
+	byPeer      indexID
+	orphanCount tallyID
+}
 
 func newPastEpisodes() PastEpisodes {
-	t := newTable[Past]("past")
-	t.by(func(p *Past, list func(key ...string)) { list(p.ID, p.Group) })
-	t.counting(func(p *Past, count func(n int, of ...string)) { count(len(p.Episode.Orphans)) })
-	t.joined = func(s *State, name string, old, p *Past) { s.indexEpisode(name, old.origin(), p.origin()) }
-	return PastEpisodes{t}
+	t := PastEpisodes{Table: newTable[Past]("past")}
+	t.byPeer = t.addIndex(func(p *Past, list func(key ...string)) { list(p.ID, p.Group) })
+	t.orphanCount = t.addTally(func(p *Past, count func(n int, of ...string)) { count(len(p.Episode.Orphans)) })
+	t.updateJoined = func(s *State, name string, old, p *Past) { s.indexEpisode(name, old.origin(), p.origin()) }
+	return t
 }
 
 // Orphans counts the orphans of all past episodes.
-func (t *PastEpisodes) Orphans() int { return t.counted(0) }
+func (t *PastEpisodes) Orphans() int { return t.counted(t.orphanCount) }
 
-// PutPast keeps an episode that is over.
+// PutPast adds an ended episode to the history.
 func (d *Draft) PutPast(p *Past) {
-	d.named++
-	put(d, &d.Past.Table, Name(EventName(d.Number), EventName(uint64(d.named))), p)
+	d.idsIssued++
+	put(d, &d.Past.Table, Name(EventName(d.Number), EventName(uint64(d.idsIssued))), p)
 }
 
-// Oldest is the name of the oldest one; "" for none.
+// Oldest returns the name of the oldest ended episode, or "".
 func (t *PastEpisodes) Oldest() string {
 	name, _, _ := t.rows.Min()
 	return name

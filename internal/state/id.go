@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// ID names something that the entry makes, by the entry's number and its place there: ids are in the order of time.
+// ID returns a new id such as "orp_12_3", from the entry's number and a counter. Later ids have higher numbers.
 func (d *Draft) ID(kind string) string {
-	d.named++
-	return fmt.Sprintf("%s_%d_%d", kind, d.Number, d.named)
+	d.idsIssued++
+	return fmt.Sprintf("%s_%d_%d", kind, d.Number, d.idsIssued)
 }
 
-// Place is where something with an id stands in a list that begins with the newest; "" for what is no id.
-func Place(id string) string {
+// SortKey converts an id into a key that sorts the ids of newer entries first. It returns "" if id is malformed.
+func SortKey(id string) string {
 	_, rest, _ := strings.Cut(id, "_")
 	entry, within, _ := strings.Cut(rest, "_")
 	number, wrong := strconv.ParseUint(entry, 10, 64)
@@ -22,10 +22,10 @@ func Place(id string) string {
 	if wrong != nil || also != nil {
 		return ""
 	}
-	return EventPlace(math.MaxUint64-number, int(n))
+	return EventKey(math.MaxUint64-number, int(n))
 }
 
-// padded writes a number with at least so many digits, at most 20. Indexes need many, and fmt is slow.
+// padded formats n with leading zeros, to a width of at most 20. Index keys need it often, and fmt would be slow.
 func padded(n uint64, digits int) string {
 	text := strconv.FormatUint(n, 10)
 	return "00000000000000000000"[:max(digits-len(text), 0)] + text

@@ -7,25 +7,27 @@ import (
 	"strings"
 )
 
-// List is an ordered selection of records. Its length and any page of it are read without visiting the rest.
+// List is an ordered selection of records. Reading its length or one page does not visit the other records.
 type List[T any] struct {
 	Len int
-	// From yields the records with their places, from a place on. Places are texts in the order of the list.
-	From func(place string) iter.Seq2[string, T]
+	// From yields the records with their sort keys, in ascending order, starting at sortKey.
+	From func(sortKey string) iter.Seq2[string, T]
 }
 
-// Ranked puts a rank before every place, so that a Union orders by rank first. Ranks must have equal lengths.
+// Ranked prefixes every sort key with rank, so that a Union of ranked lists is ordered by rank first. All ranks must
+// have the same length.
 func (l List[T]) Ranked(rank string) List[T] {
 	return List[T]{l.Len, func(from string) iter.Seq2[string, T] {
 		return func(yield func(string, T) bool) {
 			rest, within := strings.CutPrefix(from, rank)
 			if !within {
-				if rest = ""; from > rank {
+				rest = ""
+				if from > rank {
 					return
 				}
 			}
-			for place, r := range l.From(rest) {
-				if !yield(rank+place, r) {
+			for sortKey, r := range l.From(rest) {
+				if !yield(rank+sortKey, r) {
 					return
 				}
 			}
@@ -33,7 +35,7 @@ func (l List[T]) Ranked(rank string) List[T] {
 	}}
 }
 
-// Union merges lists that have no place in common.
+// Union merges sorted lists into one. No sort key may occur in two of them.
 func Union[T any](lists ...List[T]) List[T] {
 	switch len(lists) {
 	case 0:
@@ -41,18 +43,19 @@ func Union[T any](lists ...List[T]) List[T] {
 	case 1:
 		return lists[0]
 	}
-	a, b := Union(lists[:len(lists)/2]...), Union(lists[len(lists)/2:]...)
+	a := Union(lists[:len(lists)/2]...)
+	b := Union(lists[len(lists)/2:]...)
 	return List[T]{a.Len + b.Len, func(from string) iter.Seq2[string, T] { return merge(a.From(from), b.From(from)) }}
 }
 
-// Sorted lists records by the given places.
-func Sorted[T any](byPlace map[string]T) List[T] {
-	places := slices.Sorted(maps.Keys(byPlace))
-	return List[T]{len(places), func(from string) iter.Seq2[string, T] {
+// Sorted returns the values of a map as a list that is ordered by the map's keys.
+func Sorted[T any](byKey map[string]T) List[T] {
+	sortKeys := slices.Sorted(maps.Keys(byKey))
+	return List[T]{len(sortKeys), func(from string) iter.Seq2[string, T] {
 		return func(yield func(string, T) bool) {
-			at, _ := slices.BinarySearch(places, from)
-			for _, place := range places[at:] {
-				if !yield(place, byPlace[place]) {
+			at, _ := slices.BinarySearch(sortKeys, from)
+			for _, sortKey := range sortKeys[at:] {
+				if !yield(sortKey, byKey[sortKey]) {
 					return
 				}
 			}
@@ -60,25 +63,25 @@ func Sorted[T any](byPlace map[string]T) List[T] {
 	}}
 }
 
-// merge makes two sequences in order one.
+// merge interleaves two ascending sequences into one ascending sequence.
 func merge[V any](a, b iter.Seq2[string, V]) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		next, stop := iter.Pull2(b)
 		defer stop()
-		place, v, some := next()
+		sortKey, v, some := next()
 		for first, w := range a {
-			for some && place < first {
-				if !yield(place, v) {
+			for some && sortKey < first {
+				if !yield(sortKey, v) {
 					return
 				}
-				place, v, some = next()
+				sortKey, v, some = next()
 			}
 			if !yield(first, w) {
 				return
 			}
 		}
-		for ; some; place, v, some = next() {
-			if !yield(place, v) {
+		for ; some; sortKey, v, some = next() {
+			if !yield(sortKey, v) {
 				return
 			}
 		}
@@ -88,7 +91,7 @@ func merge[V any](a, b iter.Seq2[string, V]) iter.Seq2[string, V] {
 // Scope selects the records of one group, instance id or subscription. The zero value selects all.
 type Scope string
 
-// Narrowest is the scope of the most selective filter that is not empty.
+// Narrowest returns the scope of the most selective filter that is not empty.
 func Narrowest(group, instance, subscription string) Scope {
 	switch {
 	case subscription != "":
@@ -101,7 +104,7 @@ func Narrowest(group, instance, subscription string) Scope {
 	return ""
 }
 
-// scopes are all that select a record.
+// scopes returns all scopes that select a record with this group, instance id and subscriptions.
 func scopes(group, instance string, subscriptions ...string) []Scope {
 	all := []Scope{"", Narrowest(group, "", ""), Narrowest("", instance, "")}
 	for _, sub := range subscriptions {

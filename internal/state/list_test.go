@@ -51,8 +51,9 @@ func changePeerOrClaim(t *rapid.T, d *Draft) {
 			if old := d.Peers.Get(p.Name()); old != nil && slices.Equal(old.Serves, p.Serves) {
 				o = old.Episode.Orphans[i]
 			}
-			o.State = pick(t, model.OrphanOpen, model.OrphanHeld, model.OrphanResolved)
-			if o.Resolution = ""; o.State == model.OrphanResolved {
+			o.State = pick(t, model.OrphanOpen, model.OrphanDelayed, model.OrphanResolved)
+			o.Resolution = ""
+			if o.State == model.OrphanResolved {
 				o.Resolution = pick(t, model.ResolvedDismissed, model.ResolvedTakenOver)
 			}
 			p.Episode.Orphans = append(p.Episode.Orphans, o)
@@ -62,18 +63,18 @@ func changePeerOrClaim(t *rapid.T, d *Draft) {
 }
 
 func checkOrphanFilters(t *rapid.T, d *Draft, group string) {
-	all, id := func(Left) bool { return true }, func(o Left) string { return o.ID }
+	all, id := func(OrphanRef) bool { return true }, func(o OrphanRef) string { return o.ID }
 	var ofX, unserved []string
 	for _, o := range d.Orphans(group, all).From("") {
 		if o.Subscription == "x" {
 			ofX = append(ofX, o.ID)
 		}
-		if d.IsUnserved(o) {
+		if d.IsUnattended(o) {
 			unserved = append(unserved, o.ID)
 		}
 	}
 	assert.Equal(t, ofX, collect(t, d.OrphansOfSubscription(group, "x", all), id))
-	assert.ElementsMatch(t, unserved, collect(t, d.UnservedOrphans(group), id))
+	assert.ElementsMatch(t, unserved, collect(t, d.UnattendedOrphans(group), id))
 }
 
 func TestListsAgreeWithAScanOfTheRecords(t *testing.T) {
@@ -85,7 +86,7 @@ func TestListsAgreeWithAScanOfTheRecords(t *testing.T) {
 			_ = d.Try(func(*Draft) error { changePeerOrClaim(t, d); return pick(t, nil, nil, assert.AnError) })
 			d.Close()
 			group, claimed, running := pick(t, "", "g", "g\x00a"), pick(t, false, true), pick(t, false, true)
-			keep := func(o Left) bool { return d.IsClaimed(o) == claimed && o.Running() == running }
+			keep := func(o OrphanRef) bool { return d.IsClaimed(o) == claimed && o.Running() == running }
 			var orphans, gone, subs []string
 			for name, p := range d.Peers.All() {
 				if group != "" && group != p.Group {
@@ -95,12 +96,13 @@ func TestListsAgreeWithAScanOfTheRecords(t *testing.T) {
 					gone = append(gone, name)
 				}
 				for i, sub := range p.Serves {
-					if subs = append(subs, p.Group+sub); keep(p.origin().at(i)) {
+					subs = append(subs, p.Group+sub)
+					if keep(p.origin().at(i)) {
 						orphans = append(orphans, p.origin().at(i).ID)
 					}
 				}
 			}
-			id := func(o Left) string { return o.ID }
+			id := func(o OrphanRef) string { return o.ID }
 			assert.ElementsMatch(t, orphans, collect(t, d.Orphans(group, keep), id))
 			assert.ElementsMatch(t, orphans, collect(t, d.OldestOrphans(group, keep), id))
 			checkOrphanFilters(t, d, group)

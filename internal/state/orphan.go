@@ -10,115 +10,121 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Left is an orphan with who left it behind, and when.
-type Left struct {
+// OrphanRef is an orphan together with its episode and the peer that left it behind.
+type OrphanRef struct {
 	Group, InstanceID string
 	Episode           *Episode
-	// Peer is nil if the episode is over.
+	// Peer is nil if the episode has ended.
 	Peer *Peer
 	*Orphan
 }
 
-func (p *Peer) origin() Left {
+func (p *Peer) origin() OrphanRef {
 	if p == nil {
-		return Left{}
+		return OrphanRef{}
 	}
-	return Left{Group: p.Group, InstanceID: p.ID, Episode: p.Episode, Peer: p}
+	return OrphanRef{Group: p.Group, InstanceID: p.ID, Episode: p.Episode, Peer: p}
 }
 
-func (p *Past) origin() Left {
+func (p *Past) origin() OrphanRef {
 	if p == nil {
-		return Left{}
+		return OrphanRef{}
 	}
-	return Left{Group: p.Group, InstanceID: p.ID, Episode: &p.Episode}
+	return OrphanRef{Group: p.Group, InstanceID: p.ID, Episode: &p.Episode}
 }
 
-// Left returns one of the peer's orphans with its origin.
-func (p *Peer) Left(o *Orphan) Left {
+// RefTo returns an OrphanRef for one of the peer's orphans.
+func (p *Peer) RefTo(o *Orphan) OrphanRef {
 	left := p.origin()
 	left.Orphan = o
 	return left
 }
 
-// at selects an orphan of the episode; nil beyond the last.
-func (o Left) at(i int) Left {
-	if o.Orphan = nil; o.Episode != nil && i < len(o.Episode.Orphans) {
+// at returns a reference to the episode's orphan at index i. Its Orphan is nil if i is out of range.
+func (o OrphanRef) at(i int) OrphanRef {
+	o.Orphan = nil
+	if o.Episode != nil && i < len(o.Episode.Orphans) {
 		o.Orphan = &o.Episode.Orphans[i]
 	}
 	return o
 }
 
-// Running reports whether the peer that is leaving may still work on the subscription.
-func (o Left) Running() bool { return o.Peer != nil && o.Peer.Leaving() && !o.Dropped }
+// Running reports whether the orphan's former owner is still shutting down, and so may still work on the subscription.
+func (o OrphanRef) Running() bool { return o.Peer != nil && o.Peer.Leaving() && !o.Dropped }
 
 // IsClaimed reports whether an unresolved orphan has an active claim.
-func (s *State) IsClaimed(o Left) bool {
+func (s *State) IsClaimed(o OrphanRef) bool {
 	return o.State != model.OrphanResolved && s.Claims.Get(Name(o.Group, o.Subscription)).Active()
 }
 
 // IsPlanned reports whether a plan has an open assignment for an unresolved orphan.
-func (s *State) IsPlanned(o Left) bool {
-	return o.State != model.OrphanResolved && s.Assignments.counted(countPlanned, o.Group, o.Subscription) > 0
+func (s *State) IsPlanned(o OrphanRef) bool {
+	return o.State != model.OrphanResolved && s.Assignments.counted(s.Assignments.plannedCounts, o.Group, o.Subscription) > 0
 }
 
-// taken is the part of an orphan's class that follows from other tables.
-func (s *State) taken(o Left) string { return flags(s.IsClaimed(o), s.IsPlanned(o)) }
+// takeoverFlags encodes whether an orphan is claimed and whether it is planned, as a part of its index key.
+func (s *State) takeoverFlags(o OrphanRef) string { return flags(s.IsClaimed(o), s.IsPlanned(o)) }
 
-// orphanClass is what the orphans of one branch of the index have in common, apart from being taken.
+// orphanClass has the properties by which the index groups orphans, apart from their takeoverFlags.
 type orphanClass struct {
 	state         model.OrphanState
 	cause         model.Status
 	past, running bool
 }
 
-func (o Left) class() orphanClass {
+func (o OrphanRef) class() orphanClass {
 	return orphanClass{
 		o.State, o.Episode.CauseOf(o.Orphan), o.Peer == nil, o.Running(),
 	}
 }
 
-// keys lists the orphan at index i of the record name: among all, under its group, and under its subscription.
-func (o Left) keys(name string, i int, taken string, list func(string)) {
+// keys calls list with the three index keys of an orphan: under its subscription, under its group, and among all. name
+// is the record that has the orphan, and i is its index there.
+func (o OrphanRef) keys(name string, i int, taken string, list func(string)) {
 	c := o.class()
 	class := flags(c.past, c.running) + taken + string(c.state) + string(c.cause)
-	key := Name(o.Subscription, o.Group, class, Place(o.ID), strconv.Itoa(i), name)
+	key := Name(o.Subscription, o.Group, class, SortKey(o.ID), strconv.Itoa(i), name)
+	anySubscription := key[len(o.Subscription):]
+	anyGroup := sep + anySubscription[len(sep)+len(o.Group):]
 	list(key)
-	list(key[len(o.Subscription):])
-	list(sep + key[len(o.Subscription)+len(sep)+len(o.Group):])
+	list(anySubscription)
+	list(anyGroup)
 }
 
-// orphansIn has a branch for each class. "" is any subscription, and then "" is any group.
+// orphansIn returns the index keys of a subscription's orphans in a group, with one branch for each class. A
+// subscription of "" selects all. Only then may the group be "" too.
 func (s *State) orphansIn(subscription, group string) span {
 	return span{keys: s.orphans}.under(subscription, group)
 }
 
-// readOrphan reads the keys of a class.
-func (s *State) readOrphan(class string) func(string) (string, Left) {
-	return func(key string) (string, Left) {
-		place, rest, _ := strings.Cut(key, sep)
+// readOrphan returns a function that converts an index key of the class into a sort key and an orphan.
+func (s *State) readOrphan(class string) func(string) (string, OrphanRef) {
+	return func(key string) (string, OrphanRef) {
+		sortKey, rest, _ := strings.Cut(key, sep)
 		at, name, _ := strings.Cut(rest, sep)
-		i, _ := strconv.Atoi(at) // Left.keys wrote it
+		i, _ := strconv.Atoi(at) // OrphanRef.keys wrote a valid number
 		if strings.HasPrefix(class, flags(true)) {
-			return place, s.Past.Get(name).origin().at(i)
+			return sortKey, s.Past.Get(name).origin().at(i)
 		}
-		return place, s.Peers.Get(name).origin().at(i)
+		return sortKey, s.Peers.Get(name).origin().at(i)
 	}
 }
 
-// indexEpisode updates the index after a record with an episode was replaced.
-func (s *State) indexEpisode(name string, old, now Left) {
+// indexEpisode updates the index of orphans after a record with an episode was replaced.
+func (s *State) indexEpisode(name string, old, now OrphanRef) {
 	for i := 0; ; i++ {
-		old, now = old.at(i), now.at(i)
+		old = old.at(i)
+		now = now.at(i)
 		switch {
 		case old.Orphan == nil && now.Orphan == nil:
 			return
 		case old.Orphan != nil && now.Orphan != nil && old.ID == now.ID && old.class() == now.class():
 			continue
 		case old.Orphan != nil:
-			old.keys(name, i, s.taken(old), s.orphans.Delete)
+			old.keys(name, i, s.takeoverFlags(old), s.orphans.Delete)
 		}
 		if now.Orphan != nil {
-			now.keys(name, i, s.taken(now), s.orphans.Insert)
+			now.keys(name, i, s.takeoverFlags(now), s.orphans.Insert)
 		}
 	}
 }
@@ -126,46 +132,49 @@ func (s *State) indexEpisode(name string, old, now Left) {
 func (s *State) indexClaim(_ string, old, c *Claim) {
 	if old.Active() != c.Active() {
 		c = cmp.Or(c, old)
-		s.indexTaken(c.Group, c.Subscription)
+		s.indexTakeover(c.Group, c.Subscription)
 	}
 }
 
 func (s *State) indexAssignment(_ string, old, a *Assignment) {
 	for _, sub := range difference(old.planned(), a.planned()) {
-		s.indexTaken(cmp.Or(a, old).Group, sub)
+		s.indexTakeover(cmp.Or(a, old).Group, sub)
 	}
 }
 
-// indexTaken updates the index after a subscription's claim or assignments changed.
-func (s *State) indexTaken(group, sub string) {
-	for p := range s.Peers.leftBy(group, sub) {
+// indexTakeover updates the index of orphans after a subscription's claim or assignments changed.
+func (s *State) indexTakeover(group, sub string) {
+	allTakeoverFlags := []string{flags(false, false), flags(false, true), flags(true, false), flags(true, true)}
+	for p := range s.Peers.withOrphanOf(group, sub) {
 		i := p.Episode.index(sub)
 		o := p.origin().at(i)
-		if o.State == model.OrphanResolved { // as are all that follow
+		if o.State == model.OrphanResolved { // resolved orphans sort last
 			return
 		}
-		for _, before := range []string{"00", "01", "10", "11"} {
+		// The index does not know the old flags, so this deletes the keys of each combination.
+		for _, before := range allTakeoverFlags {
 			o.keys(p.Name(), i, before, s.orphans.Delete)
 		}
-		o.keys(p.Name(), i, s.taken(o), s.orphans.Insert)
+		o.keys(p.Name(), i, s.takeoverFlags(o), s.orphans.Insert)
 	}
 }
 
-// Orphans lists those of a group, "" for all, newest first. keep sees one orphan of each class, so it may ask only for
-// state, cause, dismissal, Running, IsClaimed, IsPlanned, and whether Peer is nil.
-func (s *State) Orphans(group string, keep func(Left) bool) List[Left] {
+// Orphans lists the orphans of a group ("" for all) that keep accepts, newest first. keep is called with only one
+// orphan of each class. So it may test only the state, the cause, Running, IsClaimed, IsPlanned, and whether Peer is
+// nil.
+func (s *State) Orphans(group string, keep func(OrphanRef) bool) List[OrphanRef] {
 	return s.selectOrphans(s.orphansIn("", group), keep, listOf)
 }
 
-// OldestOrphans is Orphans with the oldest first.
-func (s *State) OldestOrphans(group string, keep func(Left) bool) List[Left] {
+// OldestOrphans is like Orphans, but lists the oldest first.
+func (s *State) OldestOrphans(group string, keep func(OrphanRef) bool) List[OrphanRef] {
 	return s.selectOrphans(s.orphansIn("", group), keep, s.oldestFirst)
 }
 
 func (s *State) selectOrphans(
-	classes span, keep func(Left) bool, list func(span, func(string) (string, Left)) List[Left],
-) List[Left] {
-	var lists []List[Left]
+	classes span, keep func(OrphanRef) bool, list func(span, func(string) (string, OrphanRef)) List[OrphanRef],
+) List[OrphanRef] {
+	var lists []List[OrphanRef]
 	for class, in := range classes.branches() {
 		read := s.readOrphan(class)
 		key, _ := in.first("")
@@ -176,19 +185,19 @@ func (s *State) selectOrphans(
 	return Union(lists...)
 }
 
-// oldestFirst goes through the entries of a class backward, and through the orphans of each entry forward.
-func (s *State) oldestFirst(in span, read func(string) (string, Left)) List[Left] {
+// oldestFirst reverses a newest-first list. Orphans that one entry created keep their order.
+func (s *State) oldestFirst(in span, read func(string) (string, OrphanRef)) List[OrphanRef] {
 	const digits = 20
-	flip := func(place string) string {
-		number, n, _ := strings.Cut(place, "-")
+	flip := func(sortKey string) string {
+		number, n, _ := strings.Cut(sortKey, "-")
 		return EventName(math.MaxUint64-EventNumber(number)) + "-" + n
 	}
-	return List[Left]{in.count(), func(from string) iter.Seq2[string, Left] {
-		return func(yield func(string, Left) bool) {
+	return List[OrphanRef]{in.count(), func(from string) iter.Seq2[string, OrphanRef] {
+		return func(yield func(string, OrphanRef) bool) {
 			for next := flip(from); next != ""; {
 				entry := span{in.keys, in.prefix, next[:digits]}
 				for key := range entry.from(next) {
-					if place, o := read(key); !yield(flip(place), o) {
+					if sortKey, o := read(key); !yield(flip(sortKey), o) {
 						return
 					}
 				}
@@ -204,42 +213,42 @@ func (s *State) oldestFirst(in span, read func(string) (string, Left)) List[Left
 	}}
 }
 
-// Orphan is the one with an id; false: nobody knows it any more.
-func (s *State) Orphan(id string) (Left, bool) {
+// Orphan returns the orphan with an id. It returns false if the id is unknown, or the history has dropped it.
+func (s *State) Orphan(id string) (OrphanRef, bool) {
 	for class, in := range s.orphansIn("", "").branches() {
-		if key, found := in.first(Place(id)); found {
+		if key, found := in.first(SortKey(id)); found {
 			if _, o := s.readOrphan(class)(key); o.ID == id {
 				return o, true
 			}
 		}
 	}
-	return Left{}, false
+	return OrphanRef{}, false
 }
 
-// OrphansOfInstance lists what the peers with an id left behind, in a group or, for "", in all. The newest are first.
-func (s *State) OrphansOfInstance(group, id string) List[Left] {
-	found := map[string]Left{}
-	add := func(of Left) {
+// OrphansOfInstance lists the orphans that an instance id left behind in a group ("" for all), newest first.
+func (s *State) OrphansOfInstance(group, id string) List[OrphanRef] {
+	found := map[string]OrphanRef{}
+	add := func(of OrphanRef) {
 		for i := range of.Episode.Orphans {
-			found[Place(of.at(i).ID)] = of.at(i)
+			found[SortKey(of.at(i).ID)] = of.at(i)
 		}
 	}
-	for name := range s.Peers.span(byEpisode, id).inGroup(group).from("") {
+	for name := range s.Peers.span(s.Peers.byEpisode, id).inGroup(group).from("") {
 		add(s.Peers.Get(name).origin())
 	}
-	for key := range s.Past.span(0, id).inGroup(group).from("") {
-		_, p := s.Past.byPlace(key)
+	for key := range s.Past.span(s.Past.byPeer, id).inGroup(group).from("") {
+		_, p := s.Past.readSortKey(key)
 		add(p.origin())
 	}
 	return Sorted(found)
 }
 
-// OrphansOfSubscription is Orphans for one subscription.
-func (s *State) OrphansOfSubscription(group, sub string, keep func(Left) bool) List[Left] {
+// OrphansOfSubscription is like Orphans, but lists only the orphans of one subscription.
+func (s *State) OrphansOfSubscription(group, sub string, keep func(OrphanRef) bool) List[OrphanRef] {
 	if group != "" {
 		return s.selectOrphans(s.orphansIn(sub, group), keep, listOf)
 	}
-	var lists []List[Left]
+	var lists []List[OrphanRef]
 	for _, classes := range (span{keys: s.orphans}).under(sub).branches() {
 		lists = append(lists, s.selectOrphans(classes, keep, listOf))
 	}

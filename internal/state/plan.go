@@ -8,52 +8,53 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Plan is a distribution of what nobody serves over who could.
+// Plan proposes a healthy peer for each orphaned subscription. Applying it creates the assignments. Plans are frozen:
+// new features belong to Placement.
 type Plan struct {
 	ID       string         `json:"id"`
 	Group    string         `json:"group"`
 	Strategy model.Strategy `json:"strategy"`
 	Choices  []model.Choice `json:"choices"`
-	// Omitted counts the subscriptions beyond what one plan takes.
+	// Omitted counts the orphaned subscriptions that did not fit into this plan.
 	Omitted   int       `json:"omitted,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 	ExpiresAt time.Time `json:"expires_at"`
-	// Basis is what the choices rest on.
+	// Basis is a hash of the candidate peers and their loads. If it has changed, the plan cannot be applied.
 	Basis string `json:"basis"`
 
 	AppliedAt time.Time `json:"applied_at,omitzero"`
-	// AssignmentIDs are what it was turned into, one for each target. The first Assigned of them are made.
+	// AssignmentIDs are the ids of the applied plan's assignments, one for each target peer. Assigned counts those that
+	// exist so far, because a large plan takes several entries.
 	AssignmentIDs []string `json:"assignment_ids,omitempty"`
 	Assigned      int      `json:"assigned,omitempty"`
 }
 
-// Plans are those that are kept, by id.
-type Plans struct{ Table[Plan] }
+// Plans is the table of recent plans, keyed by id.
+type Plans struct {
+	Table[Plan]
 
-const (
-	plansByPlace = iota
-	plansToAssign
-)
+	newestFirst, toAssign indexID
+}
 
 func newPlans() Plans {
-	t := newTable[Plan]("plan")
-	t.by(func(p *Plan, list func(key ...string)) { list(Place(p.ID)) }) // plansByPlace
-	t.by(func(p *Plan, list func(key ...string)) {                      // plansToAssign
+	t := Plans{Table: newTable[Plan]("plan")}
+	t.newestFirst = t.addIndex(func(p *Plan, list func(key ...string)) { list(SortKey(p.ID)) })
+	t.toAssign = t.addIndex(func(p *Plan, list func(key ...string)) {
 		if p.Assigned < len(p.AssignmentIDs) {
 			list()
 		}
 	})
-	return Plans{t}
+	return t
 }
 
-// Newest are the plans, the newest first.
+// Newest yields all plans, newest first.
 func (t *Plans) Newest() iter.Seq2[string, *Plan] {
-	return listOf(t.span(plansByPlace), t.byPlace).From("")
+	return listOf(t.span(t.newestFirst), t.readSortKey).From("")
 }
 
-// Oldest is the plan that was made first; nil for none.
+// Oldest returns the oldest plan, or nil.
 func (t *Plans) Oldest() *Plan {
-	last, some := t.indexes[plansByPlace].set.Max()
+	last, some := t.indexes[t.newestFirst].set.Max()
 	if !some {
 		return nil
 	}
@@ -61,9 +62,9 @@ func (t *Plans) Oldest() *Plan {
 	return t.Get(name)
 }
 
-// ToAssign lists the plans that were applied, and of which assignments are still to be made.
+// ToAssign returns the applied plans that still have assignments to create.
 func (t *Plans) ToAssign() (plans []*Plan) {
-	for name := range t.listed(plansToAssign) {
+	for name := range t.listed(t.toAssign) {
 		plans = append(plans, t.Get(name))
 	}
 	return plans

@@ -11,20 +11,21 @@ import (
 // The rules loop over records with the iterators of this file. Each ends even if a rule makes no progress on a record,
 // because a loop without an end stops the writer for all groups.
 
-// dueKey orders instants as text. Instants before 1970 share the first key, and those after 2262 the last.
-func dueKey(at time.Time) string { return EventName(unixNano(at)) }
+// timeKey formats a time so that times sort as text. All times before 1970 share the lowest key, and all after 2262 the
+// highest.
+func timeKey(at time.Time) string { return EventName(unixNano(at)) }
 
 // unixNano is like time.Time.UnixNano, but saturates where that wraps around.
 func unixNano(at time.Time) uint64 { return uint64(max(0, at.Sub(time.Unix(0, 0)))) }
 
-// due yields the records of an index of deadlines that are due, the earliest first.
-func due[R any](t *Table[R], index int, now time.Time) iter.Seq[*R] {
-	return byKey(t, index, "", dueKey(now))
+// due yields the records whose deadline in an index is at or before now, the earliest first.
+func due[R any](t *Table[R], index indexID, now time.Time) iter.Seq[*R] {
+	return between(t, index, "", timeKey(now))
 }
 
-// byKey yields the records of an index whose keys lie between two, both included. The caller may change the table. The
-// walk only moves forward, so it skips a record that keeps its key.
-func byKey[R any](t *Table[R], index int, from, to string) iter.Seq[*R] {
+// between yields the records whose keys in an index are in the range from..to, inclusive. The caller may change the
+// table meanwhile. The iteration only moves forward, so it yields a record that keeps its key only once.
+func between[R any](t *Table[R], index indexID, from, to string) iter.Seq[*R] {
 	return func(yield func(*R) bool) {
 		for {
 			entry, found := t.span(index).first(from)
@@ -48,7 +49,7 @@ func WhileRoom[R any](d *Draft, records iter.Seq[R]) iter.Seq[R] {
 	}
 }
 
-// Consume yields the head of a queue for the caller to remove, until the entry is full. It also ends when head
+// Consume yields the head of a queue until the entry is full. The caller must remove each one. It also stops if head
 // returns the zero value, or the same value twice in a row.
 func Consume[R comparable](d *Draft, head func() R) iter.Seq[R] {
 	return func(yield func(R) bool) {
@@ -63,12 +64,12 @@ func Consume[R comparable](d *Draft, head func() R) iter.Seq[R] {
 	}
 }
 
-// maxRemarked bounds the names that one pass takes beyond those that were dirty when it began. Without it, a rule that
-// marks its own record again each time would never end.
+// maxRemarked bounds how many names one pass pops beyond those that were queued at its start. Without it, a rule that
+// always queues its own record again would loop for ever.
 const maxRemarked = 10_000
 
-// taken pops names from a set of dirty ones, including those that are added meanwhile.
-func taken(from *btree.Set[string]) iter.Seq[string] {
+// popAll pops and yields the names of a set in order, including those that the caller adds meanwhile.
+func popAll(from *btree.Set[string]) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for range from.Len() + maxRemarked {
 			name, some := from.PopMin()

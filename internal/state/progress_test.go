@@ -18,7 +18,7 @@ func TestDueKey_NeverWrapsAround(t *testing.T) {
 	t.Parallel()
 	var keys []string
 	for _, year := range []int{1, 1677, 1969, 1971, 2026, 2262, 2263, 2554, 2555, 2611, 9999} {
-		keys = append(keys, dueKey(time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)))
+		keys = append(keys, timeKey(time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)))
 	}
 	assert.True(t, slices.IsSorted(keys), "%v", keys)
 }
@@ -46,9 +46,9 @@ func TestConsume_EndsAtAHeadThatIsNotRemoved(t *testing.T) {
 func TestDirtyPeersAndClaims_EndIfEachStepMarksItsRecordAgain(t *testing.T) {
 	t.Parallel()
 	d, steps := openDraft(), 0
-	d.Move("a", nil)
+	d.MarkPeer("a", nil)
 	for m := range d.DirtyPeers() {
-		d.Move(m.Name, nil)
+		d.MarkPeer(m.Name, nil)
 		steps++
 	}
 	d.dirtyClaims.Insert("a")

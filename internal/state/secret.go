@@ -1,11 +1,11 @@
 package state
 
-// Secret is a random one of a name that outlives leaders.
+// Secret is a random key that is stored, so that every leader uses the same one.
 type Secret struct {
 	Secret []byte `json:"secret"`
 }
 
-// Secrets are those that were ever needed, by name.
+// Secrets is the table of shared random keys, keyed by name. No record is ever deleted.
 type Secrets struct{ Table[Secret] }
 
 // PutSecret writes a secret's record.

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Silence is a time in which events of some peers are not sent.
+// Silence suppresses the webhook deliveries of matching events for a period.
 type Silence struct {
 	ID           string    `json:"id"`
 	Group        string    `json:"group,omitempty"`
@@ -18,13 +18,13 @@ type Silence struct {
 	CreatedAt    time.Time `json:"created_at"`
 	Until        time.Time `json:"until"`
 	EndedAt      time.Time `json:"ended_at,omitzero"`
-	// Silenced counts the deliveries that were not made.
+	// Silenced counts the deliveries that the silence has suppressed.
 	Silenced int `json:"silenced,omitempty"`
-	// Over: its end was concluded.
+	// Over is true once the silence has ended and its withheld events have been handled.
 	Over bool `json:"over,omitempty"`
 }
 
-// End is when the silence is or was over.
+// End returns when the silence expires, or when an operator ended it if that was earlier.
 func (s *Silence) End() time.Time {
 	if !s.EndedAt.IsZero() && s.EndedAt.Before(s.Until) {
 		return s.EndedAt
@@ -32,38 +32,37 @@ func (s *Silence) End() time.Time {
 	return s.Until
 }
 
-// Active reports whether it silences at an instant.
+// Active reports whether the silence is in force at a time.
 func (s *Silence) Active(now time.Time) bool { return now.Before(s.End()) }
 
-// Silences are those that are kept, in the order of their creation.
-type Silences struct{ Table[Silence] }
+// Silences is the table of active and recently ended silences, keyed by id.
+type Silences struct {
+	Table[Silence]
 
-const (
-	silencesByEnd = iota
-	silencesOver
-)
+	runningByEnd, overByEnd indexID
+}
 
 func newSilences() Silences {
-	t := newTable[Silence]("silence")
-	t.by(func(s *Silence, list func(key ...string)) { // silencesByEnd
+	t := Silences{Table: newTable[Silence]("silence")}
+	t.runningByEnd = t.addIndex(func(s *Silence, list func(key ...string)) {
 		if !s.Over {
-			list(dueKey(s.End()))
+			list(timeKey(s.End()))
 		}
 	})
-	t.by(func(s *Silence, list func(key ...string)) { // silencesOver
+	t.overByEnd = t.addIndex(func(s *Silence, list func(key ...string)) {
 		if s.Over {
-			list(dueKey(s.End()))
+			list(timeKey(s.End()))
 		}
 	})
-	return Silences{t}
+	return t
 }
 
 // Ended yields the silences that have ended and are not marked Over yet.
-func (t *Silences) Ended(now time.Time) iter.Seq[*Silence] { return due(&t.Table, silencesByEnd, now) }
+func (t *Silences) Ended(now time.Time) iter.Seq[*Silence] { return due(&t.Table, t.runningByEnd, now) }
 
-// OverBefore yields the silences that ended before an instant.
+// OverBefore yields the silences that are marked Over and ended before a time.
 func (t *Silences) OverBefore(then time.Time) iter.Seq[*Silence] {
-	return due(&t.Table, silencesOver, then)
+	return due(&t.Table, t.overByEnd, then)
 }
 
 // PutSilence writes a silence's record.
@@ -72,15 +71,16 @@ func (d *Draft) PutSilence(s *Silence) { put(d, &d.Silences.Table, s.ID, s) }
 // ForgetSilence removes a silence's record.
 func (d *Draft) ForgetSilence(id string) { put(d, &d.Silences.Table, id, nil) }
 
-// Withheld is an orphan.detected that a silence kept from being sent: it is, if an orphan is still open afterwards.
+// Withheld is an orphan.detected event that a silence suppressed. If one of its orphans is still open when the silence
+// ends, the event is sent then.
 type Withheld struct {
 	Silence string          `json:"silence"`
 	At      string          `json:"at"`
 	Event   json.RawMessage `json:"event"`
-	// To are the endpoints that are left, once the silence is over.
+	// To lists the webhooks that have yet to get the event. It is set only if sending it takes several entries.
 	To []string `json:"to,omitempty"`
 
-	// Peer and Orphans follow from Event: the name of the peer, and the ids of its orphans.
+	// Peer and Orphans are derived from Event: the name of the peer, and the ids of its orphans.
 	Peer    string   `json:"-"`
 	Orphans []string `json:"-"`
 }
@@ -93,32 +93,37 @@ func (w *Withheld) UnmarshalJSON(text []byte) error {
 	}
 	var e model.Event
 	err := json.Unmarshal(w.Event, &e)
-	w.Peer, w.Orphans = Name(e.Data.Group, e.Data.InstanceID), e.Data.OrphanIDs
+	w.Peer = Name(e.Data.Group, e.Data.InstanceID)
+	w.Orphans = e.Data.OrphanIDs
 	return err
 }
 
-// WithheldEvents are those of the silences that last, by silence and place.
-type WithheldEvents struct{ Table[Withheld] }
+// WithheldEvents is the table of suppressed events, keyed by silence id and event key.
+type WithheldEvents struct {
+	Table[Withheld]
+
+	byPeer indexID
+}
 
 func newWithheld() WithheldEvents {
-	t := newTable[Withheld]("withheld")
-	t.by(func(w *Withheld, list func(key ...string)) {
+	t := WithheldEvents{Table: newTable[Withheld]("withheld")}
+	t.byPeer = t.addIndex(func(w *Withheld, list func(key ...string)) {
 		if len(w.To) == 0 {
 			list(w.Peer)
 		}
 	})
-	return WithheldEvents{t}
+	return t
 }
 
-// About are the events about a peer that no endpoint has been sent yet.
+// About returns the withheld events about a peer that have not been sent to any webhook.
 func (t *WithheldEvents) About(peer string) (all []*Withheld) {
-	for name := range t.listed(0, Parts(peer)...) {
+	for name := range t.listed(t.byPeer, Parts(peer)...) {
 		all = append(all, t.Get(name))
 	}
 	return all
 }
 
-// First is the oldest event that a silence withholds; nil for none.
+// First returns the oldest event that a silence withholds, or nil.
 func (t *WithheldEvents) First(silence string) *Withheld {
 	for _, r := range t.All(silence) {
 		return r

@@ -9,14 +9,14 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// sortedKeys are the keys of an index or a tally.
+// sortedKeys is a sorted set of keys: those of an index, or those of a tally.
 type sortedKeys interface {
 	Len() int
 	GetAt(i int) (string, bool)
 	Ascend(from string, yield func(string) bool)
 }
 
-// tallyKeys are the keys of a tally, whose counts are never zero.
+// tallyKeys adapts a tally to sortedKeys. A tally has a key only while its count is not zero.
 type tallyKeys struct{ *btree.Map[string, int] }
 
 // GetAt implements sortedKeys.
@@ -30,37 +30,40 @@ func (t tallyKeys) Ascend(from string, yield func(string) bool) {
 	t.Map.Ascend(from, func(key string, _ int) bool { return yield(key) })
 }
 
-// span is the keys that begin with prefix and then with kept. It yields them without prefix.
+// span is the range of keys that begin with prefix+kept. Its iterators strip prefix from each key, and leave kept.
 type span struct {
 	keys         sortedKeys
 	prefix, kept string
 }
 
-func (t *Table[R]) span(index int, parts ...string) span {
+func (t *Table[R]) span(index indexID, parts ...string) span {
 	return span{keys: t.indexes[index].set}.under(parts...)
 }
 
-func (t *Table[R]) countedKeys(tally int) span { return span{keys: tallyKeys{t.tallies[tally].counts}} }
+func (t *Table[R]) countedKeys(tally tallyID) span {
+	return span{keys: tallyKeys{t.tallies[tally].counts}}
+}
 
-// under narrows a span to the keys that go on with parts.
+// under narrows a span to the keys that continue with the given parts.
 func (s span) under(parts ...string) span {
-	// Filters are not validated like names. One with a separator would select the middle of a key.
+	// Filters come from users and are not validated like names. One that contains the separator must match nothing.
 	if slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(part, sep) }) {
 		s.keys = new(btree.Set[string])
 	}
-	s.prefix += before(parts)
+	s.prefix += prefixOf(parts)
 	return s
 }
 
-// inGroup narrows a span of names to one group; "" is all.
+// inGroup narrows a span to the keys that continue with a group, which stays in the yielded keys. "" is all groups.
 func (s span) inGroup(group string) span {
 	if group != "" {
-		s.keys, s.kept = s.under(group).keys, group+sep
+		s.keys = s.under(group).keys
+		s.kept = group + sep
 	}
 	return s
 }
 
-// count takes logarithmic time: the trees know the sizes of their nodes.
+// count returns the number of keys in the span. It takes logarithmic time, because the trees know their nodes' sizes.
 func (s span) count() int {
 	prefix := s.prefix + s.kept
 	at := func(i int) string { key, _ := s.keys.GetAt(i); return key }
@@ -92,19 +95,19 @@ func (s span) branches() iter.Seq2[string, span] {
 			if !yield(part, s.under(part)) {
 				return
 			}
-			key, found = s.first(part + "\x01")
+			key, found = s.first(after(part))
 		}
 	}
 }
 
-// parts are the names of the branches.
+// parts yields the distinct values of the next part of the span's keys.
 func (s span) parts() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		s.branches()(func(part string, _ span) bool { return yield(part) })
 	}
 }
 
-// listOf lists a span. read returns the place and the record of a key.
+// listOf converts a span into a List. read converts each key of the span into a sort key and a record.
 func listOf[T any](s span, read func(key string) (string, T)) List[T] {
 	return List[T]{s.count(), func(from string) iter.Seq2[string, T] {
 		return func(yield func(string, T) bool) {
@@ -117,16 +120,26 @@ func listOf[T any](s span, read func(key string) (string, T)) List[T] {
 	}}
 }
 
-// byName reads a key that is a name, which is also the place.
-func (t *Table[R]) byName(name string) (string, *R) { return name, t.Get(name) }
+// readName is a read function for listOf, for keys that are only a record's name.
+func (t *Table[R]) readName(name string) (string, *R) { return name, t.Get(name) }
 
-// byPlace reads a key that is a unique place and a name.
-func (t *Table[R]) byPlace(key string) (string, *R) {
-	place, name, _ := strings.Cut(key, sep)
-	return place, t.Get(name)
+// readSortKey is a read function for listOf, for keys that are a unique sort key followed by a record's name.
+func (t *Table[R]) readSortKey(key string) (string, *R) {
+	sortKey, name, _ := strings.Cut(key, sep)
+	return sortKey, t.Get(name)
 }
 
-// inStates merges the branches of a span that are named by states; without states, all branches.
+// first returns the first record under the given parts of an index, or nil. The keys must have one more part before the
+// record's name.
+func first[R any](t *Table[R], index indexID, parts ...string) *R {
+	for entry := range t.listed(index, parts...) {
+		_, name, _ := strings.Cut(entry, sep)
+		return t.Get(name)
+	}
+	return nil
+}
+
+// inStates lists the records of a span whose keys continue with one of the states. If states is empty, it lists all.
 func inStates[S ~string, T any](s span, states []S, read func(string) (string, T)) List[T] {
 	var lists []List[T]
 	for state, in := range s.branches() {
@@ -137,11 +150,12 @@ func inStates[S ~string, T any](s span, states []S, read func(string) (string, T
 	return Union(lists...)
 }
 
-// flags writes booleans as one part of a key.
+// flags encodes booleans as one part of a key, such as "010".
 func flags(all ...bool) string {
 	text := make([]byte, len(all))
 	for i, set := range all {
-		if text[i] = '0'; set {
+		text[i] = '0'
+		if set {
 			text[i] = '1'
 		}
 	}

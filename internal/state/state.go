@@ -9,10 +9,10 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// State is all that lasts, as of one entry of the ledger. One that was published never changes.
+// State is all stored data as of one ledger entry. A State that readers have received never changes.
 type State struct {
-	// Number is the newest entry's. Entries are numbered upwards for ever; fencing tokens, epochs and places in the
-	// stream of events come from the numbers.
+	// Number is the number of the newest entry. It only grows. Fencing tokens, epochs and event positions are derived
+	// from it.
 	Number      uint64
 	Peers       Peers
 	Past        PastEpisodes
@@ -24,16 +24,19 @@ type State struct {
 	Terms   TermLog
 	Placing
 
-	// orphans indexes those of Peers and Past, by whether Claims has an active claim on them. See orphanClass.
+	// orphans indexes the orphans in Peers and Past. Their keys also depend on Claims and Assignments, so no single
+	// table has this index.
 	orphans *btree.Set[string]
-	// unserved has the names of the subscriptions that UnservedOrphans lists.
-	unserved *btree.Set[string]
-	// seats has the eligible workers by load; see seatKeys. groups is what Groups lists.
-	seats, groups *btree.Set[string]
-	codec         *codec
+	// unattended has the names of the subscriptions that UnattendedOrphans lists.
+	unattended *btree.Set[string]
+	// workersByLoad indexes the workers that may get more subscriptions by their load: see loadKeys.
+	workersByLoad *btree.Set[string]
+	// groups has the groups with peers, or with subscriptions that should run.
+	groups *btree.Set[string]
+	codec  *codec
 }
 
-// Placing is what should run, and who runs it.
+// Placing has the tables that say which subscriptions should run, and on which workers.
 type Placing struct {
 	Workloads  Workloads
 	Offers     Offers
@@ -42,7 +45,7 @@ type Placing struct {
 	Stalls     Stalls
 }
 
-// Handover is who is to serve or lead what, and who is asked to leave.
+// Handover has the tables of claims, assignments, elections and the other ways in which peers take or give up work.
 type Handover struct {
 	Claims      Claims
 	Assignments Assignments
@@ -52,11 +55,11 @@ type Handover struct {
 	Directives  Directives
 }
 
-// Notifications are what webhooks are told. Dues say to which of them events go; Deliveries are those that
-// were attempted.
+// Notifications has the tables of webhooks. An event is in Unsent before its first delivery attempt, and in Deliveries
+// afterwards.
 type Notifications struct {
 	Webhooks   Webhooks
-	Dues       Dues
+	Unsent     UnsentEvents
 	Deliveries Deliveries
 	Silences   Silences
 	Withheld   WithheldEvents
@@ -67,7 +70,7 @@ func New() State {
 	return State{
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
-		unserved: new(btree.Set[string]), seats: new(btree.Set[string]), groups: new(btree.Set[string]),
+		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
 		Terms: newTermLog(),
 		Placing: Placing{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
@@ -78,30 +81,30 @@ func New() State {
 			Elections: newElections(), Directives: newDirectives(),
 		},
 		Notifications: Notifications{
-			Webhooks: newWebhooks(), Dues: newDues(), Deliveries: newDeliveries(), Silences: newSilences(),
+			Webhooks: newWebhooks(), Unsent: newUnsentEvents(), Deliveries: newDeliveries(), Silences: newSilences(),
 			Withheld: newWithheld(),
 		},
 	}
 }
 
-// table is what all tables have in common.
+// table is the part of Table that does not depend on the record's type.
 type table interface {
 	familyName() string
 	decode(name string, value []byte) (add func(*State), err error)
 	fork()
 }
 
-// tables are all of them.
+// tables returns all tables of the state.
 func (s *State) tables() []table {
 	return []table{
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
-		&s.Directives, &s.Events, &s.Webhooks, &s.Dues, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
+		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
 		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Terms,
 	}
 }
 
-// Load takes stored records in, in their order: in any other, a tree of a hundred thousand is built in twice the time.
-// It empties the map as it goes, so that a record is not in memory twice.
+// Load decodes stored records into the state. It inserts them in key order, which is twice as fast for a large tree. It
+// empties the map as it goes, so that no record is in memory twice.
 func (s *State) Load(records map[string][]byte) (err error) {
 	decoded := make(chan func(*State), 256) // decoding takes as long as indexing, so they run side by side
 	go func() {
@@ -127,8 +130,10 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 			return err
 		}
 		t := byFamily[family]
-		if below, rest, is := strings.Cut(name, sep); is && byFamily[family+"/"+below] != nil { // see extension
-			t, name = byFamily[family+"/"+below], rest
+		// A newer family is stored below an older one, as in "secret/placement/".
+		if below, rest, is := strings.Cut(name, sep); is && byFamily[family+"/"+below] != nil {
+			t = byFamily[family+"/"+below]
+			name = rest
 		}
 		if t == nil {
 			return fmt.Errorf("there is no table for the record %q: the program that wrote it is newer than this one",
@@ -146,10 +151,13 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 	return nil
 }
 
-// View is the state as readers may keep it.
+// View returns a snapshot for readers. It is cheap, because the trees are copied on write.
 func (s *State) View() *State {
 	v := *s
-	v.orphans, v.unserved, v.seats, v.groups = s.orphans.Copy(), s.unserved.Copy(), s.seats.Copy(), s.groups.Copy()
+	v.orphans = s.orphans.Copy()
+	v.unattended = s.unattended.Copy()
+	v.workersByLoad = s.workersByLoad.Copy()
+	v.groups = s.groups.Copy()
 	for _, t := range v.tables() {
 		t.fork()
 	}

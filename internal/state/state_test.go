@@ -24,12 +24,12 @@ type sample struct {
 
 func samples() Table[sample] {
 	t := newTable[sample]("sample")
-	t.by(func(r *sample, list func(key ...string)) {
+	t.addIndex(func(r *sample, list func(key ...string)) {
 		for _, tag := range r.Tags {
 			list(tag, strconv.Itoa(r.Size))
 		}
 	})
-	t.counting(func(r *sample, count func(n int, of ...string)) { count(r.Size, "size"); count(1, "number") })
+	t.addTally(func(r *sample, count func(n int, of ...string)) { count(r.Size, "size"); count(1, "number") })
 	return t
 }
 
@@ -200,7 +200,7 @@ func TestOrphansAreListedNewestFirstWhereverTheyAreKept(t *testing.T) {
 		d.Close()
 	}
 	ids := func(from string, states ...model.OrphanState) (ids []string) {
-		for _, o := range d.Orphans("", func(o Left) bool { return slices.Contains(states, o.State) }).From(from) {
+		for _, o := range d.Orphans("", func(o OrphanRef) bool { return slices.Contains(states, o.State) }).From(from) {
 			ids = append(ids, o.ID)
 			found, is := d.Orphan(o.ID)
 			assert.True(t, is)
@@ -213,7 +213,7 @@ func TestOrphansAreListedNewestFirstWhereverTheyAreKept(t *testing.T) {
 	all := ids("", model.OrphanOpen, model.OrphanResolved)
 	assert.Len(t, all, 24)
 	assert.Equal(t, []string{"orp_12_1", "orp_12_2", "orp_11_1"}, all[:3])
-	assert.Equal(t, []string{"orp_1_1", "orp_1_2"}, ids(Place("orp_1_1"), model.OrphanResolved))
+	assert.Equal(t, []string{"orp_1_1", "orp_1_2"}, ids(SortKey("orp_1_1"), model.OrphanResolved))
 	for _, unknown := range []string{"", "orp_13_1", "orp_1_3", "orp_1", "orp_x_y", "orp_-1_1"} {
 		_, is := d.Orphan(unknown)
 		assert.False(t, is, unknown)

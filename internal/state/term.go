@@ -2,24 +2,27 @@ package state
 
 import "slices"
 
-// Gap is the numbers that a leader skipped when it loaded the store: those above After, up to Began. No entry of this
-// store has one. So a worker that knows one got it from an entry that a restore has removed.
+// Gap is a range of entry numbers that a new leader skipped: above After, up to Began. No entry in this store has such
+// a number. If a worker reports one, the store was restored from a backup that lacks that entry.
 type Gap struct {
-	// After is the newest entry that the leader found.
+	// After is the number of the newest entry that the leader found in the store.
 	After uint64 `json:"after"`
-	// Began is the number that the leader's first entry follows.
+	// Began is the highest skipped number. The leader's first entry has the next one.
 	Began uint64 `json:"began"`
 }
 
-// Terms has the gap before each of the newest leaders' terms, the present one last.
+// Terms lists the gaps of the most recent leaders, the current leader's last.
 type Terms struct {
 	Gaps []Gap `json:"gaps"`
 }
 
-// TermLog holds the one record of Terms.
+// TermLog is the table that holds the single Terms record.
 type TermLog struct{ Table[Terms] }
 
-const termsName, keptTerms = "newest", 64
+const (
+	termsName = "newest"
+	keptTerms = 64
+)
 
 func newTermLog() TermLog { return TermLog{newTable[Terms](extension + "terms")} }
 
@@ -30,7 +33,7 @@ func (t *TermLog) gaps() []Gap {
 	return nil
 }
 
-// Began is the number that the present leader's first entry follows.
+// Began returns the number that precedes the current leader's first entry.
 func (t *TermLog) Began() uint64 {
 	gaps := t.gaps()
 	if len(gaps) == 0 {
@@ -39,11 +42,11 @@ func (t *TermLog) Began() uint64 {
 	return gaps[len(gaps)-1].Began
 }
 
-// Inherited reports whether an earlier leader gave out a fencing token or an epoch. The store may have been restored
-// since, and then a larger one may be in use.
+// Inherited reports whether an earlier leader issued a fencing token or an epoch. If so, the store may have been
+// restored since, and a higher token may be in use.
 func (t *TermLog) Inherited(token uint64) bool { return token <= t.Began() }
 
-// GapOf returns the gap that a number lies in.
+// GapOf returns the gap that contains an entry number. found is false if no gap does.
 func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
 	for _, g := range slices.Backward(t.gaps()) {
 		if number > g.After {
@@ -53,7 +56,8 @@ func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
 	return Gap{}, false
 }
 
-// NewestEntry is Number, except before a term's first entry: then Number lies in a gap, and no entry has it.
+// NewestEntry returns the number of the newest entry that exists. It differs from Number only before a term's first
+// entry, when Number lies in a gap.
 func (s *State) NewestEntry() uint64 {
 	if gap, within := s.Terms.GapOf(s.Number); within {
 		return gap.After
@@ -61,14 +65,15 @@ func (s *State) NewestEntry() uint64 {
 	return s.Number
 }
 
-// BeginTerm notes the gap before a new term in memory. RecordTerm stores it.
+// BeginTerm adds a new leader's gap to the state in memory. RecordTerm stores it.
 func (d *Draft) BeginTerm(g Gap) {
 	earlier := d.Terms.gaps()
 	kept := earlier[max(0, len(earlier)-keptTerms+1):]
 	d.Terms.set(&d.State, termsName, &Terms{Gaps: append(slices.Clone(kept), g)})
 }
 
-// AddGap adds a gap to stored records. A copy needs that: its own entries would hide the source's last gap.
+// AddGap adds a gap to the encoded records of a store that is being copied. Otherwise the copy's own entries would hide
+// the source's last gap.
 func AddGap(records map[string][]byte, g Gap) error {
 	d := Draft{State: New()}
 	stored := key(d.Terms.family, termsName)
@@ -82,5 +87,5 @@ func AddGap(records map[string][]byte, g Gap) error {
 	return nil
 }
 
-// RecordTerm adds what BeginTerm has noted to the entry.
+// RecordTerm adds the gap from BeginTerm to the entry's writes.
 func (d *Draft) RecordTerm() { put(d, &d.Terms.Table, termsName, d.Terms.Get(termsName)) }

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Webhook is an endpoint that asked for events. Secrets are stored as they are: signing needs them.
+// Webhook is an HTTP endpoint that receives events. Its secrets are stored in plain text, because signing needs them.
 type Webhook struct {
 	ID             string            `json:"id"`
 	URL            string            `json:"url"`
@@ -25,32 +25,37 @@ type Webhook struct {
 	CreatedAt      time.Time         `json:"created_at"`
 	UpdatedAt      time.Time         `json:"updated_at"`
 	Secret         string            `json:"secret"`
-	// OldSecret signs beside Secret until OldSecretUntil.
+	// OldSecret is the secret before the last rotation. Until OldSecretUntil, deliveries are signed with both secrets.
 	OldSecret      string    `json:"old_secret,omitempty"`
 	OldSecretUntil time.Time `json:"old_secret_until,omitzero"`
-	// FailingSince is the first failed attempt with no success after it; LastFailureAt lags by up to an hour, so that a
-	// failing endpoint's record is not written at every attempt.
+	// FailingSince is the first failed attempt since the last success. LastFailureAt is updated at most once an hour,
+	// so that failures do not each write this record.
 	FailingSince  time.Time `json:"failing_since,omitzero"`
 	LastFailureAt time.Time `json:"last_failure_at,omitzero"`
-	// Deleted: it is gone, and the record stays until its deliveries are.
+	// Deleted is true after an operator deleted the webhook. The record stays until the rules have removed its
+	// deliveries.
 	Deleted bool `json:"deleted,omitempty"`
 }
 
-// Webhooks are the endpoints, in the order of their registration.
-type Webhooks struct{ Table[Webhook] }
+// Webhooks is the table of webhooks, keyed by id.
+type Webhooks struct {
+	Table[Webhook]
+
+	deleted indexID
+}
 
 func newWebhooks() Webhooks {
-	t := newTable[Webhook]("webhook")
-	t.by(func(w *Webhook, list func(key ...string)) {
+	t := Webhooks{Table: newTable[Webhook]("webhook")}
+	t.deleted = t.addIndex(func(w *Webhook, list func(key ...string)) {
 		if w.Deleted {
 			list()
 		}
 	})
-	return Webhooks{t}
+	return t
 }
 
-// Deleted are the ids of those that are gone and have records left.
-func (t *Webhooks) Deleted() iter.Seq[string] { return t.listed(0) }
+// Deleted yields the ids of the deleted webhooks whose records still exist.
+func (t *Webhooks) Deleted() iter.Seq[string] { return t.listed(t.deleted) }
 
 // PutWebhook writes an endpoint's record.
 func (d *Draft) PutWebhook(w *Webhook) { put(d, &d.Webhooks.Table, w.ID, w) }
@@ -58,28 +63,29 @@ func (d *Draft) PutWebhook(w *Webhook) { put(d, &d.Webhooks.Table, w.ID, w) }
 // ForgetWebhook removes an endpoint's record.
 func (d *Draft) ForgetWebhook(id string) { put(d, &d.Webhooks.Table, id, nil) }
 
-// Delivery is an event on its way to an endpoint, once it was attempted, with its own copy of the event.
+// Delivery tracks the attempts to send one event to one webhook. It has its own copy of the event, so it can outlive
+// the journal.
 type Delivery struct {
 	ID        string `json:"id"`
 	WebhookID string `json:"webhook_id"`
-	// At is the event's place in the journal; "" for a test.
+	// At is the EventKey of the event. It is "" for a test delivery.
 	At             string          `json:"at,omitempty"`
 	EventID        string          `json:"event_id"`
 	EventType      model.EventType `json:"event_type"`
 	EventTimestamp time.Time       `json:"event_timestamp"`
 	CreatedAt      time.Time       `json:"created_at"`
-	// Dead says why it was given up, FinishedAt when it was over.
+	// Dead is the reason why the delivery was given up, or "".
 	Dead          string    `json:"dead,omitempty"`
 	NextAttemptAt time.Time `json:"next_attempt_at,omitzero"`
 	FinishedAt    time.Time `json:"finished_at,omitzero"`
 	Test          bool      `json:"test,omitempty"`
-	// Manual: a person waits for the next attempt, which goes before the others.
+	// Manual is true if an operator asked for the next attempt. It then goes before the scheduled retries.
 	Manual bool `json:"manual,omitempty"`
 	// Series counts the failed attempts since the delivery was created or last retried by hand.
 	Series       int       `json:"series,omitempty"`
 	AttemptCount int       `json:"attempt_count,omitempty"`
 	Attempts     []Attempt `json:"attempts,omitempty"`
-	// Event is the body: encoded once and compact, so that storing it again leaves its bytes as they are.
+	// Event is the request body. It is compact JSON, so storing it again does not change the bytes that are signed.
 	Event json.RawMessage `json:"event"`
 }
 
@@ -93,40 +99,43 @@ type Attempt struct {
 	RetryAfter time.Duration `json:"retry_after_ns,omitempty"`
 }
 
-// Pending reports whether another attempt is to be made.
+// Pending reports whether the delivery needs another attempt.
 func (r *Delivery) Pending() bool { return r.FinishedAt.IsZero() }
 
-// Deliveries are those that were attempted, by id.
-type Deliveries struct{ Table[Delivery] }
+// Deliveries is the table of deliveries that were attempted or refused, keyed by id.
+type Deliveries struct {
+	Table[Delivery]
 
+	byTurn, byAge indexID
+	counts        tallyID
+}
+
+// A retry that an operator asked for is sent before the scheduled retries.
 const (
-	byTurn = iota
-	byAge
-
-	countDeliveries = 0
+	rankManual    = "0"
+	rankScheduled = "1"
 )
 
-// The order of turns: first what a person waits for.
-const manually, byItself = "0", "1"
-
 func newDeliveries() Deliveries {
-	t := newTable[Delivery]("delivery")
-	t.by(func(r *Delivery, list func(key ...string)) { // byTurn
-		turn := byItself
+	t := Deliveries{Table: newTable[Delivery]("delivery")}
+	t.byTurn = t.addIndex(func(r *Delivery, list func(key ...string)) {
+		rank := rankScheduled
 		if r.Manual {
-			turn = manually
+			rank = rankManual
 		}
 		if r.Pending() {
-			list(r.WebhookID, turn, dueKey(r.NextAttemptAt))
+			list(r.WebhookID, rank, timeKey(r.NextAttemptAt))
 		}
 	})
-	t.by(func(r *Delivery, list func(key ...string)) { list(r.WebhookID, r.Status(), r.age()) }) // byAge
-	t.counting(func(r *Delivery, count func(n int, of ...string)) {
+	t.byAge = t.addIndex(func(r *Delivery, list func(key ...string)) {
+		list(r.WebhookID, r.Status(), r.age())
+	})
+	t.counts = t.addTally(func(r *Delivery, count func(n int, of ...string)) {
 		count(1, r.WebhookID, r.Status())
 		count(1, r.Status())
 		count(len(r.Event), r.WebhookID, r.Status(), "bytes")
 	})
-	return Deliveries{t}
+	return t
 }
 
 // The statuses of a delivery. A dead one was given up, and can be retried by hand.
@@ -136,7 +145,7 @@ const (
 	DeliveryDead      = "dead"
 )
 
-// Status is one of them.
+// Status returns DeliveryPending, DeliveryDelivered or DeliveryDead.
 func (r *Delivery) Status() string {
 	switch {
 	case r.Dead != "":
@@ -147,14 +156,15 @@ func (r *Delivery) Status() string {
 	return DeliveryDelivered
 }
 
-// age orders deliveries, the newest first.
+// age returns a key that sorts deliveries newest first.
 func (r *Delivery) age() string { return fmt.Sprintf("%020d", math.MaxInt64-r.CreatedAt.UnixNano()) }
 
-// Waiting are the deliveries of an endpoint that are to be attempted again, in their turn.
+// Waiting yields a webhook's pending deliveries in sending order: manual retries first, then by the time of the next
+// attempt.
 func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] {
 	return func(yield func(*Delivery) bool) {
-		for entry := range t.listed(byTurn, webhook) {
-			if !yield(t.Get(lastPart(entry))) {
+		for entry := range t.listed(t.byTurn, webhook) {
+			if !yield(t.Get(LastPart(entry))) {
 				return
 			}
 		}
@@ -163,39 +173,37 @@ func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] {
 
 // Newest lists the deliveries of an endpoint in some statuses (none for all), newest first.
 func (t *Deliveries) Newest(webhook string, statuses ...string) List[*Delivery] {
-	return inStates(t.span(byAge, webhook), statuses, func(key string) (string, *Delivery) {
-		return key, t.Get(lastPart(key))
+	return inStates(t.span(t.byAge, webhook), statuses, func(key string) (string, *Delivery) {
+		return key, t.Get(LastPart(key))
 	})
 }
 
-// Oldest is the first delivery of an endpoint in one of some statuses; nil for none.
+// Oldest returns a webhook's oldest delivery that has one of the statuses, or nil.
 func (t *Deliveries) Oldest(webhook string, statuses ...string) *Delivery {
 	oldest := ""
 	for _, status := range statuses {
-		prefix := before([]string{webhook, status})
-		t.indexes[byAge].set.Descend(prefix+"\xff", func(key string) bool {
+		prefix := prefixOf([]string{webhook, status})
+		t.indexes[t.byAge].set.Descend(prefix+"\xff", func(key string) bool {
 			if rest, in := strings.CutPrefix(key, prefix); in {
 				oldest = max(oldest, rest)
 			}
 			return false
 		})
 	}
-	return t.Get(lastPart(oldest))
+	return t.Get(LastPart(oldest))
 }
 
-// Bytes is the size of the events in an endpoint's deliveries with a status.
+// Bytes returns the total size of the events in a webhook's deliveries that have a status.
 func (t *Deliveries) Bytes(webhook, status string) int {
-	return t.counted(countDeliveries, webhook, status, "bytes")
+	return t.counted(t.counts, webhook, status, "bytes")
 }
 
-func lastPart(name string) string { return name[strings.LastIndex(name, sep)+1:] }
-
-// Count counts the deliveries of an endpoint, "" for all, that are "pending", "delivered" or "dead".
-func (t *Deliveries) Count(webhook, how string) int {
+// Count counts the deliveries of a webhook ("" for all) that have a status.
+func (t *Deliveries) Count(webhook, status string) int {
 	if webhook == "" {
-		return t.counted(countDeliveries, how)
+		return t.counted(t.counts, status)
 	}
-	return t.counted(countDeliveries, webhook, how)
+	return t.counted(t.counts, webhook, status)
 }
 
 // PutDelivery writes a delivery's record.

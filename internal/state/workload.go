@@ -11,29 +11,36 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ranges"
 )
 
-// extension prefixes the families that version 4dae72d does not know. That version refuses to lead with an unknown
-// family, but it loads any key below secret/ and never changes it. So replicas of both versions share one store.
+// extension is the key prefix for the kinds of records that version 4dae72d does not know. That version refuses to lead
+// if it finds an unknown kind, but leaves any key below secret/ alone. So both versions can share a store.
 const extension = "secret/"
 
-// Workload is a group's declaration.
+// Workload is a group's declaration of the subscriptions that should run, and of how they are placed.
 type Workload struct {
 	model.Workload
 	UpdatedAt time.Time `json:"updated_at"`
 }
 
-// Workloads are the declarations by group.
-type Workloads struct{ Table[Workload] }
+// Workloads is the table of declared workloads, keyed by group.
+type Workloads struct{ namesTable[Workload] }
 
-// namesTable indexes the names that the records of a table list, and counts them.
-func namesTable[R any](family string, of func(*R) (group string, patterns []string)) Table[R] {
-	t := newTable[R](extension + family)
-	t.by(func(r *R, list func(key ...string)) {
+// namesTable is a table whose records list subscriptions, possibly as ranges such as "shard-{0..7}".
+type namesTable[R any] struct {
+	Table[R]
+
+	bySubscription indexID
+	nameCounts     tallyID
+}
+
+func newNamesTable[R any](family string, of func(*R) (group string, patterns []string)) namesTable[R] {
+	t := namesTable[R]{Table: newTable[R](extension + family)}
+	t.bySubscription = t.addIndex(func(r *R, list func(key ...string)) {
 		group, patterns := of(r)
 		for _, name := range ranges.Expand(patterns) {
 			list(group, name)
 		}
 	})
-	t.counting(func(r *R, count func(n int, of ...string)) {
+	t.nameCounts = t.addTally(func(r *R, count func(n int, of ...string)) {
 		group, patterns := of(r)
 		count(ranges.Count(patterns), group)
 		count(ranges.Count(patterns), "")
@@ -41,11 +48,14 @@ func namesTable[R any](family string, of func(*R) (group string, patterns []stri
 	return t
 }
 
+func (t *namesTable[R]) names(group string) int { return t.counted(t.nameCounts, group) }
+
 func newWorkloads() Workloads {
-	return Workloads{namesTable("workload", func(w *Workload) (string, []string) { return w.Group, w.Subscriptions })}
+	declared := func(w *Workload) (string, []string) { return w.Group, w.Subscriptions }
+	return Workloads{newNamesTable("workload", declared)}
 }
 
-// Of returns a group's declaration, or the defaults.
+// Of returns a group's declared workload, or the default settings if it has none.
 func (t *Workloads) Of(group string) model.Workload {
 	if w := t.Get(group); w != nil {
 		return w.Workload
@@ -55,10 +65,11 @@ func (t *Workloads) Of(group string) model.Workload {
 
 // Declares reports whether a group's workload names a subscription.
 func (t *Workloads) Declares(group, sub string) bool {
-	return t.indexes[0].set.Contains(Name(group, sub, group))
+	return t.indexes[t.bySubscription].set.Contains(Name(group, sub, group))
 }
 
-// PutWorkload writes a group's declaration; nil removes it.
+// PutWorkload writes a group's workload, and queues its subscriptions for placement. If w is nil, it deletes the
+// workload.
 func (d *Draft) PutWorkload(group string, w *Workload) {
 	put(d, &d.Workloads.Table, group, w)
 	for name := range d.Placements.All(group) { // any setting may have changed
@@ -83,30 +94,32 @@ type Offer struct {
 	CanServe []string `json:"can_serve"`
 }
 
-// OfferID names a can_serve list.
+// OfferID returns a short hash that identifies a can_serve list.
 func OfferID(canServe []string) string {
 	sum := sha256.Sum256([]byte(strings.Join(canServe, sep) + sep))
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// Offers are keyed by group and id.
-type Offers struct{ Table[Offer] }
+// Offers is the table of distinct can_serve lists, keyed by group and OfferID.
+type Offers struct{ namesTable[Offer] }
 
 func newOffers() Offers {
-	return Offers{namesTable("offer", func(o *Offer) (string, []string) { return o.Group, o.CanServe })}
+	return Offers{newNamesTable("offer", func(o *Offer) (string, []string) { return o.Group, o.CanServe })}
 }
 
 // Has reports whether an offer names a subscription.
 func (t *Offers) Has(group, id, sub string) bool {
-	return t.indexes[0].set.Contains(Name(group, sub, group, id))
+	return t.indexes[t.bySubscription].set.Contains(Name(group, sub, group, id))
 }
 
 // With yields the ids of the offers that name a subscription.
-func (t *Offers) With(group, sub string) iter.Seq[string] { return t.listed(0, group, sub, group) }
+func (t *Offers) With(group, sub string) iter.Seq[string] {
+	return t.listed(t.bySubscription, group, sub, group)
+}
 
 // Any reports whether an offer names a subscription.
 func (t *Offers) Any(group, sub string) bool {
-	_, offered := t.span(0, group, sub).first("")
+	_, offered := t.span(t.bySubscription, group, sub).first("")
 	return offered
 }
 
@@ -116,7 +129,7 @@ func (d *Draft) PutOffer(o *Offer) {
 	d.markNames(o.Group, o.CanServe)
 }
 
-// ForgetOffer removes it.
+// ForgetOffer deletes an offer's record.
 func (d *Draft) ForgetOffer(o *Offer) {
 	put(d, &d.Offers.Table, Name(o.Group, o.ID), nil)
 	d.markNames(o.Group, o.CanServe)
@@ -129,32 +142,5 @@ func (s *State) Wanted(group, sub string) bool {
 
 // ListedNames counts the names in the workload and the offers of a group; "" is all groups.
 func (s *State) ListedNames(group string) int {
-	return s.Workloads.counted(0, group) + s.Offers.counted(0, group)
+	return s.Workloads.names(group) + s.Offers.names(group)
 }
-
-// Stall is a subscription that is behind on one peer, at a position that does not move.
-type Stall struct {
-	Group        string    `json:"group"`
-	InstanceID   string    `json:"instance_id"`
-	Subscription string    `json:"subscription"`
-	Position     int64     `json:"position"`
-	Since        time.Time `json:"since"`
-}
-
-// Name is the record's.
-func (s *Stall) Name() string { return Name(s.Group, s.InstanceID, s.Subscription) }
-
-// Stalls are keyed by group, peer and subscription.
-type Stalls struct{ Table[Stall] }
-
-func newStalls() Stalls {
-	t := newTable[Stall](extension + "stall")
-	t.counting(func(s *Stall, count func(n int, of ...string)) { count(1, s.Group); count(1, "") })
-	return Stalls{t}
-}
-
-// In counts those of a group; "" is all groups.
-func (t *Stalls) In(group string) int { return t.counted(0, group) }
-
-// PutStall writes a stall's record; nil removes it.
-func (d *Draft) PutStall(name string, s *Stall) { put(d, &d.Stalls.Table, name, s) }

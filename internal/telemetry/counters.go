@@ -82,7 +82,7 @@ func (m *Metrics) instrumentHeartbeats() error {
 	return m.registry.Register(all)
 }
 
-// Heartbeat implements coordinator.Metrics.
+// Heartbeat implements ports.Metrics.
 func (m *Metrics) Heartbeat(outcome model.Outcome, entrance model.Entrance) {
 	if outcome == model.OutcomeAccepted && entrance == model.EntranceHTTP {
 		m.acceptedHTTP.Inc()
@@ -91,25 +91,25 @@ func (m *Metrics) Heartbeat(outcome model.Outcome, entrance model.Entrance) {
 	m.heartbeats.WithLabelValues(string(outcome), string(entrance)).Inc()
 }
 
-// Shutdown implements coordinator.Metrics.
+// Shutdown implements ports.Metrics.
 func (m *Metrics) Shutdown(outcome model.Outcome) { m.shutdowns.Inc(string(outcome)) }
 
-// ClaimGranted implements coordinator.Metrics.
+// ClaimGranted implements ports.Metrics.
 func (m *Metrics) ClaimGranted() { m.claims.Inc("") }
 
-// Acquire implements coordinator.Metrics.
+// Acquire implements ports.Metrics.
 func (m *Metrics) Acquire(result string) { m.acquires.Inc(result) }
 
-// Event implements coordinator.Metrics.
+// Event implements ports.Metrics.
 func (m *Metrics) Event(t model.EventType) { m.events.Inc(string(t)) }
 
-// Paused implements coordinator.Metrics.
+// Paused implements ports.Metrics.
 func (m *Metrics) Paused() { m.pauses.Inc("") }
 
-// Silenced implements coordinator.Metrics.
+// Silenced implements ports.Metrics.
 func (m *Metrics) Silenced(deliveries int) { m.silenced("", deliveries) }
 
-// Dropped implements coordinator.Metrics and webhook.Metrics.
+// Dropped implements ports.Metrics and webhook.Metrics.
 func (m *Metrics) Dropped(reason string, n int) { m.dropped(reason, n) }
 
 // Forwarded counts a request that was forwarded to the leader.

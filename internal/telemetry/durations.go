@@ -37,7 +37,7 @@ func (m *Metrics) instrumentDurations(scheme string) {
 	).MustCurryWith(prometheus.Labels{"url_scheme": scheme})
 }
 
-// Commit implements coordinator.Metrics.
+// Commit implements ports.Metrics.
 func (m *Metrics) Commit(d time.Duration, err error) {
 	if err == nil {
 		m.commits.Observe(d.Seconds())

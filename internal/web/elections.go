@@ -14,7 +14,7 @@ const electionsPerPage = 50
 // elections lists which worker leads what. It has no actions: only its holder ends a term.
 func (p *screen) elections() []node {
 	q := coordinator.ElectionQuery{Page: p.page(electionsPerPage), Group: p.group(), ByState: true}
-	if q.State = []model.ElectionState{model.ElectionExpired, model.ElectionHeld}; p.has(paramShow) {
+	if q.State = []model.ElectionState{model.ElectionExpired, model.ElectionActive}; p.has(paramShow) {
 		q.State = append(q.State, model.ElectionReleased)
 	}
 	list, err := p.Service.Elections(q)
@@ -22,13 +22,13 @@ func (p *screen) elections() []node {
 	t := table(p, "elections", "Elections of workers", "Election|Status:state|Holder:owner+|Lease:when+", list,
 		func(e *coordinator.Election) views.Row {
 			lease := say("ended {}", p.ago(e.EndedAt))
-			if e.State == model.ElectionHeld { // rounded, so that an unchanged lease makes an unchanged page
+			if e.State == model.ElectionActive { // rounded, so that an unchanged lease makes an unchanged page
 				lease = all(p.countdown(p.sum.Now.Add(e.Remaining).Round(time.Second), false),
 					below(say("held for {}", p.age(e.AcquiredAt))))
 			}
 			return row(elementID("l", e.Group, e.Name), all(span("name", name(e.Name)), p.inGroup(e.Group)),
 				badge(e.State, map[model.ElectionState]string{
-					model.ElectionHeld: green, model.ElectionReleased: grey, model.ElectionExpired: warning,
+					model.ElectionActive: green, model.ElectionReleased: grey, model.ElectionExpired: warning,
 				}), all(cmp.Or(podName(e.Leader), dim("none")), below(say("epoch {}", e.Epoch))), lease)
 		})
 	return []node{t.links(p.toggle(paramShow, "with released", "without released")).

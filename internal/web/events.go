@@ -72,7 +72,7 @@ func (p *screen) eventRow(entry *coordinator.JournalEntry) views.Row {
 // stillLeaving reports whether the drain that an event is about goes on past its deadline.
 func (p *screen) stillLeaving(e *model.Event) bool {
 	x, err := p.Service.Peer(model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
-	return err == nil && (x.Due || x.Overdue) && x.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
+	return err == nil && (x.EndUncertain || x.Overdue) && x.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
 }
 
 // tone is an event's colour. It is never red, because the trouble may be over.

@@ -26,7 +26,7 @@ func hung() *stage {
 	}
 	for i := range s.orphans {
 		if s.orphans[i].InstanceID == "billing-consumer-1" {
-			s.orphans[i].State, s.orphans[i].HeldUntil, s.orphans[i].Claim = model.OrphanHeld,
+			s.orphans[i].State, s.orphans[i].DelayedUntil, s.orphans[i].Claim = model.OrphanDelayed,
 				now.Add(24*time.Second), nil
 		}
 	}
@@ -115,12 +115,12 @@ func elected() *stage {
 	s := rollout()
 	s.terms = []coordinator.Election{
 		{Election: state.Election{
-			Group: "billing", Name: "nightly-close", State: model.ElectionHeld,
+			Group: "billing", Name: "nightly-close", State: model.ElectionActive,
 			Epoch: 4, TTL: 30 * time.Second, AcquiredAt: ago(3 * time.Hour),
 			RenewedAt: ago(9 * time.Second),
 		}, Leader: "billing-consumer-2", Remaining: 21 * time.Second},
 		{Election: state.Election{
-			Group: "orders", Name: "compactor", State: model.ElectionHeld,
+			Group: "orders", Name: "compactor", State: model.ElectionActive,
 			Epoch: 1207, TTL: 10 * time.Second, AcquiredAt: ago(42 * time.Second),
 			RenewedAt: ago(9200 * time.Millisecond),
 		}, Leader: "orders-worker-85c6d-4mmzz", Remaining: 800 * time.Millisecond},
@@ -157,7 +157,7 @@ func troubled() *stage {
 	}
 	for i := range s.orphans {
 		if s.orphans[i].Group == "billing" {
-			s.orphans[i].State, s.orphans[i].HeldUntil, s.orphans[i].Claim = model.OrphanHeld,
+			s.orphans[i].State, s.orphans[i].DelayedUntil, s.orphans[i].Claim = model.OrphanDelayed,
 				now.Add(14*time.Second), nil
 		}
 	}
@@ -261,7 +261,7 @@ func hostile() *stage {
 	}
 	s.terms = []coordinator.Election{
 		{Election: state.Election{
-			Name: `</table><script>alert(7)</script>`, State: model.ElectionHeld, Epoch: 1 << 63,
+			Name: `</table><script>alert(7)</script>`, State: model.ElectionActive, Epoch: 1 << 63,
 			AcquiredAt: ago(time.Minute),
 		}, Leader: "\u202e<img src=x>" + strings.Repeat("w", 200), Remaining: time.Hour},
 	}

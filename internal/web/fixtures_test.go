@@ -185,7 +185,7 @@ func draining() *stage {
 			Resolution: model.ResolvedDismissed, ResolvedAt: at,
 		},
 		{Subscription: "orders.export.nightly", State: model.OrphanOpen},
-		{Subscription: "orders.export.hourly", State: model.OrphanHeld, HeldUntil: now.Add(14 * time.Second)},
+		{Subscription: "orders.export.hourly", State: model.OrphanDelayed, DelayedUntil: now.Add(14 * time.Second)},
 		{Subscription: "orders.refunds", State: model.OrphanOpen},
 		{Subscription: "orders.stock", State: model.OrphanOpen},
 		{Subscription: "orders.archive", State: model.OrphanOpen},

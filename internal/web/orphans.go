@@ -63,12 +63,14 @@ func (p *screen) orphans() node {
 		note(p.linkTo(more, plural(list.Total-len(list.Items), "and 1 more", "and {} more")))
 }
 
-func unresolved() []model.OrphanState { return []model.OrphanState{model.OrphanOpen, model.OrphanHeld} }
+func unresolved() []model.OrphanState {
+	return []model.OrphanState{model.OrphanOpen, model.OrphanDelayed}
+}
 
 // dismissed counts the subscriptions whose orphans were dismissed, and that no peer serves.
 func (p *screen) dismissed(instance string) int {
 	list, _ := p.Service.Orphans(coordinator.OrphanQuery{ // only a cursor can be refused
-		Page: model.Page{Limit: 1}, Group: p.group(), InstanceID: instance, Unserved: true,
+		Page: model.Page{Limit: 1}, Group: p.group(), InstanceID: instance, Unattended: true,
 	})
 	return list.Total
 }
@@ -78,7 +80,9 @@ func (p *screen) dismissedNote(instance string) node {
 		mark(amber, plural(p.dismissed(instance), "1 dismissed, not served", "{} dismissed, not served")))
 }
 
-func causeOf(o *coordinator.Orphan) views.Status { return leavingStatus(o.Cause, o.Due, o.Overdue) }
+func causeOf(o *coordinator.Orphan) views.Status {
+	return leavingStatus(o.Cause, o.EndUncertain, o.Overdue)
+}
 
 // orphanStatus is red only if the work has stopped.
 func orphanStatus(o *coordinator.Orphan) views.Status {
@@ -88,7 +92,7 @@ func orphanStatus(o *coordinator.Orphan) views.Status {
 	case o.StoppedAt.IsZero():
 		return status(pick(o.Overdue, warning, blue), "Handing over")
 	}
-	return status(red, pick(o.State == model.OrphanHeld, "Held", "Standing still"))
+	return status(red, pick(o.State == model.OrphanDelayed, "Held", "Standing still"))
 }
 
 func orphanLook(o *coordinator.Orphan, r views.Row) views.Row {
@@ -134,8 +138,8 @@ func (p *screen) fate(o *coordinator.Orphan) node {
 	switch c, a := o.Claim, o.Assignment; {
 	case o.State == model.OrphanResolved:
 		fate = all(mark(green, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("now served by {}", covered))
-	case o.State == model.OrphanHeld:
-		fate = mark(amber, cmp.Or(say("claims wait until {}", p.clock(o.HeldUntil)), say("claims wait")))
+	case o.State == model.OrphanDelayed:
+		fate = mark(amber, cmp.Or(say("claims wait until {}", p.clock(o.DelayedUntil)), say("claims wait")))
 	case c != nil:
 		fate = all(
 			say("claimed by {}", p.peerLink(o.Group, c.Holder)),

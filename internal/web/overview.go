@@ -41,7 +41,7 @@ func (p *screen) counts(group string) (g coordinator.GroupSummary, total int) {
 	} else if i >= 0 {
 		g = p.sum.Groups[i]
 	}
-	peers := map[model.Status]int{model.StatusDraining: g.Due, model.StatusTerminated: -g.Due - g.Overdue}
+	peers := map[model.Status]int{model.StatusDraining: g.EndUncertain, model.StatusTerminated: -g.EndUncertain - g.Overdue}
 	for status, n := range g.Peers {
 		peers[status], total = peers[status]+n, total+n
 	}

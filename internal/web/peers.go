@@ -68,14 +68,14 @@ func (p *screen) peerRow(x *coordinator.Peer) views.Row {
 
 // isLeaving reports whether a peer announced its shutdown and may still work.
 func isLeaving(x *coordinator.Peer) bool {
-	return x.Shutdown != nil && (x.Status != model.StatusTerminated || x.Due || x.Overdue)
+	return x.Shutdown != nil && (x.Status != model.StatusTerminated || x.EndUncertain || x.Overdue)
 }
 
 func peerStatus(x *coordinator.Peer) views.Status {
 	if x.Stuck && x.Status == model.StatusHealthy {
 		return status(flagStuck, "Stuck")
 	}
-	return leavingStatus(x.Status, x.Due, x.Overdue)
+	return leavingStatus(x.Status, x.EndUncertain, x.Overdue)
 }
 
 // leavingStatus does not call a peer terminated that may still work.
@@ -108,7 +108,7 @@ func (p *screen) drainTime(x *coordinator.Peer) node {
 		return dim(
 			say("ended {}", p.clock(cmp.Or(n.FinishedAt, pick(x.LastSeen.After(n.Deadline), x.LastSeen, n.Deadline)))),
 		)
-	case x.Due && !x.Overdue:
+	case x.EndUncertain && !x.Overdue:
 		return say("due now")
 	}
 	return p.countdown(x.Shutdown.Deadline, x.Overdue)

@@ -178,7 +178,7 @@ func (s *stage) Orphans(q coordinator.OrphanQuery) (model.List[coordinator.Orpha
 		if (q.Group == "" || q.Group == o.Group) && (q.InstanceID == "" || q.InstanceID == o.InstanceID) &&
 			(len(q.State) == 0 || slices.Contains(q.State, o.State)) && (q.Cause == "" || q.Cause == o.Cause) &&
 			(!q.Claimable || o.State == model.OrphanOpen && o.Claim == nil) &&
-			(!q.Claimed || o.Claim != nil) && !q.Unserved && (!q.Running || o.Cause == model.StatusDraining) &&
+			(!q.Claimed || o.Claim != nil) && !q.Unattended && (!q.Running || o.Cause == model.StatusDraining) &&
 			strings.Contains(o.Subscription, q.Q) && (q.Subscription == "" || q.Subscription == o.Subscription) {
 			l.Items = append(l.Items, o)
 		}

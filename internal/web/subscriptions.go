@@ -55,7 +55,7 @@ func (p *screen) urgentSubscriptions() (list []coordinator.Subscription) {
 			list, seen[key] = append(list, s), true
 		}
 	}
-	for _, q := range []coordinator.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unserved: true}} {
+	for _, q := range []coordinator.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unattended: true}} {
 		q.Limit, q.Group = urgentShown, p.group()
 		orphans, err := p.Service.Orphans(q)
 		p.failed(err)

@@ -103,5 +103,5 @@ func (p *screen) behind() node {
 }
 
 func (p *screen) stalled(l *coordinator.Lag) node {
-	return when(l.Stalled, span("late", say("stalled for {}", p.age(l.MovedAt))))
+	return when(l.Stalled, span("late", say("stalled for {}", p.age(l.AdvancedAt))))
 }

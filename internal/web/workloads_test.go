@@ -88,7 +88,7 @@ func declaring() *stage {
 	g.Subscriptions, g.Stalled = coordinator.Counts{Declared: 9, Served: 4, Missing: 4, Unserved: 2, Paused: 1}, 1
 	for i, curve := range [][]float32{{280, 290, 300, 310, 320, 330, 340}, {90, 80, 60, 45, 30, 20, 12.5}} {
 		s.lags = append(s.lags, coordinator.Lag{Stalled: i == 0, Lag: presence.Lag{
-			PeerKey: model.PeerKey{Group: "orders", InstanceID: worker}, MovedAt: ago(6 * time.Minute), Curve: curve,
+			PeerKey: model.PeerKey{Group: "orders", InstanceID: worker}, AdvancedAt: ago(6 * time.Minute), Curve: curve,
 			Subscription: []string{"orders.search", "orders.mail"}[i],
 			Work:         model.Work{Position: 1042, HasPosition: true, BehindSeconds: float64(curve[6])},
 		}})

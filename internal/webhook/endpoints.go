@@ -282,7 +282,7 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 	if w.OldSecret != "" && e.opts.Now().Before(w.OldSecretUntil) {
 		v.OldSecretExpiresAt = w.OldSecretUntil
 	}
-	for place := range s.Dues.For(w.ID) {
+	for place := range s.Unsent.For(w.ID) {
 		v.Counts.NextAttemptAt = s.Event(place).Timestamp
 		return v
 	}

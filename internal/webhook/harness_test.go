@@ -19,6 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -26,7 +27,7 @@ import (
 const patience = time.Minute
 
 // elector always leads.
-type elector struct{ coordinator.Elector }
+type elector struct{ ports.Elector }
 
 func (*elector) Epoch() uint64              { return 1 }
 func (*elector) Fence() (model.Fence, bool) { return model.Fence{Session: "term-1", Epoch: 1}, true }

@@ -27,13 +27,13 @@ func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
 	x.Lock()
 	defer x.Unlock()
 	fence, _ := e.opts.Elector.Fence()
-	if s = e.ledger.View(); x.places == nil || fence.Epoch > x.epoch || len(x.places) > 2*s.Dues.Count("")+1000 {
+	if s = e.ledger.View(); x.places == nil || fence.Epoch > x.epoch || len(x.places) > 2*s.Unsent.Count("")+1000 {
 		x.places, x.epoch, x.through = map[string]string{}, fence.Epoch, 0
 	}
-	for number := range s.Dues.From(state.EventName(x.through + 1)) {
-		for at := range s.Dues.Of(number) {
+	for number := range s.Unsent.From(state.EventName(x.through + 1)) {
+		for at := range s.Unsent.Of(number) {
 			event := s.Event(at).ID
-			for webhook := range s.Dues.To(at) {
+			for webhook := range s.Unsent.To(at) {
 				x.places[rules.DeliveryID(event, webhook)] = at
 			}
 		}
@@ -47,7 +47,7 @@ func (e *Webhooks) findDelivery(id string) (*state.Delivery, error) {
 	if d := s.Deliveries.Get(id); d != nil {
 		return d, nil
 	}
-	for webhook := range s.Dues.To(place) {
+	for webhook := range s.Unsent.To(place) {
 		if d := rules.FirstDelivery(s, webhook, place); d.ID == id {
 			return d, nil
 		}
@@ -86,7 +86,7 @@ func (e *Webhooks) Deliveries(
 	}
 	list.Total = s.Deliveries.Newest(id, strings.Fields(req.Status)...).Len
 	if req.Status == "" || req.Status == state.DeliveryPending {
-		list.Total += s.Dues.Count(id)
+		list.Total += s.Unsent.Count(id)
 	}
 	last := ""
 	for place, d := range logged(s, id, req.Status, after) {
@@ -105,7 +105,7 @@ func logged(
 ) iter.Seq2[string, *state.Delivery] {
 	return func(yield func(string, *state.Delivery) bool) {
 		if after < rest && (status == "" || status == state.DeliveryPending) {
-			for place := range s.Dues.Before(webhook, cmp.Or(strings.TrimPrefix(after, first), "\xff")) {
+			for place := range s.Unsent.Before(webhook, cmp.Or(strings.TrimPrefix(after, first), "\xff")) {
 				if !yield(first+place, rules.FirstDelivery(s, webhook, place)) {
 					return
 				}

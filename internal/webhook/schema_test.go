@@ -62,7 +62,7 @@ func exampleEvents() []model.Event {
 			[]string{"orders.us"}
 	})
 	mass := model.EventData{
-		Group: "orders", Epoch: 3, StaleCount: 6, PeerCount: 10, HeldUntil: pointer(at.Add(15 * time.Second)),
+		Group: "orders", Epoch: 3, StaleCount: 6, PeerCount: 10, DelayedUntil: pointer(at.Add(15 * time.Second)),
 	}
 	status := func(now, before model.Status) model.EventData {
 		return with(peer, func(d *model.EventData) {
@@ -140,10 +140,10 @@ func exampleEvents() []model.Event {
 		model.EventAssignmentExpired:      assigned,
 		model.EventGroupMassStaleness:     mass,
 		model.EventGroupMassStalenessEnded: with(mass, func(d *model.EventData) {
-			d.HeldUntil = nil
+			d.DelayedUntil = nil
 		}),
 		model.EventLeaderChanged:   {Epoch: 4, Identity: "replica-b", PreviousIdentity: "replica-a"},
-		model.EventStoreRolledBack: {Epoch: 90, LostSince: mass.HeldUntil, LastKept: 41, LastLost: 57},
+		model.EventStoreRolledBack: {Epoch: 90, LostSince: mass.DelayedUntil, LastKept: 41, LastLost: 57},
 		model.EventWebhookDisabled: {
 			Epoch: 3, WebhookID: "wh_06f1q9", URL: "https://hooks.example.com/coordsvc",
 			Reason: "the receiver answered 410 Gone",

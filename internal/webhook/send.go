@@ -118,7 +118,7 @@ func (s *sender) next(v *state.State, w *state.Webhook) (d *state.Delivery, wait
 	if paused := s.paused[w.ID].Sub(now); paused > 0 {
 		return nil, paused
 	}
-	for place := range v.Dues.For(w.ID) {
+	for place := range v.Unsent.For(w.ID) {
 		first := rules.FirstDelivery(v, w.ID, place)
 		if s.busy[w.ID][first.ID] {
 			continue
@@ -183,7 +183,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 		return end // it was not made
 	}
 	e.record(ctx, &rules.AttemptResult{
-		Webhook: w.ID, ID: d.ID, Place: d.At, Due: d.NextAttemptAt, Attempt: a, Success: v.success, Gone: v.gone,
+		Webhook: w.ID, ID: d.ID, EventKey: d.At, Due: d.NextAttemptAt, Attempt: a, Success: v.success, Gone: v.gone,
 		Jitter: e.opts.Random(),
 	})
 	if v.retryAfter > 0 {

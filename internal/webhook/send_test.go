@@ -101,8 +101,8 @@ func TestIndexDuesFindsWithoutAScanAndShrinks(t *testing.T) {
 	assert.Less(t, testing.AllocsPerRun(10, func() { _, _ = e.Delivery("msg_unknown") }), 50.0)
 	d.Open(time.Now())
 	for _, webhook := range []string{"b", "a"} {
-		for _, place := range slices.Collect(d.Dues.For(webhook)) {
-			d.RemoveDue(place, webhook)
+		for _, place := range slices.Collect(d.Unsent.For(webhook)) {
+			d.RemoveUnsent(place, webhook)
 		}
 		_, err := e.Delivery(id)
 		require.ErrorIs(t, err, model.ErrNotFound)

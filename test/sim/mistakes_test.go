@@ -42,7 +42,7 @@ var mistakes = []mistake{
 		"		_, _ = name, p\n	}\n	if c.ledger",
 	},
 	{
-		"a notification that is sent again drains again", "rules/drain.go",
+		"a notification that is sent again drains again", "rules/shutdown.go",
 		"known != nil && known.ReceivedAt.Equal(n.ReceivedAt)", "false",
 	},
 	{
@@ -50,7 +50,7 @@ var mistakes = []mistake{
 		"case p.Drain == nil, !hb.Timestamp.After(d.Now):\n		p.Drain = nil",
 	},
 	{
-		"what is taken over stays open", "rules/episode.go", "d.Peers.Served(p.Group, o.Subscription, p.Name()) {",
+		"what is taken over stays open", "rules/resolve.go", "d.Peers.Served(p.Group, o.Subscription, p.Name()) {",
 		"false {",
 	},
 	{"a shorter list drops nothing", "rules/heartbeat.go", "r.dropUnreported(d, old, &p)", ""},
@@ -58,7 +58,7 @@ var mistakes = []mistake{
 	{"a claim that was never begun is forgotten", "rules/drop.go", "without(subs, p.Serves)", "subs[:0]"},
 	{"a peer recovers what it does not serve", "rules/drop.go", "serves[o.Subscription]", "serves != nil"},
 	{"finished is ignored", "rules/finish.go", "n.Finished || emptied", "emptied"},
-	{"a late announcement undoes finished", "rules/drain.go", " || r.overtaken(d, &p, n)", ""},
+	{"a late announcement undoes finished", "rules/shutdown.go", " || r.followsFinished(d, &p, n)", ""},
 	{
 		"a process with an incarnation never rejoins", "rules/drain.go",
 		"if isAnother(p.Drain, hb) {\n		return true",
@@ -96,20 +96,20 @@ var mistakes = []mistake{
 		"	if r != nil {\n		d.writes[stored] = value\n	}\n	d.bytes",
 	},
 	{
-		"only one of several orphans is resolved", "state/peer.go",
-		"slices.Concat(changed, old.left(), p.left())", "changed",
+		"only one of several orphans is resolved", "state/peer_changes.go",
+		"slices.Concat(changed, old.orphaned(), p.orphaned())", "changed",
 	},
 	{
 		"what a silent peer served is no orphan", "rules/episode.go",
 		"		putOrphan(p.Episode, &o)\n", "",
 	},
 	{
-		"a webhook that arrived stays due", "rules/webhook.go", "	d.RemoveDue(s.Place, s.Webhook)\n	return First",
+		"a webhook that arrived stays due", "rules/webhook.go", "	d.RemoveUnsent(s.EventKey, s.Webhook)\n	return First",
 		"	return First",
 	},
 	{
 		"a webhook that failed is not sent again", "rules/webhook.go",
-		"		r.tryAgain(d, one, s)\n	}\n	d.Put", "		finish(d, one, DeadExhausted)\n	}\n	d.Put",
+		"		r.scheduleRetry(d, one, s)\n	}\n	d.Put", "		finish(d, one, DeadExhausted)\n	}\n	d.Put",
 	},
 	{
 		"a webhook is tried again as if it were new", "rules/webhook.go",

@@ -21,6 +21,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
@@ -163,7 +164,7 @@ func (w *world) crash(r *replica) {
 
 // seat is a replica's elector.
 type seat struct {
-	coordinator.Elector
+	ports.Elector
 
 	w *world
 	r *replica

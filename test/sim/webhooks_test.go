@@ -57,7 +57,7 @@ func (w *world) subscribe() {
 			d.PutWebhook(&state.Webhook{
 				ID: hook, URL: "http://receiver/", EventTypes: []string{"*"}, Secret: secret, Enabled: true,
 			})
-			w.receiver.since = state.EventPlace(d.Number, 0)
+			w.receiver.since = state.EventKey(d.Number, 0)
 			return nil
 		})
 	})

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/conformance"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 func TestConformance(t *testing.T) {
@@ -43,7 +43,7 @@ func TestConformance(t *testing.T) {
 func electors(p *place) conformance.ElectorBackend {
 	epochs, admin := counter(), p.open()
 	return conformance.ElectorBackend{
-		New: func(t *testing.T, identity string, epoch coordinator.EpochSource) conformance.Candidate {
+		New: func(t *testing.T, identity string, epoch ports.EpochSource) conformance.Candidate {
 			t.Helper()
 			if epoch == nil {
 				epoch = epochs

@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -103,7 +103,7 @@ func (w *writer) write(key string) error {
 	return err
 }
 
-func counter() coordinator.EpochSource {
+func counter() ports.EpochSource {
 	var last atomic.Uint64
 	return func(context.Context, string) (uint64, error) { return last.Add(1), nil }
 }

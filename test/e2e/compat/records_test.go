@@ -71,7 +71,7 @@ func checkRecords(t *testing.T, store string) {
 	encode(t, current, "directive", s.Directives.All())
 	encode(t, current, "event", s.Events.All())
 	encode(t, current, "webhook", s.Webhooks.All())
-	encode(t, current, "due", s.Dues.All())
+	encode(t, current, "due", s.Unsent.All())
 	encode(t, current, "delivery", s.Deliveries.All())
 	encode(t, current, "silence", s.Silences.All())
 	encode(t, current, "withheld", s.Withheld.All())

@@ -26,10 +26,10 @@ func TestRemoveDueUpdatesOnePairAndStoresTheRest(t *testing.T) {
 	d.Close()
 	d.Open(time.Time{})
 	sent := 0
-	assert.Less(t, testing.AllocsPerRun(49, func() { d.RemoveDue(EventPlace(1, 0), endpoints[sent]); sent++ }), 100.0)
-	_ = d.Try(func(*Draft) error { d.RemoveDue(EventPlace(1, 1), "wh_0"); return assert.AnError })
+	assert.Less(t, testing.AllocsPerRun(49, func() { d.RemoveUnsent(EventKey(1, 0), endpoints[sent]); sent++ }), 100.0)
+	_ = d.Try(func(*Draft) error { d.RemoveUnsent(EventKey(1, 1), "wh_0"); return assert.AnError })
 	loaded := New()
 	require.NoError(t, loaded.Load(d.Close()))
-	assert.Equal(t, 2950, d.Dues.Count(""))
-	assert.Equal(t, loaded.Dues.indexes[0].set.Keys(), d.Dues.indexes[0].set.Keys())
+	assert.Equal(t, 2950, d.Unsent.Count(""))
+	assert.Equal(t, loaded.Unsent.indexes[loaded.Unsent.byWebhook].set.Keys(), d.Unsent.indexes[d.Unsent.byWebhook].set.Keys())
 }

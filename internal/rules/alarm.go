@@ -9,9 +9,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// watch notes whether the subscription is served, and raises or ends its alarm.
-func (o *ownership) watch(events *batch) {
-	served, starting := o.Phase == model.PhaseServing, o.Phase == model.PhaseStarting
+// updateAlarm records whether the subscription is served. It emits subscription.unserved after alert_after without
+// service, and subscription.served when that ends.
+func (o *ownership) updateAlarm(events *batch) {
+	served := o.Phase == model.PhaseServing
+	starting := o.Phase == model.PhaseStarting
 	if !o.Owned() {
 		for _, p := range runnersOf(&o.d.State, o.Placement) {
 			served = served || p.Gone() || slices.Contains(p.Serves, o.Subscription)
@@ -26,10 +28,11 @@ func (o *ownership) watch(events *batch) {
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
 		patience := o.workload.AlertAfter
-		if starting { // counted from the last time that it was served, or repeated starts would hide an outage
+		// A start gets more time. It counts from DownSince, so that repeated starts cannot hide an outage.
+		if starting {
 			patience = max(patience, o.workload.StartWithin)
 		}
-		if !o.before(later(o.DownSince.Add(patience), o.d.QuietUntil)) {
+		if !o.waitsUntil(later(o.DownSince.Add(patience), o.d.QuietUntil)) {
 			o.Unserved = true
 			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
 		}
@@ -40,10 +43,11 @@ func (o *ownership) endAlarm(events *batch, reason string) {
 	if o.Unserved {
 		events.add(o.Placement, model.EventSubscriptionServed, reason)
 	}
-	o.DownSince, o.Unserved = time.Time{}, false
+	o.DownSince = time.Time{}
+	o.Unserved = false
 }
 
-// Obstacle says why a subscription is not served; "" if it is, or is paused.
+// Obstacle returns the reason why a subscription is not served. It returns "" if the subscription is served or paused.
 func Obstacle(s *state.State, x *state.Placement) string {
 	switch {
 	case x.DownSince.IsZero():
@@ -66,7 +70,8 @@ func Obstacle(s *state.State, x *state.Placement) string {
 	return "no_worker"
 }
 
-// batch gathers the events of one entry, so that a thousand subscriptions do not make a thousand webhook calls.
+// batch merges consecutive events of the same kind, so that a thousand subscriptions do not cause a thousand webhook
+// calls.
 type batch []batched
 
 type batched struct {
@@ -86,9 +91,12 @@ func (b *batch) add(x *state.Placement, kind model.EventType, reason string) {
 	}})
 }
 
-// emit writes all but the newest keep, which may still grow.
+// emit emits the batched events, oldest first. It holds back the last keep of them, to which more subscriptions may be
+// added.
 func (b *batch) emit(d *state.Draft, keep int) {
-	for ; len(*b) > keep; *b = (*b)[1:] {
-		d.Emit((*b)[0].kind, (*b)[0].data)
+	for len(*b) > keep {
+		oldest := (*b)[0]
+		*b = (*b)[1:]
+		d.Emit(oldest.kind, oldest.data)
 	}
 }

@@ -1,0 +1,57 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// balance starts one move in a settled fleet, from the most loaded worker to one with at least two subscriptions fewer.
+// The move queues the group for the next one. At most a tenth of the subscriptions move at a time.
+func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool) {
+	f := d.Fleets.Get(group)
+	if f == nil || d.Now.Before(settledAt(f)) || d.Placements.Moving(group) >= max(1, d.Placements.In(group, "")/10) {
+		return
+	}
+	skipped := len(immovable) > 0
+	x, to := r.surplus(&d.State, group, immovable)
+	if x == nil {
+		clear(immovable)
+		if skipped { // the moves since then may have made room for their subscriptions
+			x, to = r.surplus(&d.State, group, immovable)
+		}
+	}
+	if x != nil {
+		o := ownership{Placement: new(*x), d: d}
+		o.revoke(to.ID)
+		d.PutPlacement(o.Name(), o.Placement)
+	}
+}
+
+// surplus returns a subscription to move and its new worker, or nil. An overloaded worker gives up the subscription
+// that it has owned longest.
+func (r *Rules) surplus(s *state.State, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
+	for from := range s.Overloaded(group) {
+		if immovable[from.Name()] {
+			continue
+		}
+		owned := s.Placements.OwnedBy(group, from.ID)
+		slices.SortStableFunc(owned, func(a, b *state.Placement) int { return cmp.Compare(a.Token, b.Token) })
+		for _, x := range owned {
+			if x.Phase != model.PhaseServing {
+				continue
+			}
+			to := r.best(s, x, usualCandidates, func(p *state.Peer) rank {
+				return rank{avoided: x.Avoids(p), load: s.Placements.Load(group, p.ID)}
+			})
+			if to != nil && !x.Avoids(to) &&
+				s.Placements.Load(group, to.ID) <= s.Placements.Load(group, from.ID)-2 {
+				return x, to
+			}
+		}
+		immovable[from.Name()] = true
+	}
+	return nil, nil
+}

@@ -1,0 +1,111 @@
+package rules
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Balancing waits until a fleet has settled, so that a rollout does not move each subscription several times.
+const (
+	// A fleet with one version settles after settleAfter without a change, or after restlessFor of constant changes.
+	settleAfter = 30 * time.Second
+	restlessFor = 10 * time.Minute
+	// A fleet with several versions is probably in a rollout, so it uses these longer times.
+	mixedSettleAfter = 10 * time.Minute
+	mixedFor         = time.Hour
+)
+
+// A new fleet gathers before the first grant, so that its first worker does not get every subscription. Gathering
+// ends gatherFor after the latest worker joined, and at most gatherAtMost after the first.
+const (
+	gatherFor    = 3 * time.Second
+	gatherAtMost = 10 * time.Second
+)
+
+// reconcileFleets applies the queued changes of fleets, and their deadlines. It returns false if the entry is full.
+func reconcileFleets(d *state.Draft) (done bool) {
+	for !d.Full() {
+		c, found := d.PopFleetChange()
+		if !found {
+			break
+		}
+		changeFleet(d, c)
+	}
+	for f := range state.WhileRoom(d, d.Fleets.Due(d.Now)) {
+		putFleet(d, *f)
+	}
+	if d.Full() {
+		return false
+	}
+	for o := range d.UnusedOffers() {
+		d.ForgetOffer(o)
+		if d.Full() {
+			return false
+		}
+	}
+	return true
+}
+
+func changeFleet(d *state.Draft, c state.FleetChange) {
+	if d.Peers.Workers(c.Group) == 0 {
+		d.PutFleet(c.Group, nil)
+		return
+	}
+	now := d.Now.UTC()
+	f := *cmp.Or(d.Fleets.Get(c.Group), &state.Fleet{Group: c.Group, GatheringSince: now})
+	if now.Sub(f.ChangedAt) >= settleAfter {
+		f.RestlessSince = now
+	}
+	if d.Peers.Mixed(c.Group) {
+		f.MixedSince = cmp.Or(f.MixedSince, now)
+	} else {
+		f.MixedSince = time.Time{}
+	}
+	f.ChangedAt = now
+	if c.Joined != nil {
+		f.Newest = c.Joined.Version()
+	}
+	putFleet(d, f)
+}
+
+// putFleet stores a fleet with its next deadline. If the gathering has ended, it queues the subscriptions that waited
+// for that.
+func putFleet(d *state.Draft, f state.Fleet) {
+	f.Due = settledAt(&f)
+	if !f.GatheringSince.IsZero() {
+		if end := earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost)); d.Now.Before(end) {
+			f.Due = end
+		} else {
+			f.GatheringSince = time.Time{}
+			for x := d.Placements.NextWaiting(f.Group, ""); x != nil; x = d.Placements.NextWaiting(f.Group, x.Name()) {
+				d.MarkPlacement(x.Name())
+			}
+		}
+	}
+	if !d.Now.Before(f.Due) {
+		f.Due = time.Time{}
+	}
+	d.PutFleet(f.Group, &f)
+}
+
+// settledAt returns the time from which the fleet may be balanced.
+func settledAt(f *state.Fleet) time.Time {
+	if !f.MixedSince.IsZero() {
+		return earlier(f.ChangedAt.Add(mixedSettleAfter), f.MixedSince.Add(mixedFor))
+	}
+	return earlier(f.ChangedAt.Add(settleAfter), f.RestlessSince.Add(restlessFor))
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func gathering(s *state.State, group string) bool {
+	f := s.Fleets.Get(group)
+	return f != nil && !f.GatheringSince.IsZero()
+}

@@ -1,0 +1,122 @@
+package rules
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// closeEpisode resolves all of a peer's unresolved orphans, and moves the episode to the history.
+func (*Rules) closeEpisode(d *state.Draft, p *state.Peer, how model.Resolution) {
+	if p.Episode == nil {
+		return
+	}
+	resolve(d, p, how, "", func(*state.Orphan) bool { return true })
+	if len(p.Episode.Orphans) > 0 {
+		d.PutPast(&state.Past{Group: p.Group, ID: p.ID, ClosedAt: d.Now.UTC(), Episode: *p.Episode})
+	}
+	p.Episode = nil
+}
+
+// resolve resolves the peer's unresolved orphans that match, and emits one event for all of them. It reports whether
+// any matched.
+func resolve(
+	d *state.Draft, p *state.Peer, how model.Resolution, claimant string, which func(*state.Orphan) bool,
+) bool {
+	var subs, emitted []string
+	a := clone(p.Episode)
+	for o := range a.Open() {
+		if which(o) {
+			// A delayed orphan was never announced, so its end needs no event.
+			if o.State == model.OrphanOpen {
+				emitted = append(emitted, o.Subscription)
+			}
+			o.State = model.OrphanResolved
+			o.Resolution = how
+			o.ResolvedAt = d.Now.UTC()
+			subs = append(subs, o.Subscription)
+		}
+	}
+	if len(subs) == 0 {
+		return false
+	}
+	p.Episode = a
+	if len(emitted) == 0 {
+		return true
+	}
+	data := orphanData(d, p, emitted)
+	data.Resolution = how
+	data.Claimant = claimant
+	d.Emit(model.EventOrphanResolved, data)
+	return true
+}
+
+// Dismiss resolves one orphan at an operator's request.
+func (*Rules) Dismiss(d *state.Draft, name, id, reason string) error {
+	old := d.Peers.Get(name)
+	if old == nil || old.Episode == nil {
+		return model.ErrNotFound
+	}
+	p := *old
+	found := resolve(d, &p, model.ResolvedDismissed, "", func(o *state.Orphan) bool {
+		if o.ID != id {
+			return false
+		}
+		o.Reason = reason
+		return true
+	})
+	if !found {
+		return model.ErrEnded
+	}
+	d.PutPeer(&p)
+	return nil
+}
+
+// reconcileOrphans resolves the queued orphans and drops that a healthy peer now serves, or that are paused or retired.
+// If several peers left the same subscription behind, writing one record queues the next.
+func (r *Rules) reconcileOrphans(d *state.Draft) {
+	for name, dirty := range d.DirtyOrphans() {
+		if old := d.Peers.Get(name); old != nil {
+			p := *old
+			served := forgetDrops(&p, func(drop state.Drop) bool {
+				return d.Peers.Served(p.Group, drop.Subscription, "") || withdrawal(d, p.Group, drop.Subscription) != ""
+			})
+			taken := r.takeOver(d, &p, dirty)
+			withdrawn := withdraw(d, &p, dirty)
+			reduced := false
+			if !p.Gone() {
+				reduced = keepDropped(d, &p)
+			}
+			if len(served) > 0 || taken || withdrawn || reduced {
+				d.PutPeer(&p)
+			}
+		}
+		if d.Full() {
+			return
+		}
+	}
+}
+
+// takeOver resolves the orphans that another peer now serves. It emits one event for each claimant, and one for the
+// unclaimed orphans.
+func (*Rules) takeOver(d *state.Draft, p *state.Peer, dirty func(string) bool) (taken bool) {
+	by := map[string]string{}
+	for o := range p.Episode.Open() {
+		if dirty(o.Subscription) && d.Peers.Served(p.Group, o.Subscription, p.Name()) {
+			by[o.Subscription] = claimant(d, model.SubscriptionKey{Group: p.Group, Subscription: o.Subscription})
+		}
+	}
+	claimants := slices.Compact(slices.Sorted(maps.Values(by)))
+	for _, who := range claimants {
+		takenByThem := func(o *state.Orphan) bool {
+			claimed, is := by[o.Subscription]
+			return is && claimed == who
+		}
+		if resolve(d, p, model.ResolvedTakenOver, who, takenByThem) {
+			taken = true
+		}
+	}
+	return taken
+}

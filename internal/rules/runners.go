@@ -1,0 +1,29 @@
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// runnersOf returns a few of the peers that may be running a subscription, without the abandoned ones. They are enough
+// to tell none, one and several apart.
+func runnersOf(s *state.State, x *state.Placement) []*state.Peer {
+	return slices.DeleteFunc(s.Peers.Runners(x.Group, x.Subscription, 3+len(x.Abandoned)),
+		func(p *state.Peer) bool { return slices.Contains(x.Abandoned, p.Process()) })
+}
+
+// runsElsewhere reports whether a peer other than p may be running a subscription.
+func runsElsewhere(s *state.State, x *state.Placement, p *state.Peer) bool {
+	return slices.ContainsFunc(runnersOf(s, x), func(by *state.Peer) bool { return by != p })
+}
+
+// adopter returns the worker that already runs a free subscription and may keep it, or nil.
+func (r *Rules) adopter(s *state.State, now time.Time, x *state.Placement, runners []*state.Peer) *state.Peer {
+	mustWait := x.Pause != nil || x.Resting || (now.Before(x.NotBefore) && !x.Returns)
+	if len(runners) != 1 || mustWait || s.Claims.Get(x.Name()).Active() || !r.fits(s, runners[0], x) {
+		return nil
+	}
+	return runners[0]
+}

@@ -1,0 +1,186 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// clockTolerance is the largest clock skew that is ignored. Beyond it, a sender's deadline is converted to the
+// service's clock.
+const clockTolerance = 2 * time.Second
+
+// skewOf returns how far the sender's clock is behind the service's, or 0 if the difference is within clockTolerance.
+func skewOf(c *model.Clock) time.Duration {
+	if c.Offset <= clockTolerance && c.Offset >= -clockTolerance {
+		return 0
+	}
+	return c.Offset
+}
+
+// Shutdown applies a shutdown notification. alive is true if the peer sent a heartbeat within its timeout. Obsolete
+// notifications are recognised by the sender's own timestamps, before any correction for skew.
+func (r *Rules) Shutdown(
+	d *state.Draft, n *model.Shutdown, alive bool, clock model.Clock,
+) (model.Outcome, error) {
+	old := r.currentPeer(d, state.Name(n.Group, n.InstanceID))
+	if old == nil {
+		if err := r.admit(d, n.Group); err != nil {
+			return "", err
+		}
+		old = &state.Peer{
+			Group: n.Group, ID: n.InstanceID, FirstSeen: d.Now, Status: model.StatusUnknown,
+			Reported: n.Subscriptions,
+		}
+	}
+	if isRepeat(old, n) {
+		return model.OutcomeAccepted, nil
+	}
+	p := *old
+	drain := newDrain(d, &p, n, clock)
+	if r.isObsolete(&p, n, drain, alive, clock) {
+		return model.OutcomeIgnoredStale, nil
+	}
+	// Validation limits only the distance between initiated_at and the deadline, and initiated_at may be absent or far
+	// in the future.
+	drain.Deadline = model.Representable(earlier(deadline(d, n, drain, clock), r.latestDeadline(d))).UTC()
+	// Without an incarnation, a notification right after a start may be the previous process's.
+	drain.Unconfirmed = n.OnBehalf || n.Incarnation == "" && d.Now.Sub(p.StartedAt) < r.Timeout(p.Group)
+	finished := finishes(&p, n, drain)
+	outcome := model.OutcomeMerged
+	switch live := p.Drain; {
+	case live != nil && sameProcess(live, drain) && (n.Finished || r.followsFinished(d, &p, n)):
+		drain = closing(live, drain)
+	case live != nil && sameProcess(live, drain) && p.Status == model.StatusDraining:
+		drain = merged(live, drain)
+	default:
+		outcome = model.OutcomeAccepted
+		p.Drains++
+	}
+	p.LastSeen = later(p.LastSeen, clock.LastSeen.UTC())
+	if n.HasSubscriptions && (len(n.Subscriptions) > 0 || !n.Finished) {
+		// It stays zero for an empty list, which retires the subscriptions.
+		var due time.Time
+		p.Serves = n.Subscriptions
+		if len(p.Serves) > 0 {
+			due = d.Now.Add(r.Timeout(p.Group))
+		}
+		if !old.Gone() {
+			drop(d, &p, without(old.Serves, p.Serves), due)
+		}
+	}
+	if p.Incarnation == "" {
+		p.Incarnation = n.Incarnation
+	}
+	p.Drain = drain
+	if finished {
+		markFinished(d, &p)
+	}
+	// The peer may have started subscriptions since its last heartbeat. So no subscription is handed over before the
+	// next one.
+	p.WorkFinished = !drain.FinishedAt.IsZero()
+	p.Overdue = false
+	p.HandsOver = false
+	if outcome == model.OutcomeMerged { // peer.draining was already emitted
+		r.reviseEpisode(d, &p, p.Serves)
+	} else {
+		r.leave(d, &p, model.StatusDraining, model.EventPeerDraining)
+	}
+	r.endDrain(d, p.Name())
+	return outcome, nil
+}
+
+// isRepeat reports whether the notification is a retry of one that was already applied.
+func isRepeat(p *state.Peer, n *model.Shutdown) bool {
+	return !n.ReceivedAt.IsZero() &&
+		slices.ContainsFunc([]*state.Drain{p.Drain, p.Undone}, func(known *state.Drain) bool {
+			return known != nil && known.ReceivedAt.Equal(n.ReceivedAt)
+		})
+}
+
+func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock model.Clock) *state.Drain {
+	drain := &state.Drain{
+		Intent: n.Intent, InitiatedAt: n.InitiatedAt, ExpectedCompletionAt: n.ExpectedCompletionAt,
+		ReceivedAt: d.Now.UTC(), InFlightCount: n.InFlightCount, Metadata: n.Metadata, Incarnation: n.Incarnation,
+	}
+	if !n.ReceivedAt.IsZero() {
+		drain.ReceivedAt = n.ReceivedAt
+	}
+	if drain.InitiatedAt.IsZero() {
+		drain.InitiatedAt = d.Now.Add(-skewOf(&clock)).UTC() // now, by the sender's clock
+	}
+	if n.HasDrainTimeout {
+		drain.ExpectedCompletionAt = model.Representable(drain.InitiatedAt.Add(n.DrainTimeout))
+	}
+	if drain.Incarnation == "" {
+		drain.Incarnation = p.Incarnation
+	}
+	return drain
+}
+
+// isObsolete reports whether a notification must be ignored. That is so for a duplicate, for one from a replaced
+// process, and for one whose deadline was over a timeout before the peer's newest heartbeat.
+func (r *Rules) isObsolete(p *state.Peer, n *model.Shutdown, drain *state.Drain, alive bool, clock model.Clock) bool {
+	if superseded(p, n.Incarnation, n.InitiatedAt, alive) || predates(p, n, clock) {
+		return true
+	}
+	// The final notification of a drain may repeat initiated_at, and may arrive long after the deadline.
+	latest := cmp.Or(p.Drain, p.Undone)
+	open := latest != nil && (latest == p.Drain || latest.FinishedAt.IsZero())
+	if n.Finished && open && latest.Incarnation == p.Incarnation && latest.InitiatedAt.Equal(n.InitiatedAt) {
+		return false
+	}
+	if live := p.Drain; live != nil && !n.InitiatedAt.IsZero() && live.InitiatedAt.Equal(n.InitiatedAt) &&
+		sameProcess(live, drain) {
+		return true
+	}
+	if undone := p.Undone; undone != nil && !n.InitiatedAt.IsZero() && !n.InitiatedAt.After(undone.InitiatedAt) &&
+		(n.Incarnation == "" || n.Incarnation == undone.Incarnation) {
+		return true
+	}
+	return !n.HasDrainTimeout && !clock.Newest.IsZero() &&
+		clock.Newest.Sub(drain.ExpectedCompletionAt) > r.Timeout(p.Group)
+}
+
+func sameProcess(a, b *state.Drain) bool {
+	return a.Incarnation == b.Incarnation || a.Incarnation == "" || b.Incarnation == ""
+}
+
+// deadline returns the end of a drain by the service's clock.
+func deadline(d *state.Draft, n *model.Shutdown, drain *state.Drain, clock model.Clock) time.Time {
+	switch {
+	case n.Finished:
+		return d.Now
+	case n.HasDrainTimeout:
+		return d.Now.Add(n.DrainTimeout)
+	case !drain.ExpectedCompletionAt.After(drain.InitiatedAt):
+		return d.Now
+	case clock.Known:
+		return drain.ExpectedCompletionAt.Add(skewOf(&clock))
+	}
+	return drain.ExpectedCompletionAt
+}
+
+// latestDeadline is the end of the longest drain that could begin now.
+func (r *Rules) latestDeadline(d *state.Draft) time.Time {
+	return d.Now.Add(cmp.Or(r.MaxDrain, model.DefaultLimits().MaxDrain)).UTC()
+}
+
+// merged combines the current drain with a further notification. The newer of the two sets the deadline and the counts,
+// and the more urgent intent wins.
+func merged(live, drain *state.Drain) *state.Drain {
+	newest := *drain
+	if drain.InitiatedAt.Before(live.InitiatedAt) {
+		newest = *live
+	}
+	for _, other := range []*state.Drain{live, drain} {
+		if other.Intent.Urgency() > newest.Intent.Urgency() {
+			newest.Intent = other.Intent
+		}
+	}
+	newest.Unconfirmed = live.Unconfirmed && drain.Unconfirmed
+	return &newest
+}

@@ -1,0 +1,125 @@
+package state
+
+import (
+	"iter"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// Claim is a peer's exclusive right to take over a subscription. Only a subscription's newest claim is stored.
+type Claim struct {
+	Group        string           `json:"group"`
+	Subscription string           `json:"subscription"`
+	ID           string           `json:"id"`
+	Holder       string           `json:"holder"`
+	Token        uint64           `json:"token"`
+	State        model.ClaimState `json:"state"`
+	// Ready is true once every previous owner of the subscription has stopped. The holder must not start before that.
+	Ready     bool      `json:"ready,omitempty"`
+	ClaimedAt time.Time `json:"claimed_at"`
+	EndedAt   time.Time `json:"ended_at,omitzero"`
+	// ReadyAt is when the claim became ready. It is zero if the claim was ready from the start.
+	ReadyAt time.Time `json:"ready_at,omitzero"`
+	// OrphanID is the id of the claimed orphan, or "" if the subscription was not an orphan.
+	OrphanID string `json:"orphan_id,omitempty"`
+	// Until is set if the holder was unknown when it claimed. The claim expires then, unless the holder has sent a
+	// heartbeat.
+	Until time.Time `json:"until,omitzero"`
+}
+
+// Name returns the key of the record in its table.
+func (c *Claim) Name() string { return Name(c.Group, c.Subscription) }
+
+// Active reports whether the claim is in force, so that no other peer can claim the subscription.
+func (c *Claim) Active() bool { return c != nil && c.State == model.ClaimActive }
+
+// Claims is the table of each subscription's newest claim, keyed by group and subscription.
+type Claims struct {
+	Table[Claim]
+
+	byHolder, byDeadline, byEnd, byScope indexID
+	activeCounts                         tallyID
+}
+
+func newClaims() Claims {
+	t := Claims{Table: newTable[Claim]("claim")}
+	t.byHolder = t.addIndex(func(c *Claim, list func(key ...string)) {
+		if c.Active() {
+			list(c.Group, c.Holder)
+		}
+	})
+	t.byDeadline = t.addIndex(func(c *Claim, list func(key ...string)) {
+		if c.Active() && !c.Until.IsZero() {
+			list(timeKey(c.Until))
+		}
+	})
+	t.byEnd = t.addIndex(func(c *Claim, list func(key ...string)) {
+		if !c.Active() {
+			list(timeKey(c.EndedAt))
+		}
+	})
+	t.byScope = t.addIndex(func(c *Claim, list func(key ...string)) {
+		for _, scope := range scopes(c.Group, c.Holder, c.Subscription) {
+			list(string(scope), string(c.State), SortKey(c.ID))
+		}
+	})
+	t.activeCounts = t.addTally(func(c *Claim, count func(n int, of ...string)) {
+		if c.Active() {
+			count(1)
+			count(1, c.Group)
+		}
+	})
+	t.updateJoined = (*State).indexClaim
+	return t
+}
+
+// OwnedBy yields the names of a peer's active claims.
+func (t *Claims) OwnedBy(group, id string) iter.Seq[string] { return t.listed(t.byHolder, group, id) }
+
+// CountOwnedBy counts a peer's active claims.
+func (t *Claims) CountOwnedBy(group, id string) int { return t.span(t.byHolder, group, id).count() }
+
+// Newest lists the claims of a scope in some states (none for all), newest first.
+func (t *Claims) Newest(scope Scope, states ...model.ClaimState) List[*Claim] {
+	return inStates(t.span(t.byScope, string(scope)), states, t.readSortKey)
+}
+
+// ByID returns the claim with an id. It returns nil if the id is unknown, or a newer claim has replaced it.
+func (t *Claims) ByID(id string) *Claim {
+	for _, in := range t.span(t.byScope, "").branches() {
+		if name, found := in.under(SortKey(id)).first(""); found && t.Get(name).ID == id {
+			return t.Get(name)
+		}
+	}
+	return nil
+}
+
+// Active counts the active claims.
+func (t *Claims) Active() int { return t.counted(t.activeCounts) }
+
+// ActiveIn counts the active claims of a group ("" for all).
+func (t *Claims) ActiveIn(group string) int { return t.counted(t.activeCounts, group) }
+
+// Ended counts the claims that are no longer active.
+func (t *Claims) Ended() int { return t.Len() - t.Active() }
+
+// OldestEnded returns the claim that ended first, or nil.
+func (t *Claims) OldestEnded() *Claim { return first(&t.Table, t.byEnd) }
+
+// ForgetClaim removes a claim's record.
+func (d *Draft) ForgetClaim(name string) { put(d, &d.Claims.Table, name, nil) }
+
+// Expired yields the claims whose holders sent no first heartbeat before their deadline.
+func (t *Claims) Expired(now time.Time) iter.Seq[*Claim] { return due(&t.Table, t.byDeadline, now) }
+
+// PutClaim writes a claim's record.
+func (d *Draft) PutClaim(c *Claim) {
+	put(d, &d.Claims.Table, c.Name(), c)
+	d.dirtyClaims.Insert(c.Name())
+	d.handovers = append(d.handovers, c.Group)
+	d.changedReplies = append(d.changedReplies, Name(c.Group, c.Holder))
+	if d.Placements.Get(c.Name()) != nil {
+		d.dirtyPlacements.Insert(c.Name())
+	}
+}

@@ -1,0 +1,63 @@
+package state
+
+import (
+	"iter"
+	"time"
+)
+
+// Conflict is a subscription that more than one healthy peer serves.
+type Conflict struct {
+	Group        string `json:"group"`
+	Subscription string `json:"subscription"`
+	// Since is when the conflict began. If it still exists at Until, the rules emit an event and set Announced.
+	Since     time.Time `json:"since"`
+	Until     time.Time `json:"until"`
+	Announced bool      `json:"announced,omitempty"`
+}
+
+// Name returns the key of the record in its table.
+func (c *Conflict) Name() string { return Name(c.Group, c.Subscription) }
+
+// Conflicts is the table of current conflicts, keyed by group and subscription.
+type Conflicts struct {
+	Table[Conflict]
+
+	byDeadline, announced indexID
+}
+
+func newConflicts() Conflicts {
+	t := Conflicts{Table: newTable[Conflict]("conflict")}
+	t.byDeadline = t.addIndex(func(c *Conflict, list func(key ...string)) {
+		if !c.Announced {
+			list(timeKey(c.Until))
+		}
+	})
+	t.announced = t.addIndex(func(c *Conflict, list func(key ...string)) {
+		if c.Announced {
+			list()
+		}
+	})
+	return t
+}
+
+// Unannounced yields the conflicts that have lasted for their timeout and were not announced.
+func (t *Conflicts) Unannounced(now time.Time) iter.Seq[*Conflict] {
+	return due(&t.Table, t.byDeadline, now)
+}
+
+// In counts the announced conflicts of a group.
+func (t *Conflicts) In(group string) int { return t.Announced(group).Len }
+
+// Announced lists the announced conflicts of a group ("" for all).
+func (t *Conflicts) Announced(group string) List[*Conflict] {
+	return listOf(t.span(t.announced).inGroup(group), t.readName)
+}
+
+// Groups yields the groups that have an announced conflict.
+func (t *Conflicts) Groups() iter.Seq[string] { return t.span(t.announced).parts() }
+
+// PutConflict writes a conflict's record.
+func (d *Draft) PutConflict(c *Conflict) { put(d, &d.Conflicts.Table, c.Name(), c) }
+
+// EndConflict deletes the record of an ended conflict.
+func (d *Draft) EndConflict(name string) { put(d, &d.Conflicts.Table, name, nil) }

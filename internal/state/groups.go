@@ -1,0 +1,17 @@
+package state
+
+func (s *State) indexGroup(group string) {
+	if s.Peers.In(group)+s.Placements.In(group, "") == 0 {
+		s.groups.Delete(group)
+	} else if !s.groups.Contains(group) {
+		s.groups.Insert(group)
+	}
+}
+
+// Groups lists the groups that have peers, or subscriptions that should run.
+func (s *State) Groups() List[string] {
+	return listOf(span{keys: s.groups}, func(group string) (string, string) { return group, group })
+}
+
+// HasGroup reports whether a group has peers, or subscriptions that should run.
+func (s *State) HasGroup(group string) bool { return s.groups.Contains(group) }

@@ -1,0 +1,78 @@
+package state
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// sep joins the parts of a name. No part contains it, because validation rejects control characters.
+const sep = "\x00"
+
+// Name joins parts, such as a group and an instance id, into the key of a record. Names sort by their first part, then
+// by the second, and so on.
+func Name(parts ...string) string { return strings.Join(parts, sep) }
+
+// Parts splits a name into the parts that Name joined.
+func Parts(name string) []string { return strings.Split(name, sep) }
+
+// GroupOf returns the first part of a name, which is the group in every name that has one.
+func GroupOf(name string) string {
+	group, _, _ := strings.Cut(name, sep)
+	return group
+}
+
+// SplitName returns the first part of a name and the rest, such as a peer's group and instance id.
+func SplitName(name string) (group, rest string) {
+	group, rest, _ = strings.Cut(name, sep)
+	return group, rest
+}
+
+// PeerKeyOf returns the peer of a name that begins with a group and an instance id.
+func PeerKeyOf(name string) model.PeerKey {
+	group, rest := SplitName(name)
+	id, _, _ := strings.Cut(rest, sep)
+	return model.PeerKey{Group: group, InstanceID: id}
+}
+
+// PeerName returns the name of a peer's record.
+func PeerName(k model.PeerKey) string { return Name(k.Group, k.InstanceID) }
+
+// LastPart returns the last part of a name.
+func LastPart(name string) string { return name[strings.LastIndex(name, sep)+1:] }
+
+// prefixOf returns the prefix of all names that begin with these parts and have more.
+func prefixOf(parts []string) string {
+	if len(parts) == 0 {
+		return ""
+	}
+	return Name(parts...) + sep
+}
+
+// key returns the store's key for a record. It escapes each part, because a name may contain a slash.
+func key(family, name string) string {
+	var b strings.Builder
+	b.WriteString(family)
+	for _, part := range Parts(name) {
+		b.WriteByte('/')
+		b.WriteString(url.PathEscape(part))
+	}
+	return b.String()
+}
+
+// parseKey splits a store's key into the family and the name of its record.
+func parseKey(stored string) (family, name string, err error) {
+	family, rest, _ := strings.Cut(stored, "/")
+	parts := strings.Split(rest, "/")
+	for i := range parts {
+		if parts[i], err = url.PathUnescape(parts[i]); err != nil {
+			return "", "", fmt.Errorf("the key %q: %w", stored, err)
+		}
+	}
+	return family, Name(parts...), nil
+}
+
+// after returns a key that sorts after all names whose first part is part, and before the next first part.
+func after(part string) string { return part + "\x01" }

@@ -1,0 +1,57 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+)
+
+// PutPeer writes a peer's record. The caller must not modify p afterwards, because readers share it.
+func (d *Draft) PutPeer(p *Peer) { d.replacePeer(p.Name(), p) }
+
+// ForgetPeer removes a peer's record.
+func (d *Draft) ForgetPeer(name string) { d.replacePeer(name, nil) }
+
+func (d *Draft) replacePeer(name string, p *Peer) {
+	old := d.Peers.Get(name)
+	put(d, &d.Peers.Table, name, p)
+	d.writtenPeers = append(d.writtenPeers, name)
+	old, p = narrowToResolved(old, p)
+	d.markClaims(name, old, p)
+	changed := difference(old.served(), p.served())
+	d.MarkPeer(name, changed)
+	d.markPlacements(name, old, p, changed)
+	group := cmp.Or(p, old).Group
+	if old.origin().Episode != nil || p.origin().Episode != nil {
+		d.handovers = append(d.handovers, group)
+	}
+	for _, sub := range slices.Concat(changed, old.orphaned(), p.orphaned()) {
+		if by := d.Peers.OrphanOwner(group, sub); by != nil {
+			d.dirtyOrphans.Insert(Name(by.Group, by.ID, sub))
+		}
+	}
+	for _, sub := range changed {
+		for by := range d.Peers.listed(d.Peers.byDrop, group, sub) {
+			d.dirtyOrphans.Insert(by)
+		}
+	}
+	if p != nil && !p.Gone() && p.Episode != nil {
+		d.dirtyOrphans.Insert(name)
+	}
+}
+
+// markClaims queues the active claims that a change of a peer may affect: its own, and those on subscriptions that it
+// serves or left behind.
+func (d *Draft) markClaims(name string, old, p *Peer) {
+	if d.Claims.Active() == 0 {
+		return
+	}
+	group, id := SplitName(name)
+	for claim := range d.Claims.OwnedBy(group, id) {
+		d.dirtyClaims.Insert(claim)
+	}
+	for _, sub := range slices.Concat(old.served(), p.served(), old.orphaned(), p.orphaned(), old.mayRun()) {
+		if on := Name(group, sub); d.Claims.Get(on).Active() {
+			d.dirtyClaims.Insert(on)
+		}
+	}
+}

@@ -1,0 +1,224 @@
+package state
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/tidwall/btree"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// placing queues the records that placement must evaluate again after a change.
+type placing struct {
+	dirtyPlacements, dirtyBalance, dirtyOffers btree.Set[string]
+	// dirtyWorkers names the workers that may have room for more subscriptions now.
+	dirtyWorkers btree.Set[string]
+	fleetChanges []FleetChange
+	// turnOf is the group whose dirty placements are being popped. After turnLeft more of them, the next group has its
+	// turn.
+	turnOf   string
+	turnLeft int
+}
+
+// FleetChange records that a worker joined, left or began to drain. Joined is nil unless the worker joined.
+type FleetChange struct {
+	Group  string
+	Joined *Peer
+}
+
+// markPlacements queues the placement work that a change of a peer causes. changed lists the subscriptions that the
+// peer began or ceased to serve.
+func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
+	group := cmp.Or(p, old).Group
+	joined := p.Placed() && !p.Gone() && (!old.Placed() || old.Gone() || old.Incarnation != p.Incarnation)
+	switch {
+	case joined:
+		d.fleetChanges = append(d.fleetChanges, FleetChange{group, p})
+	case old.Placed() != p.Placed(), p.Placed() && (old.Gone() != p.Gone() || old.Version() != p.Version()):
+		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
+	}
+	if old.Placed() {
+		d.dirtyOffers.Insert(Name(group, old.Worker.Offer))
+	}
+	if p.Eligible() && (joined || !old.Eligible() || !old.Worker.Same(p.Worker)) {
+		d.dirtyWorkers.Insert(name)
+		d.dirtyBalance.Insert(group)
+	}
+	if d.Placements.In(group, "") == 0 {
+		return
+	}
+	for owned := range d.Placements.listed(d.Placements.byOwner, Parts(name)...) {
+		d.dirtyPlacements.Insert(owned)
+	}
+	for _, sub := range slices.Concat(changed, old.unsettled(), p.unsettled()) {
+		if on := Name(group, sub); d.Placements.Get(on) != nil {
+			d.dirtyPlacements.Insert(on)
+		}
+	}
+}
+
+// unsettled returns the subscriptions whose placement any change of this peer may affect: the pending, orphaned and
+// dropped ones. For a placed or departed peer, it adds the reported ones.
+func (p *Peer) unsettled() []string {
+	if p == nil {
+		return nil
+	}
+	subs := slices.Concat(p.Pending, p.orphaned())
+	if p.Gone() || p.Worker != nil {
+		subs = append(subs, p.Reported...)
+	}
+	for _, drop := range p.Drops {
+		subs = append(subs, drop.Subscription)
+	}
+	return subs
+}
+
+// markAllPlacements queues all placement work for a new leader. The previous leader may have run version 4dae72d, which
+// changes peers without updating placements.
+func (d *Draft) markAllPlacements() {
+	for name := range d.Placements.All() {
+		d.dirtyPlacements.Insert(name)
+	}
+	for group, w := range d.Workloads.All() {
+		d.markNames(group, w.Subscriptions)
+	}
+	groups := map[string]bool{}
+	for name, o := range d.Offers.All() {
+		d.markNames(o.Group, o.CanServe)
+		d.dirtyOffers.Insert(name)
+		groups[o.Group] = true
+	}
+	for group := range d.Fleets.All() {
+		groups[group] = true
+	}
+	// After a failover, dead workers look healthy for one timeout. So the calm period starts again.
+	for _, group := range slices.Sorted(maps.Keys(groups)) {
+		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
+	}
+	for _, s := range d.Stalls.All() {
+		d.MarkPeer(Name(s.Group, s.InstanceID), nil)
+	}
+}
+
+// PopFleetChange removes and returns the oldest queued change. found is false if there is none.
+func (d *Draft) PopFleetChange() (c FleetChange, found bool) {
+	if len(d.fleetChanges) == 0 {
+		return c, false
+	}
+	c = d.fleetChanges[0]
+	d.fleetChanges = d.fleetChanges[1:]
+	return c, true
+}
+
+// UnusedOffers pops and yields the offers that no healthy worker sends any more.
+func (d *Draft) UnusedOffers() iter.Seq[*Offer] {
+	return func(yield func(*Offer) bool) {
+		for name := range popAll(&d.dirtyOffers) {
+			o := d.Offers.Get(name)
+			if o != nil && d.Peers.counted(d.Peers.workerCounts, o.Group, offering, o.ID) == 0 && !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+// DirtyWorkers pops and yields the names of the workers that may have room for more subscriptions now.
+func (d *Draft) DirtyWorkers() iter.Seq[string] { return popAll(&d.dirtyWorkers) }
+
+// MarkWorker queues a worker again, so that the next entry continues to fill it.
+func (d *Draft) MarkWorker(name string) { d.dirtyWorkers.Insert(name) }
+
+// DirtyBalance pops and yields the groups whose loads may be uneven. Every change of a placement queues its group
+// again.
+func (d *Draft) DirtyBalance() iter.Seq[string] { return popAll(&d.dirtyBalance) }
+
+// PutPlacement writes a placement, and queues the records that it affects. If x is nil, it deletes the placement.
+func (d *Draft) PutPlacement(name string, x *Placement) {
+	old := d.Placements.Get(name)
+	put(d, &d.Placements.Table, name, x)
+	group := cmp.Or(x, old).Group
+	d.dirtyPlacements.Insert(name)
+	d.dirtyBalance.Insert(group)
+	if d.Claims.Get(name).Active() {
+		d.dirtyClaims.Insert(name)
+	}
+	for _, version := range []*Placement{old, x} {
+		if version.Owned() {
+			d.changedReplies = append(d.changedReplies, Name(group, version.Owner.ID))
+		}
+	}
+	if id := old.chargedTo(); id != "" && id != x.chargedTo() {
+		d.dirtyWorkers.Insert(Name(group, id))
+	}
+	if old.Owned() && !x.Owned() {
+		d.dirtyWorkers.Insert(Name(group, old.Owner.ID))
+	}
+	if x.Owned() && (old == nil || old.Token != x.Token) {
+		d.granted = append(d.granted, x)
+	}
+}
+
+// MarkPlacement queues a subscription's placement for the rules.
+func (d *Draft) MarkPlacement(name string) { d.dirtyPlacements.Insert(name) }
+
+// DirtyPlacements pops and yields the names of the queued placements, and then yields those whose deadline has passed.
+// A write queues its placement again, so the caller must bound the loop.
+func (d *Draft) DirtyPlacements() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		popAll := func() bool {
+			for name, some := d.popPlacement(); some; name, some = d.popPlacement() {
+				if !yield(name) {
+					return false
+				}
+			}
+			return true
+		}
+		if !popAll() {
+			return
+		}
+		for x := range due(&d.Placements.Table, d.Placements.byDue, d.Now) {
+			if !yield(x.Name()) || !popAll() {
+				return
+			}
+		}
+	}
+}
+
+// popPlacement takes from the groups in turn, so that 10,000 new subscriptions in one group do not delay a takeover in
+// another.
+func (d *Draft) popPlacement() (name string, found bool) {
+	const turn = 50
+	all := span{keys: &d.dirtyPlacements}
+	name, found = all.inGroup(d.turnOf).first("")
+	if !found || d.turnLeft == 0 {
+		name, found = all.first(after(d.turnOf))
+		if !found { // after the last group comes the first
+			name, found = all.first("")
+		}
+		d.turnOf = GroupOf(name)
+		d.turnLeft = turn
+	}
+	d.turnLeft--
+	d.dirtyPlacements.Delete(name)
+	return name, found
+}
+
+// MarkOrphans queues the drops and the unresolved orphan of a subscription for the rules. It reports whether it found
+// any.
+func (d *Draft) MarkOrphans(group, sub string) (found bool) {
+	for name := range d.Peers.listed(d.Peers.byDrop, group, sub) {
+		d.dirtyOrphans.Insert(Name(name, sub))
+		found = true
+	}
+	if p := d.Peers.OrphanOwner(group, sub); p != nil && p.Episode.Find(sub).State != model.OrphanResolved {
+		d.dirtyOrphans.Insert(Name(group, p.ID, sub))
+		found = true
+	}
+	return found
+}
+
+// PlacementsPending reports whether placements are still queued for the rules.
+func (d *Draft) PlacementsPending() bool { return d.dirtyPlacements.Len() > 0 }

@@ -1,0 +1,125 @@
+package state
+
+import "github.com/coordsvc/coordsvc/internal/model"
+
+// Placements is the table of the subscriptions that should run, keyed by group and subscription.
+type Placements struct {
+	Table[Placement]
+
+	byOwner, byUnconfirmed, waiting, byDue, byCondition indexID
+	conditionCounts, loadCounts                         tallyID
+}
+
+// The counters of the tallies, apart from the conditions.
+const (
+	moving      = "moving"
+	suspects    = "suspects"
+	listedNames = "names"
+	listedBytes = "bytes"
+)
+
+func newPlacements() Placements {
+	t := Placements{Table: newTable[Placement](extension + "placement")}
+	t.byOwner = t.addIndex(func(x *Placement, list func(key ...string)) {
+		if x.Owned() {
+			list(x.Group, x.Owner.ID)
+		}
+	})
+	t.byUnconfirmed = t.addIndex(func(x *Placement, list func(key ...string)) {
+		if x.Owned() && x.Phase != model.PhaseServing {
+			list(x.Group, x.Owner.ID, EventName(x.Listed))
+		}
+	})
+	t.waiting = t.addIndex(func(x *Placement, list func(key ...string)) {
+		if x.Waiting {
+			list()
+		}
+	})
+	t.byDue = t.addIndex(func(x *Placement, list func(key ...string)) {
+		if !x.Due.IsZero() {
+			list(timeKey(x.Due))
+		}
+	})
+	t.byCondition = t.addIndex(func(x *Placement, list func(key ...string)) {
+		list(string(x.Condition()))
+	})
+	t.conditionCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
+		for _, group := range []string{x.Group, ""} {
+			count(1, group, "")
+			count(1, group, string(x.Condition()))
+		}
+		if x.Owned() && x.Phase != model.PhaseServing {
+			count(1, x.Group, moving)
+		}
+	})
+	t.loadCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
+		if id := x.chargedTo(); id != "" {
+			count(1, x.Group, id)
+			if x.Suspect() {
+				count(1, x.Group, id, suspects)
+			}
+		}
+		if x.Owned() {
+			count(1, x.Group, x.Owner.ID, listedNames)
+			count(len(x.Subscription), x.Group, x.Owner.ID, listedBytes)
+		}
+	})
+	t.updateJoined = (*State).indexPlacement
+	return t
+}
+
+// In counts a group's subscriptions that are in a condition. "" stands for all groups, and for any condition.
+func (t *Placements) In(group string, c Condition) int {
+	return t.counted(t.conditionCounts, group, string(c))
+}
+
+// Moving counts a group's subscriptions that are starting or stopping.
+func (t *Placements) Moving(group string) int { return t.counted(t.conditionCounts, group, moving) }
+
+// Load counts the subscriptions that a worker serves, is starting, or will get in a handover.
+func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id) }
+
+// Suspects counts the subscriptions in a worker's load that have recently lost several owners to crashes.
+func (t *Placements) Suspects(group, id string) int {
+	return t.counted(t.loadCounts, group, id, suspects)
+}
+
+// ListSize returns the number and the total length of the names that a worker must list in a heartbeat. It includes the
+// subscriptions that the worker is stopping.
+func (t *Placements) ListSize(group, id string) (names, bytes int) {
+	return t.counted(t.loadCounts, group, id, listedNames), t.counted(t.loadCounts, group, id, listedBytes)
+}
+
+// OwnedBy returns the placements that any process with an instance id owns.
+func (t *Placements) OwnedBy(group, id string) (owned []*Placement) {
+	for name := range t.listed(t.byOwner, group, id) {
+		owned = append(owned, t.Get(name))
+	}
+	return owned
+}
+
+// Confirms reports whether the revisions after from, up to to, tell a worker to start or stop a subscription that is
+// still pending.
+func (t *Placements) Confirms(group, id string, from, to uint64) bool {
+	key, found := t.span(t.byUnconfirmed, group, id).first(EventName(from + 1))
+	return found && key < EventName(to+1)
+}
+
+// NextWaiting returns a group's first placement after the name previous that waits for a worker, or nil.
+func (t *Placements) NextWaiting(group, previous string) *Placement {
+	name, _ := t.span(t.waiting).inGroup(group).first(previous + sep)
+	return t.Get(name)
+}
+
+// Select lists a group's placements that are in one of the conditions, by name. "" is all groups, and no condition is
+// any.
+func (t *Placements) Select(group string, conditions ...Condition) List[*Placement] {
+	if len(conditions) == 0 {
+		conditions = []Condition{Unserved, Missing, Paused, Served}
+	}
+	var lists []List[*Placement]
+	for c := range Set(conditions) {
+		lists = append(lists, listOf(t.span(t.byCondition, string(c)).inGroup(group), t.readName))
+	}
+	return Union(lists...)
+}

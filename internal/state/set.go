@@ -1,0 +1,38 @@
+package state
+
+import "slices"
+
+// Set returns the names of some lists as a set.
+func Set[S ~string](lists ...[]S) map[S]bool {
+	set := map[S]bool{}
+	for _, list := range lists {
+		for _, name := range list {
+			set[name] = true
+		}
+	}
+	return set
+}
+
+// difference returns the strings that are in exactly one of the two lists.
+func difference(a, b []string) (only []string) {
+	if slices.Equal(a, b) {
+		return nil
+	}
+	const inA, inB = 1, 2
+	in := make(map[string]int, len(a)+len(b))
+	for _, s := range a {
+		in[s] |= inA
+	}
+	for _, s := range b {
+		in[s] |= inB
+	}
+	for _, list := range [][]string{a, b} {
+		for _, s := range list {
+			if in[s] != inA|inB {
+				only = append(only, s)
+				in[s] = inA | inB // so that a duplicate is not listed again
+			}
+		}
+	}
+	return only
+}

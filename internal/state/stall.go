@@ -1,0 +1,37 @@
+package state
+
+import "time"
+
+// Stall records that a peer is behind with a subscription, and that its position has stopped advancing.
+type Stall struct {
+	Group        string    `json:"group"`
+	InstanceID   string    `json:"instance_id"`
+	Subscription string    `json:"subscription"`
+	Position     int64     `json:"position"`
+	Since        time.Time `json:"since"`
+}
+
+// Name returns the key of the record in its table.
+func (s *Stall) Name() string { return Name(s.Group, s.InstanceID, s.Subscription) }
+
+// Stalls is the table of current stalls, keyed by group, instance id and subscription.
+type Stalls struct {
+	Table[Stall]
+
+	counts tallyID
+}
+
+func newStalls() Stalls {
+	t := Stalls{Table: newTable[Stall](extension + "stall")}
+	t.counts = t.addTally(func(s *Stall, count func(n int, of ...string)) {
+		count(1, s.Group)
+		count(1, "")
+	})
+	return t
+}
+
+// In counts the stalls of a group ("" for all).
+func (t *Stalls) In(group string) int { return t.counted(t.counts, group) }
+
+// PutStall writes a stall's record; nil removes it.
+func (d *Draft) PutStall(name string, s *Stall) { put(d, &d.Stalls.Table, name, s) }

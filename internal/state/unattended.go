@@ -1,0 +1,61 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// UnattendedOrphans lists the dismissed orphans of a group ("" for all) whose subscriptions no peer works on.
+func (s *State) UnattendedOrphans(group string) List[OrphanRef] {
+	return listOf(span{keys: s.unattended}.inGroup(group), func(name string) (string, OrphanRef) {
+		in, sub, _ := strings.Cut(name, sep)
+		p := s.Peers.OrphanOwner(in, sub)
+		return name, p.RefTo(p.Episode.Find(sub))
+	})
+}
+
+// IsUnattended reports whether an orphan was dismissed, is the latest of its subscription, and no peer works on that
+// subscription.
+func (s *State) IsUnattended(o OrphanRef) bool {
+	return o.Resolution == model.ResolvedDismissed && o.Peer != nil && !o.Running() &&
+		s.Peers.OrphanOwner(o.Group, o.Subscription) == o.Peer && !s.Peers.Served(o.Group, o.Subscription, "")
+}
+
+func (p *Peer) hasDismissed() bool {
+	return p != nil && p.Episode != nil && slices.ContainsFunc(p.Episode.Orphans, func(o Orphan) bool {
+		return o.Resolution == model.ResolvedDismissed
+	})
+}
+
+// indexUnattended updates the index of unattended orphans after a peer's record was replaced. It returns at once for a
+// group without dismissed orphans.
+func (s *State) indexUnattended(old, now *Peer) {
+	group := cmp.Or(old, now).Group
+	if !old.hasDismissed() && s.Peers.counted(s.Peers.conditionCounts, group, dismissed) == 0 {
+		return
+	}
+	for sub := range Set(slices.Concat(old.subscriptions(), now.subscriptions())) {
+		if p := s.Peers.OrphanOwner(group, sub); p != nil && s.IsUnattended(p.RefTo(p.Episode.Find(sub))) {
+			s.unattended.Insert(Name(group, sub))
+		} else {
+			s.unattended.Delete(Name(group, sub))
+		}
+	}
+}
+
+// subscriptions returns the subscriptions that a peer serves or has orphans of. It may have duplicates.
+func (p *Peer) subscriptions() []string {
+	if p == nil {
+		return nil
+	}
+	all := slices.Clone(p.Serves)
+	if p.Episode != nil {
+		for i := range p.Episode.Orphans {
+			all = append(all, p.Episode.Orphans[i].Subscription)
+		}
+	}
+	return all
+}

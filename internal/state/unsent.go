@@ -1,0 +1,146 @@
+package state
+
+import (
+	"encoding/json"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Unsent lists, for the events of one entry, the webhooks that have not had a first delivery attempt.
+type Unsent struct {
+	Number uint64 `json:"number"`
+	// To maps the index of an event in the entry to the ids of the webhooks.
+	To map[int][]string `json:"to"`
+}
+
+// UnsentEvents is the table of events that wait for a first delivery attempt, keyed by entry number.
+type UnsentEvents struct {
+	Table[Unsent]
+
+	byWebhook indexID
+	counts    tallyID
+}
+
+func newUnsentEvents() UnsentEvents {
+	t := UnsentEvents{Table: newTable[Unsent]("due")}
+	t.byWebhook = t.addIndex(func(r *Unsent, list func(key ...string)) {
+		for i, to := range r.To {
+			for _, webhook := range to {
+				list(webhook, EventKey(r.Number, i))
+			}
+		}
+	})
+	t.counts = t.addTally(func(r *Unsent, count func(n int, of ...string)) {
+		for _, to := range r.To {
+			count(len(to))
+			for _, webhook := range to {
+				count(1, webhook)
+			}
+		}
+	})
+	return t
+}
+
+// For yields the keys of the events that wait for their first attempt to a webhook, oldest first.
+func (t *UnsentEvents) For(webhook string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for entry := range t.listed(t.byWebhook, webhook) {
+			if eventKey, _, _ := strings.Cut(entry, sep); !yield(eventKey) {
+				return
+			}
+		}
+	}
+}
+
+// Of yields the keys of an entry's events that still wait for a first attempt.
+func (t *UnsentEvents) Of(number string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		r := t.Get(number)
+		if r == nil {
+			return
+		}
+		for _, i := range slices.Sorted(maps.Keys(r.To)) {
+			if !yield(EventKey(r.Number, i)) {
+				return
+			}
+		}
+	}
+}
+
+// To yields the webhooks for which an event still waits for its first attempt.
+func (t *UnsentEvents) To(eventKey string) iter.Seq[string] {
+	number, at := parseEventKey(eventKey)
+	r := t.Get(number)
+	if r == nil {
+		return func(func(string) bool) {}
+	}
+	return slices.Values(r.To[at])
+}
+
+// Count counts the events that wait for their first attempt to a webhook. If webhook is "", it counts those of all.
+func (t *UnsentEvents) Count(webhook string) int { return t.counted(t.counts, webhook) }
+
+// Before yields the keys of a webhook's unsent events that are older than eventKey, newest first.
+func (t *UnsentEvents) Before(webhook, eventKey string) iter.Seq[string] {
+	prefix := prefixOf([]string{webhook})
+	return func(yield func(string) bool) {
+		t.indexes[t.byWebhook].set.Descend(prefix+eventKey, func(key string) bool {
+			rest, in := strings.CutPrefix(key, prefix)
+			found, _, _ := strings.Cut(rest, sep)
+			return in && yield(found)
+		})
+	}
+}
+
+// RemoveUnsent records that an event no longer waits for its first attempt to a webhook. One record can have thousands
+// of such pairs. So it updates only this pair's index keys, and Close encodes the record once.
+func (d *Draft) RemoveUnsent(eventKey, webhook string) {
+	number, at := parseEventKey(eventKey)
+	t := &d.Unsent.Table
+	old := t.Get(number)
+	if old == nil || !slices.Contains(old.To[at], webhook) {
+		return
+	}
+	r := &Unsent{Number: old.Number, To: maps.Clone(old.To)}
+	r.To[at] = slices.DeleteFunc(slices.Clone(r.To[at]), func(id string) bool { return id == webhook })
+	if len(r.To[at]) == 0 {
+		delete(r.To, at)
+	}
+	if len(r.To) == 0 {
+		put(d, t, number, nil)
+		return
+	}
+	if !slices.Contains(d.reduced, number) {
+		d.reduced = append(d.reduced, number)
+		write(d, t, number, r)
+		// The record is compressed now. Reserve room in case it shrinks and is stored as plain JSON.
+		if !json.Valid(d.writes[key(t.family, number)]) {
+			d.bytes += packAbove
+		}
+	}
+	pair := &Unsent{Number: old.Number, To: map[int][]string{at: {webhook}}}
+	t.rows.Set(number, r)
+	t.update(number, pair, nil)
+	d.undo = append(d.undo, func() {
+		t.rows.Set(number, old)
+		t.update(number, nil, pair)
+	})
+}
+
+// recordUnsent writes the recipients of the entry's events, and the records that RemoveUnsent changed.
+func (d *Draft) recordUnsent() {
+	for _, number := range d.reduced {
+		write(d, &d.Unsent.Table, number, d.Unsent.Get(number))
+	}
+	due := Unsent{Number: d.Number, To: map[int][]string{}}
+	for i, to := range d.recipients {
+		if len(to) > 0 {
+			due.To[i] = to
+		}
+	}
+	if len(due.To) > 0 {
+		put(d, &d.Unsent.Table, EventName(d.Number), &due)
+	}
+}
