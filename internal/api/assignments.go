@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
@@ -41,7 +41,7 @@ func (h *handlers) ListAssignments(
 ) (apigen.ListAssignmentsResponseObject, error) {
 	p := r.Params
 	states := enums[model.AssignmentState](p.State)
-	list, err := h.service.Assignments(coordinator.AssignmentQuery{
+	list, err := h.reader.Assignments(query.AssignmentQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), TargetInstanceID: wire.Value(p.TargetInstanceID),
 		State: states,
 	})
@@ -53,7 +53,7 @@ func (h *handlers) ListAssignments(
 func (h *handlers) GetAssignment(
 	_ context.Context, r apigen.GetAssignmentRequestObject,
 ) (apigen.GetAssignmentResponseObject, error) {
-	a, err := h.service.AssignmentByID(r.ID)
+	a, err := h.reader.AssignmentByID(r.ID)
 	return apigen.GetAssignment200JSONResponse(assignment(a)), err
 }
 

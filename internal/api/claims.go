@@ -8,6 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -40,16 +41,16 @@ func (h *handlers) ListClaims(
 ) (apigen.ListClaimsResponseObject, error) {
 	p := r.Params
 	states := enums[model.ClaimState](p.State)
-	read := h.service.Claims
+	read := h.reader.Claims
 	if p.Wait != nil {
 		if len(states) > 0 && !slices.Contains(states, model.ClaimActive) {
 			return nil, model.Invalid("/wait", "is for active claims; add state=active, or leave state out")
 		}
-		read = func(q coordinator.ClaimQuery) (model.List[coordinator.Claim], error) {
-			return h.service.AwaitClaims(ctx, q)
+		read = func(q query.ClaimQuery) (model.List[query.Claim], error) {
+			return h.reader.AwaitClaims(ctx, q)
 		}
 	}
-	list, err := read(coordinator.ClaimQuery{
+	list, err := read(query.ClaimQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), InstanceID: wire.Value(p.InstanceID),
 		Subscription: wire.Value(p.Subscription),
 		State:        states,
@@ -62,7 +63,7 @@ func (h *handlers) ListClaims(
 func (h *handlers) GetClaim(
 	_ context.Context, r apigen.GetClaimRequestObject,
 ) (apigen.GetClaimResponseObject, error) {
-	c, err := h.service.ClaimByID(r.ID)
+	c, err := h.reader.ClaimByID(r.ID)
 	return apigen.GetClaim200JSONResponse(claim(c)), err
 }
 
@@ -73,7 +74,7 @@ func (h *handlers) ReleaseClaim(
 	return apigen.ReleaseClaim200JSONResponse(claim(c)), err
 }
 
-func claim(c coordinator.Claim) apigen.Claim {
+func claim(c query.Claim) apigen.Claim {
 	return apigen.Claim{
 		ID:           c.ID,
 		Group:        c.Group,

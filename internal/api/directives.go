@@ -49,7 +49,7 @@ func (h *handlers) GetDirective(
 	if err != nil {
 		return nil, err
 	}
-	p, err := h.service.Peer(key)
+	p, err := h.reader.Peer(key)
 	if err != nil {
 		return nil, err
 	}

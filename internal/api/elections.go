@@ -6,6 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -50,10 +51,10 @@ func (h *handlers) GetElection(
 ) (apigen.GetElectionResponseObject, error) {
 	k := model.ElectionKey{Group: wire.Value(r.Params.Group), Name: r.Name}
 	if r.Params.Wait == nil {
-		e, err := h.service.Election(k)
+		e, err := h.reader.Election(k)
 		return apigen.GetElection200JSONResponse(election(e)), err
 	}
-	e, err := h.service.AwaitElection(ctx, k, wire.Value(r.Params.Version))
+	e, err := h.reader.AwaitElection(ctx, k, wire.Value(r.Params.Version))
 	return apigen.GetElection200JSONResponse(election(e)), err
 }
 
@@ -62,7 +63,7 @@ func (h *handlers) ListElections(
 ) (apigen.ListElectionsResponseObject, error) {
 	p := r.Params
 	states := enums[model.ElectionState](p.State)
-	list, err := h.service.Elections(coordinator.ElectionQuery{
+	list, err := h.reader.Elections(query.ElectionQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Identity: wire.Value(p.Identity), State: states,
 	})
 	return apigen.ListElections200JSONResponse{
@@ -90,7 +91,7 @@ func lease(group *string, name string, b *apigen.TermRequest) (coordinator.Lease
 	return t, err
 }
 
-func electionAttempt(e coordinator.Election, identity string, won bool) apigen.ElectionAttempt {
+func electionAttempt(e query.Election, identity string, won bool) apigen.ElectionAttempt {
 	return apigen.ElectionAttempt{
 		Group:                 e.Group,
 		Name:                  e.Name,
@@ -104,7 +105,7 @@ func electionAttempt(e coordinator.Election, identity string, won bool) apigen.E
 	}
 }
 
-func election(e coordinator.Election) apigen.Election {
+func election(e query.Election) apigen.Election {
 	return apigen.Election{
 		Group:                 e.Group,
 		Name:                  e.Name,

@@ -8,14 +8,14 @@ import (
 	json "github.com/go-json-experiment/json/v1"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // events answers GET /v1/events: a page, or the stream for those who accept nothing but that.
 func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListEventsParams) error {
-	query := coordinator.EventQuery{
+	query := query.EventQuery{
 		Types: wire.Value(params.Type), Group: wire.Value(params.Group), InstanceID: wire.Value(params.InstanceID),
 	}
 	if wantsStream(r.Header.Values("Accept")) {
@@ -32,10 +32,10 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 	return a.eventPage(w, query)
 }
 
-func (a *API) eventPage(w http.ResponseWriter, query coordinator.EventQuery) error {
+func (a *API) eventPage(w http.ResponseWriter, query query.EventQuery) error {
 	// The head is read first: what comes in between is on the page and once more in the stream, never in neither.
-	head := a.service.Head()
-	list, err := a.service.Events(query)
+	head := a.reader.Head()
+	list, err := a.reader.Events(query)
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (a *API) eventPage(w http.ResponseWriter, query coordinator.EventQuery) err
 }
 
 // eventBody is the event as it was committed.
-func eventBody(e coordinator.JournalEntry) json.RawMessage { return e.Raw }
+func eventBody(e query.JournalEntry) json.RawMessage { return e.Raw }
 
 // wantsStream tells whether the client accepts an event stream and does not say that it would rather have JSON.
 func wantsStream(accept []string) bool {
@@ -63,7 +63,7 @@ func wantsStream(accept []string) bool {
 }
 
 // resumePosition is where the client left off, nil when it starts anew.
-func resumePosition(params apigen.ListEventsParams) (*coordinator.Position, error) {
+func resumePosition(params apigen.ListEventsParams) (*query.Position, error) {
 	if id := wire.Value(params.LastEventIDHeader); id != "" {
 		return parsePosition("/Last-Event-ID", id)
 	}
@@ -73,8 +73,8 @@ func resumePosition(params apigen.ListEventsParams) (*coordinator.Position, erro
 	return nil, nil
 }
 
-func parsePosition(pointer, text string) (*coordinator.Position, error) {
-	p, err := coordinator.ParsePosition(text)
+func parsePosition(pointer, text string) (*query.Position, error) {
+	p, err := query.ParsePosition(text)
 	if err != nil {
 		return nil, model.Invalid(pointer, "is not a position of this service's stream (<revision>-<position>)")
 	}

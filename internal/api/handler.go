@@ -21,6 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 const heartbeatPath = "/v1/heartbeats"
@@ -33,6 +34,7 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 type API struct {
 	opts       Options
 	service    *coordinator.Coordinator
+	reader     *query.Reader
 	log        *slog.Logger
 	kinds      []kind
 	rules      map[string]*contract.Call
@@ -65,7 +67,7 @@ func New(opts Options) (*API, error) {
 func newFromParsed(opts Options, doc *openapi3.T) *API {
 	opts = opts.withDefaults()
 	a := &API{
-		opts: opts, service: opts.Service,
+		opts: opts, service: opts.Service, reader: opts.Service.Reader(),
 		log:      opts.Logger.With("component", "api"),
 		kinds:    kinds(),
 		rules:    opts.Calls,

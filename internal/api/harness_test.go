@@ -25,6 +25,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -166,9 +167,9 @@ func (h *harness) awaitEvent(want model.EventType) model.Event {
 	h.t.Helper()
 	ctx, cancel := context.WithTimeout(h.t.Context(), patience)
 	defer cancel()
-	var pos coordinator.Position
+	var pos query.Position
 	for {
-		entries, err := h.service.After(ctx, pos, coordinator.EventQuery{}, 100)
+		entries, err := h.service.Reader().After(ctx, pos, query.EventQuery{}, 100)
 		require.NoError(h.t, err, "waiting for %s", want)
 		for _, e := range entries {
 			if pos = e.Position; e.Event.Type == want {

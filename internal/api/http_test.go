@@ -18,6 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -266,7 +267,7 @@ func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testi
 		"a tiny timeout":  func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 50 * time.Millisecond },
 		"a large timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 1000 * time.Hour },
 		"with a claim": func(r *coordinator.HeartbeatReply) {
-			r.Claims = []coordinator.Claim{{Claim: state.Claim{
+			r.Claims = []query.Claim{{Claim: state.Claim{
 				ID: "c", Token: 1, ClaimedAt: at,
 			}}}
 		},

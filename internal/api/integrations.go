@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -81,6 +82,6 @@ func (h *handlers) PostNodeTermination(
 	}, err
 }
 
-func drainedPeer(n coordinator.ShutdownView) apigen.DrainedPeer {
+func drainedPeer(n query.ShutdownView) apigen.DrainedPeer {
 	return apigen.DrainedPeer{Group: n.Group, InstanceID: n.InstanceID, Deadline: shown(n.Deadline)}
 }

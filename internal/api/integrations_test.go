@@ -12,6 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 const nth = "/v1/integrations/aws-nth"
@@ -157,7 +158,7 @@ func TestPostNodeTermination_ACallDrainsAPageAndTheNextOneTheRest(t *testing.T) 
 	h.want(202, "POST", nth, spot).decode(t, &reply)
 	assert.Len(t, reply.Drained, 10)
 	assert.False(t, reply.More)
-	list, err := h.service.Peers(coordinator.PeerQuery{Status: []model.Status{model.StatusDraining}})
+	list, err := h.service.Reader().Peers(query.PeerQuery{Status: []model.Status{model.StatusDraining}})
 	require.NoError(t, err)
 	assert.Equal(t, 260, list.Total)
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 func (h *handlers) GetLeader(context.Context, apigen.GetLeaderRequestObject) (apigen.GetLeaderResponseObject, error) {
@@ -18,7 +18,7 @@ func (h *handlers) HandOffLeadership(
 	return apigen.HandOffLeadership200JSONResponse{Released: released}, err
 }
 
-func leader(l coordinator.Leader) apigen.Leader {
+func leader(l query.Leader) apigen.Leader {
 	return apigen.Leader{
 		Identity: orNull(l.Identity), IsLeader: l.IsLeader, Epoch: signed(l.Epoch), Replica: l.Replica,
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -17,7 +17,7 @@ func (h *handlers) GetOrphanedSubscriptions(
 	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
-	return apigen.GetOrphanedSubscriptions200JSONResponse(h.service.OrphanedSubscriptions(group)), nil
+	return apigen.GetOrphanedSubscriptions200JSONResponse(h.reader.OrphanedSubscriptions(group)), nil
 }
 
 func (h *handlers) ListOrphans(
@@ -26,18 +26,18 @@ func (h *handlers) ListOrphans(
 	p := r.Params
 	states := enums[model.OrphanState](p.State)
 	cause := model.Status(wire.Value(p.Cause))
-	q := coordinator.OrphanQuery{
+	q := query.OrphanQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), State: states, Cause: cause,
 		Subscription: wire.Value(p.Subscription),
 		InstanceID:   wire.Value(p.InstanceID), Claimable: wire.Value(p.Claimable), Version: wire.Value(p.Version),
 	}
-	read := h.service.Orphans
+	read := h.reader.Orphans
 	if p.Wait != nil {
 		if !q.Claimable {
 			return nil, model.Invalid("/wait", "is for orphans that can be claimed; add claimable=true, or leave it out")
 		}
-		read = func(q coordinator.OrphanQuery) (model.List[coordinator.Orphan], error) {
-			return h.service.AwaitOrphans(ctx, q)
+		read = func(q query.OrphanQuery) (model.List[query.Orphan], error) {
+			return h.reader.AwaitOrphans(ctx, q)
 		}
 	}
 	list, err := read(q)
@@ -48,7 +48,7 @@ func (h *handlers) ListOrphans(
 		Items: each(list.Items, orphan), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}
 	if p.Version != nil {
-		out.Version = new(coordinator.VersionOf(list))
+		out.Version = new(query.VersionOf(list))
 	}
 	return out, nil
 }
@@ -56,7 +56,7 @@ func (h *handlers) ListOrphans(
 func (h *handlers) GetOrphan(
 	_ context.Context, r apigen.GetOrphanRequestObject,
 ) (apigen.GetOrphanResponseObject, error) {
-	o, err := h.service.Orphan(r.ID)
+	o, err := h.reader.Orphan(r.ID)
 	return apigen.GetOrphan200JSONResponse(orphan(o)), err
 }
 
@@ -68,7 +68,7 @@ func (h *handlers) DismissOrphan(
 	return apigen.DismissOrphan200JSONResponse(orphan(o)), err
 }
 
-func orphan(o coordinator.Orphan) apigen.Orphan {
+func orphan(o query.Orphan) apigen.Orphan {
 	return apigen.Orphan{
 		ID:            o.ID,
 		Group:         o.Group,

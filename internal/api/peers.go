@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -19,7 +19,7 @@ func (h *handlers) ListPeers(
 	if err != nil {
 		return nil, err
 	}
-	list, err := h.service.Peers(coordinator.PeerQuery{
+	list, err := h.reader.Peers(query.PeerQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Status: statuses,
 		Subscription: wire.Value(p.Subscription),
 		Q:            wire.Value(p.Q),
@@ -57,7 +57,7 @@ func (h *handlers) GetPeer(
 	if err != nil {
 		return nil, err
 	}
-	p, err := h.service.Peer(key)
+	p, err := h.reader.Peer(key)
 	return apigen.GetPeer200JSONResponse(peer(p)), err
 }
 
@@ -82,7 +82,7 @@ func (h *handlers) CancelShutdown(
 	return apigen.CancelShutdown200JSONResponse(peer(p)), err
 }
 
-func peer(p coordinator.Peer) apigen.Peer {
+func peer(p query.Peer) apigen.Peer {
 	out := apigen.Peer{
 		Group:                p.Group,
 		InstanceID:           p.InstanceID,

@@ -30,14 +30,14 @@ func (h *handlers) CreatePlan(
 func (h *handlers) ListPlans(
 	_ context.Context, request apigen.ListPlansRequestObject,
 ) (apigen.ListPlansResponseObject, error) {
-	plans := h.service.Plans(wire.Value(request.Params.Group))
+	plans := h.reader.Plans(wire.Value(request.Params.Group))
 	return apigen.ListPlans200JSONResponse{Items: each(plans, plan), Total: len(plans)}, nil
 }
 
 func (h *handlers) GetPlan(
 	_ context.Context, request apigen.GetPlanRequestObject,
 ) (apigen.GetPlanResponseObject, error) {
-	p, err := h.service.PlanByID(request.ID)
+	p, err := h.reader.PlanByID(request.ID)
 	return apigen.GetPlan200JSONResponse(plan(p)), err
 }
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/cluster"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -55,7 +55,7 @@ func shutdownMessage(b *apigen.ShutdownRequest) (model.Shutdown, error) {
 	return n, wrong.Err()
 }
 
-func notification(n *coordinator.ShutdownView) apigen.ShutdownNotification {
+func notification(n *query.ShutdownView) apigen.ShutdownNotification {
 	return apigen.ShutdownNotification{
 		Group:                n.Group,
 		InstanceID:           n.InstanceID,

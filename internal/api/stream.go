@@ -9,8 +9,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 // stream sends events until the client leaves, reads too slowly, or the streams are ended. It holds no queue: the
 // journal is the queue, and a client that is slower than the journal's bound gets a gap.
 func (a *API) stream(
-	w http.ResponseWriter, r *http.Request, query coordinator.EventQuery, after *coordinator.Position,
+	w http.ResponseWriter, r *http.Request, query query.EventQuery, after *query.Position,
 ) error {
 	ctx, leave, err := a.streams.join(r.Context(), query.Group)
 	if err != nil {
@@ -33,7 +33,7 @@ func (a *API) stream(
 	}
 	defer leave()
 	s := &eventStream{
-		api: a, query: query, request: r, out: w, control: http.NewResponseController(w), pos: a.service.Head(),
+		api: a, query: query, request: r, out: w, control: http.NewResponseController(w), pos: a.reader.Head(),
 	}
 	if after != nil {
 		s.pos = *after
@@ -54,12 +54,12 @@ func (a *API) stream(
 // eventStream is one client's stream.
 type eventStream struct {
 	api     *API
-	query   coordinator.EventQuery
+	query   query.EventQuery
 	request *http.Request
 	out     http.ResponseWriter
 	control *http.ResponseController
 	// pos is the newest position that the client need not see again.
-	pos  coordinator.Position
+	pos  query.Position
 	sent time.Time
 	buf  bytes.Buffer
 }
@@ -113,28 +113,28 @@ func (s *eventStream) keepAlive() error {
 }
 
 // wait asks for the next events, until the stream would have been silent for too long.
-func (s *eventStream) wait(ctx context.Context) ([]coordinator.JournalEntry, error) {
+func (s *eventStream) wait(ctx context.Context) ([]query.JournalEntry, error) {
 	silent := s.api.opts.StreamKeepAlive - s.api.opts.Now().Sub(s.sent)
 	ctx, cancel := context.WithTimeout(ctx, max(silent, 0))
 	defer cancel()
-	return s.api.service.After(ctx, s.pos, s.query, streamBatch)
+	return s.api.reader.After(ctx, s.pos, s.query, streamBatch)
 }
 
 // gap tells the client that events are missing and goes on with the oldest that there is.
-func (s *eventStream) gap() ([]coordinator.JournalEntry, error) {
-	oldest, err := s.api.service.Events(coordinator.EventQuery{Page: model.Page{Limit: 1}, OldestFirst: true})
+func (s *eventStream) gap() ([]query.JournalEntry, error) {
+	oldest, err := s.api.reader.Events(query.EventQuery{Page: model.Page{Limit: 1}, OldestFirst: true})
 	if err != nil {
 		return nil, fmt.Errorf("find the oldest event: %w", err)
 	}
 	fmt.Fprintf(&s.buf, "event: gap\ndata: {\"after\":\"%s\"}\n\n", s.pos)
 	if len(oldest.Items) == 0 {
-		s.pos = s.api.service.Head()
+		s.pos = s.api.reader.Head()
 	}
 	return oldest.Items, nil
 }
 
 // add appends an event if the client asked for it.
-func (s *eventStream) add(e *coordinator.JournalEntry) {
+func (s *eventStream) add(e *query.JournalEntry) {
 	s.pos = e.Position
 	if !s.query.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) {
 		return

@@ -167,7 +167,7 @@ func TestStream_ASilentStreamIsKeptAliveAndMovesItsPositionOn(t *testing.T) {
 	l := h.listen("?type=orphan.*")
 	h.beat("hidden by the filter")
 	h.awaitEvent(model.EventPeerJoined)
-	head := h.service.Head().String()
+	head := h.service.Reader().Head().String()
 	for {
 		b := l.next()
 		require.NotNil(t, b)

@@ -25,16 +25,16 @@ func (a *API) subjectOf(b *contract.Binding, request any) (subject, error) {
 	}
 	switch id := textField(request, "path.id"); b.Record {
 	case "claim":
-		c, err := a.service.ClaimByID(id)
+		c, err := a.reader.ClaimByID(id)
 		return subject{c.Group, c.Holder}, err
 	case "assignment":
-		x, err := a.service.AssignmentByID(id)
+		x, err := a.reader.AssignmentByID(id)
 		return subject{x.Group, x.Target}, err
 	case "orphan":
-		o, err := a.service.Orphan(id)
+		o, err := a.reader.Orphan(id)
 		return subject{o.Group, o.InstanceID}, err
 	case "plan":
-		p, err := a.service.PlanByID(id)
+		p, err := a.reader.PlanByID(id)
 		return subject{group: p.Group}, err
 	case "silence":
 		s, err := a.opts.Webhooks.Silence(id)

@@ -4,14 +4,14 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 func (h *handlers) GetSummary(
 	context.Context, apigen.GetSummaryRequestObject,
 ) (apigen.GetSummaryResponseObject, error) {
-	s := h.service.Summary()
+	s := h.reader.Summary()
 	return apigen.GetSummary200JSONResponse{
 		Now:         shown(s.Now),
 		Peers:       peerCounts(&s.GroupSummary),
@@ -30,7 +30,7 @@ func (h *handlers) GetSummary(
 func (h *handlers) ListGroups(
 	_ context.Context, r apigen.ListGroupsRequestObject,
 ) (apigen.ListGroupsResponseObject, error) {
-	list, err := h.service.Groups(page(r.Params.Limit, r.Params.Cursor))
+	list, err := h.reader.Groups(page(r.Params.Limit, r.Params.Cursor))
 	return apigen.ListGroups200JSONResponse{
 		Items: each(list.Items, groupSummary), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
@@ -44,7 +44,7 @@ func replica(r model.ReplicaView) apigen.Replica {
 	}
 }
 
-func groupSummary(g coordinator.GroupSummary) apigen.GroupSummary {
+func groupSummary(g query.GroupSummary) apigen.GroupSummary {
 	return apigen.GroupSummary{
 		Group:                   g.Group,
 		Peers:                   peerCounts(&g),
@@ -57,7 +57,7 @@ func groupSummary(g coordinator.GroupSummary) apigen.GroupSummary {
 	}
 }
 
-func peerCounts(g *coordinator.GroupSummary) apigen.PeerCounts {
+func peerCounts(g *query.GroupSummary) apigen.PeerCounts {
 	out := apigen.PeerCounts{
 		Healthy:    g.Peers[model.StatusHealthy],
 		Stale:      g.Peers[model.StatusStale],

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
@@ -34,7 +34,7 @@ func (h *handlers) PutWorkload(
 	out := workload(&change.Workload)
 	out.Changes = &apigen.WorkloadChanges{
 		Added: orEmpty(change.Added), Removed: orEmpty(change.Removed),
-		Moves: each(change.Moves, func(m coordinator.Move) apigen.Move {
+		Moves: each(change.Moves, func(m query.Move) apigen.Move {
 			return apigen.Move{Subscription: m.Subscription, From: orNull(m.From), To: orNull(m.To)}
 		}),
 	}
@@ -44,7 +44,7 @@ func (h *handlers) PutWorkload(
 func (h *handlers) GetWorkload(
 	_ context.Context, r apigen.GetWorkloadRequestObject,
 ) (apigen.GetWorkloadResponseObject, error) {
-	w, err := h.service.Workload(r.Group)
+	w, err := h.reader.Workload(r.Group)
 	return apigen.GetWorkload200JSONResponse(workload(&w)), err
 }
 
@@ -60,7 +60,7 @@ func (h *handlers) ListPlacements(
 	if r.Group == "" { // it would list all groups
 		return nil, model.Invalid("/group", "is empty")
 	}
-	list, err := h.service.Placements(r.Group, page(r.Params.Limit, r.Params.Cursor),
+	list, err := h.reader.Placements(r.Group, page(r.Params.Limit, r.Params.Cursor),
 		enums[state.Condition](r.Params.Condition)...)
 	return apigen.ListPlacements200JSONResponse{
 		Items: each(list.Items, placement), NextCursor: orNull(list.NextCursor), Total: list.Total,
@@ -92,7 +92,7 @@ func (h *handlers) ForceHandover(
 	return apigen.ForceHandover200JSONResponse(placement(p)), err
 }
 
-func workload(w *coordinator.Workload) apigen.Workload {
+func workload(w *query.Workload) apigen.Workload {
 	return apigen.Workload{
 		Group: w.Group, Subscriptions: orEmpty(w.Subscriptions), Place: !w.WatchOnly,
 		AlertAfterSeconds: w.AlertAfter.Seconds(), StartWithinSeconds: w.StartWithin.Seconds(),
@@ -102,13 +102,13 @@ func workload(w *coordinator.Workload) apigen.Workload {
 	}
 }
 
-func workloadCounts(c coordinator.Counts) apigen.WorkloadCounts {
+func workloadCounts(c query.Counts) apigen.WorkloadCounts {
 	return apigen.WorkloadCounts{
 		Declared: c.Declared, Served: c.Served, Missing: c.Missing, Unserved: c.Unserved, Paused: c.Paused,
 	}
 }
 
-func placement(p coordinator.Placement) apigen.Placement {
+func placement(p query.Placement) apigen.Placement {
 	out := apigen.Placement{
 		Group: p.Group, Subscription: p.Subscription, Condition: apigen.PlacementCondition(p.Condition()),
 		Phase: string(p.Phase), Since: shown(p.Since), Owner: orNull(p.Owner.ID), FencingToken: signed(p.Token),

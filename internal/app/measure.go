@@ -37,7 +37,7 @@ func (p *parts) observe(method, route string, status int, elapsed time.Duration)
 
 // state is what the gauges show. It also counts what streams and bus have dropped since the last scrape.
 func (p *parts) state() telemetry.State {
-	s := telemetry.State{Summary: p.coordinator.Summary(), LongPolls: p.api.Polls()}
+	s := telemetry.State{Summary: p.coordinator.Reader().Summary(), LongPolls: p.api.Polls()}
 	p.counted.Lock()
 	defer p.counted.Unlock()
 	catchUp := func(reason string, last *uint64, now uint64) {
@@ -59,8 +59,8 @@ func (p *parts) state() telemetry.State {
 		s.ReplicaCount = p.replica.Count()
 	}
 	if p.replica.Active() {
-		s.Elections, s.WebhookQueueDepth = p.coordinator.ElectionCounts(), p.webhooks.Pending()
-		s.HeldHeartbeats, s.Lags = p.coordinator.HeldHeartbeats(), p.coordinator.DeclaredLags(telemetry.MaxLags)
+		s.Elections, s.WebhookQueueDepth = p.coordinator.Reader().ElectionCounts(), p.webhooks.Pending()
+		s.HeldHeartbeats, s.Lags = p.coordinator.Reader().HeldHeartbeats(), p.coordinator.Reader().DeclaredLags(telemetry.MaxLags)
 	} else {
 		s.Groups = nil // only the leader reports on workers
 	}

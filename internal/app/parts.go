@@ -255,7 +255,8 @@ func (p *parts) buildHTTP() error {
 	}
 	pages, err := web.New(web.Options{
 		Login: door, Refused: p.metrics.Refusals.Inc,
-		Service: p.coordinator, Webhooks: p.webhooks, Logger: p.log, BasePath: p.options.BasePath,
+		Reader: p.coordinator.Reader(), Service: p.coordinator, Webhooks: p.webhooks,
+		Logger: p.log, BasePath: p.options.BasePath,
 		Version: p.options.Build.Version, Revision: p.options.Build.Revision, GoVersion: p.options.Build.GoVersion,
 		Settings: p.options.Settings, ReadOnly: p.readOnly, AsOf: p.replica.AsOf, Acted: p.metrics.Actions,
 		DirectiveTTL: p.options.DirectiveTTL, Identity: p.options.Identity, MaxStreams: p.options.Limits.SSEClients,

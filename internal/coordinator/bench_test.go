@@ -35,7 +35,7 @@ func competing(i int) model.Heartbeat {
 	return h
 }
 
-// alone leads always.
+// alone is an elector that always leads.
 type alone struct{ ports.Elector }
 
 func (alone) Identity() string      { return "alone" }
@@ -62,7 +62,7 @@ func (s roomy) Append(ctx context.Context, term string, e ledger.Entry) error {
 	return s.Store.Append(ctx, term, e)
 }
 
-// leader leads on the embedded store.
+// leader returns a coordinator that leads on the embedded store.
 func leader(b testing.TB) (c *Coordinator, now *time.Time) {
 	b.Helper()
 	store, err := file.Open(b.Context(), file.Options{Dir: b.TempDir()})
@@ -74,18 +74,18 @@ func leader(b testing.TB) (c *Coordinator, now *time.Time) {
 	c = New(Options{
 		Store: roomy{store, b}, Elector: alone{}, Rules: rules.Rules{Config: config},
 		Limits: model.DefaultLimits(), Now: func() time.Time { return *now },
-		Patience: time.Minute, // only a broken store lets it run out
+		Patience: time.Minute, // only a broken store takes that long
 	})
 	_, err = c.Begin(b.Context(), "first")
 	require.NoError(b, err)
 	return c, now
 }
 
-// fleet is a leader with so many peers that send such heartbeats.
+// fleet returns a leader with a number of peers, which have each sent beat(i).
 func fleet(b testing.TB, peers int, beat func(int) model.Heartbeat) (c *Coordinator, now *time.Time) {
 	b.Helper()
 	c, now = leader(b)
-	// All at once, as they would come: an entry takes what waits.
+	// The heartbeats are concurrent, as in production, so that each entry takes many.
 	for first := 0; first < peers; first += 1000 {
 		done := make(chan error, 1000)
 		for i := first; i < min(first+1000, peers); i++ {
@@ -115,8 +115,7 @@ func heap() uint64 {
 	return m.HeapAlloc
 }
 
-// BenchmarkKnownHeartbeat is a heartbeat that brings nothing new, with 100,000 peers; B/peer is what
-// each of them costs.
+// BenchmarkKnownHeartbeat measures an unchanged heartbeat among 100,000 peers. B/peer is the memory for each peer.
 func BenchmarkKnownHeartbeat(b *testing.B) {
 	before := heap()
 	const peers = 100_000
@@ -135,8 +134,8 @@ func BenchmarkKnownHeartbeat(b *testing.B) {
 	b.ReportMetric(float64(after-before)/peers, "B/peer")
 }
 
-// BenchmarkMassEvent is 10,000 peers that vanish at once, until the last of them is recorded and told: no peer costs
-// more because others serve the same.
+// BenchmarkMassEvent measures the time until 10,000 peers that vanish at once are stored as stale. Shared subscriptions
+// must not raise the cost for each peer.
 func BenchmarkMassEvent(b *testing.B) {
 	b.Run("own", func(b *testing.B) { vanish(b, beat) })
 	b.Run("competing", func(b *testing.B) { vanish(b, competing) })

@@ -12,9 +12,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// orphaning has a peer of a group leave so many subscriptions behind.
+// orphaning makes a peer of a group shut down and leave n orphans.
 func orphaning(t *testing.T, c *Coordinator, group string, n int) {
 	t.Helper()
 	subs := make([]string, n)
@@ -31,7 +32,7 @@ func TestAfterDoesNotDecodeEvents(t *testing.T) {
 	c := leads(t)
 	orphaning(t, c, "g", 1000)
 	assert.Less(t, testing.AllocsPerRun(20, func() {
-		entries, err := c.After(t.Context(), Position{}, EventQuery{}, 100)
+		entries, err := c.reader.After(t.Context(), query.Position{}, query.EventQuery{}, 100)
 		require.NoError(t, err)
 		require.Len(t, entries, 3)
 	}), 500.0, "decoding allocates for each subscription")
@@ -44,7 +45,7 @@ func dismiss(t *testing.T, c *Coordinator, id string) error {
 		Group: "ended", InstanceID: id, Intent: model.IntentGraceful, HasSubscriptions: true,
 		Subscriptions: []string{id}, Finished: true,
 	})
-	left, err := c.Orphans(OrphanQuery{Group: "ended", InstanceID: id})
+	left, err := c.reader.Orphans(query.OrphanQuery{Group: "ended", InstanceID: id})
 	for i := range left.Items {
 		_, err = c.DismissOrphan(t.Context(), left.Items[i].ID, "not needed")
 	}
@@ -84,33 +85,33 @@ func crowded(t *testing.T, n int) *Coordinator {
 	return c
 }
 
-func reading[Q, T any](read func(*Coordinator, Q) (T, error), q Q) func(*Coordinator) {
-	return func(c *Coordinator) { _, _ = read(c, q) }
+func reading[Q, T any](read func(*query.Reader, Q) (T, error), q Q) func(*Coordinator) {
+	return func(c *Coordinator) { _, _ = read(c.reader, q) }
 }
 
 // The fastest of many alternating runs does not depend on what else the machine does.
 func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
 	small, large := crowded(t, 200), crowded(t, 3000)
-	one, orphans, peers := model.Page{Limit: 1}, (*Coordinator).Orphans, (*Coordinator).Peers
+	one, orphans, peers := model.Page{Limit: 1}, (*query.Reader).Orphans, (*query.Reader).Peers
 	for name, read := range map[string]func(*Coordinator){
-		"orphans":           reading(orphans, OrphanQuery{Page: one}),
-		"claimable":         reading(orphans, OrphanQuery{Page: one, Group: "g", Claimable: true}),
-		"urgent orphans":    reading(orphans, OrphanQuery{Page: one, MostUrgent: true}),
-		"orphans of a peer": reading(orphans, OrphanQuery{InstanceID: "old7"}),
-		"one orphan":        reading(orphans, OrphanQuery{Subscription: "free7"}),
-		"shared orphan":     reading(orphans, OrphanQuery{Page: one, Subscription: "all"}),
-		"dismissed":         reading(orphans, OrphanQuery{Page: one, Unattended: true}),
-		"events":            reading((*Coordinator).Events, EventQuery{Page: one}),
-		"no events":         reading((*Coordinator).Events, EventQuery{Group: "quiet"}),
-		"urgent peers":      reading(peers, PeerQuery{Page: one, Order: OrderUrgency}),
-		"stuck":             reading(peers, PeerQuery{Stuck: true}),
-		"label":             reading(peers, PeerQuery{Page: one, Labels: map[string]string{"version": "1"}}),
-		"servers":           reading(peers, PeerQuery{Subscription: "free7"}),
-		"claims":            reading((*Coordinator).Claims, ClaimQuery{Page: one, Group: "g"}),
-		"assignments":       reading((*Coordinator).Assignments, AssignmentQuery{Page: one}),
-		"subscriptions":     reading((*Coordinator).Subscriptions, SubscriptionQuery{Page: one}),
-		"versions":          func(c *Coordinator) { c.LabelCounts("", "version", 20) },
-		"glance":            func(c *Coordinator) { c.Glance("g") },
+		"orphans":           reading(orphans, query.OrphanQuery{Page: one}),
+		"claimable":         reading(orphans, query.OrphanQuery{Page: one, Group: "g", Claimable: true}),
+		"urgent orphans":    reading(orphans, query.OrphanQuery{Page: one, MostUrgent: true}),
+		"orphans of a peer": reading(orphans, query.OrphanQuery{InstanceID: "old7"}),
+		"one orphan":        reading(orphans, query.OrphanQuery{Subscription: "free7"}),
+		"shared orphan":     reading(orphans, query.OrphanQuery{Page: one, Subscription: "all"}),
+		"dismissed":         reading(orphans, query.OrphanQuery{Page: one, Unattended: true}),
+		"events":            reading((*query.Reader).Events, query.EventQuery{Page: one}),
+		"no events":         reading((*query.Reader).Events, query.EventQuery{Group: "quiet"}),
+		"urgent peers":      reading(peers, query.PeerQuery{Page: one, Order: query.OrderUrgency}),
+		"stuck":             reading(peers, query.PeerQuery{Stuck: true}),
+		"label":             reading(peers, query.PeerQuery{Page: one, Labels: map[string]string{"version": "1"}}),
+		"servers":           reading(peers, query.PeerQuery{Subscription: "free7"}),
+		"claims":            reading((*query.Reader).Claims, query.ClaimQuery{Page: one, Group: "g"}),
+		"assignments":       reading((*query.Reader).Assignments, query.AssignmentQuery{Page: one}),
+		"subscriptions":     reading((*query.Reader).Subscriptions, query.SubscriptionQuery{Page: one}),
+		"versions":          func(c *Coordinator) { c.reader.LabelCounts("", "version", 20) },
+		"glance":            func(c *Coordinator) { c.reader.Glance("g") },
 	} {
 		fastest := []time.Duration{time.Hour, time.Hour}
 		for range 50 {
@@ -122,15 +123,15 @@ func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
 		}
 		assert.Less(t, fastest[1], 6*fastest[0], "%s, with 15 times the records", name)
 	}
-	list, err := large.Orphans(OrphanQuery{Page: one, Claimable: true})
+	list, err := large.reader.Orphans(query.OrphanQuery{Page: one, Claimable: true})
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
-	list, err = large.Orphans(OrphanQuery{Page: one, Unattended: true})
+	list, err = large.reader.Orphans(query.OrphanQuery{Page: one, Unattended: true})
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
-	assert.Equal(t, 12000, large.Glance("999").TotalPeers)
-	assert.Equal(t, "999", large.Glance("999").Groups[MaxGroups+1].Group)
-	counts, _ := large.LabelCounts("g", "version", 20)
+	assert.Equal(t, 12000, large.reader.Glance("999").TotalPeers)
+	assert.Equal(t, "999", large.reader.Glance("999").Groups[query.MaxGroups+1].Group)
+	counts, _ := large.reader.LabelCounts("g", "version", 20)
 	require.Len(t, counts, 2)
 	assert.Equal(t, []int{3000, 0, 3000, 3000},
 		[]int{counts[0].Total, counts[0].Orphaned, counts[1].Total, counts[1].Orphaned})

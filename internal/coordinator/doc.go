@@ -1,8 +1,9 @@
-// Package coordinator has the leader's use cases. It answers reads and unchanged heartbeats from memory. Every other
-// request is a command, answered when it is stored.
+// Package coordinator has the leader's commands, and its term. A command validates its input, applies a rule in the
+// ledger's writer, and returns once the entry is stored.
 //
-// A heartbeat: presence hears it, the view says whether it brings anything new, and only then the ledger and the rules
-// have to do with it. Everything else goes through the ledger.
+// Most heartbeats change nothing that is stored. The coordinator records those in package monitor, and answers them
+// from memory. Package query has the reads.
 //
-// It knows no HTTP, no queues, and nothing of how entries are kept.
+// Calls lead down from here and do not come back: the ledger's writer calls monitor, query and outbox directly.
+// The package knows nothing about HTTP, brokers or how a store keeps entries.
 package coordinator

@@ -7,13 +7,22 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// defaultDrain is the window of a notification that names none.
+// ShutdownReply is the response to a shutdown notification.
+type ShutdownReply struct {
+	Notification  query.ShutdownView
+	Status        model.Status
+	Outcome       model.Outcome
+	TimeRemaining time.Duration
+}
+
+// defaultDrain is the drain timeout of a notification that gives no deadline.
 const defaultDrain = 30 * time.Second
 
-// Shutdown takes a notification in that came over HTTP; it is durable when it returns.
+// Shutdown handles a shutdown notification from HTTP. It stores the notification, and then publishes it on the bus.
 func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownReply, error) {
 	n.Group = cmp.Or(n.Group, model.DefaultGroup)
 	n.Subscriptions = model.FoldDuplicates(n.Subscriptions)
@@ -21,7 +30,8 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownR
 		n.HasDrainTimeout = true
 	}
 	if !n.HasDrainTimeout && n.ExpectedCompletionAt.IsZero() {
-		n.DrainTimeout, n.HasDrainTimeout = defaultDrain, true
+		n.DrainTimeout = defaultDrain
+		n.HasDrainTimeout = true
 	}
 	if err := c.opts.Limits.CheckShutdown(&n); err != nil {
 		return ShutdownReply{}, err
@@ -30,12 +40,18 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownR
 	if err != nil || reply.Outcome == model.OutcomeIgnoredStale {
 		return reply, err
 	}
-	known := &reply.Notification // what arrival and the peer's heartbeats added: others who hear of it know neither
-	n.InitiatedAt, n.ExpectedCompletionAt, n.Subscriptions, n.HasSubscriptions = known.InitiatedAt,
-		known.ExpectedCompletionAt, known.Subscriptions, true
-	n.InFlightCount, n.HasInFlight = known.InFlightCount, true
-	n.DrainTimeout, n.HasDrainTimeout = 0, false
-	if n.Finished { // readers of the original protocol know only the window
+	// Readers on the bus need the fields that the service has filled in.
+	known := &reply.Notification
+	n.InitiatedAt = known.InitiatedAt
+	n.ExpectedCompletionAt = known.ExpectedCompletionAt
+	n.Subscriptions = known.Subscriptions
+	n.HasSubscriptions = true
+	n.InFlightCount = known.InFlightCount
+	n.HasInFlight = true
+	n.DrainTimeout = 0
+	n.HasDrainTimeout = false
+	// Older readers do not know "finished", but understand a deadline that has passed.
+	if n.Finished {
 		n.ExpectedCompletionAt = n.InitiatedAt
 	}
 	if err := c.opts.Bus.PublishShutdown(ctx, n); err != nil {
@@ -45,7 +61,7 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownR
 	return reply, nil
 }
 
-// announce is the one way in for shutdown notifications.
+// announce stores a shutdown notification from any entrance, and builds the reply.
 func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply ShutdownReply, err error) {
 	type result struct {
 		outcome model.Outcome
@@ -55,29 +71,31 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 	done, err := do(ctx, c, n.Group, func(d *state.Draft) (result, error) {
 		notice := *n
 		if !notice.HasInFlight {
-			notice.InFlightCount = c.presence.Newest(name).InFlightCount
+			notice.InFlightCount = c.monitor.Presence.Newest(name).InFlightCount
 		}
-		lives, clock := c.presence.Clock(name, c.rules.Timeout(n.Group))
-		outcome, refused := c.rules.Shutdown(d, &notice, lives, clock)
+		alive, clock := c.monitor.Presence.Clock(name, c.rules.Timeout(n.Group))
+		outcome, refused := c.rules.Shutdown(d, &notice, alive, clock)
 		return result{outcome, d.Peers.Get(name)}, refused
 	})
 	if err != nil {
 		return reply, err
 	}
 	c.opts.Metrics.Shutdown(done.outcome)
-	p, now := done.peer, c.opts.Now()
-	reply.Outcome, reply.Status = done.outcome, model.StatusUnknown
+	p := done.peer
+	now := c.opts.Now()
+	reply.Outcome = done.outcome
+	reply.Status = model.StatusUnknown
 	if p != nil {
 		reply.Status = p.Status
 	}
 	if p != nil && p.Drain != nil {
-		reply.Notification = *shutdown(p)
-	} else { // it belongs to the past
+		reply.Notification = *query.DescribeShutdown(p)
+	} else { // the notification was obsolete, so the reply only echoes it
 		end := n.ExpectedCompletionAt
 		if n.HasDrainTimeout {
 			end = model.Representable(cmp.Or(n.InitiatedAt, now).Add(n.DrainTimeout))
 		}
-		reply.Notification = ShutdownView{
+		reply.Notification = query.ShutdownView{
 			Group: n.Group, InstanceID: n.InstanceID, Intent: n.Intent, InitiatedAt: n.InitiatedAt, ReceivedAt: now,
 			ExpectedCompletionAt: end, Deadline: end,
 			Subscriptions: n.Subscriptions, InFlightCount: n.InFlightCount, Metadata: n.Metadata,
@@ -92,29 +110,18 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 	return reply, nil
 }
 
-// shutdown is the notification that a peer leaves by.
-func shutdown(p *state.Peer) *ShutdownView {
-	n := p.Drain
-	return &ShutdownView{
-		Group: p.Group, InstanceID: p.ID, Intent: n.Intent, InitiatedAt: n.InitiatedAt,
-		ExpectedCompletionAt: n.ExpectedCompletionAt, Deadline: n.Deadline, ReceivedAt: n.ReceivedAt,
-		Subscriptions: p.Serves, InFlightCount: n.InFlightCount, Metadata: n.Metadata, Incarnation: n.Incarnation,
-		FinishedAt: n.FinishedAt,
-	}
-}
-
-// CancelDrain takes a drain back that is not over.
-func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (Peer, error) {
+// CancelDrain makes a draining peer healthy again. It fails once the drain has ended.
+func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (query.Peer, error) {
 	if err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		return c.rules.Cancel(d, state.Name(k.Group, k.InstanceID))
 	}); err != nil {
-		return Peer{}, err
+		return query.Peer{}, err
 	}
 	c.opts.Logger.Info("drain cancelled", "group", k.Group, "instance_id", k.InstanceID)
-	return c.Peer(k)
+	return c.reader.Peer(k)
 }
 
-// RemovePeer forgets a peer at once.
+// RemovePeer deletes a peer's record at once, and resolves its orphans.
 func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
 	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		if !c.rules.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
@@ -128,7 +135,7 @@ func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
 	return err
 }
 
-// maxReason bounds what a person writes, in bytes.
+// maxReason is the size limit in bytes of a reason that an operator gives.
 const maxReason = 1024
 
 func checkReason(reason string) error {
@@ -138,7 +145,7 @@ func checkReason(reason string) error {
 	return nil
 }
 
-// RequestDrain asks a peer to drain; created is false when it is asked already.
+// RequestDrain asks a peer to drain, in its next heartbeat reply. created is false if that request is already open.
 func (c *Coordinator) RequestDrain(
 	ctx context.Context, k model.PeerKey, reason string,
 ) (asked state.Directive, created bool, err error) {
@@ -160,7 +167,7 @@ func (c *Coordinator) RequestDrain(
 	return *done.record, done.created, nil
 }
 
-// WithdrawDrain takes back that a peer was asked to drain.
+// WithdrawDrain cancels an open request that a peer drain.
 func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error {
 	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		return c.rules.WithdrawDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
@@ -169,18 +176,4 @@ func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error 
 		c.opts.Logger.Info("request to drain withdrawn", "group", k.Group, "instance_id", k.InstanceID)
 	}
 	return err
-}
-
-// directives are what a peer is asked to do.
-func (c *Coordinator) directives(v *state.State, group, id string) []state.Directive {
-	if v.Directives.Len() == 0 {
-		return nil
-	}
-	var list []state.Directive
-	for _, r := range v.Directives.All(group, id) {
-		if c.opts.Now().Before(r.ExpiresAt) {
-			list = append(list, *r)
-		}
-	}
-	return list
 }

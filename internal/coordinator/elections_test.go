@@ -9,11 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules"
 )
 
-// Nobody gets in before the holder's own deadline, a renewal counts in full, and afterwards the last holder is refused.
-func TestAcquireElection_ALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
+// No candidate wins before the lease expires, a renewal restores the full lease, and the former leader is then
+// rejected.
+func TestAcquireElection_LeaseExpiresExactlyAfterItsTTL(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{
 			Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
@@ -23,7 +26,7 @@ func TestAcquireElection_ALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		require.NoError(t, err)
 		go func() { _ = c.Lead(t.Context()) }()
 		const ttl = 10 * time.Second
-		acquire := func(who string) (Election, bool) {
+		acquire := func(who string) (query.Election, bool) {
 			e, won, err := c.AcquireElection(t.Context(), Lease{Name: "e", Identity: who, TTL: ttl})
 			require.NoError(t, err)
 			return e, won
@@ -35,12 +38,12 @@ func TestAcquireElection_ALeaseEndsWithItsLengthAndNoSooner(t *testing.T) {
 		term := Lease{Name: "e", Identity: "a", Epoch: first.Epoch}
 		renewed, err := c.RenewElection(t.Context(), term)
 		require.NoError(t, err)
-		assert.InDelta(t, ttl, renewed.Remaining, float64(clockTick))
-		time.Sleep(ttl - clockTick)
+		assert.InDelta(t, ttl, renewed.Remaining, float64(monitor.TickEvery))
+		time.Sleep(ttl - monitor.TickEvery)
 		_, won = acquire("b")
 		assert.False(t, won, "the lease runs")
-		time.Sleep(3 * clockTick)
-		ended, err := c.Election(model.ElectionKey{Name: "e"})
+		time.Sleep(3 * monitor.TickEvery)
+		ended, err := c.reader.Election(model.ElectionKey{Name: "e"})
 		require.NoError(t, err)
 		assert.Equal(t, renewed.RenewedAt, ended.RenewedAt)
 		second, won := acquire("b")

@@ -16,11 +16,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules"
 )
 
 func TestAfterReportsAGapForAnEventThatARestoreLost(t *testing.T) {
-	joinAndResume := func(dir, id string, from Position) (head Position, resumed error) {
+	joinAndResume := func(dir, id string, from query.Position) (head query.Position, resumed error) {
 		t.Run(id, func(t *testing.T) {
 			store, err := file.Open(t.Context(), file.Options{Dir: dir})
 			require.NoError(t, err)
@@ -34,13 +35,13 @@ func TestAfterReportsAGapForAnEventThatARestoreLost(t *testing.T) {
 			lead(t, c)
 			_, err = c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: id})
 			require.NoError(t, err)
-			head = c.Head()
-			_, resumed = c.After(t.Context(), from, EventQuery{}, 1)
+			head = c.reader.Head()
+			_, resumed = c.reader.After(t.Context(), from, query.EventQuery{}, 1)
 		})
 		return head, resumed
 	}
 	live, backup := t.TempDir(), t.TempDir()
-	saved, err := joinAndResume(live, "saved", Position{})
+	saved, err := joinAndResume(live, "saved", query.Position{})
 	require.NoError(t, err)
 	require.NoError(t, os.CopyFS(backup, os.DirFS(live)))
 	lost, err := joinAndResume(live, "lost", saved)
@@ -61,9 +62,9 @@ func TestAfterReportsNoGapWhenOtherGroupsReplaceTheJournal(t *testing.T) {
 		var streams sync.WaitGroup
 		for i := range 900 {
 			streams.Go(func() {
-				got, err := c.After(ctx, c.Head(), EventQuery{Group: []string{"quiet", "last"}[i%2]}, 10)
+				got, err := c.reader.After(ctx, c.reader.Head(), query.EventQuery{Group: []string{"quiet", "last"}[i%2]}, 10)
 				if assert.NoError(t, err) && assert.Len(t, got, 1) {
-					assert.Equal(t, c.Head(), got[0].Position)
+					assert.Equal(t, c.reader.Head(), got[0].Position)
 				}
 			})
 		}
@@ -82,7 +83,7 @@ func TestEventsSearchesValuesAndNotKeys(t *testing.T) {
 	_, err := c.Heartbeat(t.Context(), model.Heartbeat{Group: "type", InstanceID: "a"})
 	require.NoError(t, err)
 	for search, want := range map[string]int{"data": 0, "type": 1} {
-		found, err := c.Events(EventQuery{Q: search})
+		found, err := c.reader.Events(query.EventQuery{Q: search})
 		require.NoError(t, err)
 		assert.Equal(t, want, found.Total, search)
 	}

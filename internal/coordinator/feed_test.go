@@ -10,10 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules"
 )
 
-func TestLastLeader_ANewLeaderSaysWhoLedBefore(t *testing.T) {
+func TestBegin_LeaderChangedNamesThePreviousLeader(t *testing.T) {
 	t.Parallel()
 	c, _ := leader(t)
 	for range 2 {
@@ -21,14 +22,14 @@ func TestLastLeader_ANewLeaderSaysWhoLedBefore(t *testing.T) {
 		_, err := c.Begin(t.Context(), "next")
 		require.NoError(t, err)
 	}
-	list, err := c.Events(EventQuery{Types: []string{string(model.EventLeaderChanged)}})
+	list, err := c.reader.Events(query.EventQuery{Types: []string{string(model.EventLeaderChanged)}})
 	require.NoError(t, err)
 	require.Len(t, list.Items, 2)
 	assert.Equal(t, "alone", list.Items[0].Event.Data.PreviousIdentity)
 	assert.Empty(t, list.Items[1].Event.Data.PreviousIdentity)
 }
 
-func TestUntilDue_WhatIsDueIsToldWithinMilliseconds(t *testing.T) {
+func TestLead_EmitsTimeoutsWithinMilliseconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := model.DefaultConfig()
 		c := New(Options{
@@ -38,7 +39,7 @@ func TestUntilDue_WhatIsDueIsToldWithinMilliseconds(t *testing.T) {
 		_, err := c.Begin(t.Context(), "term")
 		require.NoError(t, err)
 		go func() { _ = c.Lead(t.Context()) }()
-		time.Sleep(177 * time.Millisecond) // the clock was looked at
+		time.Sleep(177 * time.Millisecond) // past the first tick
 		began := time.Now()
 		for _, id := range []string{"silent", "leaver"} {
 			_, err = c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: id, InFlightCount: 1})
@@ -54,7 +55,7 @@ func TestUntilDue_WhatIsDueIsToldWithinMilliseconds(t *testing.T) {
 		for kind, after := range map[model.EventType]time.Duration{
 			model.EventPeerTerminated: drain, model.EventPeerStale: config.Default.HeartbeatTimeout,
 		} {
-			list, err := c.Events(EventQuery{Types: []string{string(kind)}})
+			list, err := c.reader.Events(query.EventQuery{Types: []string{string(kind)}})
 			require.NoError(t, err)
 			require.Len(t, list.Items, 1)
 			assert.InDelta(t, after, list.Items[0].Event.Timestamp.Sub(began), float64(2*time.Millisecond), kind)
@@ -62,9 +63,8 @@ func TestUntilDue_WhatIsDueIsToldWithinMilliseconds(t *testing.T) {
 	})
 }
 
-// Who has a notice was told of everything up to its revision: what happens afterwards has a greater one, and its
-// scope is named.
-func TestInvalidations_ARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
+// Each change after a notice causes another notice, with a higher revision and the change's scope.
+func TestInvalidations_EachChangeRaisesTheRevision(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{
 			Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
@@ -74,10 +74,10 @@ func TestInvalidations_ARevisionCoversOnlyWhatItsReaderWasTold(t *testing.T) {
 		require.NoError(t, err)
 		go func() { _ = c.Lead(t.Context()) }()
 		synctest.Wait()
-		notices := make(chan Invalidation, 100)
+		notices := make(chan query.Invalidation, 100)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go func() { _ = c.Invalidations(ctx, func(i Invalidation) error { notices <- i; return nil }) }()
+		go func() { _ = c.reader.Invalidations(ctx, func(i query.Invalidation) error { notices <- i; return nil }) }()
 		last := (<-notices).Revision
 		for _, change := range []struct {
 			scope string

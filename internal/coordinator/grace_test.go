@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
 )
 
 func TestGraceUntilEndsWithTheShortestTimeoutOfAnyGroup(t *testing.T) {
@@ -18,11 +19,11 @@ func TestGraceUntilEndsWithTheShortestTimeoutOfAnyGroup(t *testing.T) {
 	c.rules.Groups = map[string]model.GroupSettings{"quick": {HeartbeatTimeout: time.Second}}
 	_, err := c.Begin(t.Context(), "next term")
 	require.NoError(t, err)
-	assert.WithinDuration(t, now.Add(time.Second), c.Summary().GraceUntil, 0)
+	assert.WithinDuration(t, now.Add(time.Second), c.reader.Summary().GraceUntil, 0)
 	c.BusDown(assert.AnError)
-	*now = now.Add(clockTick)
+	*now = now.Add(monitor.TickEvery)
 	c.BusUp()
-	assert.WithinDuration(t, now.Add(time.Second), c.Summary().GraceUntil, 0)
+	assert.WithinDuration(t, now.Add(time.Second), c.reader.Summary().GraceUntil, 0)
 
 	lead(t, c)
 	_, _, err = c.Claim(t.Context(), ClaimRequest{Group: "quick", InstanceID: "b", Subscription: "s"})

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -15,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Heartbeat takes in one that came over HTTP. It costs no write unless it brings something new.
+// Heartbeat handles a heartbeat from HTTP. It writes to the store only if the heartbeat changes the peer's record.
 func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (HeartbeatReply, error) {
 	reply, err := c.receiveOverHTTP(ctx, &hb)
 	if err == nil {
@@ -24,7 +22,8 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (Heartb
 	return reply, err
 }
 
-// receiveOverHTTP also mirrors the heartbeat to the bus. The reply has no orders yet.
+// receiveOverHTTP handles a heartbeat, and mirrors it to the bus if that is configured. The caller must add the orders
+// to the reply.
 func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat) (HeartbeatReply, error) {
 	reply, err := c.receive(ctx, *hb, model.EntranceHTTP)
 	if err == nil && c.opts.PublishHeartbeats {
@@ -38,32 +37,25 @@ func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat) 
 
 func groupOf(hb *model.Heartbeat) string { return cmp.Or(hb.Group, model.DefaultGroup) }
 
-// addOrders adds what the sender of a heartbeat is to do.
-func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
-	group := groupOf(hb)
-	reply.Claims, reply.Assignments = c.activeClaimsOf(group, hb.InstanceID), c.handOut(group, hb.InstanceID)
-	reply.Directives = c.directives(c.View(), group, hb.InstanceID)
-	reply.List = nil
-	// A held heartbeat can outlast a reload of the store. After a restore, the peer's record is then older than it.
-	if v := c.View(); hb.CanServe != nil && v.Terms.Began() == reply.term {
-		who := model.PeerKey{Group: group, InstanceID: hb.InstanceID}
-		reply.List = c.rules.Serve(v, c.opts.Now(), who, hb.Incarnation)
-	}
+// BatchItem is the result of one heartbeat in a batch. Err is nil if it was accepted.
+type BatchItem struct {
+	Reply HeartbeatReply
+	Err   error
 }
 
-// HeartbeatBatch takes in many; each stands for itself.
+// HeartbeatBatch handles several heartbeats concurrently. Each succeeds or fails by itself.
 func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat) []BatchItem {
 	items := make([]BatchItem, len(hbs))
 	var together errgroup.Group
 	together.SetLimit(batchCommands)
-	under := map[string]bool{}
+	inFlight := map[string]bool{}
 	for i := range hbs {
 		name := state.Name(groupOf(&hbs[i]), hbs[i].InstanceID)
-		if under[name] { // what one peer says stays in its order
+		if inFlight[name] { // the heartbeats of one peer must stay in order
 			_ = together.Wait()
-			clear(under)
+			clear(inFlight)
 		}
-		under[name] = true
+		inFlight[name] = true
 		together.Go(func() error {
 			items[i].Reply, items[i].Err = c.Heartbeat(ctx, hbs[i])
 			return nil
@@ -73,11 +65,10 @@ func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat)
 	return items
 }
 
-// batchCommands is how many heartbeats of a batch are taken in at a time: those that bring something new
-// share an entry.
+// batchCommands is how many heartbeats of a batch are handled at once. Those that need a write share one entry.
 const batchCommands = 50
 
-// receive is the one way in for heartbeats.
+// receive validates and applies a heartbeat from any entrance.
 func (c *Coordinator) receive(
 	ctx context.Context, hb model.Heartbeat, from model.Entrance,
 ) (reply HeartbeatReply, err error) {
@@ -88,29 +79,43 @@ func (c *Coordinator) receive(
 		return reply, err
 	}
 	if hb.CanServe != nil {
-		hb.HasSubscriptions, hb.HasPending = true, true // such a worker lists all that it runs
-		if uint64(hb.Follows) > c.View().Number {       // a list of another cluster confirms nothing
+		// A placed worker always lists everything that it runs, so an absent list is an empty one.
+		hb.HasSubscriptions = true
+		hb.HasPending = true
+		if uint64(hb.Follows) > c.View().Number { // this revision is from another cluster, and must confirm nothing
 			hb.Follows = 0
 		}
 	}
-	now, timeout := c.opts.Now(), c.rules.Timeout(hb.Group)
+	now := c.opts.Now()
+	timeout := c.rules.Timeout(hb.Group)
 	reply = HeartbeatReply{
 		ReceivedAt: now, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(timeout),
 		Leader: c.opts.Elector.CurrentLeader(), term: c.View().Terms.Began(),
 	}
 	name := state.Name(hb.Group, hb.InstanceID)
-	p := c.term.peers.get(name)
+	p := c.monitor.Peer(name)
 	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {
-		// Presence hears of it once it is recorded: it remembers nobody for whom there is no room, and an earlier
-		// process says nothing about whether the present one lives, unless it turns out to be that itself.
-		if err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, &reply); err == nil &&
-			reply.Outcome != model.OutcomeIgnoredStale {
-			c.record(now, name, &hb, timeout, from)
+		// The rules must accept the heartbeat before the monitor records it. A peer that the limit rejects must not use
+		// memory, and a replaced process must not keep the current one alive.
+		err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, &reply)
+		if err == nil && reply.Outcome != model.OutcomeIgnoredStale {
+			c.monitor.Record(c.View(), now, name, &hb, from)
 		}
-		p = c.term.peers.get(name)
-	} else if seen, known := c.answerKnown(now, name, p, &hb, from, &reply); !known {
-		err = c.storeHeartbeat(ctx, hb, seen, &reply)
-		p = c.term.peers.get(name)
+		p = c.monitor.Peer(name)
+	} else {
+		arrival := c.monitor.Record(c.View(), now, name, &hb, from)
+		reply.Status = p.Status
+		switch {
+		case arrival.TooOld:
+			reply.Outcome = model.OutcomeIgnoredStale
+		case c.needsWriter(p, &hb, arrival.Expected):
+			err = c.storeHeartbeat(ctx, hb, arrival.Seen, &reply)
+			p = c.monitor.Peer(name)
+		case !arrival.Newest:
+			reply.Outcome = model.OutcomeIgnoredOlder
+		default:
+			reply.Outcome = model.OutcomeAccepted
+		}
 	}
 	reply.Lost = c.rules.Lost(c.View(), p, &hb)
 	if err != nil {
@@ -119,45 +124,21 @@ func (c *Coordinator) receive(
 	if errors.Is(err, model.ErrLimit) {
 		c.opts.Metrics.Dropped(ports.DroppedPeerLimit, 1)
 	}
-	c.intake.beats.Add(1)
+	c.monitor.CountHeartbeat()
 	c.opts.Metrics.Heartbeat(reply.Outcome, from)
 	return reply, err
 }
 
-// record passes a heartbeat to presence, and watches its sender's progress.
-func (c *Coordinator) record(
-	now time.Time, name string, hb *model.Heartbeat, timeout time.Duration, from model.Entrance,
-) (seen model.Seen, expected, waited bool) {
-	seen, expected, waited = c.presence.Record(now, name, hb, timeout, from == model.EntranceBus)
-	if !waited && seen.Newest {
-		c.watchProgress(name, hb, seen.Progressed)
-		c.recordWork(now, hb)
-	}
-	return seen, expected, waited
+// needsWriter reports whether a known peer's heartbeat cannot be answered from memory. expected is true if the peer's
+// timeout was running.
+func (c *Coordinator) needsWriter(p *state.Peer, hb *model.Heartbeat, expected bool) bool {
+	changes := !rules.Unchanged(p, hb) || !c.rules.OfferUnchanged(c.View(), p, hb)
+	timedOut := !expected && p.Status != model.StatusDraining // a draining peer may have no timeout
+	// A replica that has lost its leadership must not confirm anything. The writer rejects the heartbeat then.
+	return changes || timedOut || !c.opts.Elector.IsLeader()
 }
 
-// answerKnown answers a heartbeat that brings nothing that lasts. known is false where the writer has to do with it.
-func (c *Coordinator) answerKnown(
-	now time.Time, name string, p *state.Peer, hb *model.Heartbeat, from model.Entrance,
-	reply *HeartbeatReply,
-) (seen model.Seen, known bool) {
-	reply.Status = p.Status
-	seen, expected, waited := c.record(now, name, hb, reply.HeartbeatTimeout, from)
-	switch {
-	case waited:
-		reply.Outcome = model.OutcomeIgnoredStale
-	case !rules.Unchanged(p, hb) || !c.rules.OfferUnchanged(c.View(), p, hb) ||
-		!expected && p.Status != model.StatusDraining || !c.opts.Elector.IsLeader():
-		return seen, false
-	case !seen.Newest:
-		reply.Outcome = model.OutcomeIgnoredOlder
-	default:
-		reply.Outcome = model.OutcomeAccepted
-	}
-	return seen, true
-}
-
-// storeHeartbeat records what a heartbeat brings.
+// storeHeartbeat applies a heartbeat in the ledger's writer, and sets the reply's status and outcome.
 func (c *Coordinator) storeHeartbeat(
 	ctx context.Context, hb model.Heartbeat, seen model.Seen, reply *HeartbeatReply,
 ) error {
@@ -166,69 +147,20 @@ func (c *Coordinator) storeHeartbeat(
 		outcome model.Outcome
 	}
 	// The closure must not capture reply: that would put it on the heap for every heartbeat.
-	name, timeout := state.Name(hb.Group, hb.InstanceID), reply.HeartbeatTimeout
+	name := state.Name(hb.Group, hb.InstanceID)
+	timeout := reply.HeartbeatTimeout
 	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
-		// Only now: a term that just begins expects everybody by the time that its writer works.
-		lives, _ := c.presence.Clock(name, timeout)
-		outcome, refused := c.rules.Heartbeat(d, &hb, lives, seen)
+		// This must be read in the writer. While a term is beginning, the peers' timeouts may not be running yet.
+		alive, _ := c.monitor.Presence.Clock(name, timeout)
+		outcome, refused := c.rules.Heartbeat(d, &hb, alive, seen)
 		if refused != nil {
 			return result{}, refused
 		}
 		return result{d.Peers.Get(name).Status, outcome}, nil
 	})
 	if err == nil {
-		reply.Status, reply.Outcome = done.status, done.outcome
+		reply.Status = done.status
+		reply.Outcome = done.outcome
 	}
 	return err
-}
-
-// watchProgress counts the time without progress anew with each other count, and when work begins; it ends where there
-// is no work, or no count to judge by.
-func (c *Coordinator) watchProgress(name string, hb *model.Heartbeat, progressed bool) {
-	after := c.rules.StuckAfter(hb.Group)
-	switch {
-	case !hb.HasProgress || hb.InFlightCount == 0 || after <= 0:
-		c.progress.Remove(name)
-	case progressed:
-		c.progress.Remove(name)
-		c.progress.Expect(name, after)
-	}
-}
-
-// nextHeartbeat is a third of the timeout, up to a tenth earlier, so that a fleet that started together spreads.
-func (c *Coordinator) nextHeartbeat(timeout time.Duration) time.Duration {
-	third := timeout / 3
-	return third - time.Duration(float64(third)*0.1*c.opts.Jitter())
-}
-
-// activeClaimsOf are the claims of a worker.
-func (c *Coordinator) activeClaimsOf(group, id string) []Claim {
-	v := c.View()
-	if v.Claims.Active() == 0 {
-		return nil
-	}
-	var claims []Claim
-	for name := range v.Claims.OwnedBy(group, id) {
-		claims = append(claims, c.claim(v, v.Claims.Get(name)))
-	}
-	return claims
-}
-
-// handOut tells a worker what it was assigned and may yet take, the most urgent first.
-func (c *Coordinator) handOut(group, id string) []state.Assignment {
-	v := c.View()
-	if v.Assignments.Open() == 0 {
-		return nil
-	}
-	var assigned []state.Assignment
-	for name := range v.Assignments.For(group, id) {
-		a := v.Assignments.Get(name)
-		if assigned = append(assigned, *a); a.State == model.AssignmentPending {
-			c.delivered.add(a.ID)
-		}
-	}
-	slices.SortStableFunc(assigned, func(a, b state.Assignment) int {
-		return cmp.Or(cmp.Compare(b.Priority, a.Priority), a.AssignedAt.Compare(b.AssignedAt))
-	})
-	return assigned
 }

@@ -9,12 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A process number comes again, or a version is rolled back: what the earlier process sends must not keep the
-// silent one alive.
-func TestHeartbeat_AnIncarnationThatComesAgainIsThePeerOnceTheOtherIsSilent(t *testing.T) {
+// A process id can repeat, or a version can be rolled back. Heartbeats of the earlier incarnation must not keep the
+// current one alive.
+func TestHeartbeat_AcceptsEarlierIncarnationAfterCurrentTimesOut(t *testing.T) {
 	t.Parallel()
 	c, now := leader(t)
 	timeout := c.rules.Default.HeartbeatTimeout
@@ -50,7 +52,7 @@ func TestHeartbeat_AnIncarnationThatComesAgainIsThePeerOnceTheOtherIsSilent(t *t
 	}
 	pass(time.Second)
 	assert.Equal(t, model.OutcomeAccepted, beats("7"))
-	p, err := c.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"})
+	p, err := c.reader.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"})
 	require.NoError(t, err)
 	assert.Equal(t, model.StatusHealthy, p.Status)
 	assert.Equal(t, []string{"of-7"}, p.Subscriptions)
@@ -58,7 +60,7 @@ func TestHeartbeat_AnIncarnationThatComesAgainIsThePeerOnceTheOtherIsSilent(t *t
 	assert.Equal(t, model.OutcomeAccepted, beats("7"))
 }
 
-func TestHeartbeatBatch_ABatchKeepsTheOrderOfEachPeer(t *testing.T) {
+func TestHeartbeatBatch_KeepsTheOrderOfEachPeer(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	var batch []model.Heartbeat
@@ -75,7 +77,7 @@ func TestHeartbeatBatch_ABatchKeepsTheOrderOfEachPeer(t *testing.T) {
 }
 
 // A worker that takes a new id with every attempt must not fill the memory.
-func TestHeartbeat_WhoIsRefusedForWantOfRoomIsNotRemembered(t *testing.T) {
+func TestHeartbeat_RejectedPeerUsesNoMemory(t *testing.T) {
 	t.Parallel()
 	c, _ := leader(t)
 	c.rules.MaxPeers, c.rules.Default.StuckAfter = 1, time.Minute
@@ -86,28 +88,19 @@ func TestHeartbeat_WhoIsRefusedForWantOfRoomIsNotRemembered(t *testing.T) {
 	}
 	a, b := state.Name(model.DefaultGroup, "a"), state.Name(model.DefaultGroup, "b")
 	require.NoError(t, beats("a"))
-	assert.NotZero(t, c.presence.LastSeen(a))
-	assert.Positive(t, c.progress.Remaining(a))
+	assert.NotZero(t, c.monitor.Presence.LastSeen(a))
+	assert.Positive(t, c.monitor.Progress.Remaining(a))
 	require.ErrorIs(t, beats("b"), model.ErrLimit)
-	assert.Zero(t, c.presence.LastSeen(b))
-	assert.Zero(t, c.progress.Remaining(b))
+	assert.Zero(t, c.monitor.Presence.LastSeen(b))
+	assert.Zero(t, c.monitor.Progress.Remaining(b))
 
 	require.NoError(t, c.RemovePeer(t.Context(),
 		model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"}))
-	assert.Zero(t, c.presence.LastSeen(a))
-	assert.Zero(t, c.progress.Remaining(a))
+	assert.Zero(t, c.monitor.Presence.LastSeen(a))
+	assert.Zero(t, c.monitor.Progress.Remaining(a))
 }
 
-func TestHandOut_WhatIsHandedOutAgainAndAgainIsNotedOnce(t *testing.T) {
-	t.Parallel()
-	var delivered ids
-	delivered.add("b")
-	delivered.add("a", "b")
-	assert.Equal(t, []string{"a", "b"}, delivered.take())
-	assert.Empty(t, delivered.take())
-}
-
-func TestHeartbeat_APeerIsLedBackByItsFirstHeartbeatWhenAnotherProcessAnnouncedItsEnd(t *testing.T) {
+func TestHeartbeat_RejoinsAfterOldIncarnationsShutdown(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	hb := model.Heartbeat{
@@ -126,8 +119,8 @@ func TestHeartbeat_APeerIsLedBackByItsFirstHeartbeatWhenAnotherProcessAnnouncedI
 	assert.Equal(t, model.StatusHealthy, reply.Status)
 }
 
-// A mass takes several entries; whoever is heard before its turn is not told stale.
-func TestExpirePeers_WhoIsHeardBeforeItIsConcludedOnWasNeverSilent(t *testing.T) {
+// A mass timeout takes several entries. A peer that sends a heartbeat before its entry does not turn stale.
+func TestTurn_HeartbeatCancelsAQueuedTimeout(t *testing.T) {
 	t.Parallel()
 	const peers = 400
 	c, now := fleet(t, peers, beat)
@@ -140,7 +133,7 @@ func TestExpirePeers_WhoIsHeardBeforeItIsConcludedOnWasNeverSilent(t *testing.T)
 	require.Less(t, stale, peers, "there is no room for all")
 	for i := range peers {
 		hb := beat(i)
-		c.record(*now, state.Name(hb.Group, hb.InstanceID), &hb, c.rules.Timeout(hb.Group), model.EntranceHTTP)
+		c.monitor.Record(c.View(), *now, state.Name(hb.Group, hb.InstanceID), &hb, model.EntranceHTTP)
 	}
 	for range 20 {
 		require.NoError(t, c.Turn(t.Context()))
@@ -148,7 +141,7 @@ func TestExpirePeers_WhoIsHeardBeforeItIsConcludedOnWasNeverSilent(t *testing.T)
 	assert.Equal(t, stale, c.View().Peers.Count(model.StatusStale))
 }
 
-func TestShutdown_WhatANotificationDoesNotSayIsWhatItsPeerReportedLast(t *testing.T) {
+func TestShutdown_FillsOmittedFieldsFromTheLastHeartbeat(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	hb := model.Heartbeat{InstanceID: "a", Subscriptions: []string{"s"}, InFlightCount: 7}
@@ -161,9 +154,9 @@ func TestShutdown_WhatANotificationDoesNotSayIsWhatItsPeerReportedLast(t *testin
 
 	_, err = c.Heartbeat(t.Context(), hb)
 	require.NoError(t, err)
-	p, err := c.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"})
+	p, err := c.reader.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"})
 	require.NoError(t, err)
-	orphans, err := c.Orphans(OrphanQuery{Page: model.Page{Limit: 1}})
+	orphans, err := c.reader.Orphans(query.OrphanQuery{Page: model.Page{Limit: 1}})
 	require.NoError(t, err)
 	assert.Equal(t, p.LastSeen.UTC(), orphans.Items[0].LastSeen, "it is heard still")
 }
@@ -174,7 +167,7 @@ func TestTickGivesEveryPeerAFullTimeoutAfterAPause(t *testing.T) {
 		c, now := fleet(t, 1, func(int) model.Heartbeat { return model.Heartbeat{InstanceID: "a"} })
 		staleAfter := func(d time.Duration) bool {
 			for end := now.Add(d); now.Before(end); c.Tick() {
-				*now = now.Add(min(clockTick, end.Sub(*now)))
+				*now = now.Add(min(monitor.TickEvery, end.Sub(*now)))
 			}
 			require.NoError(t, c.Turn(t.Context()))
 			return c.View().Peers.Count(model.StatusStale) > 0
@@ -183,11 +176,11 @@ func TestTickGivesEveryPeerAFullTimeoutAfterAPause(t *testing.T) {
 		require.False(t, staleAfter(timeout-time.Second))
 		*now = now.Add(pause)
 		c.Tick()
-		assert.WithinDuration(t, now.Add(timeout), c.Summary().GraceUntil, 0)
+		assert.WithinDuration(t, now.Add(timeout), c.reader.Summary().GraceUntil, 0)
 		assert.False(t, staleAfter(timeout))
 		*now = now.Add(time.Second)
 		c.Tick()
 		assert.True(t, staleAfter(1), "repeated short pauses do not hide a crash")
-		assert.Zero(t, c.Summary().GraceUntil)
+		assert.Zero(t, c.reader.Summary().GraceUntil)
 	}
 }

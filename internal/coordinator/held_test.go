@@ -12,9 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// holder is a process that sends one held heartbeat after the other, and runs what it is told to.
+// holder is a worker that sends held heartbeats in a loop, and runs the subscriptions in its list.
 type holder struct {
 	c  *Coordinator
 	id string
@@ -48,7 +49,8 @@ func (h *holder) run(life context.Context, hb model.Heartbeat) {
 		away := h.away
 		h.answers = append(h.answers, reply)
 		h.mu.Unlock()
-		if seen = reply.ETag; err != nil {
+		seen = reply.ETag
+		if err != nil {
 			seen = ""
 			select {
 			case <-time.After(away):
@@ -80,11 +82,11 @@ func (h *holder) take() []HeartbeatReply {
 }
 
 func (h *holder) stale() bool {
-	p, _ := h.c.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: h.id})
+	p, _ := h.c.reader.Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: h.id})
 	return p.Status == model.StatusStale
 }
 
-func TestHeldHeartbeat_AnswersNewsAtOnceAndOtherwiseWhenTheNextIsDue(t *testing.T) {
+func TestHeldHeartbeat_RepliesOnChangeOrWhenTheNextIsDue(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{Jitter: func() float64 { return 0 }})
@@ -102,11 +104,11 @@ func TestHeldHeartbeat_AnswersNewsAtOnceAndOtherwiseWhenTheNextIsDue(t *testing.
 		require.NoError(t, err)
 		assert.Len(t, all[1].take()[0].Directives, 1)
 		assert.Empty(t, all[0].take(), "it does not concern the other")
-		assert.Equal(t, 2, c.HeldHeartbeats())
+		assert.Equal(t, 2, c.reader.HeldHeartbeats())
 	})
 }
 
-func TestHeldHeartbeat_ANewerOneEndsTheWaitAndIsNoBreak(t *testing.T) {
+func TestHeldHeartbeat_NewerRequestReplacesItWithoutADisconnect(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, hb := inMemory(t, Options{}), model.Heartbeat{InstanceID: "a", Incarnation: "1"}
@@ -122,7 +124,7 @@ func TestHeldHeartbeat_ANewerOneEndsTheWaitAndIsNoBreak(t *testing.T) {
 	})
 }
 
-func TestHeldHeartbeat_ABreakIsJudgedByTheOthers(t *testing.T) {
+func TestHeldHeartbeat_TellsACrashFromAMassDisconnect(t *testing.T) {
 	t.Parallel()
 	const never = time.Hour
 	for name, c := range map[string]struct {
@@ -162,7 +164,7 @@ func TestHeldHeartbeat_ABreakIsJudgedByTheOthers(t *testing.T) {
 	}
 }
 
-func TestRecordWork_BehindAndMovingIsHealthyAndStandingStillIsNot(t *testing.T) {
+func TestHeartbeat_StallsOnlyIfBehindAndNotAdvancing(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{})
@@ -181,23 +183,23 @@ func TestRecordWork_BehindAndMovingIsHealthyAndStandingStillIsNot(t *testing.T) 
 		for i := range int64(59) {
 			report(i, 42)
 		}
-		assert.Zero(t, c.Summary().Stalled)
+		assert.Zero(t, c.reader.Summary().Stalled)
 		report(59, 42)
 		report(60, 42)
 		var order []string
-		for _, lag := range c.Lags(model.DefaultGroup, 10) {
+		for _, lag := range c.reader.Lags(model.DefaultGroup, 10) {
 			order = append(order, lag.Subscription+" "+strconv.FormatBool(lag.Stalled))
 			assert.Len(t, lag.Curve, 32)
 		}
 		assert.Equal(t, []string{"moving false", "standing true", "idle false"}, order)
 		report(61, 43)
-		events, err := c.Events(EventQuery{Types: []string{"subscription.*"}})
+		events, err := c.reader.Events(query.EventQuery{Types: []string{"subscription.*"}})
 		require.NoError(t, err)
 		require.Len(t, events.Items, 2)
 		assert.Equal(t, model.EventSubscriptionStallEnded, events.Items[0].Event.Type)
 		assert.Equal(t, int64(42), *events.Items[1].Event.Data.Position)
 		time.Sleep(time.Minute)
-		assert.Empty(t, c.Lags("", 10), "the peer is stale")
+		assert.Empty(t, c.reader.Lags("", 10), "the peer is stale")
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -24,7 +25,7 @@ func TestDo_CommandsByIDDoNotWaitBehindTheOperatorLane(t *testing.T) {
 		asked, assigned := c.Assign(ctx, model.Assignment{
 			Group: "g", TargetInstanceID: "b", Subscriptions: []string{"subscription-1"},
 		})
-		left, listed := c.Orphans(OrphanQuery{Subscription: "subscription-2"})
+		left, listed := c.reader.Orphans(query.OrphanQuery{Subscription: "subscription-2"})
 		made, planned := c.MakePlan(ctx, PlanRequest{Group: "g"})
 		require.NoError(t, errors.Join(claimed, assigned, listed, planned))
 

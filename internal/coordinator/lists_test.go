@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,10 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// leads has a coordinator write until the test ends.
+// leads returns a coordinator whose writer runs until the test ends.
 func leads(t *testing.T) *Coordinator {
 	t.Helper()
 	c, _ := leader(t)
@@ -84,7 +86,8 @@ func pages[T any](t *testing.T, what string, of func(model.Page) (model.List[T],
 			require.NoError(t, err, what)
 			require.Equal(t, whole.Total, list.Total, what)
 			all = append(all, list.Items...)
-			if p.Cursor = list.NextCursor; p.Cursor == "" {
+			p.Cursor = list.NextCursor
+			if p.Cursor == "" {
 				break
 			}
 		}
@@ -95,14 +98,14 @@ func pages[T any](t *testing.T, what string, of func(model.Page) (model.List[T],
 	return whole.Items
 }
 
-func TestPage_EveryListIsTheSameInPagesAndWhole(t *testing.T) {
+func TestPage_PagesAddUpToTheWholeList(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	populate(t, c)
-	for _, order := range []PeerOrder{
-		"", OrderUrgency, OrderLastSeen, OrderLoad, OrderLabel,
+	for _, order := range []query.PeerOrder{
+		"", query.OrderUrgency, query.OrderLastSeen, query.OrderLoad, query.OrderLabel,
 	} {
-		for what, q := range map[string]PeerQuery{
+		for what, q := range map[string]query.PeerQuery{
 			"all": {}, "group": {Group: "g1"},
 			"status":  {Status: []model.Status{model.StatusDraining, model.StatusTerminated}},
 			"healthy": {Status: []model.Status{model.StatusHealthy}}, "search": {Q: "W1"},
@@ -110,18 +113,18 @@ func TestPage_EveryListIsTheSameInPagesAndWhole(t *testing.T) {
 			"nobody": {Group: "none"},
 		} {
 			q.Order, q.OrderLabel = order, "zone"
-			ids := func(peers []Peer) (ids []string) {
+			ids := func(peers []query.Peer) (ids []string) {
 				for i := range peers {
 					ids = append(ids, peers[i].Group+"/"+peers[i].InstanceID)
 				}
 				return ids
 			}
 			what = fmt.Sprintf("%s by %q", what, order)
-			listed := ids(pages(t, what, func(p model.Page) (model.List[Peer], error) {
+			listed := ids(pages(t, what, func(p model.Page) (model.List[query.Peer], error) {
 				q := q
 				q.Page = p
-				list, err := c.Peers(q)
-				for i := range list.Items { // what changes while one reads
+				list, err := c.reader.Peers(q)
+				for i := range list.Items { // these fields change between two reads
 					peer := &list.Items[i]
 					peer.TimeRemaining, peer.LastHeartbeat, peer.Shutdown, peer.ClockSkew = nil, nil, nil, nil
 				}
@@ -129,7 +132,7 @@ func TestPage_EveryListIsTheSameInPagesAndWhole(t *testing.T) {
 			}))
 			var want []string
 			for _, p := range c.View().Peers.All() {
-				if matchesPeer(&q, p) {
+				if q.Matches(p) {
 					want = append(want, p.Group+"/"+p.ID)
 				}
 			}
@@ -139,75 +142,76 @@ func TestPage_EveryListIsTheSameInPagesAndWhole(t *testing.T) {
 			}
 		}
 	}
-	assert.NotEmpty(t, pages(t, "orphans", func(p model.Page) (model.List[Orphan], error) {
-		list, err := c.Orphans(OrphanQuery{Page: p})
+	assert.NotEmpty(t, pages(t, "orphans", func(p model.Page) (model.List[query.Orphan], error) {
+		list, err := c.reader.Orphans(query.OrphanQuery{Page: p})
 		for i := range list.Items {
 			list.Items[i].Claim = nil
 		}
 		return list, err
 	}))
-	assert.Len(t, pages(t, "claims", func(p model.Page) (model.List[Claim], error) {
-		return c.Claims(ClaimQuery{Page: p})
+	assert.Len(t, pages(t, "claims", func(p model.Page) (model.List[query.Claim], error) {
+		return c.reader.Claims(query.ClaimQuery{Page: p})
 	}), 8)
 	assert.Len(t, pages(t, "assignments", func(p model.Page) (model.List[state.Assignment], error) {
-		return c.Assignments(AssignmentQuery{Page: p, Group: "g2"})
+		return c.reader.Assignments(query.AssignmentQuery{Page: p, Group: "g2"})
 	}), 10)
-	assert.Len(t, pages(t, "elections", func(p model.Page) (model.List[Election], error) {
-		list, err := c.Elections(ElectionQuery{Page: p})
+	assert.Len(t, pages(t, "elections", func(p model.Page) (model.List[query.Election], error) {
+		list, err := c.reader.Elections(query.ElectionQuery{Page: p})
 		for i := range list.Items {
 			list.Items[i].Remaining = 0
 		}
 		return list, err
 	}), 30)
-	assert.Len(t, pages(t, "subscriptions", func(p model.Page) (model.List[Subscription], error) {
-		list, err := c.Subscriptions(SubscriptionQuery{Page: p})
+	assert.Len(t, pages(t, "subscriptions", func(p model.Page) (model.List[query.Subscription], error) {
+		list, err := c.reader.Subscriptions(query.SubscriptionQuery{Page: p})
 		for i := range list.Items {
 			list.Items[i].Claim, list.Items[i].Orphan, list.Items[i].Leaving = nil, nil, nil
 		}
 		return list, err
 	}), 33)
-	newest := pages(t, "events", func(p model.Page) (model.List[JournalEntry], error) {
-		return c.Events(EventQuery{Page: p})
+	newest := pages(t, "events", func(p model.Page) (model.List[query.JournalEntry], error) {
+		return c.reader.Events(query.EventQuery{Page: p})
 	})
-	oldest := pages(t, "events", func(p model.Page) (model.List[JournalEntry], error) {
-		return c.Events(EventQuery{Page: p, OldestFirst: true})
+	oldest := pages(t, "events", func(p model.Page) (model.List[query.JournalEntry], error) {
+		return c.reader.Events(query.EventQuery{Page: p, OldestFirst: true})
 	})
 	slices.Reverse(oldest)
 	assert.Equal(t, newest, oldest)
 }
 
-// A search among more peers than one request looks at goes on behind its cursor, and misses nobody.
-func TestPage_ALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
+// A search among more than MaxExamined peers continues at its cursor, and misses no peer.
+func TestPeers_SearchStopsAtItsLimitAndResumes(t *testing.T) {
 	t.Parallel()
-	c, _ := fleet(t, maxExamined+1000, beat)
+	c, _ := fleet(t, query.MaxExamined+1000, beat)
 	found := map[string]bool{}
 	requests := 0
-	for q := (PeerQuery{Q: "99", Page: model.Page{Limit: model.MaxLimit}}); ; requests++ {
-		list, err := c.Peers(q)
+	for q := (query.PeerQuery{Q: "99", Page: model.Page{Limit: model.MaxLimit}}); ; requests++ {
+		list, err := c.reader.Peers(q)
 		require.NoError(t, err)
 		for _, p := range list.Items {
 			assert.False(t, found[p.InstanceID], "%s comes twice", p.InstanceID)
 			found[p.InstanceID] = true
 		}
-		if q.Cursor = list.NextCursor; q.Cursor == "" {
+		q.Cursor = list.NextCursor
+		if q.Cursor == "" {
 			break
 		}
 	}
 	want := 0
 	for _, p := range c.View().Peers.All() {
-		if matchesPeer(&PeerQuery{Q: "99"}, p) {
+		if strings.Contains(p.ID, "99") {
 			want++
 		}
 	}
 	assert.Len(t, found, want)
 	assert.Positive(t, requests)
 
-	last := beat(maxExamined + 999)
-	peers, err := c.Peers(PeerQuery{Q: last.InstanceID, Order: OrderUrgency})
+	last := beat(query.MaxExamined + 999)
+	peers, err := c.reader.Peers(query.PeerQuery{Q: last.InstanceID, Order: query.OrderUrgency})
 	require.NoError(t, err)
 	assert.Len(t, peers.Items, 1, "an exact id is on the first page")
 	assert.True(t, peers.Partial)
-	subs, err := c.Subscriptions(SubscriptionQuery{Q: last.Subscriptions[0]})
+	subs, err := c.reader.Subscriptions(query.SubscriptionQuery{Q: last.Subscriptions[0]})
 	require.NoError(t, err)
 	assert.Len(t, subs.Items, 1)
 	lead(t, c)
@@ -215,7 +219,7 @@ func TestPage_ALongSearchEndsAtItsBoundAndGoesOn(t *testing.T) {
 		c.rules.MarkStuck(d, state.Name(last.Group, last.InstanceID), 1, 1, d.Now)
 		return nil
 	}))
-	peers, err = c.Peers(PeerQuery{Stuck: true})
+	peers, err = c.reader.Peers(query.PeerQuery{Stuck: true})
 	require.NoError(t, err)
 	assert.Equal(t, 1, peers.Total)
 }

@@ -24,7 +24,7 @@ func (m *memory) Append(_ context.Context, _ string, e ledger.Entry) error {
 	return nil
 }
 
-// inMemory has a coordinator on such a store write until the test ends.
+// inMemory returns a coordinator on a memory store, whose writer runs until the test ends.
 func inMemory(t *testing.T, o Options) *Coordinator {
 	t.Helper()
 	o.Store, o.Elector, o.Limits, o.Patience = &memory{}, alone{}, model.DefaultLimits(), time.Minute

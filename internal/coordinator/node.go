@@ -9,60 +9,62 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// NodeNotice is a cluster's word that one of its nodes will be taken away.
+// NodeNotice is a cloud provider's warning that a node will be terminated.
 type NodeNotice struct {
-	// Node is its name; Group narrows its peers, empty: all groups.
+	// Node is the node's name. Group limits the notice to one group's peers, and "" means all groups.
 	Node, Group string
-	// Intent is why they leave; empty: they need not.
+	// Intent is the reason for the peers' shutdown. If it is "", the notice drains no peer.
 	Intent model.Intent
-	// Window is what is left, at most the longest drain that is configured.
+	// Window is the time until the termination. It is capped at --max-drain.
 	Window time.Duration
-	// Kind, EventID and InstanceID are shown in the metadata.
+	// Kind, EventID and InstanceID are copied into the metadata of each shutdown notification.
 	Kind, EventID, InstanceID string
 }
 
-// NodeDrain is what a notice did.
+// NodeDrain lists the peers that a notice has drained.
 type NodeDrain struct {
-	Drained []ShutdownView
-	// Total counts the peers that were found; More: there may be others.
+	Drained []query.ShutdownView
+	// Total counts the node's peers. More is true if there were too many to drain with one notice.
 	Total int
 	More  bool
 }
 
 const (
-	// nodeLabel is the label by which peers say where they run.
+	// nodeLabel is the label in which a peer reports the name of its node.
 	nodeLabel = "node"
-	// maxNodePeers is how many peers one notice drains: a node has room for few hundred pods.
+	// maxNodePeers limits the peers that one notice drains. A node rarely has more pods.
 	maxNodePeers = 250
-	// nodeCommits is how many of their announcements are committed side by side: one after the other would
-	// outlast the caller.
+	// nodeCommits is how many shutdowns are stored concurrently. Storing them one by one would exceed the caller's
+	// timeout.
 	nodeCommits = 16
 )
 
-// DrainNode announces the shutdown of the peers that say that they run on a node. Those that are leaving already stay
-// as they announced themselves, and those that are silent are known to be. With an error some may have been announced;
-// a repeat does the rest.
+// DrainNode announces a shutdown for each healthy peer on a node. It leaves draining and stale peers alone. After an
+// error, some peers may be draining already, and repeating the call drains the rest.
 func (c *Coordinator) DrainNode(ctx context.Context, n NodeNotice) (NodeDrain, error) {
 	metadata, err := c.checkNotice(&n)
 	if err != nil || n.Intent == "" {
 		return NodeDrain{}, err
 	}
-	q := PeerQuery{
+	q := query.PeerQuery{
 		Page: model.Page{Limit: maxNodePeers}, Group: n.Group, Labels: map[string]string{nodeLabel: n.Node},
 		Status: []model.Status{model.StatusHealthy, model.StatusUnknown},
 	}
-	found, err := c.Peers(q)
-	if err == nil && found.Total == 0 && n.InstanceID != "" { // the handler's queue mode may not know the node's name
+	found, err := c.reader.Peers(q)
+	// In its queue mode, the AWS termination handler may not know the node's name.
+	if err == nil && found.Total == 0 && n.InstanceID != "" {
 		q.Labels = map[string]string{"ec2_instance_id": n.InstanceID}
-		found, err = c.Peers(q)
+		found, err = c.reader.Peers(q)
 	}
 	if err != nil {
 		return NodeDrain{}, err
 	}
 	replies := make([]ShutdownReply, len(found.Items))
-	all, committing := errgroup.WithContext(ctx) // where one cannot be committed, the others need not wait to find out
+	// The first failure cancels the other shutdowns, so that they do not each wait for a timeout.
+	all, committing := errgroup.WithContext(ctx)
 	all.SetLimit(nodeCommits)
 	for i := range found.Items {
 		all.Go(func() (err error) {
@@ -75,7 +77,7 @@ func (c *Coordinator) DrainNode(ctx context.Context, n NodeNotice) (NodeDrain, e
 	}
 	out := NodeDrain{Total: found.Total, More: found.NextCursor != ""}
 	for i := range replies {
-		if replies[i].Outcome != model.OutcomeIgnoredStale { // another process has taken its place meanwhile
+		if replies[i].Outcome != model.OutcomeIgnoredStale { // otherwise the peer has restarted meanwhile
 			out.Drained = append(out.Drained, replies[i].Notification)
 		}
 	}
@@ -85,7 +87,7 @@ func (c *Coordinator) DrainNode(ctx context.Context, n NodeNotice) (NodeDrain, e
 	return out, nil
 }
 
-// checkNotice bounds the window, and answers the metadata of the announcements.
+// checkNotice validates a notice and caps its window. It returns the metadata for the shutdown notifications.
 func (c *Coordinator) checkNotice(n *NodeNotice) (json.RawMessage, error) {
 	limits := &c.opts.Limits
 	if err := limits.CheckID("/node_name", n.Node); err != nil {
@@ -109,7 +111,7 @@ func (c *Coordinator) checkNotice(n *NodeNotice) (json.RawMessage, error) {
 	return raw, nil
 }
 
-func announcement(n *NodeNotice, p *Peer, metadata json.RawMessage) model.Shutdown {
+func announcement(n *NodeNotice, p *query.Peer, metadata json.RawMessage) model.Shutdown {
 	a := model.Shutdown{
 		Group: p.Group, InstanceID: p.InstanceID, Incarnation: p.Incarnation, Intent: n.Intent,
 		DrainTimeout: n.Window, HasDrainTimeout: true, Metadata: metadata, OnBehalf: true,

@@ -19,39 +19,40 @@ import (
 // Options configures New. All but Store, Elector, Rules and Limits have defaults.
 type Options struct {
 	Store ledger.Store
-	// StoreKind names the store where its health is shown.
+	// StoreKind is the name of the store's engine in health reports.
 	StoreKind string
 	Elector   ports.Elector
 	Rules     rules.Rules
 	Limits    model.Limits
 	// JournalSize is how many events are kept (10,000).
 	JournalSize int
-	// AutoAssign names the groups of which the work that nobody takes over is assigned.
+	// AutoAssign has the groups whose unclaimed orphans are assigned automatically.
 	AutoAssign map[string]AutoAssign
-	// Bus tells workers of shutdowns and assignments, and where PublishHeartbeats is set, of heartbeats that
-	// came over HTTP.
+	// Bus receives shutdown notifications, assignments and serve lists. With PublishHeartbeats, it also receives the
+	// heartbeats from HTTP.
 	Bus               ports.Bus
 	PublishHeartbeats bool
-	// Parts are what this replica depends on besides the store, Replicas those that are registered.
+	// Parts returns the health of the elector and the bus. Replicas returns the registered replicas.
 	Parts    func() []model.PartHealth
 	Replicas func() []model.ReplicaView
-	// Patience is how long a change may wait for the store (5 s): it may come to be made all the same.
+	// Patience is how long a command waits for the store (5 s). After that it fails, although it may still be stored.
 	Patience time.Duration
 	Now      func() time.Time
-	// Jitter returns a number in [0,1).
+	// Jitter returns a random number in [0,1).
 	Jitter  func() float64
 	Logger  *slog.Logger
 	Metrics ports.Metrics
-	// Tracer records what requests wait for.
+	// Tracer records the time that traced requests wait for the store.
 	Tracer trace.Tracer
-	// Actor names the operator behind a call, for the events that it causes.
+	// Actor returns the name of the operator who sent a request. The request's events include it.
 	Actor func(context.Context) string
 }
 
 func (o *Options) setDefaults() {
-	o.JournalSize, o.Patience = cmp.Or(o.JournalSize, 10_000), cmp.Or(o.Patience, 5*time.Second)
-	o.Rules.AssignmentTTL, o.Rules.DirectiveTTL = cmp.Or(o.Rules.AssignmentTTL, 10*time.Minute),
-		cmp.Or(o.Rules.DirectiveTTL, 10*time.Minute)
+	o.JournalSize = cmp.Or(o.JournalSize, 10_000)
+	o.Patience = cmp.Or(o.Patience, 5*time.Second)
+	o.Rules.AssignmentTTL = cmp.Or(o.Rules.AssignmentTTL, 10*time.Minute)
+	o.Rules.DirectiveTTL = cmp.Or(o.Rules.DirectiveTTL, 10*time.Minute)
 	o.Rules.MaxSubscriptions = o.Limits.Subscriptions
 	o.Rules.MaxDrain = o.Limits.MaxDrain
 	if o.Now == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
@@ -34,7 +35,7 @@ func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
 		}
 		join("a-healthy")
 		for _, search := range []string{"", "-"} { // from the index, and sorted for the request
-			list, err := c.Peers(PeerQuery{Order: OrderUrgency, Q: search})
+			list, err := c.reader.Peers(query.PeerQuery{Order: query.OrderUrgency, Q: search})
 			require.NoError(t, err)
 			var ids []string
 			for _, p := range list.Items {
@@ -43,8 +44,8 @@ func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
 			assert.Equal(t, []string{"z-crashed", "y-crashed", "d-due", "c-soon", "b-late", "a-healthy"}, ids)
 		}
 		var subs []string
-		for _, o := range pages(t, "orphans", func(p model.Page) (model.List[Orphan], error) {
-			return c.Orphans(OrphanQuery{Page: p, MostUrgent: true})
+		for _, o := range pages(t, "orphans", func(p model.Page) (model.List[query.Orphan], error) {
+			return c.reader.Orphans(query.OrphanQuery{Page: p, MostUrgent: true})
 		}) {
 			subs = append(subs, o.Subscription)
 		}
@@ -52,10 +53,10 @@ func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
 	})
 }
 
-func TestOrphansFindsAnExactNameBeyondWhatASearchReads(t *testing.T) {
+func TestOrphans_FindsExactNameBeyondTheSearchLimit(t *testing.T) {
 	t.Parallel()
 	c := inMemory(t, Options{})
-	for peer := range maxExamined/1000 + 1 {
+	for peer := range query.MaxExamined/1000 + 1 {
 		n := model.Shutdown{
 			InstanceID: strconv.Itoa(peer), Intent: model.IntentGraceful,
 			HasSubscriptions: true,
@@ -68,7 +69,7 @@ func TestOrphansFindsAnExactNameBeyondWhatASearchReads(t *testing.T) {
 	}
 	for _, name := range []string{"s00-500", "s20-500"} {
 		for _, urgent := range []bool{false, true} {
-			found, err := c.Orphans(OrphanQuery{Q: name, MostUrgent: urgent})
+			found, err := c.reader.Orphans(query.OrphanQuery{Q: name, MostUrgent: urgent})
 			require.NoError(t, err)
 			require.Len(t, found.Items, 1)
 			assert.Equal(t, name, found.Items[0].Subscription)

@@ -12,20 +12,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// PlanRequest asks for a plan.
+// PlanRequest asks for a plan that distributes a group's orphans.
 type PlanRequest struct {
 	Group    string
 	Strategy model.Strategy
 }
 
-// AutoAssign is what a group opted in to: what nobody takes over is assigned by a strategy, after a while.
+// AutoAssign is a group's setting by which unclaimed orphans are assigned automatically. Like plans, it is frozen.
 type AutoAssign struct {
 	Strategy model.Strategy
-	// After is how long a subscription is left to whoever claims it.
+	// After is how long an orphan may be claimed before it is assigned.
 	After time.Duration
 }
 
-// MakePlan proposes who takes over what nobody serves, and keeps the proposal. It assigns nothing.
+// MakePlan proposes a peer for each of a group's orphans, and stores the proposal. It assigns nothing.
 func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, error) {
 	r.Group = cmp.Or(r.Group, model.DefaultGroup)
 	r.Strategy = cmp.Or(r.Strategy, model.StrategyLeastLoaded)
@@ -42,10 +42,12 @@ func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, 
 	})
 }
 
-// ApplyPlan assigns what a plan proposes, if what it rests on is still so; doing so again answers the same.
+// ApplyPlan creates a plan's assignments if its orphans and candidates are unchanged. Repeating the call returns the
+// same result.
 func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (state.Plan, error) {
 	v := c.View()
-	basis, lane := rules.CurrentBasis(v, id), operatorLane
+	basis := rules.CurrentBasis(v, id)
+	lane := operatorLane
 	if r := v.Plans.Get(id); r != nil {
 		lane = r.Group
 	}
@@ -61,29 +63,11 @@ func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (state.Plan, err
 	})
 }
 
-// PlanByID reads one plan.
-func (c *Coordinator) PlanByID(id string) (state.Plan, error) {
-	if r := c.View().Plans.Get(id); r != nil {
-		return *r, nil
-	}
-	return state.Plan{}, model.NotFound("plan", id)
-}
-
-// Plans lists the plans of one group, or of all, the newest first.
-func (c *Coordinator) Plans(group string) []state.Plan {
-	plans := []state.Plan{}
-	for _, r := range c.View().Plans.Newest() {
-		if group == "" || group == r.Group {
-			plans = append(plans, *r)
-		}
-	}
-	return plans
-}
-
-// autoAssign assigns what nobody takes over in the groups that opted in: each second, and when an assignment expires.
+// autoAssign assigns the unclaimed orphans of the groups with auto_assign. It checks every second, and when an
+// assignment expires.
 func (c *Coordinator) autoAssign(ctx context.Context) {
 	for len(c.opts.AutoAssign) > 0 && ctx.Err() == nil {
-		expired := c.signals.expiries.on("")
+		awaitExpiry := c.reader.NextExpiry()
 		for group, auto := range c.opts.AutoAssign {
 			choices := c.rules.ChooseVacant(c.View(), c.opts.Now(), group, auto.Strategy, auto.After)
 			if len(choices) == 0 {
@@ -98,7 +82,7 @@ func (c *Coordinator) autoAssign(ctx context.Context) {
 			}
 		}
 		second, cancel := context.WithTimeout(ctx, time.Second)
-		awaitChange(second, expired)
+		awaitExpiry(second)
 		cancel()
 	}
 }

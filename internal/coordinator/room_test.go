@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Whatever comes of one thing is written in as many entries as it needs: no store takes one of any size.
-func TestTurn_WhatIsTooMuchForOneEntryTakesSeveral(t *testing.T) {
+// A change with large effects is written in several entries, because every store limits an entry's size.
+func TestTurn_SplitsLargeChangesOverEntries(t *testing.T) {
 	t.Parallel()
 	const many = 300
 	var subs []string

@@ -7,10 +7,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// secretBytes is the length of a secret.
+// secretBytes is the length of a shared secret.
 const secretBytes = 32
 
-// SharedSecret returns the random secret of a name, which every later leader knows as well.
+// SharedSecret returns the random secret with a name, and creates it on first use. It is stored, so later leaders
+// return the same one.
 func (c *Coordinator) SharedSecret(ctx context.Context, name string) ([]byte, error) {
 	if known := c.View().Secrets.Get(name); known != nil {
 		return known.Secret, nil
@@ -19,7 +20,7 @@ func (c *Coordinator) SharedSecret(ctx context.Context, name string) ([]byte, er
 		s := d.Secrets.Get(name)
 		if s == nil {
 			s = &state.Secret{Secret: make([]byte, secretBytes)}
-			_, _ = rand.Read(s.Secret) // it ends the process sooner than fail
+			_, _ = rand.Read(s.Secret) // rand.Read never returns an error
 			d.PutSecret(name, s)
 		}
 		return s.Secret, nil

@@ -18,12 +18,10 @@ import (
 // Options configures New. Logger, Waiting, Appended and Recipients may be left out.
 type Options struct {
 	Store Store
-	// Conclude is asked at every turn for what time, silence and the commands before led to, until the draft is full.
+	// Reconcile is called for every entry, after its commands. It adds the effects of timeouts and of earlier changes.
 	Reconcile func(*state.Draft)
 	// Recipients says to which endpoints an event is to be sent; see state.Draft.
 	Recipients func(d *state.Draft, e *model.Event, text json.RawMessage, place string) []string
-	// Stored hears of every entry that is stored, before anybody is answered.
-	Stored func(*state.Draft)
 	// Leads says whether nobody else can lead yet.
 	Leads func() bool
 	// Appended hears of every answer of the store, and how long that took.
@@ -35,11 +33,12 @@ type Options struct {
 
 // Ledger is a replica's. It has something to say only while the replica leads.
 type Ledger struct {
-	opts    Options
-	view    atomic.Pointer[view]
-	queue   queue
-	draft   state.Draft
-	session string
+	opts     Options
+	view     atomic.Pointer[view]
+	queue    queue
+	draft    state.Draft
+	session  string
+	onStored []func(*state.Draft)
 	// behind: commands left no room for conclusions in the last entry, so the next one takes no commands.
 	behind bool
 	// verified is when the store last had to confirm the newest entry.
@@ -73,14 +72,6 @@ type Trouble struct {
 
 // Trouble is nil while the store works, or was not asked for anything.
 func (l *Ledger) Trouble() *Trouble { return l.trouble.Load() }
-
-// TakeRollback returns a loss of entries that the store has noticed and this term has not reported, or nil.
-func (l *Ledger) TakeRollback() *Rollback {
-	if store, can := l.opts.Store.(Witness); can {
-		return store.TakeRollback()
-	}
-	return nil
-}
 
 // store asks the store once.
 func (l *Ledger) store(ctx context.Context, e Entry) error {
@@ -135,6 +126,10 @@ func New(o Options) *Ledger {
 	l.view.Store(&view{&empty, make(chan struct{})})
 	return l
 }
+
+// OnStored sets the functions that the writer calls, in order, after each stored entry and before it answers the
+// entry's commands. Call it before Begin.
+func (l *Ledger) OnStored(observers ...func(*state.Draft)) { l.onStored = observers }
 
 // View is the newest state that is stored. It takes no lock.
 func (l *Ledger) View() *state.State { return l.view.Load().State }
@@ -197,13 +192,15 @@ func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err e
 
 // Lead writes for the term that was begun, until ctx ends or another replica leads; untilDue is how long it may wait
 // for a command. Whoever waits then is told that nothing was done.
-func (l *Ledger) Lead(ctx context.Context, untilDue func() time.Duration, now func() time.Time) (err error) {
+func (l *Ledger) Lead(
+	ctx context.Context, untilDue func(*state.State) time.Duration, now func() time.Time,
+) (err error) {
 	clock := time.NewTimer(0)
 	defer clock.Stop()
 	err = l.Turn(ctx, now()) // a new leader has something to say
 	for err == nil {
 		if !l.draft.Full() && l.queue.idle() { // the rest of a full entry does not wait for the clock
-			clock.Reset(untilDue())
+			clock.Reset(untilDue(l.View()))
 			select {
 			case <-ctx.Done():
 			case <-clock.C:
@@ -243,7 +240,9 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 	changed, err := l.append(ctx)
 	if err == nil && changed {
 		l.publish()
-		l.opts.Stored(&l.draft)
+		for _, notify := range l.onStored {
+			notify(&l.draft)
+		}
 	}
 	for i, c := range commands {
 		c.answer <- cmp.Or(err, refusals[i])

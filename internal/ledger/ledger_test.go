@@ -68,7 +68,7 @@ func bubble(t *testing.T, test func(t *testing.T, b *bench)) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &bench{t: t, store: &memory{records: map[string][]byte{}}, ended: make(chan error, 1)}
 		b.Ledger = New(Options{
-			Store: b.store, Reconcile: func(*state.Draft) {}, Stored: func(*state.Draft) {},
+			Store: b.store, Reconcile: func(*state.Draft) {},
 			Leads: func() bool { return !b.replaced.Load() }, Waiting: 4,
 			Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		})
@@ -77,7 +77,7 @@ func bubble(t *testing.T, test func(t *testing.T, b *bench)) {
 		assert.EqualValues(t, 1, epoch)
 		var ctx context.Context
 		ctx, b.depose = context.WithCancelCause(t.Context())
-		go func() { b.ended <- b.Lead(ctx, func() time.Duration { return time.Second }, time.Now) }()
+		go func() { b.ended <- b.Lead(ctx, func(*state.State) time.Duration { return time.Second }, time.Now) }()
 		test(t, b)
 		b.depose(ErrDeposed)
 		synctest.Wait()

@@ -1,22 +1,18 @@
 package presence
 
-import (
-	"time"
+import "time"
 
-	"github.com/coordsvc/coordsvc/internal/model"
-)
-
-// clock is what a peer's stamps tell about its clock. offset is arrival minus stamp: clock difference
-// plus transit; the smallest over the last sixteen beats is the best guess at the difference.
+// clock estimates the offset of a peer's clock. Each sample is a heartbeat's arrival minus its timestamp, so it
+// includes the transit time. The smallest of the last 16 samples is the best estimate.
 type clock struct {
 	offsets [keptOffsets]time.Duration
 	n       uint64
-	// step is suspected; nil: all is well.
+	// step is set while the timestamps suggest that the peer's clock was set back.
 	step *step
 }
 
-// step is a clock that may have been set: the first and the newest heartbeat with the new offset, and how
-// many there were.
+// step collects evidence that a clock was set back: the first and the latest heartbeat with the new offset, and their
+// number.
 type step struct {
 	first, last stampedBeat
 	beats       int
@@ -24,10 +20,10 @@ type step struct {
 
 type stampedBeat struct{ arrival, stamp time.Time }
 
-// keptOffsets is how many of them are looked at.
+// keptOffsets is the number of recent samples from which the offset is estimated.
 const keptOffsets = 16
 
-// maxOffset keeps absurd stamps within what a Duration can be negated and added to.
+// maxOffset caps a sample, so that an absurd timestamp cannot overflow a Duration later.
 const maxOffset = 100 * 365 * 24 * time.Hour
 
 func (k *clock) sample(offset time.Duration) {
@@ -37,7 +33,7 @@ func (k *clock) sample(offset time.Duration) {
 	k.step = nil
 }
 
-// smallest is the least offset seen lately; false before the first stamped beat.
+// smallest returns the smallest recent offset. It returns false if no heartbeat had a timestamp.
 func (k *clock) smallest() (time.Duration, bool) {
 	if k.n == 0 {
 		return 0, false
@@ -49,10 +45,10 @@ func (k *clock) smallest() (time.Duration, bool) {
 	return least, true
 }
 
-// suspect records a first-hand beat whose stamp does not fit the clock known so far, and reports whether it
-// settles that the clock stepped: three such beats, spaced by their stamps as by their arrival
-// within 20 %, over at least half a timeout.
-func (k *clock) suspect(b stampedBeat, timeout time.Duration) bool {
+// confirmStep records a heartbeat whose timestamp is too old for the known offset. It reports whether the clock has now
+// proved to be set back, and then adopts the new offset. The proof is three such heartbeats over at least half a
+// timeout, which arrive at the same pace as they were stamped.
+func (k *clock) confirmStep(b stampedBeat, timeout time.Duration) bool {
 	if k.step == nil || !spacedAlike(k.step.last, b) {
 		k.step = &step{first: b}
 	}
@@ -70,9 +66,11 @@ func (k *clock) reset(offset time.Duration) {
 	k.sample(offset)
 }
 
-// spacedAlike compares arrival spacing with stamp spacing within 20 %.
+// spacedAlike reports whether two heartbeats arrived as far apart as their timestamps are, within 20%. Heartbeats from
+// a queue's backlog arrive faster.
 func spacedAlike(a, b stampedBeat) bool {
-	arrived, stamped := b.arrival.Sub(a.arrival), b.stamp.Sub(a.stamp)
+	arrived := b.arrival.Sub(a.arrival)
+	stamped := b.stamp.Sub(a.stamp)
 	diff := arrived - stamped
 	if diff < 0 {
 		diff = -diff
@@ -80,29 +78,12 @@ func spacedAlike(a, b stampedBeat) bool {
 	return diff <= arrived/5
 }
 
-// late reports whether a heartbeat was on its way for longer than a timeout. It may as well be a clock that was set
-// back: three spaced alike settle it.
+// late reports whether a heartbeat was in transit for longer than a timeout. It returns false once the delay has proved
+// to be a clock that was set back.
 func (k *clock) late(now, stamp time.Time, timeout time.Duration) bool {
 	least, known := k.smallest()
 	if stamp.IsZero() || !known || now.Sub(stamp)-least <= timeout {
 		return false
 	}
-	return !k.suspect(stampedBeat{now, stamp}, timeout)
-}
-
-// Clock says whether a peer was heard within the timeout, and how its clock stands.
-func (p *Presence) Clock(name string, timeout time.Duration) (lives bool, c model.Clock) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.peers[name]
-	if s == nil {
-		return false, c
-	}
-	return s.expected != nil && p.awake-s.at <= timeout, s.clockOf()
-}
-
-func (s *sighting) clockOf() (c model.Clock) {
-	c.Offset, c.Known = s.clock.smallest()
-	c.Newest, c.LastSeen = s.beat.Timestamp, s.lastSeen
-	return c
+	return !k.confirmStep(stampedBeat{now, stamp}, timeout)
 }

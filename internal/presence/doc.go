@@ -1,6 +1,6 @@
-// Package presence keeps each peer's newest heartbeat and its time of arrival, in memory. A new leader gives every
-// peer one full timeout.
+// Package presence keeps each peer's newest heartbeat and its timeout, in memory. A new leader starts with nothing, and
+// gives every peer one full timeout.
 //
-// Its clock stops while the process is paused, so a pause makes no peer stale. The ledger's writer does not advance
-// that clock, because a slow store is not a pause.
+// The timeouts run on the clock of package timers, so a pause of this process makes no peer stale. The ledger's writer
+// must not be the one that calls Tick, because a slow store is not a pause.
 package presence

@@ -17,24 +17,28 @@ type Lag struct {
 	model.Work
 
 	Subscription string
-	// MovedAt is when the position last changed, or the peer began to be behind.
+	// AdvancedAt is when the position last changed, or when the peer fell behind or caught up.
 	AdvancedAt time.Time
-	// Curve has the newest values of BehindSeconds, the oldest first.
+	// Curve has recent samples of BehindSeconds, oldest first.
 	Curve     []float32
 	sampledAt time.Time
 }
 
-const curvePoints, curveStep = 32, 4 * time.Second
+// A Curve has up to curvePoints samples, at least curveStep apart.
+const (
+	curvePoints = 32
+	curveStep   = 4 * time.Second
+)
 
-// Lags has what the newest heartbeats said as work. It is safe for concurrent use.
+// Lags keeps the lag that each peer's newest heartbeat reported for its subscriptions. It is safe for concurrent use.
 type Lags struct {
 	mu     sync.Mutex
 	byPeer map[model.PeerKey]map[string]*Lag
-	// all and byGroup begin with the furthest behind.
+	// all sorts the lags with the furthest behind first. byGroup does the same within each group.
 	all, byGroup *btree.BTreeG[*Lag]
 }
 
-// NewLags knows nothing.
+// NewLags returns an empty Lags.
 func NewLags() *Lags {
 	order := func(a, b *Lag) int {
 		return cmp.Or(cmp.Compare(b.BehindSeconds, a.BehindSeconds), cmp.Compare(a.Group, b.Group),
@@ -50,8 +54,8 @@ func NewLags() *Lags {
 	}
 }
 
-// Forget is for a new term.
-func (l *Lags) Forget() {
+// Reset drops all lags at the start of a term.
+func (l *Lags) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.byPeer)
@@ -59,7 +63,8 @@ func (l *Lags) Forget() {
 	l.byGroup.Clear()
 }
 
-// Record replaces the work of a peer. It returns the subscriptions that are new, have moved or are gone.
+// Record replaces a peer's lags with those of a heartbeat. It returns the subscriptions that are new, have advanced, or
+// are no longer reported.
 func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.Work) (changed []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -90,7 +95,8 @@ func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.W
 		}
 		if lag.AdvancedAt.IsZero() || lag.Position != w.Position || lag.HasPosition != w.HasPosition ||
 			(lag.BehindSeconds > 0) != (w.BehindSeconds > 0) {
-			lag.AdvancedAt, changed = now, append(changed, sub)
+			lag.AdvancedAt = now
+			changed = append(changed, sub)
 		}
 		l.update(now, lag, w)
 	}
@@ -104,7 +110,8 @@ func (l *Lags) update(now time.Time, lag *Lag, w model.Work) {
 	l.byGroup.Set(lag)
 	if now.Sub(lag.sampledAt) >= curveStep {
 		kept := lag.Curve[max(0, len(lag.Curve)-curvePoints+1):]
-		lag.Curve, lag.sampledAt = append(lag.Curve[:copy(lag.Curve, kept)], float32(w.BehindSeconds)), now
+		lag.Curve = append(lag.Curve[:copy(lag.Curve, kept)], float32(w.BehindSeconds))
+		lag.sampledAt = now
 	}
 }
 
@@ -113,7 +120,7 @@ func (l *Lags) unlist(lag *Lag) {
 	l.byGroup.Delete(lag)
 }
 
-// Of returns false if the peer reports no work for the subscription.
+// Of returns a peer's lag on a subscription. It returns false if the peer reports none.
 func (l *Lags) Of(peer model.PeerKey, sub string) (Lag, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -129,7 +136,7 @@ func (l *Lag) snapshot() Lag {
 	return own
 }
 
-// Furthest lists up to most of a group ("" for all), the furthest behind first.
+// Furthest returns the lags of a group ("" for all), the furthest behind first. most limits their number.
 func (l *Lags) Furthest(group string, most int) (lags []Lag) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

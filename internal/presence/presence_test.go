@@ -9,10 +9,11 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/timers"
 )
 
-// With the bus away, who is heard over it cannot be silent; afterwards everybody of them has a full timeout.
-func TestBusDown_WhoIsHeardOverTheBusIsNotSilentWhileItIsAway(t *testing.T) {
+// While the bus is down, its peers do not time out. Afterwards each gets a full timeout.
+func TestBusDown_SuspendsTimeoutsOfBusPeers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		p := New(time.Now)
@@ -29,7 +30,7 @@ func TestBusDown_WhoIsHeardOverTheBusIsNotSilentWhileItIsAway(t *testing.T) {
 	})
 }
 
-// pass looks at the clock every 100 ms, and answers who was silent meanwhile.
+// pass ticks every 100 ms for the duration d, and returns the peers that timed out.
 func pass(p *Presence, d time.Duration) (silent []string) {
 	for range d / (100 * time.Millisecond) {
 		time.Sleep(100 * time.Millisecond)
@@ -40,64 +41,13 @@ func pass(p *Presence, d time.Duration) (silent []string) {
 	return silent
 }
 
-func TestPopExpired_ASilenceIsDueWhenItsTimeoutEnds(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const timeout = 10 * time.Second
-		p := New(time.Now)
-		p.Tick(time.Now())
-		assert.Equal(t, time.Minute, p.UntilExpiry(time.Minute), "nobody is expected")
-		time.Sleep(30 * time.Millisecond)
-		p.Expect("a", timeout)
-		assert.Equal(t, timeout, p.UntilExpiry(time.Minute))
-		assert.Empty(t, pass(p, timeout-100*time.Millisecond))
-		time.Sleep(p.UntilExpiry(time.Minute))
-		assert.Empty(t, slices.Collect(p.PopExpired()))
-		time.Sleep(time.Nanosecond)
-		assert.Equal(t, []string{"a"}, slices.Collect(p.PopExpired()))
-	})
-}
-
-// The writer may go on before the clock is looked at again.
-func TestTick_NobodyIsSilentBecauseThisProcessStoodStill(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const timeout = 10 * time.Second
-		p := New(time.Now)
-		p.Tick(time.Now())
-		p.Expect("a", timeout)
-		time.Sleep(2 * timeout)
-		assert.Empty(t, slices.Collect(p.PopExpired()))
-		p.Tick(time.Now())
-		assert.Empty(t, pass(p, timeout))
-		assert.Equal(t, []string{"a"}, pass(p, 100*time.Millisecond))
-	})
-}
-
-// Whoever holds a lease counts it from when it asked, not from when this process looked at the clock last.
-func TestPopExpired_ATimeoutIsNeverShorterThanItsTime(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const timeout = time.Second
-		p := New(time.Now)
-		p.Tick(time.Now())
-		time.Sleep(90 * time.Millisecond)
-		p.Expect("a", timeout)
-		assert.Equal(t, timeout, p.Remaining("a"))
-		assert.Empty(t, pass(p, timeout))
-		time.Sleep(50 * time.Millisecond)
-		assert.True(t, p.Renew("a"))
-		assert.Equal(t, timeout, p.Remaining("a"))
-		assert.Empty(t, pass(p, timeout))
-		assert.Equal(t, []string{"a"}, pass(p, 100*time.Millisecond))
-	})
-}
-
 func beatAt(p *Presence, now, stamp time.Time, timeout time.Duration) (seen model.Seen, waited bool) {
-	seen, _, waited = p.Record(now, "a", &model.Heartbeat{InstanceID: "a", Timestamp: stamp}, timeout, false)
-	return seen, waited
+	a := p.Record(now, "a", &model.Heartbeat{InstanceID: "a", Timestamp: stamp}, timeout, false)
+	return a.Seen, a.TooOld
 }
 
-// A clock that was set back is believed after three heartbeats that are spaced alike, over half a timeout; until then
-// they are late ones.
-func TestRecord_AClockThatStepsBackIsBelievedAfterThreeBeatsOverHalfATimeout(t *testing.T) {
+// Three evenly spaced heartbeats over half a timeout prove that a clock was set back. Until then, they count as late.
+func TestRecord_AcceptsAClockSetBackAfterThreeHeartbeats(t *testing.T) {
 	t.Parallel()
 	const timeout, back = 10 * time.Second, time.Hour
 	start := time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
@@ -137,7 +87,7 @@ func TestRecord_AClockThatStepsBackIsBelievedAfterThreeBeatsOverHalfATimeout(t *
 	}
 }
 
-func TestRecord_AHeartbeatThatWaitedForLongerThanTheTimeoutRefreshesNothing(t *testing.T) {
+func TestRecord_IgnoresHeartbeatQueuedBeyondTimeout(t *testing.T) {
 	t.Parallel()
 	const timeout = 10 * time.Second
 	now := time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
@@ -151,42 +101,31 @@ func TestRecord_AHeartbeatThatWaitedForLongerThanTheTimeoutRefreshesNothing(t *t
 	assert.False(t, waited)
 }
 
-// A gap between two looks at the clock is this process's own pause, and nobody's silence.
-func TestTick_WhatThisProcessMissedItselfIsHeldAgainstNobody(t *testing.T) {
+// A long gap between two ticks is a pause of this process, and counts towards no peer's timeout.
+func TestTick_ReportsAPauseAndExpiresNoPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		p := New(time.Now)
 		p.Tick(time.Now())
 		p.Expect("a", timeout)
-		time.Sleep(ownPause)
+		time.Sleep(timers.MaxTickGap)
 		assert.Zero(t, p.Tick(time.Now()))
 		time.Sleep(time.Hour)
 		assert.Equal(t, time.Hour, p.Tick(time.Now()))
 		assert.Empty(t, slices.Collect(p.PopExpired()))
-		assert.Equal(t, timeout-ownPause, p.Remaining("a"))
+		assert.Equal(t, timeout-timers.MaxTickGap, p.UntilExpiry(time.Minute))
 	})
 }
 
-func TestForget_TheTimeBetweenTwoTermsIsNoPause(t *testing.T) {
+func TestReset_GapBetweenTermsIsNoPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		p := New(time.Now)
 		p.Tick(time.Now())
 		time.Sleep(time.Hour) // another replica leads
-		p.Forget()
+		p.Reset()
 		p.Expect("a", timeout)
 		assert.Zero(t, p.Tick(time.Now()))
 		assert.Equal(t, timeout, p.UntilExpiry(time.Minute))
 	})
-}
-
-func TestRemoveKeepsNothingOfATimeoutThatNobodyHas(t *testing.T) {
-	p := New(time.Now)
-	p.Expect("stays", time.Second)
-	for i := range 100 {
-		p.Expect("lease", time.Second+time.Duration(i))
-		p.Remove("lease")
-	}
-	assert.Len(t, p.silent, 1)
-	assert.True(t, p.Renew("stays"))
 }

@@ -5,71 +5,109 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/timers"
 )
 
-// LastSeen returns the arrival of a peer's last heartbeat in this term, or zero.
-func (p *Presence) LastSeen(name string) time.Time {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s := p.peers[name]; s != nil {
-		return s.lastSeen
+// sighting is the in-memory record of one peer's heartbeats.
+type sighting struct {
+	timer timers.Timer
+	// lastSeen is the arrival of the last heartbeat, even if that one was out of order.
+	lastSeen time.Time
+
+	beat    Beat
+	overBus bool
+	// stamped is true if the sender gave the newest heartbeat a timestamp.
+	stamped bool
+	// restartedForPause is true if a pause of this process has occurred since the peer's last heartbeat.
+	restartedForPause bool
+	clock             clock
+	work              work
+	intervals         intervals
+}
+
+// Beat has the fields of a heartbeat that change too often to be stored.
+type Beat struct {
+	Timestamp     time.Time
+	ReceivedAt    time.Time
+	InFlightCount int64
+	LoadFactor    float64
+	Progress      int64
+	// ProgressAt is when Progress last changed, or when the peer began to have work in flight.
+	ProgressAt  time.Time
+	HasProgress bool
+	IsLeader    bool
+}
+
+// arrive records the arrival of a heartbeat, whatever its content is.
+func (s *sighting) arrive(now time.Time, overBus bool) {
+	if !s.lastSeen.IsZero() {
+		s.intervals.add(now.Sub(s.lastSeen))
 	}
-	return time.Time{}
+	s.lastSeen = now
+	s.overBus = overBus
+	s.restartedForPause = false
 }
 
-// OverBus reports whether a peer's newest heartbeat came over the bus.
-func (p *Presence) OverBus(name string) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.peers[name]
-	return s != nil && s.overBus
-}
-
-// Sighting is all that the heartbeats of a peer say in this term.
-type Sighting struct {
-	Beat
-	model.Clock
-
-	// Intervals are the newest ones, the oldest first.
-	Intervals []time.Duration
-}
-
-// Sighting is what is remembered of a peer; its Heard is zero for one that was not heard in this term.
-func (p *Presence) Sighting(name string) (seen Sighting) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.peers[name]
-	if s == nil {
-		return seen
+// isNewest reports whether a heartbeat was sent after the one that is kept, by the sender's timestamps. An older
+// timestamp is accepted once the sender's clock has proved to be set back.
+func (s *sighting) isNewest(now, stamp time.Time, timeout time.Duration) bool {
+	if stamp.IsZero() || !s.stamped || !stamp.Before(s.beat.Timestamp) {
+		return true
 	}
-	seen.Beat, seen.Clock = s.beat, s.clockOf()
-	seen.Intervals = s.intervals.list()
-	return seen
+	return s.beat.Timestamp.Sub(stamp) > timeout && s.clock.confirmStep(stampedBeat{now, stamp}, timeout)
 }
 
-// Remaining returns the rest of a running timer, or 0.
-func (p *Presence) Remaining(name string) time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s := p.peers[name]; s != nil && s.expected != nil {
-		return min(max(s.timeout-(p.at(p.now())-s.at), 0), s.timeout)
+// keep makes a heartbeat the newest one. progressed is true if its progress count changed, or its work began.
+func (s *sighting) keep(now time.Time, hb *model.Heartbeat) (progressed bool) {
+	progressed = !s.beat.HasProgress || s.beat.InFlightCount == 0 || s.beat.Progress != hb.Progress
+	s.beat = Beat{
+		Timestamp: hb.Timestamp, ReceivedAt: now, InFlightCount: hb.InFlightCount, IsLeader: hb.IsLeader,
+		LoadFactor: hb.LoadFactor, Progress: hb.Progress, HasProgress: hb.HasProgress, ProgressAt: s.beat.ProgressAt,
 	}
-	return 0
+	if progressed {
+		s.beat.ProgressAt = now
+	}
+	s.stamped = !hb.Timestamp.IsZero()
+	if s.stamped {
+		s.clock.sample(now.Sub(hb.Timestamp))
+	} else {
+		s.beat.Timestamp = now
+	}
+	s.work.record(now, hb)
+	return progressed
 }
 
-// Newest is what the newest heartbeat of a peer said.
-func (p *Presence) Newest(name string) Beat {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s := p.peers[name]; s != nil {
-		return s.beat
+func (s *sighting) senderClock() model.Clock {
+	offset, known := s.clock.smallest()
+	return model.Clock{Offset: offset, Known: known, Newest: s.beat.Timestamp, LastSeen: s.lastSeen}
+}
+
+// work tracks when a peer reported work. The rules use it to decide whether a terminated peer rejoins.
+type work struct {
+	// ever is true if any heartbeat has listed a subscription or work in flight.
+	ever bool
+	// idleSince is the time since which the peer lists subscriptions, but no work in flight or pending.
+	idleSince time.Time
+	// busyAt is when the peer last reported work in flight or a pending subscription.
+	busyAt time.Time
+}
+
+func (w *work) record(now time.Time, hb *model.Heartbeat) {
+	w.ever = w.ever || hb.InFlightCount > 0 || len(hb.Subscriptions) > 0
+	switch {
+	case hb.InFlightCount > 0, len(hb.Pending) > 0:
+		w.busyAt = now
+		w.idleSince = time.Time{}
+	case len(hb.Subscriptions) == 0:
+		w.idleSince = time.Time{}
+	case w.idleSince.IsZero():
+		w.idleSince = now
 	}
-	return Beat{}
 }
 
 const keptIntervals = 32
 
-// intervals is a ring of hundredths of a second.
+// intervals is a ring buffer of the times between heartbeats. Its unit is 10 ms, so that each takes two bytes.
 type intervals struct {
 	ring  [keptIntervals]uint16
 	added uint64
@@ -80,7 +118,7 @@ func (i *intervals) add(d time.Duration) {
 	i.added++
 }
 
-// list has the oldest first.
+// list returns the intervals, oldest first.
 func (i *intervals) list() (all []time.Duration) {
 	for n := i.added - min(i.added, keptIntervals); n < i.added; n++ {
 		all = append(all, time.Duration(i.ring[n%keptIntervals])*10*time.Millisecond)

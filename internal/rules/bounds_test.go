@@ -59,7 +59,7 @@ func TestByteBudgetBoundsJournalQueueAndLog(t *testing.T) {
 	assert.InDelta(t, 8<<20, w.draft.Deliveries.Bytes("e", "pending"), 2*size, "with what was due when it filled up")
 }
 
-func TestForgetBoundsTheSubscriptionsOfWhatEnded(t *testing.T) {
+func TestForget_LimitsSubscriptionsInEndedRecords(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	subs := numbered("s", 1000)
@@ -115,7 +115,7 @@ func TestProposeTakesTheOldestAndCountsTheRest(t *testing.T) {
 	assert.Equal(t, 700, p.Omitted)
 }
 
-func TestAssignVacantSkipsWhatWasClaimedSinceTheChoice(t *testing.T) {
+func TestAssignVacant_SkipsOrphansClaimedMeanwhile(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s", "u")

@@ -58,7 +58,7 @@ func drainingUntil(deadline time.Time) map[string][]byte {
 		`","orphans":[{"id":"orp_1_1","subscription":"s","opened_at":"` + now + `","state":"open"}]}}`)}
 }
 
-func TestShortenEndlessDrains_RepairsOnlyWhatNoSettingAllows(t *testing.T) {
+func TestShortenEndlessDrains_RepairsOnlyImpossibleDeadlines(t *testing.T) {
 	t.Parallel()
 	day, year := start.Add(24*time.Hour), start.Add(model.MaxDrainSetting)
 	for stored, want := range map[time.Time]time.Time{year: year, newYear(2099): day, newYear(2600): day} {

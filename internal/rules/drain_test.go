@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestShutdown_WhoOnlyEverSaidThatItLeavesLeavesWhatItNamed(t *testing.T) {
+func TestShutdown_UnknownPeerOrphansItsListedSubscriptions(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.announce(&model.Shutdown{
@@ -24,7 +24,7 @@ func TestShutdown_WhoOnlyEverSaidThatItLeavesLeavesWhatItNamed(t *testing.T) {
 	assert.Equal(t, []string{"peer.stale a", "orphan.detected a [s]"}, w.says())
 }
 
-func TestHeartbeat_ADrainEndsWithTheWorkAndAPeerThatWorksOnIsOverdue(t *testing.T) {
+func TestHeartbeat_IdleEndsADrainAndLateWorkIsOverdue(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 3, "s")
@@ -46,7 +46,7 @@ func TestHeartbeat_ADrainEndsWithTheWorkAndAPeerThatWorksOnIsOverdue(t *testing.
 	assert.True(t, w.peer("b").WorkFinished, "one timeout after its last word")
 }
 
-func TestHeartbeat_WorkUnderAnIDThatWasDoneIsThatOfTheNextProcess(t *testing.T) {
+func TestHeartbeat_WorkAfterAFinishedDrainRejoins(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 3, "s")
@@ -59,8 +59,8 @@ func TestHeartbeat_WorkUnderAnIDThatWasDoneIsThatOfTheNextProcess(t *testing.T) 
 	assert.Equal(t, model.StatusHealthy, w.peer("a").Status)
 }
 
-// Many a worker never says how much is in flight, but what it is still stopping.
-func TestHeartbeat_WhoServesOnPastItsDeadlineIsOverdueAndNobodyKnowsWhenItIsGone(t *testing.T) {
+// Many workers send no in_flight_count, but list the subscriptions that they are still stopping.
+func TestHeartbeat_OverduePeerHasNoEstimatedEnd(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	hb := model.Heartbeat{
@@ -82,7 +82,7 @@ func TestHeartbeat_WhoServesOnPastItsDeadlineIsOverdueAndNobodyKnowsWhenItIsGone
 	assert.Zero(t, w.rules.NotBefore(&w.draft.State, w.claimOn("s")))
 }
 
-func TestCancel_ACancelledDrainIsForgottenAndOneThatIsOverCannotBe(t *testing.T) {
+func TestCancel_UndoesARunningDrainOnly(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	cancel := func(id string) error {

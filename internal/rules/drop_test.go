@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// causes are those of the open orphans, by "peer subscription".
+// causes returns the causes of the open orphans, keyed by "peer subscription".
 func (w *world) causes() map[string]model.Status {
 	all := map[string]model.Status{}
 	isOpen := func(o state.OrphanRef) bool { return o.State == model.OrphanOpen }
@@ -85,7 +85,7 @@ func TestOpenDrops_ADroppedOrphanEndsLikeAnyOther(t *testing.T) {
 	assert.True(t, w.mayBegin("open"), "the drain does not run it")
 }
 
-func TestHeartbeat_ARestartWithAShorterListKeepsTheOtherOrphansAndTheirClaims(t *testing.T) {
+func TestHeartbeat_RestartWithShorterListKeepsOtherOrphans(t *testing.T) {
 	t.Parallel()
 	w, next := newWorld(t, start, timeout), heartbeatOf(1, "s")
 	w.beat(heartbeatOf(1, "s", "u"))
@@ -98,7 +98,7 @@ func TestHeartbeat_ARestartWithAShorterListKeepsTheOtherOrphansAndTheirClaims(t 
 	assert.True(t, w.claimOn("u").Ready)
 }
 
-func TestDropClaimed_AClaimThatIsNeverBegunIsDropped(t *testing.T) {
+func TestDropClaimed_DropsAClaimThatNeverStarted(t *testing.T) {
 	t.Parallel()
 	for name, then := range map[string]func(*world){
 		"never heard": func(w *world) { w.status(timeout, "b") },
@@ -159,7 +159,7 @@ func TestDropsOfAPeerThatKeepsRenamingFitIntoAnEntry(t *testing.T) {
 	assert.Less(t, w.size, state.MostBytes)
 }
 
-func TestShutdown_ADrainHoldsBackWhatWasJustDroppedLeftOutOrStarting(t *testing.T) {
+func TestShutdown_ClaimsWaitForDroppedAndStartingSubscriptions(t *testing.T) {
 	t.Parallel()
 	w, hb := newWorld(t, start, timeout), heartbeatOf(1, "s", "left out")
 	hb.Pending, hb.HasPending = []string{"starting"}, true

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// heartbeatOf is one of the process "one" of the peer a.
+// heartbeatOf returns a heartbeat of the peer "a" with the incarnation "one".
 func heartbeatOf(inFlight int64, subs ...string) *model.Heartbeat {
 	return &model.Heartbeat{
 		Group: model.DefaultGroup, InstanceID: "a", Incarnation: "one", Subscriptions: subs,
@@ -33,7 +33,7 @@ func (w *world) mayBegin(sub string) bool {
 	return c.Ready
 }
 
-func TestShutdown_FinishedHandsOverWhateverCameBeforeOrAfter(t *testing.T) {
+func TestShutdown_FinishedHandsOverInAnyMessageOrder(t *testing.T) {
 	t.Parallel()
 	calls := map[string]func(*world){
 		"nothing": func(*world) {},
@@ -105,7 +105,7 @@ func TestHandsOver_PendingHandsOverOneSubscriptionAtATime(t *testing.T) {
 	}
 }
 
-func TestRejoinsAfterAnAnnouncementThatTheProcessOutlives(t *testing.T) {
+func TestRejoins_IfTheProcessOutlivesItsNotification(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		notification model.Shutdown
@@ -140,7 +140,7 @@ func TestRejoinsAfterAnAnnouncementThatTheProcessOutlives(t *testing.T) {
 	}
 }
 
-func TestPredates_ANotificationThatPredatesTheProcessIsIgnored(t *testing.T) {
+func TestPredates_IgnoresNotificationFromBeforeTheStart(t *testing.T) {
 	t.Parallel()
 	const restart = 1500 * time.Millisecond
 	want := [3]model.Outcome{
@@ -173,7 +173,7 @@ func TestRejoinsWithoutWork(t *testing.T) {
 	}
 }
 
-func TestHeartbeat_WorkAfterFinishedHoldsNewClaimsBack(t *testing.T) {
+func TestHeartbeat_WorkAfterFinishedDelaysNewClaims(t *testing.T) {
 	t.Parallel()
 	around(t, inTransit, [3]bool{true, false, false}, func(w *world, at time.Duration) bool {
 		w.beat(heartbeatOf(1, "s"))

@@ -17,7 +17,7 @@ func (w *world) lost(id string, subs ...string) []model.Loss {
 	return w.rules.Lost(&w.draft.State, w.peer(id), hb)
 }
 
-// paused is a world in which a, with s and u, is stale.
+// paused returns a world in which the peer "a" is stale, and has left s and u behind.
 func paused(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t, start, timeout)
@@ -26,7 +26,7 @@ func paused(t *testing.T) *world {
 	return w
 }
 
-func TestLostNamesWhatWasTakenOverUntilItIsNoLongerReported(t *testing.T) {
+func TestLost_ListsTakenSubscriptionsWhileReported(t *testing.T) {
 	t.Parallel()
 	w := paused(t)
 	require.True(t, w.mayBegin("s"))
@@ -51,7 +51,7 @@ func TestLostHasOneLoserWhenBothArePausedInTurn(t *testing.T) {
 	assert.Empty(t, w.lost("a", "s"))
 }
 
-func TestLostStopsAClaimantThatReportsAfterTheOwnerIsBack(t *testing.T) {
+func TestLost_StopsAClaimantAfterTheOwnerRecovers(t *testing.T) {
 	t.Parallel()
 	w := paused(t)
 	require.True(t, w.mayBegin("s"))
@@ -59,7 +59,7 @@ func TestLostStopsAClaimantThatReportsAfterTheOwnerIsBack(t *testing.T) {
 	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "a"}}, w.lost("b", "s"))
 }
 
-func TestLostReachesAProcessThatWasReplacedUnderItsIDOrInItsDrain(t *testing.T) {
+func TestLost_ReachesAReplacedProcess(t *testing.T) {
 	t.Parallel()
 	w, next := paused(t), heartbeatOf(1, "s")
 	next.Incarnation = "two"

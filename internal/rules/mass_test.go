@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// group has so many peers that beat at the start, each with a subscription of its own; the first ones go
-// on for a while.
+// group returns a world of peers that each serve one subscription. All send a heartbeat at the start, and the first few
+// continue for a while.
 func group(t *testing.T, peers, living int) *world {
 	t.Helper()
 	w := newWorld(t, start, timeout)
@@ -38,7 +38,7 @@ func (w *world) orphans(in model.OrphanState) (n int) {
 	return n
 }
 
-func TestDetectMassStaleness_HalfOfAGroupOfFourOrMoreThatFallsSilentIsAMass(t *testing.T) {
+func TestDetectMassStaleness_NeedsHalfOfAtLeastFourPeers(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ peers, living, held int }{{3, 0, 0}, {4, 2, 2}, {5, 3, 0}, {10, 5, 5}, {10, 0, 10}} {
 		w := group(t, c.peers, c.living)
@@ -61,7 +61,7 @@ func TestDetectMassStaleness_HalfOfAGroupOfFourOrMoreThatFallsSilentIsAMass(t *t
 	}
 }
 
-func TestDetectMassStaleness_WhoComesBackDuringAHoldWasNeverAnOrphan(t *testing.T) {
+func TestDetectMassStaleness_RecoveryDuringDelayEmitsNoOrphan(t *testing.T) {
 	t.Parallel()
 	w := group(t, 4, 0)
 	w.beats(timeout+time.Second, "w0", 1, "s0")
@@ -86,7 +86,7 @@ func flap(t *testing.T) (w *world, at time.Duration) {
 	return w, at
 }
 
-func TestHold_WhatAFlappingPeerLeavesIsHeldTwiceAsLongEachTime(t *testing.T) {
+func TestOrphanDelay_DoublesForAFlappingPeer(t *testing.T) {
 	t.Parallel()
 	w, at := flap(t)
 	for _, held := range []time.Duration{timeout, 2 * timeout, 4 * timeout, 8 * timeout, 8 * timeout} {
@@ -101,7 +101,7 @@ func TestHold_WhatAFlappingPeerLeavesIsHeldTwiceAsLongEachTime(t *testing.T) {
 	assert.False(t, w.peer("a").Flapping)
 }
 
-func TestMarkStuck_APeerWithoutProgressIsStuckUntilItMovesOrLeaves(t *testing.T) {
+func TestMarkStuck_LastsUntilProgressOrDeparture(t *testing.T) {
 	t.Parallel()
 	runs := func(w *world, incarnation string, after time.Duration, progress, inFlight int64) {
 		w.at(start.Add(after))
@@ -139,7 +139,7 @@ func TestMarkStuck_APeerWithoutProgressIsStuckUntilItMovesOrLeaves(t *testing.T)
 	}
 }
 
-func TestForget_WhoIsGoneForGoodIsForgottenAndMakesRoom(t *testing.T) {
+func TestForget_RemovesDepartedPeers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.rules.PeerRetention, w.rules.MaxPeers, w.rules.MaxPeersPerGroup = time.Hour, 3, 2
@@ -165,7 +165,7 @@ func TestForget_WhoIsGoneForGoodIsForgottenAndMakesRoom(t *testing.T) {
 	assert.NotNil(t, w.peer("worked"), "its work is open")
 }
 
-func TestForget_OnlyTheNewestOfWhatEndedIsKept(t *testing.T) {
+func TestForget_KeepsOnlyTheNewestEndedRecords(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	for i := range keptEnded + 20 {
@@ -184,7 +184,7 @@ func TestForget_OnlyTheNewestOfWhatEndedIsKept(t *testing.T) {
 	assert.Greater(t, again.Token, uint64(keptEnded), "tokens grow, though nobody remembers the last one")
 }
 
-func TestOpenHeld_AHeldOrphanOpensAfterTheHoldIfItsPeerComesBackWithoutIt(t *testing.T) {
+func TestOpenDelayed_OpensOrphanThatARecoveredPeerOmits(t *testing.T) {
 	t.Parallel()
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")
@@ -194,7 +194,7 @@ func TestOpenHeld_AHeldOrphanOpensAfterTheHoldIfItsPeerComesBackWithoutIt(t *tes
 	assert.Equal(t, []string{"orphan.detected a [s]"}, w.says())
 }
 
-func TestDetectMassStaleness_AFewThatFallSilentAreNoMassOfAGroupThatGrew(t *testing.T) {
+func TestDetectMassStaleness_CountsPeersThatJoinedMeanwhile(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	for i := range 4 {
@@ -209,7 +209,7 @@ func TestDetectMassStaleness_AFewThatFallSilentAreNoMassOfAGroupThatGrew(t *test
 	assert.Equal(t, []string{"peer.stale w1"}, w.says(), "two of fourteen")
 }
 
-func TestDetectMassStaleness_WhoFallsSilentAloneHasNothingToDoWithTheNext(t *testing.T) {
+func TestDetectMassStaleness_IgnoresAnExpiredWindow(t *testing.T) {
 	t.Parallel()
 	w := group(t, 4, 3)
 	assert.Equal(t, 1, w.draft.StaleGroups.Len())

@@ -14,30 +14,31 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// modelPeer is a peer as somebody would explain it on a whiteboard.
+// modelPeer is a peer in the naive model.
 type modelPeer struct {
 	status model.Status
-	// serves is what it does, or did when it left; reported is what its newest heartbeat named.
+	// serves lists what the peer serves, or served when it left. reported is the list of its newest heartbeat.
 	serves, reported []string
 	heard            time.Time
 	deadline         time.Time
 	worked           bool
-	idle             bool // its last word was that nothing is left
+	idle             bool // it last reported that no work is left
 }
 
 func (p *modelPeer) gone() bool { return p.status != model.StatusHealthy }
 
-// naive looks at everything again after each step, where the rules follow what changed.
+// naive is the reference model. It evaluates every record after each step, while the rules evaluate only the changed
+// ones.
 type naive struct {
 	peers map[string]*modelPeer
-	// claims are the subscriptions that somebody claimed, tokens the largest one for each.
+	// claims has the claimed subscriptions, and tokens the highest token of each.
 	claims map[string]*state.Claim
 	tokens map[string]uint64
 	// owed is when each subscription was last served or claimed: a timeout later it must be an orphan.
 	owed map[string]time.Time
 }
 
-// pass lets time decide.
+// pass applies the timeouts that have expired.
 func (m *naive) pass(now time.Time) {
 	for _, p := range m.peers {
 		switch {
@@ -91,7 +92,7 @@ func (m *naive) leave(id string, deadline time.Time) {
 
 func (p *modelPeer) comeBack() { p.status, p.serves = model.StatusHealthy, p.reported }
 
-// claim is what a claimant is told.
+// claim returns the expected result of a claim.
 func (m *naive) claim(sub, id string) error {
 	p, c := m.peers[id], m.claims[sub]
 	switch {
@@ -105,8 +106,7 @@ func (m *naive) claim(sub, id string) error {
 	return nil
 }
 
-// TestTheRulesAgreeWithANaiveModel takes three peers of a group and four subscriptions through random lives.
-// Three are no mass.
+// The test applies random steps to three peers and four subscriptions. Three peers are too few for mass staleness.
 func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
@@ -137,7 +137,7 @@ func (m *naive) step(w *world, rnd *rand.Rand) {
 		m.beat(id, w.now, subs)
 		if p != nil && p.status == model.StatusTerminated && !left.Drain.FinishedAt.IsZero() &&
 			w.now.Sub(left.Drain.FinishedAt) >= timeout/3 {
-			p.comeBack() // it was done: this is its next process
+			p.comeBack() // the previous process finished, so this is a new one
 		}
 	}
 	switch n := rnd.IntN(100); {
@@ -163,7 +163,7 @@ func (m *naive) step(w *world, rnd *rand.Rand) {
 		err := w.entry(func(d *state.Draft) error { return w.rules.Cancel(d, name) })
 		require.Equal(w.t, p != nil && p.status == model.StatusDraining, err == nil)
 		if err == nil {
-			p.heard = w.now // it has a full timeout to be heard
+			p.heard = w.now // it has a full timeout for its first heartbeat
 			p.comeBack()
 			m.pass(w.now)
 			m.compare(w, "after a cancelled drain")
@@ -202,7 +202,7 @@ func (m *naive) tryClaim(w *world, sub, id string) {
 	})
 	var held *model.ClaimRefusedError
 	if errors.As(err, &held) {
-		if err = held.Reason; errors.Is(err, model.ErrClaimDelayed) { // who left it flaps
+		if err = held.Reason; errors.Is(err, model.ErrClaimDelayed) { // its former owner flaps
 			require.False(w.t, m.served(sub))
 			return
 		}
@@ -211,12 +211,12 @@ func (m *naive) tryClaim(w *world, sub, id string) {
 	if created {
 		require.Greater(w.t, c.Token, m.tokens[sub])
 		begun := *c
-		begun.Ready = false // that is to be seen
+		begun.Ready = false // a later step decides that
 		m.claims[sub], m.tokens[sub] = &begun, c.Token
 	}
 }
 
-// compare holds what is recorded against the model.
+// compare checks the stored records against the model.
 func (m *naive) compare(w *world, when string) {
 	w.t.Helper()
 	require.Equal(w.t, len(m.peers), w.draft.Peers.Len(), when)
@@ -261,7 +261,7 @@ func heldDrop(w *world, sub string) bool {
 	return false
 }
 
-// ready demands that nobody works on what a holder may begin with.
+// ready checks that no peer still works on a subscription whose claim is ready.
 func (m *naive) ready(w *world, sub, when string) {
 	for id, p := range m.peers {
 		for _, serves := range p.serves {

@@ -56,7 +56,7 @@ func TestPlace_AfterTenMinutesOfServiceOneCrashCausesNoRest(t *testing.T) {
 	}
 }
 
-func TestPlace_AWorkerThatDiesInItsDrainIsNotAwaitedUntilTheDeadline(t *testing.T) {
+func TestPlace_CrashDuringDrainFreesBeforeTheDeadline(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	c.leaves(c.now.Sub(start), "a", time.Hour)
@@ -69,7 +69,7 @@ func TestPlace_AWorkerThatDiesInItsDrainIsNotAwaitedUntilTheDeadline(t *testing.
 	assert.Equal(t, []string{"s"}, c.list("b"))
 }
 
-func TestForceHandover_PassesOverEveryProcessThatStillHangs(t *testing.T) {
+func TestForceHandover_AvoidsEveryHangingProcess(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	c.join("c", "s")
@@ -85,7 +85,7 @@ func TestForceHandover_PassesOverEveryProcessThatStillHangs(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("c"))
 }
 
-func TestPlace_ManyNewNamesInOneGroupDoNotHoldUpAnother(t *testing.T) {
+func TestPlace_LargeDeclarationDoesNotDelayAnotherGroup(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	join := func(group, incarnation, names string) {
@@ -100,7 +100,7 @@ func TestPlace_ManyNewNamesInOneGroupDoNotHoldUpAnother(t *testing.T) {
 }
 
 // It counts allocations, so it does not run beside other tests.
-func TestPlace_WhatCannotMoveIsNotSearchedAgainForEachMoveOrWorker(t *testing.T) {
+func TestPlace_SearchesImmovableSubscriptionsOnce(t *testing.T) {
 	c := newCrew(t)
 	settle := func() {
 		for c.tick(); c.size > 0; {

@@ -61,7 +61,7 @@ func (c *crew) list(id string) (subs []string) {
 	return subs
 }
 
-// obey has workers run just what their lists say.
+// obey makes the workers run exactly the subscriptions in their lists.
 func (c *crew) obey(ids ...string) {
 	for _, id := range ids {
 		c.send(id, func(hb *model.Heartbeat) { hb.Subscriptions, hb.Follows = c.list(id), int64(c.draft.Number) })
@@ -72,7 +72,7 @@ func (c *crew) wait(d time.Duration) {
 	for end := c.now.Add(d); c.now.Before(end); {
 		c.at(c.now.Add(min(end.Sub(c.now), timeout/3)))
 		for _, id := range slices.Sorted(maps.Keys(c.beating)) {
-			c.presence.Renew(state.Name(model.DefaultGroup, id))
+			c.presence.Record(c.now, state.Name(model.DefaultGroup, id), &model.Heartbeat{}, timeout, false)
 		}
 		c.tick()
 	}
@@ -88,7 +88,7 @@ func (c *crew) edit(rule func(*state.Draft, model.SubscriptionKey) error, sub st
 	})
 }
 
-// events are those of the newest entry about subscriptions.
+// events returns the newest entry's events about subscriptions.
 func (c *crew) events() (lines []string) {
 	for _, e := range c.emitted {
 		if model.MatchEventType("subscription.*", e.Type) {
@@ -98,7 +98,7 @@ func (c *crew) events() (lines []string) {
 	return lines
 }
 
-// serving has a serve s, and b stand by.
+// serving returns a crew in which "a" serves s, and "b" is idle.
 func serving2(t testing.TB, change func(*model.Workload)) *crew {
 	t.Helper()
 	c := newCrew(t)
@@ -196,7 +196,7 @@ func (c *crew) pause(sub string, until time.Time) {
 	}, sub))
 }
 
-func TestPlace_TheAlarmWorksBesideAnyOtherDistribution(t *testing.T) {
+func TestPlace_AlarmWorksWithoutPlacedWorkers(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.declare(nil, "p{1..3}", "u")
@@ -226,7 +226,7 @@ func TestPlace_AStopNeedsTheRevisionAndBothLists(t *testing.T) {
 	assert.Greater(t, c.record("s").Token, first)
 }
 
-func TestPlace_WhatRunsAlreadyIsAdoptedInTheFirstList(t *testing.T) {
+func TestPlace_AdoptsRunningSubscriptionsInTheFirstList(t *testing.T) {
 	t.Parallel()
 	c, subs := newCrew(t), ranges.Expand([]string{"s{100..399}"})
 	hb := &model.Heartbeat{
@@ -243,7 +243,7 @@ func TestPlace_WhatRunsAlreadyIsAdoptedInTheFirstList(t *testing.T) {
 	assert.Empty(t, c.rules.Serve(&c.draft.State, c.now, hb.Key(), "0").Grants, "another process under the id")
 }
 
-func TestPlace_WhatDoesNotFitStaysUnserved(t *testing.T) {
+func TestPlace_SubscriptionWithoutRoomStaysUnserved(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.join("a", "s{1..3}")
@@ -259,7 +259,7 @@ func TestPlace_WhatDoesNotFitStaysUnserved(t *testing.T) {
 	assert.Len(t, c.list("b"), 2)
 }
 
-func TestPlace_ANameThatNoOneWantsIsRetiredAfterADrainAndAnOrphanAfterACrash(t *testing.T) {
+func TestPlace_UnofferedNameRetiresAfterDrainButNotAfterCrash(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.join("a", "old")
@@ -345,7 +345,8 @@ func TestPlace_ARestlessFleetIsBalancedAfterTenMinutes(t *testing.T) {
 	assert.Len(t, c.list("a"), 1)
 }
 
-// Whatever the workers offer and take: all that fits is placed, and no move to a worker with two fewer is left.
+// For any offers and capacities, every subscription that fits is placed, and no move to a worker with two fewer
+// remains.
 func TestPlace_ASettledFleetIsAsEvenAsItsOffersAllow(t *testing.T) {
 	t.Parallel()
 	subs := ranges.Expand([]string{"s{1..9}"})

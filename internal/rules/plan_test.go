@@ -36,7 +36,7 @@ func (w *world) apply(id string) (p *state.Plan, err error) {
 	return p, err
 }
 
-func TestPlan_APlanGivesAwayWhatNobodyHasAndMakesEveryAssignment(t *testing.T) {
+func TestPlan_AssignsEveryUnclaimedOrphan(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	const targets = 150 // more than one entry holds
@@ -73,7 +73,7 @@ func TestPlan_APlanGivesAwayWhatNobodyHasAndMakesEveryAssignment(t *testing.T) {
 	assert.Empty(t, w.plan().Choices, "all is assigned")
 }
 
-func TestApply_APlanIsAppliedOnlyWhileWhatItRestsOnIsSo(t *testing.T) {
+func TestApply_RejectsAnOutdatedPlan(t *testing.T) {
 	t.Parallel()
 	for what, change := range map[string]func(w *world){
 		"could be applied until": func(w *world) { w.at(start.Add(planTTL)) },
@@ -94,7 +94,7 @@ func TestApply_APlanIsAppliedOnlyWhileWhatItRestsOnIsSo(t *testing.T) {
 	}
 }
 
-func TestAssignVacant_WhatNobodyTakesOverIsAssignedAfterAWhile(t *testing.T) {
+func TestAssignVacant_AssignsUnclaimedOrphansAfterTheDelay(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, time.Hour)
 	w.beats(0, "old", 1, "s")
@@ -113,7 +113,7 @@ func TestAssignVacant_WhatNobodyTakesOverIsAssignedAfterAWhile(t *testing.T) {
 	assert.Equal(t, 1, look(11*time.Second), "once")
 }
 
-func TestCandidates_APlanGivesNothingToAStuckPeerNorToOneThatIsToDrain(t *testing.T) {
+func TestCandidates_ExcludesPeersStuckOrAskedToDrain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, time.Hour)
 	for _, id := range []string{"able", "stuck", "asked"} {
@@ -174,7 +174,7 @@ func TestPlanPrefersAnyPeerToTheOneThatDroppedTheSubscription(t *testing.T) {
 	}
 }
 
-func TestPropose_DoesNotVisitWhatEarlierPlansAssigned(t *testing.T) {
+func TestPropose_SkipsAssignedOrphans(t *testing.T) {
 	w := newWorld(t, start, time.Hour)
 	w.beats(0, "new", 0)
 	for i := range 1000 {

@@ -45,7 +45,7 @@ func (w *world) status(after time.Duration, id string) model.Status {
 	return ""
 }
 
-// says is what the newest entry told, shortly.
+// says returns the newest entry's events in a short form.
 func (w *world) says() (lines []string) {
 	for _, e := range w.emitted {
 		line := fmt.Sprint(e.Type, " ", e.Data.InstanceID)
@@ -59,7 +59,7 @@ func (w *world) says() (lines []string) {
 	return lines
 }
 
-// around asks for an answer right before, at and right after a deadline.
+// around runs a check just before, at and just after a deadline.
 func around[T any](t *testing.T, deadline time.Duration, want [3]T, answer func(w *world, at time.Duration) T) {
 	t.Helper()
 	for i, off := range []time.Duration{-1, 0, 1} {
@@ -87,7 +87,7 @@ func TestExpireDrains_ADrainEndsAtItsDeadline(t *testing.T) {
 		})
 }
 
-func TestReconcileOrphans_WhatAPeerLeavesIsTakenOverOrItsOwnOnceItIsBack(t *testing.T) {
+func TestReconcileOrphans_ResolvesAsTakenOverOrRecovered(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s", "u")
@@ -107,7 +107,7 @@ func TestReconcileOrphans_WhatAPeerLeavesIsTakenOverOrItsOwnOnceItIsBack(t *test
 	assert.Nil(t, w.peer("a").Episode)
 }
 
-func TestLeave_WhatIsCoveredWhenItsPeerLeavesIsNoOrphan(t *testing.T) {
+func TestLeave_OpensNoOrphanForACoveredSubscription(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")
@@ -134,7 +134,7 @@ func TestDismiss_AnOrphanIsDismissedOnce(t *testing.T) {
 	require.ErrorIs(t, dismiss(), model.ErrEnded)
 }
 
-func TestEarlier_AnEarlierIncarnationIsIgnoredWhileThePresentOneLives(t *testing.T) {
+func TestHeartbeat_IgnoresEarlierIncarnationWhileCurrentIsAlive(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	send := func(after time.Duration, incarnation string) model.Outcome {
@@ -150,12 +150,12 @@ func TestEarlier_AnEarlierIncarnationIsIgnoredWhileThePresentOneLives(t *testing
 	assert.Equal(t, "7", w.peer("a").Incarnation)
 }
 
-func TestMarkAllDirty_ANewTermConcludesWhatTheLastOneHadNoRoomFor(t *testing.T) {
+func TestMarkAllDirty_NewLeaderFinishesQueuedWork(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")
 	w.leaves(0, "a", time.Minute)
-	w.draft.Open(w.now) // an entry that was full before it came to conclusions
+	w.draft.Open(w.now) // an entry that was full before Reconcile ran
 	w.draft.PutPeer(&state.Peer{
 		Group: model.DefaultGroup, ID: "b", Status: model.StatusHealthy, Serves: []string{"s"},
 		Reported: []string{"s"},
@@ -169,8 +169,8 @@ func TestMarkAllDirty_ANewTermConcludesWhatTheLastOneHadNoRoomFor(t *testing.T) 
 	assert.Equal(t, []string{"orphan.resolved a taken_over [s]"}, w.says())
 }
 
-// A mass event is many entries, none of them larger than a store takes.
-func TestOrphanData_AnEventStaysSmallHoweverManyCoverForAPeer(t *testing.T) {
+// A mass failure takes many entries, and each fits into a store.
+func TestOrphanData_LimitsCoveredBy(t *testing.T) {
 	t.Parallel()
 	limits := model.DefaultLimits()
 	leave := func(idBytes, subscriptionBytes int) (w *world, emitted model.EventData) {
@@ -195,7 +195,7 @@ func TestOrphanData_AnEventStaysSmallHoweverManyCoverForAPeer(t *testing.T) {
 	assert.Less(t, w.size, state.MostBytes)
 }
 
-func TestAdmit_ALimitThatWasLoweredIsNotMadeUpForAtOnce(t *testing.T) {
+func TestAdmit_RemovesOnePeerAfterALoweredLimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	for i := range 4 {
@@ -207,7 +207,7 @@ func TestAdmit_ALimitThatWasLoweredIsNotMadeUpForAtOnce(t *testing.T) {
 	assert.Equal(t, 4, w.draft.Peers.Len(), "one made room for it: an entry has no room for all")
 }
 
-func TestNoteIDConflict_TwoProcessesUnderOneIDAreToldOnceWhileBothAreHeard(t *testing.T) {
+func TestNoteIDConflict_EmitsOncePerConflict(t *testing.T) {
 	t.Parallel()
 	sends := func(w *world, at time.Duration, incarnation string, lives bool) (model.Outcome, []string) {
 		w.at(start.Add(at))
@@ -236,7 +236,7 @@ func TestNoteIDConflict_TwoProcessesUnderOneIDAreToldOnceWhileBothAreHeard(t *te
 	assert.Nil(t, w.peer("a").IDConflict)
 }
 
-func TestRemove_ARemovalEndsTheLifeThatWasAndNoOther(t *testing.T) {
+func TestRemove_LaterShutdownCreatesNewPeer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")
@@ -247,7 +247,7 @@ func TestRemove_ARemovalEndsTheLifeThatWasAndNoOther(t *testing.T) {
 	}))
 	assert.Nil(t, w.peer("a"))
 	assert.Equal(t, []string{"orphan.resolved a removed [s]", "peer.removed a"}, w.says())
-	w.leaves(time.Second, "a", time.Hour) // what is announced afterwards counts
+	w.leaves(time.Second, "a", time.Hour) // a later notification creates a new peer
 	assert.Equal(t, model.StatusDraining, w.peer("a").Status)
 	assert.Equal(t, start.Add(time.Second), w.peer("a").FirstSeen)
 }

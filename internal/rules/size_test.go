@@ -43,7 +43,7 @@ func TestPutPeer_TheLargestPeersFitIntoTheirEntries(t *testing.T) {
 	}
 }
 
-// noise is text that no compression makes shorter.
+// noise returns text that cannot be compressed.
 func noise(rnd *rand.Rand, bytes int) string {
 	text := make([]byte, bytes)
 	for i := range text {
@@ -52,9 +52,9 @@ func noise(rnd *rand.Rand, bytes int) string {
 	return string(text)
 }
 
-// A peer with all that it may have is started anew while it drains: old and new subscriptions, labels, an episode that
-// is over and all events are one command, behind as many others as an entry takes.
-func TestHalfFull_TheLargestCommandFitsBehindTheOthersOfItsEntry(t *testing.T) {
+// The largest command is the restart of a draining peer that is at every limit. It writes the old and the new
+// subscriptions, the labels, the ended episode and all events, after a full share of other commands.
+func TestHalfFull_LeavesRoomForTheLargestCommand(t *testing.T) {
 	t.Parallel()
 	rnd, limits := rand.New(rand.NewPCG(1, 0)), model.DefaultLimits()
 	w := newWorld(t, start, timeout)

@@ -29,7 +29,7 @@ func (w *world) claimOn(sub string) *state.Claim {
 	return w.draft.Claims.Get(state.Name(model.DefaultGroup, sub))
 }
 
-func TestClaim_OneSurvivorTakesOverAndMayBeginWhenTheOldOwnerIsGone(t *testing.T) {
+func TestClaim_OneWinsAndIsReadyAfterTheOwnerStops(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "old", 1, "s")
@@ -63,7 +63,7 @@ func TestClaim_OneSurvivorTakesOverAndMayBeginWhenTheOldOwnerIsGone(t *testing.T
 	assert.Equal(t, "new", w.emitted[0].Data.Claimant)
 }
 
-func TestClaim_AClaimIsReadyWhenItsOldOwnerIsGoneWhateverThatOneSaidLast(t *testing.T) {
+func TestClaim_IsReadyAfterOwnerStopsWhateverItLastReported(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "old", 1, "s")
@@ -80,7 +80,7 @@ func TestClaim_AClaimIsReadyWhenItsOldOwnerIsGoneWhateverThatOneSaidLast(t *test
 	assert.True(t, w.claimOn("s").Ready)
 }
 
-func TestClaim_WhatAFlappingPeerLeftIsClaimedAfterItsHoldOrOnceAnotherOneLeavesIt(t *testing.T) {
+func TestClaim_DelayedOrphanWaitsForTheDelayOrAnOpenOrphan(t *testing.T) {
 	t.Parallel()
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")
@@ -98,7 +98,7 @@ func TestClaim_WhatAFlappingPeerLeftIsClaimedAfterItsHoldOrOnceAnotherOneLeavesI
 	require.NoError(t, err, "of b everybody was told")
 }
 
-func TestReconcileClaims_AClaimEndsWithItsHolderWithWhatItIsForAndWithSomebodyElsesWork(t *testing.T) {
+func TestReconcileClaims_EndsIfHolderLeavesOrOrphanIsResolved(t *testing.T) {
 	t.Parallel()
 	for how, test := range map[model.ClaimState]func(w *world){
 		model.ClaimExpired: func(w *world) { w.leaves(time.Second, "new", time.Minute) },
@@ -152,7 +152,7 @@ func TestReconcileClaims_AClaimEndsWhenItsHolderIsRemoved(t *testing.T) {
 	assert.Equal(t, model.ClaimExpired, w.claimOn("s").State)
 }
 
-func TestExpireClaims_AHolderOfWhomNobodyHeardHasOneTimeout(t *testing.T) {
+func TestExpireClaims_UnknownHolderHasOneTimeout(t *testing.T) {
 	t.Parallel()
 	around(t, timeout, [3]model.ClaimState{
 		model.ClaimActive, model.ClaimExpired, model.ClaimExpired,
@@ -200,7 +200,7 @@ func TestAssign_AnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
 	require.ErrorIs(t, acknowledge("unknown"), model.ErrNotFound)
 }
 
-func TestAsk_ADirectiveEndsWhenItIsFollowedTakenBackOrOver(t *testing.T) {
+func TestRequestDirective_EndsWhenFollowedWithdrawnOrExpired(t *testing.T) {
 	t.Parallel()
 	k := model.DirectiveKey{
 		PeerKey: model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"},
@@ -242,7 +242,7 @@ func trimmed(s string) string {
 	return s
 }
 
-func TestUpdateConflicts_TwoThatServeTheSameForLongerThanATimeoutAreAConflict(t *testing.T) {
+func TestUpdateConflicts_AnnouncesAfterOneTimeout(t *testing.T) {
 	t.Parallel()
 	around(t, timeout, [3]int{0, 0, 1}, func(w *world, at time.Duration) int {
 		w.beats(0, "a", 1, "s")
@@ -260,7 +260,7 @@ func TestUpdateConflicts_TwoThatServeTheSameForLongerThanATimeoutAreAConflict(t 
 	assert.Zero(t, w.draft.Conflicts.Len(), "a shared group does so on purpose")
 }
 
-func TestUpdateConflicts_AGroupThatIsSharedFromNowOnHasNoConflicts(t *testing.T) {
+func TestUpdateConflicts_EndsWhenTheGroupBecomesShared(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")

@@ -18,7 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
-// world is what rules work on, without a store: every input is an entry.
+// world runs the rules without a store. Each input makes one entry.
 type world struct {
 	t        testing.TB
 	rules    *Rules
@@ -44,7 +44,7 @@ func newWorld(t testing.TB, start time.Time, timeout time.Duration) *world {
 	return w
 }
 
-// at moves the time on; the process is awake all along.
+// at advances the time, without a pause of the process.
 func (w *world) at(now time.Time) {
 	for w.now.Before(now) {
 		w.now = w.now.Add(min(now.Sub(w.now), 400*time.Millisecond))
@@ -52,7 +52,7 @@ func (w *world) at(now time.Time) {
 	}
 }
 
-// entry makes a change, and draws the conclusions.
+// entry applies a change, and then reconciles.
 func (w *world) entry(change func(d *state.Draft) error) error {
 	w.t.Helper()
 	w.draft.Open(w.now)
@@ -90,13 +90,13 @@ func (w *world) beat(hb *model.Heartbeat) model.Outcome {
 	w.t.Helper()
 	name, timeout := state.Name(hb.Group, hb.InstanceID), w.rules.Timeout(hb.Group)
 	lives, _ := w.presence.Clock(name, timeout)
-	seen, _, waited := w.presence.Record(w.now, name, hb, timeout, false)
-	if waited {
+	arrival := w.presence.Record(w.now, name, hb, timeout, false)
+	if arrival.TooOld {
 		return model.OutcomeIgnoredStale
 	}
 	var outcome model.Outcome
 	require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
-		outcome, err = w.rules.Heartbeat(d, hb, lives, seen)
+		outcome, err = w.rules.Heartbeat(d, hb, lives, arrival.Seen)
 		return err
 	}))
 	return outcome
@@ -160,7 +160,7 @@ func (w *world) step(self, op, id string, message json.RawMessage) (removed bool
 		n, err := amqpbus.DecodeShutdown(message)
 		require.NoError(w.t, err)
 		if n.InstanceID != self {
-			w.tick() // what fell due before
+			w.tick() // the deadlines that passed before this input
 			before := w.emitted
 			w.announce(&n)
 			w.emitted = append(before, w.emitted...)
@@ -213,9 +213,9 @@ func (s seedState) equal(o seedState) bool {
 		s.Healthy == o.Healthy && slices.Equal(s.Draining, o.Draining) && maps.Equal(s.TimeRemaining, o.TimeRemaining)
 }
 
-// The recorded behaviour of the original, step by step. Its peer_shutdown callback is the event peer.draining; its
-// timeouts fire at every check for everybody who is silent then, where peer.stale is told once.
-func TestTheOriginalsRecordedBehaviour(t *testing.T) {
+// The test replays the Python original's recorded steps. Its peer_shutdown callback is the event peer.draining. Its
+// timeout callbacks fire at every check, while peer.stale is emitted once.
+func TestRulesMatchTheRecordedPythonBehaviour(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/coordinator.jsonl")
 	require.NoError(t, err)

@@ -30,7 +30,7 @@ func sending(t *testing.T, types map[string][]string) *world {
 	return w
 }
 
-// due are the types of the events that an endpoint is yet to be sent for the first time.
+// due returns the types of the events that wait for a first attempt to a webhook.
 func (w *world) due(webhook string) (types []model.EventType) {
 	for place := range w.draft.Unsent.For(webhook) {
 		types = append(types, w.draft.Event(place).Type)
@@ -57,7 +57,7 @@ func (w *world) tries(webhook string, success, gone bool) *state.Delivery {
 	return one
 }
 
-func TestRecipients_AnEventGoesToThoseWhoAskedForItWhenItHappened(t *testing.T) {
+func TestRecipients_UsesTheFiltersAtTheTimeOfTheEvent(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"orphans": {"orphan.*"}, "joins": {"peer.joined"}, "all": {"*"}})
 	w.beats(0, "a", 1, "s")
@@ -74,7 +74,7 @@ func TestRecipients_AnEventGoesToThoseWhoAskedForItWhenItHappened(t *testing.T) 
 	assert.Len(t, w.due("all"), 3, "nobody else's are touched")
 }
 
-func TestRecord_ADeliveryIsTriedAgainByItsScheduleAndGivenUp(t *testing.T) {
+func TestRecordAttempt_RetriesOnScheduleThenGivesUp(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	w.beats(0, "a", 0)
@@ -97,7 +97,7 @@ func TestRecord_ADeliveryIsTriedAgainByItsScheduleAndGivenUp(t *testing.T) {
 	assert.Empty(t, w.due("e"), "it is sent nothing any more")
 }
 
-func TestRecord_AReceiverThatIsGoneIsDisabledAtOnceAndASuccessForgetsFailures(t *testing.T) {
+func TestRecordAttempt_410DisablesAndSuccessClearsFailures(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	w.beats(0, "a", 0)
@@ -124,7 +124,7 @@ func TestTrimLog_QueueAndLogOfAnEndpointAreBounded(t *testing.T) {
 	assert.Equal(t, 2, w.draft.Deliveries.Len(), "the newest are kept")
 }
 
-func TestForgetEvents_WhatIsYetToBeSentOutlivesTheJournalAndADeletedEndpointLeavesNothing(t *testing.T) {
+func TestForgetEvents_KeepsUnsentEventsUntilTheWebhookIsDeleted(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	w.beats(0, "a", 0)
@@ -143,7 +143,7 @@ func TestForgetEvents_WhatIsYetToBeSentOutlivesTheJournalAndADeletedEndpointLeav
 	assert.Zero(t, w.draft.Webhooks.Len()+w.draft.Unsent.Len()+w.draft.Deliveries.Len())
 }
 
-func TestWithhold_ASilenceHoldsBackWhatItIsAboutAndOpenOrphansAreToldAfterwards(t *testing.T) {
+func TestWithhold_SendsOpenOrphansAfterTheSilence(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"orphan.*", "peer.joined"}})
 	w.draft.Open(w.now)
@@ -167,7 +167,7 @@ func TestWithhold_ASilenceHoldsBackWhatItIsAboutAndOpenOrphansAreToldAfterwards(
 	assert.Zero(t, w.draft.Silences.Len())
 }
 
-func TestSilences_ASilenceMatchesWhatFitsAllItNames(t *testing.T) {
+func TestSilences_AllFiltersMustMatch(t *testing.T) {
 	t.Parallel()
 	event := func(group, id string, subs ...string) *model.Event {
 		return &model.Event{Data: model.EventData{Group: group, InstanceID: id, Subscriptions: subs}}
@@ -193,7 +193,7 @@ func TestSilences_ASilenceMatchesWhatFitsAllItNames(t *testing.T) {
 	}
 }
 
-func TestWants_AnEndpointGetsTheTypesAndGroupsThatItAskedFor(t *testing.T) {
+func TestWants_FiltersByTypeAndGroup(t *testing.T) {
 	t.Parallel()
 	event := func(typ model.EventType, group string) *model.Event {
 		return &model.Event{Type: typ, Data: model.EventData{Group: group}}

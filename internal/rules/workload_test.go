@@ -43,7 +43,7 @@ func TestClaim_AGroupMovesFromClaimsToPlacementAndBack(t *testing.T) {
 	assert.True(t, c.draft.Claims.Get(claim.Name()).Ready, "the orphan stays for the workers that claim")
 }
 
-func TestLost_AnOldWorkerThatWakesLosesWhatWasPlaced(t *testing.T) {
+func TestLost_RecoveredPeerLosesPlacedSubscriptions(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.beats(0, "old", 1, "s")
@@ -67,7 +67,7 @@ func TestServe_WithPlacementOffThereIsNoList(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 
-func TestOfferKnown_ANewerRevisionIsNewsOnlyIfItConfirmsSomething(t *testing.T) {
+func TestOfferUnchanged_IgnoresRevisionThatConfirmsNothing(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	known := func(id string) bool {

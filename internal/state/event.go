@@ -56,6 +56,15 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
+// Decode returns the complete event.
+func (e *Event) Decode() model.Event {
+	var decoded model.Event
+	if err := json.Unmarshal(e.JSON, &decoded); err != nil {
+		panic(err) // Emit wrote it, or Load has parsed it
+	}
+	return decoded
+}
+
 // Events is the journal: the table of events, keyed by entry number.
 type Events struct {
 	Table[EntryEvents]

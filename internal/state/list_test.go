@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// collect reads a list, and checks its length, its order, and that it resumes at every place.
+// collect reads a list. It checks the length, the order, and that the list can resume at every sort key.
 func collect[T any](t *rapid.T, l List[T], id func(T) string) (ids []string) {
 	var places []string
 	for place, r := range l.From("") {

@@ -14,7 +14,7 @@ func openDraft() *Draft {
 	return d
 }
 
-func TestDueKey_NeverWrapsAround(t *testing.T) {
+func TestTimeKey_NeverWrapsAround(t *testing.T) {
 	t.Parallel()
 	var keys []string
 	for _, year := range []int{1, 1677, 1969, 1971, 2026, 2262, 2263, 2554, 2555, 2611, 9999} {
@@ -23,7 +23,7 @@ func TestDueKey_NeverWrapsAround(t *testing.T) {
 	assert.True(t, slices.IsSorted(keys), "%v", keys)
 }
 
-func TestDue_PassesARecordThatStaysDue(t *testing.T) {
+func TestDue_YieldsAnUnchangedRecordOnce(t *testing.T) {
 	t.Parallel()
 	d := openDraft()
 	d.PutStaleGroup(&StaleGroup{Group: "stays", Until: d.Now.Add(-time.Second)})

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// sample is a record with something to be found and counted by.
+// sample is a record with fields for an index and a tally.
 type sample struct {
 	Tags []string
 	Size int
@@ -33,9 +33,9 @@ func samples() Table[sample] {
 	return t
 }
 
-// What follows from the records is the same as if they were loaded now, whatever was put, deleted, taken back
-// and read before.
-func TestTable_IndexesAndCountsFollowFromTheRecords(t *testing.T) {
+// After any sequence of writes, deletions, rollbacks and snapshots, the indexes and tallies equal those of a fresh
+// load.
+func TestTable_IndexesAndTalliesMatchTheRecords(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		d := Draft{State: New()}
@@ -110,7 +110,7 @@ func all(t *Table[sample]) map[string]sample {
 	return found
 }
 
-func TestParseKey_KeysKeepNamesWhateverTheyHold(t *testing.T) {
+func TestParseKey_RoundTripsAnyName(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		parts := rapid.SliceOfN(rapid.StringMatching(`[^\x00]+`), 1, 3).Draw(t, "parts")
@@ -121,7 +121,7 @@ func TestParseKey_KeysKeepNamesWhateverTheyHold(t *testing.T) {
 	})
 }
 
-func TestLoad_WhatIsStoredIsLoaded(t *testing.T) {
+func TestLoad_RestoresStoredRecords(t *testing.T) {
 	t.Parallel()
 	stored := map[string][]byte{}
 	d := Draft{State: New(), Epoch: 7}
@@ -148,7 +148,7 @@ func TestLoad_WhatIsStoredIsLoaded(t *testing.T) {
 	require.ErrorContains(t, loaded.Load(map[string][]byte{"event/1": []byte("{")}), "event/1")
 }
 
-func TestForgetOldestEvents_TheOldestEventsGoFirst(t *testing.T) {
+func TestForgetOldestEvents_DeletesOldestFirst(t *testing.T) {
 	t.Parallel()
 	d := Draft{State: New()}
 	for range 10 {
@@ -167,7 +167,7 @@ func TestForgetOldestEvents_TheOldestEventsGoFirst(t *testing.T) {
 		"those of the entry itself are not there yet when others go")
 }
 
-func TestClose_AnEntryThatChangesNothingHasNoNumber(t *testing.T) {
+func TestClose_EmptyEntryUsesNoNumber(t *testing.T) {
 	t.Parallel()
 	d := Draft{State: New()}
 	d.Number = 5
@@ -176,7 +176,7 @@ func TestClose_AnEntryThatChangesNothingHasNoNumber(t *testing.T) {
 	assert.EqualValues(t, 5, d.Number)
 }
 
-func TestOrphansAreListedNewestFirstWhereverTheyAreKept(t *testing.T) {
+func TestOrphans_MergesCurrentAndPastNewestFirst(t *testing.T) {
 	t.Parallel()
 	d := Draft{State: New()}
 	episode := func(resolved bool) *Episode {
@@ -220,7 +220,7 @@ func TestOrphansAreListedNewestFirstWhereverTheyAreKept(t *testing.T) {
 	}
 }
 
-func TestDirtyOrphans_APeerIsLookedAtOnceHoweverMuchItLeft(t *testing.T) {
+func TestDirtyOrphans_YieldsEachPeerOnce(t *testing.T) {
 	t.Parallel()
 	d := Draft{State: New()}
 	d.Open(time.Time{})

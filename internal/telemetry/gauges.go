@@ -11,13 +11,13 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 // State is what the gauges show, read at every scrape.
 type State struct {
-	coordinator.Summary
+	query.Summary
 
 	// ReplicaCount is 0 with the embedded store.
 	ReplicaCount int
@@ -34,7 +34,7 @@ type State struct {
 	// HeldHeartbeats counts those that wait for news.
 	HeldHeartbeats int
 	// Lags are those of up to MaxLags declared subscriptions.
-	Lags []coordinator.Lag
+	Lags []query.Lag
 }
 
 // MaxGroups is how many values the label group takes before further groups are summed as otherGroups.
@@ -52,12 +52,12 @@ type groupFolder struct {
 	admitted map[string]bool
 }
 
-func (f *groupFolder) fold(groups []coordinator.GroupSummary) []coordinator.GroupSummary {
+func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.admit(groups)
-	folded := make([]coordinator.GroupSummary, 0, min(len(groups), MaxGroups+1))
-	rest := coordinator.GroupSummary{Group: otherGroups, Peers: map[model.Status]int{}}
+	folded := make([]query.GroupSummary, 0, min(len(groups), MaxGroups+1))
+	rest := query.GroupSummary{Group: otherGroups, Peers: map[model.Status]int{}}
 	overflow := false
 	for _, g := range groups {
 		if f.admitted[g.Group] {
@@ -84,7 +84,7 @@ func (f *groupFolder) fold(groups []coordinator.GroupSummary) []coordinator.Grou
 }
 
 // admit drops the groups that are gone and fills the free places in the order of names.
-func (f *groupFolder) admit(groups []coordinator.GroupSummary) {
+func (f *groupFolder) admit(groups []query.GroupSummary) {
 	still := make(map[string]bool, MaxGroups)
 	var waiting []string
 	for _, g := range groups {
@@ -118,7 +118,7 @@ func readings() []reading {
 	one := func(of func(s *State) int) func(*State, series) {
 		return func(s *State, show series) { show(int64(of(s))) }
 	}
-	byGroup := func(of func(g *coordinator.GroupSummary) int) func(*State, series) {
+	byGroup := func(of func(g *query.GroupSummary) int) func(*State, series) {
 		return func(s *State, show series) {
 			for i := range s.Groups {
 				show(int64(of(&s.Groups[i])), attribute.String("group", s.Groups[i].Group))
@@ -135,35 +135,35 @@ func readings() []reading {
 		}},
 		{
 			"coordsvc_peers_stuck", "Peers whose work in flight makes no progress, by group.",
-			byGroup(func(g *coordinator.GroupSummary) int { return g.Stuck }),
+			byGroup(func(g *query.GroupSummary) int { return g.Stuck }),
 		},
 		{
 			"coordsvc_peers_flapping", "Peers that repeatedly turned stale and recovered, by group.",
-			byGroup(func(g *coordinator.GroupSummary) int { return g.Flapping }),
+			byGroup(func(g *query.GroupSummary) int { return g.Flapping }),
 		},
 		{
 			"coordsvc_peers_overdue", "Peers past their drain deadline that still report work, by group.",
-			byGroup(func(g *coordinator.GroupSummary) int { return g.Overdue }),
+			byGroup(func(g *query.GroupSummary) int { return g.Overdue }),
 		},
 		{
 			"coordsvc_orphans_open", "Open orphans, including orderly handovers, by group.",
-			byGroup(func(g *coordinator.GroupSummary) int { return g.OpenOrphans }),
+			byGroup(func(g *query.GroupSummary) int { return g.OpenOrphans }),
 		},
 		{
 			"coordsvc_subscriptions_declared", "Subscriptions that a workload declares or a worker offers, by group.",
-			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Declared }),
+			byGroup(func(g *query.GroupSummary) int { return g.Subscriptions.Declared }),
 		},
 		{
 			"coordsvc_subscriptions_unserved", "Declared subscriptions whose alarm is raised, by group.",
-			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Unserved }),
+			byGroup(func(g *query.GroupSummary) int { return g.Subscriptions.Unserved }),
 		},
 		{
 			"coordsvc_subscriptions_paused", "Declared subscriptions that an operator has paused, by group.",
-			byGroup(func(g *coordinator.GroupSummary) int { return g.Subscriptions.Paused }),
+			byGroup(func(g *query.GroupSummary) int { return g.Subscriptions.Paused }),
 		},
 		{
 			"coordsvc_subscriptions_stalled", "Subscriptions that are behind and do not move, by group.",
-			byGroup(func(g *coordinator.GroupSummary) int { return g.Stalled }),
+			byGroup(func(g *query.GroupSummary) int { return g.Stalled }),
 		},
 		{
 			"coordsvc_held_heartbeats", "Open held heartbeats.",

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -66,11 +66,11 @@ func TestHandler_EveryMetricIsShownUnderItsName(t *testing.T) {
 	m.RequestTook("/v1/heartbeats", "POST", 200, 200*time.Microsecond)
 	m.RequestTook("/v1/heartbeats", "BREW", 405, time.Hour)
 	m.ReadState(func() telemetry.State {
-		return telemetry.State{Summary: coordinator.Summary{
-			Groups: []coordinator.GroupSummary{
+		return telemetry.State{Summary: query.Summary{
+			Groups: []query.GroupSummary{
 				{Group: "orders", Peers: map[model.Status]int{"healthy": 2, "stale": 1}, OpenOrphans: 5, Overdue: 6},
 			},
-			Leader: coordinator.Leader{IsLeader: true, Epoch: 7}, Parts: []model.PartHealth{{Name: "bus"}},
+			Leader: query.Leader{IsLeader: true, Epoch: 7}, Parts: []model.PartHealth{{Name: "bus"}},
 		}, WebhookQueueDepth: 9, Streams: 2}
 	})
 	text := scrape(t, m)
@@ -126,10 +126,10 @@ func TestRequestTook_CountingCostsAHeartbeatNoAllocation(t *testing.T) {
 
 func TestFold_GroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 	m := newMetrics(t)
-	groups := func(from, n int) []coordinator.GroupSummary {
-		var all []coordinator.GroupSummary
+	groups := func(from, n int) []query.GroupSummary {
+		var all []query.GroupSummary
 		for i := from; i < from+n; i++ {
-			all = append(all, coordinator.GroupSummary{
+			all = append(all, query.GroupSummary{
 				Group: fmt.Sprintf("g%04d", i), Peers: map[model.Status]int{"healthy": 1}, OpenOrphans: 2, Overdue: 1,
 			})
 		}
@@ -137,7 +137,7 @@ func TestFold_GroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 	}
 	now := groups(0, telemetry.MaxGroups+30)
 	m.ReadState(func() telemetry.State {
-		return telemetry.State{Summary: coordinator.Summary{
+		return telemetry.State{Summary: query.Summary{
 			Groups: now,
 		}}
 	})
@@ -149,8 +149,8 @@ func TestFold_GroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 
 	// New groups that sort first do not push out one that has its series; a place that became free is given away.
 	now = append(groups(0, telemetry.MaxGroups-1),
-		coordinator.GroupSummary{Group: "aaa", Peers: map[model.Status]int{"healthy": 1}},
-		coordinator.GroupSummary{Group: "bbb", Peers: map[model.Status]int{"healthy": 1}})
+		query.GroupSummary{Group: "aaa", Peers: map[model.Status]int{"healthy": 1}},
+		query.GroupSummary{Group: "bbb", Peers: map[model.Status]int{"healthy": 1}})
 	text = scrape(t, m)
 	assert.Contains(t, text, `coordsvc_peers{group="g0098",status="healthy"} 1`)
 	assert.Contains(t, text, `coordsvc_peers{group="aaa",status="healthy"} 1`)
@@ -161,8 +161,8 @@ func TestFold_GroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 func TestFold_AGroupNamedOtherSharesTheSeriesOfTheRest(t *testing.T) {
 	m := newMetrics(t)
 	m.ReadState(func() telemetry.State {
-		return telemetry.State{Summary: coordinator.Summary{
-			Groups: []coordinator.GroupSummary{{Group: "other", Peers: map[model.Status]int{"stale": 1}}},
+		return telemetry.State{Summary: query.Summary{
+			Groups: []query.GroupSummary{{Group: "other", Peers: map[model.Status]int{"stale": 1}}},
 		}}
 	})
 	assert.Contains(t, scrape(t, m), `coordsvc_peers{group="other",status="stale"} 1`)

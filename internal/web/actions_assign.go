@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -17,7 +17,7 @@ const candidatesOffered, candidatesRead = 200, 10 * listLimit
 
 // askAssign addresses an orphan, and optionally the others of its peer, to a peer that a person chooses.
 func (f *form) askAssign() (*question, error) {
-	o, err := f.Service.Orphan(f.values.Get(paramOrphan))
+	o, err := f.Reader.Orphan(f.values.Get(paramOrphan))
 	if err != nil {
 		return nil, missing(err, "orphan")
 	}
@@ -27,7 +27,7 @@ func (f *form) askAssign() (*question, error) {
 	q.Effects = nodes(
 		"The peer is asked in the answers to its heartbeats, and decides by itself.",
 		"The orphan resolves when a healthy peer reports the subscription.",
-		say("{} holds the claim on it. Both peers may start.", cmp.Or(o.Claim, &coordinator.Claim{}).Holder),
+		say("{} holds the claim on it. Both peers may start.", cmp.Or(o.Claim, &query.Claim{}).Holder),
 		when(
 			o.Claim == nil && o.StoppedAt.IsZero(),
 			say("{} is still draining, and may be working on it.", o.InstanceID),
@@ -55,20 +55,20 @@ func (f *form) askAssign() (*question, error) {
 }
 
 // candidates are the least loaded among a group's first healthy peers. Those stuck or asked to drain come last.
-func (s *site) candidates(group string, most int) (peers []coordinator.Peer, _ error) {
-	q := coordinator.PeerQuery{
+func (s *site) candidates(group string, most int) (peers []query.Peer, _ error) {
+	q := query.PeerQuery{
 		Group:  group,
 		Status: []model.Status{model.StatusHealthy},
 		Page:   model.Page{Limit: min(most, listLimit)},
 	}
 	for more := true; more && len(peers) < most; more = q.Cursor != "" {
-		list, err := s.Service.Peers(q)
+		list, err := s.Reader.Peers(q)
 		if err != nil {
 			return nil, err
 		}
 		peers, q.Cursor = append(peers, list.Items...), list.NextCursor
 	}
-	slices.SortStableFunc(peers, func(a, b coordinator.Peer) int {
+	slices.SortStableFunc(peers, func(a, b query.Peer) int {
 		return cmp.Or(
 			reservations(&a)-reservations(&b),
 			a.Assigned-b.Assigned,
@@ -79,14 +79,14 @@ func (s *site) candidates(group string, most int) (peers []coordinator.Peer, _ e
 	return peers[:min(len(peers), candidatesOffered)], nil
 }
 
-func peerLoad(x *coordinator.Peer) string {
+func peerLoad(x *query.Peer) string {
 	return fmt.Sprintf("load %s, %s", loadText(x), counted(len(x.Subscriptions), "subscription", "subscriptions"))
 }
 
 // reservations count what speaks against giving work to a peer.
-func reservations(x *coordinator.Peer) int { return len(x.Directives) + pick(x.Stuck, 1, 0) }
+func reservations(x *query.Peer) int { return len(x.Directives) + pick(x.Stuck, 1, 0) }
 
-func targetField(peers []coordinator.Peer) views.Field {
+func targetField(peers []query.Peer) views.Field {
 	f := field(paramTarget, "Peer", "", "Choose a peer")
 	for i := range peers {
 		x := &peers[i]
@@ -99,9 +99,9 @@ func targetField(peers []coordinator.Peer) views.Field {
 }
 
 // leftBesides are the other subscriptions that the orphan's peer left and nobody claims or was assigned.
-func (s *site) leftBesides(o *coordinator.Orphan) []string {
+func (s *site) leftBesides(o *query.Orphan) []string {
 	var names []string
-	left := s.Service.PeerOrphans(model.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)
+	left := s.Reader.PeerOrphans(model.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)
 	for i := range left.Items {
 		if x := &left.Items[i]; x.ID != o.ID && x.State == model.OrphanOpen && x.Claim == nil &&
 			x.Assignment == nil {
@@ -112,8 +112,8 @@ func (s *site) leftBesides(o *coordinator.Orphan) []string {
 }
 
 // assign makes the assignment, unless the same one is open. One at a time, so that a form that is sent twice makes one.
-func (s *site) assign(ctx context.Context, o *coordinator.Orphan, target string, subs []string) (outcome, error) {
-	p, err := s.Service.Peer(model.PeerKey{Group: o.Group, InstanceID: target})
+func (s *site) assign(ctx context.Context, o *query.Orphan, target string, subs []string) (outcome, error) {
+	p, err := s.Reader.Peer(model.PeerKey{Group: o.Group, InstanceID: target})
 	switch {
 	case target == "":
 		return outcome{}, model.Invalid("/peer", "must be chosen")
@@ -125,7 +125,7 @@ func (s *site) assign(ctx context.Context, o *coordinator.Orphan, target string,
 	work := pick(len(subs) == 1, short(subs[0]), counted(len(subs), "", "subscriptions"))
 	s.assigning.Lock()
 	defer s.assigning.Unlock()
-	list, err := s.Service.Assignments(coordinator.AssignmentQuery{
+	list, err := s.Reader.Assignments(query.AssignmentQuery{
 		Group: o.Group, TargetInstanceID: target, Page: model.Page{Limit: listLimit},
 		State: openAssignments(),
 	})

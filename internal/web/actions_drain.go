@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -41,7 +41,7 @@ func (f *form) askDrain() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		wording := deed{done: "%s is asked to drain", same: "%s was asked already", many: "%s asked to drain"}
-		return c.each(wording, func(x *coordinator.Peer) (bool, error) {
+		return c.each(wording, func(x *query.Peer) (bool, error) {
 			_, created, err := f.Service.RequestDrain(ctx, keyOf(x), f.values.Get(paramReason))
 			return created, err
 		})
@@ -50,7 +50,7 @@ func (f *form) askDrain() (*question, error) {
 }
 
 // emptiedGroups warns of each group whose healthy peers are all chosen.
-func (f *form) emptiedGroups(list []coordinator.Peer) (warnings []node) {
+func (f *form) emptiedGroups(list []query.Peer) (warnings []node) {
 	peers, subs := map[string]int{}, map[string][]string{}
 	for i := range list {
 		if x := &list[i]; x.Status == model.StatusHealthy {
@@ -58,7 +58,7 @@ func (f *form) emptiedGroups(list []coordinator.Peer) (warnings []node) {
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(peers)) {
-		f.sum = f.Service.Glance(group) // among many groups, it may not have this one yet
+		f.sum = f.Reader.Glance(group) // among many groups, it may not have this one yet
 		if g, _ := f.counts(group); peers[group] >= g.Peers[model.StatusHealthy] {
 			n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
 			warnings = append(warnings, all(say("No healthy peer would be left in {}.", group),
@@ -68,7 +68,7 @@ func (f *form) emptiedGroups(list []coordinator.Peer) (warnings []node) {
 	return warnings
 }
 
-func drainState(x *coordinator.Peer) []string {
+func drainState(x *query.Peer) []string {
 	return append(each(x.Directives, func(d state.Directive) string { return d.RequestedAt.String() }),
 		strconv.FormatBool(x.Shutdown != nil))
 }
@@ -98,7 +98,7 @@ func (f *form) askWithdraw() (*question, error) {
 // askCancelDrain takes a shutdown notification back.
 func (f *form) askCancelDrain() (*question, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
-	n := cmp.Or(x.Shutdown, &coordinator.ShutdownView{})
+	n := cmp.Or(x.Shutdown, &query.ShutdownView{})
 	q := f.aboutPeer(
 		asking("Cancel the drain", say("Cancel the drain of {}?", x.InstanceID)),
 		&x,

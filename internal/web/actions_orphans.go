@@ -5,24 +5,24 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
 // chooseOrphans leaves the resolved ones out of a bulk action.
-func (f *form) chooseOrphans() (*chosen[coordinator.Orphan], error) {
-	c := &chosen[coordinator.Orphan]{
+func (f *form) chooseOrphans() (*chosen[query.Orphan], error) {
+	c := &chosen[query.Orphan]{
 		noun:  "orphan",
 		nouns: "orphans",
-		names: func(o *coordinator.Orphan) (string, string, node) {
+		names: func(o *query.Orphan) (string, string, node) {
 			return o.Group, o.Subscription, all(views.Badge(causeOf(o)),
 				span("", say("{} left by {}", o.Subscription, f.peerLink(o.Group, o.InstanceID))))
 		},
 	}
 	if !f.has(paramAll) {
-		return c, c.tick(f.values[paramOrphan], func(id string) (coordinator.Orphan, error) {
-			o, err := f.Service.Orphan(id)
+		return c, c.tick(f.values[paramOrphan], func(id string) (query.Orphan, error) {
+			o, err := f.Reader.Orphan(id)
 			return o, pick(o.State == model.OrphanResolved && !c.one, model.ErrNotFound, err)
 		})
 	}
@@ -31,12 +31,12 @@ func (f *form) chooseOrphans() (*chosen[coordinator.Orphan], error) {
 	if q.Page = (model.Page{Limit: listLimit}); len(q.State) == 0 || q.State[0] == model.OrphanResolved {
 		q.State = unresolved()
 	}
-	return c, cmp.Or(err, c.all(f.Service.Orphans(q)))
+	return c, cmp.Or(err, c.all(f.Reader.Orphans(q)))
 }
 
 // aboutOrphan asks again if the orphan's state or claim changes.
-func (f *form) aboutOrphan(q *question, o *coordinator.Orphan) *question {
-	claim := cmp.Or(o.Claim, &coordinator.Claim{})
+func (f *form) aboutOrphan(q *question, o *query.Orphan) *question {
+	claim := cmp.Or(o.Claim, &query.Claim{})
 	q.Group, q.seen = o.Group, digest(o.ID, string(o.State), claim.ID)
 	q.Facts = []views.Fact{
 		fact("Left by", name(o.InstanceID)), fact("Cause", causeOf(o).Label), fact("Open for", f.age(o.OpenedAt)),
@@ -55,7 +55,7 @@ func (f *form) askDismiss() (*question, error) {
 		return &question{already: "They are resolved already"}, err
 	}
 	q, holders := c.question("Dismiss", "Dismiss {}?"), []string{}
-	q.seen = digest(each(c.list, func(o coordinator.Orphan) string { return o.ID })...)
+	q.seen = digest(each(c.list, func(o query.Orphan) string { return o.ID })...)
 	for i := range c.list {
 		if claim := c.list[i].Claim; claim != nil {
 			holders = append(holders, claim.Holder)
@@ -76,7 +76,7 @@ func (f *form) askDismiss() (*question, error) {
 		f.aboutOrphan(q, o)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(deed{done: "%s is dismissed", many: "%s dismissed"}, func(o *coordinator.Orphan) (bool, error) {
+		return c.each(deed{done: "%s is dismissed", many: "%s dismissed"}, func(o *query.Orphan) (bool, error) {
 			_, err := f.Service.DismissOrphan(ctx, o.ID, f.values.Get(paramReason))
 			return true, err
 		})

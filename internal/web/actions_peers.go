@@ -5,27 +5,27 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-type chosenPeers = chosen[coordinator.Peer]
+type chosenPeers = chosen[query.Peer]
 
-func keyOf(x *coordinator.Peer) model.PeerKey {
+func keyOf(x *query.Peer) model.PeerKey {
 	return model.PeerKey{Group: x.Group, InstanceID: x.InstanceID}
 }
 
-func (f *form) peerNamed(value string) (coordinator.Peer, error) {
+func (f *form) peerNamed(value string) (query.Peer, error) {
 	group, id, valid := pairOf(value)
 	if !valid {
-		return coordinator.Peer{}, model.Invalid("/"+paramPeer, "must be group/id")
+		return query.Peer{}, model.Invalid("/"+paramPeer, "must be group/id")
 	}
-	return f.Service.Peer(model.PeerKey{Group: group, InstanceID: id})
+	return f.Reader.Peer(model.PeerKey{Group: group, InstanceID: id})
 }
 
 func (f *form) choosePeers() (*chosenPeers, error) {
-	c := &chosenPeers{noun: "peer", nouns: "peers", names: func(x *coordinator.Peer) (string, string, node) {
+	c := &chosenPeers{noun: "peer", nouns: "peers", names: func(x *query.Peer) (string, string, node) {
 		return x.Group, x.InstanceID, all(views.Badge(peerStatus(x)), f.peerLink(x.Group, x.InstanceID))
 	}}
 	if !f.has(paramAll) {
@@ -34,11 +34,11 @@ func (f *form) choosePeers() (*chosenPeers, error) {
 	v, err := parseView("/peers", f.values)
 	q := v.peerQuery()
 	q.Order, q.OrderLabel, q.Page = "", "", model.Page{Limit: listLimit}
-	return c, cmp.Or(err, c.all(f.Service.Peers(q)))
+	return c, cmp.Or(err, c.all(f.Reader.Peers(q)))
 }
 
 // aboutPeer asks again if the peer's process, or the state that is given, changes.
-func (f *form) aboutPeer(q *question, x *coordinator.Peer, state ...string) *question {
+func (f *form) aboutPeer(q *question, x *query.Peer, state ...string) *question {
 	q.Group, q.seen = x.Group, digest(append(state, x.Group, x.InstanceID, x.Incarnation)...)
 	q.Facts = []views.Fact{
 		fact("Status", peerStatus(x).Label), fact("Last heartbeat", f.age(x.LastSeen)),
@@ -78,7 +78,7 @@ func (f *form) askForget() (*question, error) {
 		f.aboutPeer(q, x, string(x.Status), strconv.Itoa(x.OpenOrphans))
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(deed{done: "%s is forgotten", many: "%s forgotten"}, func(x *coordinator.Peer) (bool, error) {
+		return c.each(deed{done: "%s is forgotten", many: "%s forgotten"}, func(x *query.Peer) (bool, error) {
 			return true, f.Service.RemovePeer(ctx, keyOf(x))
 		})
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -162,7 +162,7 @@ func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 			s := test.stage()
 			var counted []string
 			h, err := New(Options{
-				Service: s, Webhooks: s.hooks, Now: func() time.Time { return now },
+				Service: s, Reader: s, Webhooks: s.hooks, Now: func() time.Time { return now },
 				Acted: func(action string, _ int) { counted = append(counted, action) },
 			})
 			require.NoError(t, err)
@@ -207,7 +207,7 @@ func TestDecide_WhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
 		"somebody claims it": {
 			rollout, "/actions/dismiss?orphan=o5",
 			func(s *stage) {
-				s.orphans[4].Claim = &coordinator.Claim{Claim: state.Claim{
+				s.orphans[4].Claim = &query.Claim{Claim: state.Claim{
 					ID: "c9", Holder: "x",
 				}}
 			},

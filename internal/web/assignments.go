@@ -5,8 +5,8 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -17,11 +17,11 @@ const takeoversPerPage = 25
 func (p *screen) assignments() []node {
 	p.title = "Assignments and claims"
 	ended := p.has(paramShow)
-	asked, err := p.Service.Assignments(coordinator.AssignmentQuery{
+	asked, err := p.Reader.Assignments(query.AssignmentQuery{
 		Page: p.page(takeoversPerPage), Group: p.group(), State: pick(ended, nil, openAssignments()),
 	})
 	p.failed(err)
-	claims, err := p.Service.Claims(coordinator.ClaimQuery{
+	claims, err := p.Reader.Claims(query.ClaimQuery{
 		Page: model.Page{Limit: takeoversPerPage, Cursor: p.get(paramClaims)}, Group: p.group(),
 		State: pick(ended, nil, []model.ClaimState{model.ClaimActive}),
 	})
@@ -63,7 +63,7 @@ func (p *screen) assignmentRow(a *state.Assignment) views.Row {
 			below(cmp.Or(say("ended {}", p.ago(a.EndedAt)), say("valid {}", p.countdown(a.ExpiresAt, false))))))
 }
 
-func (p *screen) claimRow(c *coordinator.Claim) views.Row {
+func (p *screen) claimRow(c *query.Claim) views.Row {
 	st := badge(c.State, map[model.ClaimState]string{
 		model.ClaimDone: green, model.ClaimReleased: grey, model.ClaimExpired: grey, model.ClaimRevoked: grey,
 	})
@@ -84,7 +84,7 @@ func (p *screen) claimRow(c *coordinator.Claim) views.Row {
 	)
 }
 
-func (p *screen) releaseAction(c *coordinator.Claim) []views.Link {
+func (p *screen) releaseAction(c *query.Claim) []views.Link {
 	if c == nil || !c.Active() {
 		return nil
 	}
@@ -93,7 +93,7 @@ func (p *screen) releaseAction(c *coordinator.Claim) []views.Link {
 
 // askRelease takes a claim from its holder.
 func (f *form) askRelease() (*question, error) {
-	c, err := f.Service.ClaimByID(f.values.Get(paramClaim))
+	c, err := f.Reader.ClaimByID(f.values.Get(paramClaim))
 	q := asking("Release", say("Release the claim on {}?", c.Subscription), c.ID, strconv.FormatBool(c.Ready))
 	q.Group, q.Danger = c.Group, true
 	q.Facts = []views.Fact{

@@ -3,8 +3,8 @@ package web
 import (
 	"cmp"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -13,8 +13,8 @@ const drainsPerPage, workShown = 25, 6
 
 // drains lists every peer that is leaving, and what becomes of its work.
 func (p *screen) drains() []node {
-	list, err := p.Service.Peers(coordinator.PeerQuery{
-		Page: p.page(drainsPerPage), Group: p.group(), Q: p.get(paramQ), Leaving: true, Order: coordinator.OrderUrgency,
+	list, err := p.Reader.Peers(query.PeerQuery{
+		Page: p.page(drainsPerPage), Group: p.group(), Q: p.get(paramQ), Leaving: true, Order: query.OrderUrgency,
 	})
 	p.failed(err)
 	t := table(p, "drains", "Draining", "Peer|Left:left|In flight:flight|Subscriptions:work+", list, p.drainRow).
@@ -26,9 +26,9 @@ func (p *screen) drains() []node {
 		p.events(eventsOf{types: "peer.terminated peer.rejoined", title: "Deadlines and returns"}))
 }
 
-func (p *screen) drainRow(x *coordinator.Peer) views.Row {
-	left := p.Service.PeerOrphans(model.PeerKey{Group: x.Group, InstanceID: x.InstanceID}, workShown)
-	work := all(items("work", each(left.Items, func(o coordinator.Orphan) node {
+func (p *screen) drainRow(x *query.Peer) views.Row {
+	left := p.Reader.PeerOrphans(model.PeerKey{Group: x.Group, InstanceID: x.InstanceID}, workShown)
+	work := all(items("work", each(left.Items, func(o query.Orphan) node {
 		return all(p.subscriptionLink(o.Group, o.Subscription), p.fate(&o))
 	})), below(p.linkTo(p.record("/peers", x.Group, x.InstanceID),
 		plural(left.Total-len(left.Items), "1 more", "{} more"))))

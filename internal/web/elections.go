@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -13,14 +13,14 @@ const electionsPerPage = 50
 
 // elections lists which worker leads what. It has no actions: only its holder ends a term.
 func (p *screen) elections() []node {
-	q := coordinator.ElectionQuery{Page: p.page(electionsPerPage), Group: p.group(), ByState: true}
+	q := query.ElectionQuery{Page: p.page(electionsPerPage), Group: p.group(), ByState: true}
 	if q.State = []model.ElectionState{model.ElectionExpired, model.ElectionActive}; p.has(paramShow) {
 		q.State = append(q.State, model.ElectionReleased)
 	}
-	list, err := p.Service.Elections(q)
+	list, err := p.Reader.Elections(q)
 	p.failed(err)
 	t := table(p, "elections", "Elections of workers", "Election|Status:state|Holder:owner+|Lease:when+", list,
-		func(e *coordinator.Election) views.Row {
+		func(e *query.Election) views.Row {
 			lease := say("ended {}", p.ago(e.EndedAt))
 			if e.State == model.ElectionActive { // rounded, so that an unchanged lease makes an unchanged page
 				lease = all(p.countdown(p.sum.Now.Add(e.Remaining).Round(time.Second), false),

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -14,7 +14,7 @@ const journalPerPage = 50
 
 // journal lists what happened, newest first.
 func (p *screen) journal() []node {
-	list, err := p.Service.Events(coordinator.EventQuery{
+	list, err := p.Reader.Events(query.EventQuery{
 		Page: p.page(journalPerPage), Group: p.group(), Q: p.get(paramQ), InstanceID: p.get(paramInstance),
 		Types: strings.Fields(p.get(paramType)),
 	})
@@ -38,8 +38,8 @@ func (p *screen) events(only eventsOf) node {
 	return p.eventPanel(only, p.newestEvents(only, eventsPerPage))
 }
 
-func (p *screen) newestEvents(only eventsOf, most int) []coordinator.JournalEntry {
-	list, err := p.Service.Events(coordinator.EventQuery{
+func (p *screen) newestEvents(only eventsOf, most int) []query.JournalEntry {
+	list, err := p.Reader.Events(query.EventQuery{
 		Page: model.Page{Limit: most}, Group: p.groupOf(only), InstanceID: only.instance,
 		Subscription: only.subscription, Types: strings.Fields(only.types),
 	})
@@ -48,7 +48,7 @@ func (p *screen) newestEvents(only eventsOf, most int) []coordinator.JournalEntr
 }
 
 // eventPanel shows the first of the events.
-func (p *screen) eventPanel(only eventsOf, events []coordinator.JournalEntry) node {
+func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
 	t := extract(p, "events", cmp.Or(only.title, "Recent events"), "", listOf(events, eventsPerPage), p.eventRow)
 	if t.Count = ""; len(events) > 0 {
 		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance, paramQ, only.subscription)
@@ -57,7 +57,7 @@ func (p *screen) eventPanel(only eventsOf, events []coordinator.JournalEntry) no
 	return t.or(cmp.Or(only.none, "No events in the journal."))
 }
 
-func (p *screen) eventRow(entry *coordinator.JournalEntry) views.Row {
+func (p *screen) eventRow(entry *query.JournalEntry) views.Row {
 	e, d := &entry.Event, &entry.Event.Data
 	key, what := tone(e), p.eventText(e)
 	if e.Type == model.EventPeerTerminated && p.stillLeaving(e) {
@@ -71,7 +71,7 @@ func (p *screen) eventRow(entry *coordinator.JournalEntry) views.Row {
 
 // stillLeaving reports whether the drain that an event is about goes on past its deadline.
 func (p *screen) stillLeaving(e *model.Event) bool {
-	x, err := p.Service.Peer(model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
+	x, err := p.Reader.Peer(model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
 	return err == nil && (x.EndUncertain || x.Overdue) && x.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
 }
 

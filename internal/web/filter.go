@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -99,14 +99,14 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 }
 
 // peerQuery folds the peers that have ended, unless the view looks for something.
-func (v view) peerQuery() coordinator.PeerQuery {
+func (v view) peerQuery() query.PeerQuery {
 	flag := v.get(paramFlag)
-	q := coordinator.PeerQuery{
+	q := query.PeerQuery{
 		Page: v.page(peersPerPage), Group: v.group(), Q: v.get(paramQ), Dashboard: true,
 		Overdue: flag == flagOverdue, Stuck: flag == flagStuck, Flapping: flag == flagFlapping,
 		HideEnded: !v.has(paramQ, paramStatus, paramLabel, paramFlag),
-		Order: map[string]coordinator.PeerOrder{
-			"": coordinator.OrderUrgency, "heartbeat": coordinator.OrderLastSeen, "load": coordinator.OrderLoad,
+		Order: map[string]query.PeerOrder{
+			"": query.OrderUrgency, "heartbeat": query.OrderLastSeen, "load": query.OrderLoad,
 		}[v.get(paramSort)],
 	}
 	if v.has(paramStatus) {
@@ -116,13 +116,13 @@ func (v view) peerQuery() coordinator.PeerQuery {
 		q.Labels = map[string]string{name: value}
 	}
 	if v.has(paramBy) || v.get(paramSort) == "version" {
-		q.Order, q.OrderLabel = coordinator.OrderLabel, cmp.Or(v.get(paramBy), "version")
+		q.Order, q.OrderLabel = query.OrderLabel, cmp.Or(v.get(paramBy), "version")
 	}
 	return q
 }
 
-func (v view) orphanQuery() coordinator.OrphanQuery {
-	q := coordinator.OrphanQuery{
+func (v view) orphanQuery() query.OrphanQuery {
+	q := query.OrphanQuery{
 		Page: v.page(orphansListed), Group: v.group(), Q: v.get(paramQ), InstanceID: v.get(paramInstance),
 		Cause: model.Status(v.get(paramCause)), MostUrgent: true,
 		Claimable: v.get(paramClaim) == "no", Claimed: v.get(paramClaim) == "yes",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -68,25 +69,25 @@ func (s *stage) WithdrawDrain(_ context.Context, k model.PeerKey) error {
 	return s.deeds.do("withdraw", k.InstanceID)
 }
 
-func (s *stage) CancelDrain(_ context.Context, k model.PeerKey) (coordinator.Peer, error) {
-	return coordinator.Peer{}, s.deeds.do("cancel", k.InstanceID)
+func (s *stage) CancelDrain(_ context.Context, k model.PeerKey) (query.Peer, error) {
+	return query.Peer{}, s.deeds.do("cancel", k.InstanceID)
 }
 
 func (s *stage) RemovePeer(_ context.Context, k model.PeerKey) error {
 	return s.deeds.do("forget", k.InstanceID)
 }
 
-func (s *stage) Orphan(id string) (coordinator.Orphan, error) {
+func (s *stage) Orphan(id string) (query.Orphan, error) {
 	for _, o := range s.orphans {
 		if o.ID == id {
 			return o, nil
 		}
 	}
-	return coordinator.Orphan{}, fmt.Errorf("orphan: %w", model.ErrNotFound)
+	return query.Orphan{}, fmt.Errorf("orphan: %w", model.ErrNotFound)
 }
 
-func (s *stage) DismissOrphan(_ context.Context, id, reason string) (coordinator.Orphan, error) {
-	return coordinator.Orphan{}, s.deeds.do("dismiss", id+" "+reason)
+func (s *stage) DismissOrphan(_ context.Context, id, reason string) (query.Orphan, error) {
+	return query.Orphan{}, s.deeds.do("dismiss", id+" "+reason)
 }
 
 func (s *stage) Assign(_ context.Context, a model.Assignment) (state.Assignment, error) {
@@ -178,7 +179,7 @@ func crowded() *stage {
 			fmt.Sprintf("orders.part-%02d", i))
 		p.OpenOrphans = 1
 		s.peers = append(s.peers, p)
-		s.orphans = append(s.orphans, coordinator.Orphan{
+		s.orphans = append(s.orphans, query.Orphan{
 			ID: fmt.Sprintf("orp_%02d", i), Group: "orders", Subscription: p.Subscriptions[0], InstanceID: p.InstanceID,
 			Cause: model.StatusStale, State: model.OrphanOpen, OpenedAt: ago(45 * time.Second),
 		})
@@ -191,7 +192,7 @@ func crowded() *stage {
 // leading is this replica leading two others.
 func leading() *stage {
 	s := replicated()
-	s.summary.Leader = coordinator.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
+	s.summary.Leader = query.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
 	return s
 }
 

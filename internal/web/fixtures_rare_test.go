@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -31,9 +31,9 @@ func hung() *stage {
 		}
 	}
 	three := int64(3)
-	s.events = append([]coordinator.JournalEntry{
+	s.events = append([]query.JournalEntry{
 		{
-			Position: coordinator.Position{Revision: 102},
+			Position: query.Position{Revision: 102},
 			Event: model.Event{
 				ID: "evt_stuck", Type: model.EventPeerStuck, Timestamp: ago(72 * time.Second),
 				Data: model.EventData{
@@ -43,7 +43,7 @@ func hung() *stage {
 			},
 		},
 		{
-			Position: coordinator.Position{Revision: 101},
+			Position: query.Position{Revision: 101},
 			Event: model.Event{
 				ID: "evt_flapping", Type: model.EventPeerFlapping, Timestamp: ago(2 * time.Minute),
 				Data: model.EventData{Group: "billing", InstanceID: "billing-consumer-1", Swings: 3},
@@ -113,7 +113,7 @@ func planned() *stage {
 // elected has elections in every state.
 func elected() *stage {
 	s := rollout()
-	s.terms = []coordinator.Election{
+	s.terms = []query.Election{
 		{Election: state.Election{
 			Group: "billing", Name: "nightly-close", State: model.ElectionActive,
 			Epoch: 4, TTL: 30 * time.Second, AcquiredAt: ago(3 * time.Hour),
@@ -141,7 +141,7 @@ func elected() *stage {
 // troubled is a group in mass staleness, a bus that is away, a conflict and grace.
 func troubled() *stage {
 	s := rollout()
-	s.summary.Leader = coordinator.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
+	s.summary.Leader = query.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
 	s.summary.Parts[1] = model.PartHealth{
 		Name: "bus", Kind: "rabbitmq",
 		Reason: "connection refused by 10.0.0.7:5672; retrying every 5 s. Heartbeats over HTTP go on.",
@@ -149,7 +149,7 @@ func troubled() *stage {
 	s.summary.GraceUntil = now.Add(11 * time.Second)
 	s.summary.Groups[0].MassStaleUntil = now.Add(14 * time.Second)
 	s.summary.Groups[1].Conflicts = 1
-	s.clashes = []coordinator.Conflict{
+	s.clashes = []query.Conflict{
 		{
 			Group: "orders", Subscription: "orders.search",
 			Peers: []string{"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww"}, Since: ago(time.Minute),
@@ -167,7 +167,7 @@ func troubled() *stage {
 // leaderless has nobody who leads.
 func leaderless() *stage {
 	s := rollout()
-	s.summary.Leader = coordinator.Leader{Epoch: 9, Replica: "coordsvc-0"}
+	s.summary.Leader = query.Leader{Epoch: 9, Replica: "coordsvc-0"}
 	s.summary.Parts[0] = model.PartHealth{
 		Name: "store", Kind: "bbolt", Reason: "no space left on device; free some, nothing needs a restart",
 	}
@@ -177,7 +177,7 @@ func leaderless() *stage {
 // replicated is three replicas, one of which does not reach Consul.
 func replicated() *stage {
 	s := rollout()
-	s.summary.Leader = coordinator.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
+	s.summary.Leader = query.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 9, Replica: "coordsvc-0"}
 	s.summary.Parts = []model.PartHealth{
 		{Name: "store", Kind: "consul", Ready: true, Since: ago(3 * time.Hour)},
 		{Name: "bus", Kind: "rabbitmq", Ready: true, Since: ago(12 * time.Minute)},
@@ -215,7 +215,7 @@ func replicated() *stage {
 // manyGroups has more groups than a page lists.
 func manyGroups() *stage {
 	s := newStage()
-	for i := range coordinator.MaxGroups + 1 {
+	for i := range query.MaxGroups + 1 {
 		s.peers = append(s.peers, peer(fmt.Sprintf("group-%d", i), "worker", model.StatusHealthy, time.Second))
 	}
 	return s.settle()
@@ -259,7 +259,7 @@ func hostile() *stage {
 		p.Incarnation = `<script>`
 		s.peers = append(s.peers, p)
 	}
-	s.terms = []coordinator.Election{
+	s.terms = []query.Election{
 		{Election: state.Election{
 			Name: `</table><script>alert(7)</script>`, State: model.ElectionActive, Epoch: 1 << 63,
 			AcquiredAt: ago(time.Minute),
@@ -267,7 +267,7 @@ func hostile() *stage {
 	}
 	s.peers[0] = shutdown(s.peers[0], model.IntentGraceful, time.Minute, 1)
 	s.peers[0].Shutdown.Metadata = []byte(`{"</code><script>alert(6)</script>":"&lt;"}`)
-	s.orphans = []coordinator.Orphan{{
+	s.orphans = []query.Orphan{{
 		ID: `"><script>`, Group: "<b>g</b>", Subscription: `<i>sub</i>`, InstanceID: s.peers[0].InstanceID,
 		Cause: model.StatusDraining, State: model.OrphanOpen, OpenedAt: ago(time.Second),
 		CoveredBy: []string{`<s>x</s>`},
@@ -277,13 +277,13 @@ func hostile() *stage {
 		Subscriptions: []string{`<i>sub</i>`, strings.Repeat("w", 255)}, State: `<script>`,
 		AssignedAt: ago(time.Second), ExpiresAt: now.Add(time.Minute),
 	}}
-	s.claimed = []coordinator.Claim{
+	s.claimed = []query.Claim{
 		{Claim: state.Claim{
 			ID: "<>", Group: "<b>g</b>", Subscription: `<i>sub</i>`,
 			Holder: `<script>alert(1)</script>`, State: model.ClaimActive, ClaimedAt: ago(time.Second),
 		}},
 	}
-	s.events = []coordinator.JournalEntry{{Event: model.Event{
+	s.events = []query.JournalEntry{{Event: model.Event{
 		ID: "<>", Type: model.EventOrphanDetected, Timestamp: ago(time.Second),
 		Data: model.EventData{
 			Group: "<b>g</b>", InstanceID: s.peers[0].InstanceID, Uncovered: []string{`<i>sub</i>`},

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -18,11 +18,11 @@ func ago(d time.Duration) time.Time { return now.Add(-d) }
 
 // settle counts what the peers and orphans of the stage come to.
 func (s *stage) settle() *stage {
-	groups := map[string]*coordinator.GroupSummary{}
+	groups := map[string]*query.GroupSummary{}
 	order := []string{}
-	group := func(name string) *coordinator.GroupSummary {
+	group := func(name string) *query.GroupSummary {
 		if groups[name] == nil {
-			groups[name] = &coordinator.GroupSummary{
+			groups[name] = &query.GroupSummary{
 				Group: name, Peers: map[model.Status]int{}, HeartbeatTimeout: 15 * time.Second,
 			}
 			order = append(order, name)
@@ -77,10 +77,10 @@ func (s *stage) settle() *stage {
 
 func newStage() *stage {
 	s := &stage{
-		notices: make(chan coordinator.Invalidation),
-		summary: coordinator.Summary{
+		notices: make(chan query.Invalidation),
+		summary: query.Summary{
 			Now:    now,
-			Leader: coordinator.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 7, Replica: "coordsvc-0"},
+			Leader: query.Leader{Identity: "coordsvc-0", IsLeader: true, Epoch: 7, Replica: "coordsvc-0"},
 			Parts: []model.PartHealth{
 				{Name: "store", Kind: "bbolt", Ready: true},
 				{Name: "bus", Kind: "in-process", Ready: true},
@@ -102,19 +102,19 @@ func beats(n int, mean time.Duration, seed int) []time.Duration {
 	return list
 }
 
-func peer(group, id string, status model.Status, seen time.Duration, subs ...string) coordinator.Peer {
-	return coordinator.Peer{
+func peer(group, id string, status model.Status, seen time.Duration, subs ...string) query.Peer {
+	return query.Peer{
 		Group: group, InstanceID: id, Status: status, LastSeen: ago(seen), FirstSeen: ago(3 * time.Hour),
 		Subscriptions: subs, Labels: map[string]string{"version": "2.14.1", "zone": "eu-west-1a"},
 		Incarnation: "pod-" + id, Intervals: beats(32, 5*time.Second, len(id)*31+int(id[len(id)-1])),
-		LastHeartbeat: &coordinator.HeartbeatView{
+		LastHeartbeat: &query.HeartbeatView{
 			Timestamp: ago(seen), ReceivedAt: ago(seen), Subscriptions: subs, InFlightCount: 3, LoadFactor: 0.42,
 		},
 	}
 }
 
-func shutdown(p coordinator.Peer, i model.Intent, left time.Duration, inFlight int64) coordinator.Peer {
-	p.Shutdown = &coordinator.ShutdownView{
+func shutdown(p query.Peer, i model.Intent, left time.Duration, inFlight int64) query.Peer {
+	p.Shutdown = &query.ShutdownView{
 		Group: p.Group, InstanceID: p.InstanceID, Intent: i, InitiatedAt: ago(20 * time.Second),
 		ReceivedAt: ago(20 * time.Second), ExpectedCompletionAt: now.Add(left), Deadline: now.Add(left),
 		InFlightCount: inFlight, Subscriptions: p.Subscriptions,
@@ -140,7 +140,7 @@ func rollout() *stage {
 	d.OpenOrphans = 1
 	d.Intervals = append(d.Intervals[:30], 9*time.Second, 16*time.Second)
 	e := peer("shipping", "shipping-poller-a", model.StatusStale, 21*time.Second, "shipping.labels")
-	s.peers = []coordinator.Peer{a, b, c, d, e}
+	s.peers = []query.Peer{a, b, c, d, e}
 	for i, id := range []string{"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww", "orders-worker-85c6d-q7t2c"} {
 		p := peer("orders", id, model.StatusHealthy, time.Duration(i+1)*time.Second, "orders.projection",
 			"orders.search", "orders.mail", "orders.audit")
@@ -158,7 +158,7 @@ func rollout() *stage {
 	s.peers[len(s.peers)-1].ClockSkew = &skew
 	gone := shutdown(peer("shipping", "shipping-poller-d", model.StatusTerminated, 12*time.Minute,
 		"shipping.rates"), model.IntentGraceful, -11*time.Minute, 0)
-	fresh := coordinator.Peer{
+	fresh := query.Peer{
 		Group: "shipping", InstanceID: "shipping-poller-e", Status: model.StatusHealthy,
 		FirstSeen: ago(time.Second),
 	}
@@ -173,7 +173,7 @@ func draining() *stage {
 	s := rollout()
 	peer, at := "orders-worker-7d9f4-9bbrt", ago(7*time.Second)
 	s.peers[1].Shutdown.InFlightCount = 40
-	for i, o := range []coordinator.Orphan{
+	for i, o := range []query.Orphan{
 		{
 			Subscription: "orders.mail", State: model.OrphanResolved, Resolution: model.ResolvedTakenOver,
 			ResolvedAt: at, CoveredBy: []string{
@@ -234,7 +234,7 @@ func takeovers() *stage {
 		model.ClaimReleased, model.ClaimExpired, model.ClaimRevoked,
 	}
 	for i, st := range states {
-		c := coordinator.Claim{Claim: state.Claim{
+		c := query.Claim{Claim: state.Claim{
 			ID: fmt.Sprintf("clm_%d", i), Group: "orders", Subscription: fmt.Sprintf("orders.part-%d", i),
 			Holder: "orders-worker-85c6d-4mmzz", Token: uint64(40 + i), State: st,
 			Ready: i == 1, ClaimedAt: ago(time.Duration(1+i*i*40) * time.Second),
@@ -250,20 +250,20 @@ func takeovers() *stage {
 	return s
 }
 
-func rolloutOrphans() []coordinator.Orphan {
-	ready := &coordinator.Claim{Claim: state.Claim{
+func rolloutOrphans() []query.Orphan {
+	ready := &query.Claim{Claim: state.Claim{
 		ID: "c1", Holder: "orders-worker-85c6d-kf8ww", Token: 41,
 		State: model.ClaimActive, Ready: true,
 	}}
-	waiting := &coordinator.Claim{Claim: state.Claim{
+	waiting := &query.Claim{Claim: state.Claim{
 		ID: "c2", Holder: "orders-worker-85c6d-4mmzz", Token: 42,
 		State: model.ClaimActive,
 	}, NotBefore: now.Add(23 * time.Second)}
-	owner := &coordinator.Claim{Claim: state.Claim{
+	owner := &query.Claim{Claim: state.Claim{
 		ID: "c3", Holder: "billing-consumer-2", Token: 9,
 		State: model.ClaimActive,
 	}}
-	return []coordinator.Orphan{
+	return []query.Orphan{
 		{
 			ID: "o1", Group: "orders", Subscription: "orders.invoices", InstanceID: "orders-worker-7d9f4-2xkqp",
 			Cause: model.StatusTerminated, State: model.OrphanOpen, OpenedAt: ago(42 * time.Second),
@@ -298,7 +298,7 @@ func rolloutOrphans() []coordinator.Orphan {
 	}
 }
 
-func rolloutEvents() []coordinator.JournalEntry {
+func rolloutEvents() []query.JournalEntry {
 	three := int64(3)
 	list := []model.Event{
 		{
@@ -385,11 +385,11 @@ func rolloutEvents() []coordinator.JournalEntry {
 			Data: model.EventData{Group: "billing", InstanceID: "older-than-the-page"},
 		},
 	}
-	entries := make([]coordinator.JournalEntry, len(list))
+	entries := make([]query.JournalEntry, len(list))
 	for i, e := range list {
 		e.ID = fmt.Sprintf("evt_%02d", i)
 		e.Timestamp = ago(time.Duration(i*i*i)*time.Second + time.Duration(i*7)*time.Second)
-		entries[i] = coordinator.JournalEntry{Position: coordinator.Position{Revision: uint64(100 - i)}, Event: e}
+		entries[i] = query.JournalEntry{Position: query.Position{Revision: uint64(100 - i)}, Event: e}
 	}
 	return entries
 }

@@ -51,7 +51,7 @@ func withFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
 		})
 		f.must(elector.TryAcquire(t.Context()))
 		go func() { _ = f.Lead(t.Context()); _ = store.Close() }()
-		f.site, err = New(Options{Service: f, Webhooks: newStage().hooks})
+		f.site, err = New(Options{Service: f, Reader: f.Reader(), Webhooks: newStage().hooks})
 		require.NoError(t, err)
 		test(t, f)
 	})
@@ -84,7 +84,7 @@ func (f *fleet) crash(id string) string {
 	f.t.Helper()
 	f.beat(id, "work-"+id)
 	<-time.After(16 * time.Second)
-	return f.PeerOrphans(model.PeerKey{Group: model.DefaultGroup, InstanceID: id}, 1).Items[0].ID
+	return f.Reader().PeerOrphans(model.PeerKey{Group: model.DefaultGroup, InstanceID: id}, 1).Items[0].ID
 }
 
 // reads is the text of a page, or of the panel that follows a #.

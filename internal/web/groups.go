@@ -5,26 +5,26 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
 // groupFigure is what the overview says of a group.
 type groupFigure struct {
-	coordinator.GroupSummary
-	coordinator.Standing
-	coordinator.Rollout
+	query.GroupSummary
+	query.Standing
+	query.Rollout
 
 	workers int
 }
 
 // groupFigures are in the order of their trouble.
 func (p *screen) groupFigures() []groupFigure {
-	list := each(p.groups(), func(g coordinator.GroupSummary) groupFigure {
+	list := each(p.groups(), func(g query.GroupSummary) groupFigure {
 		counts, total := p.counts(g.Group)
 		ended := counts.Peers[model.StatusTerminated]
-		return groupFigure{counts, p.Service.Standing(g.Group), p.Service.Rollout(g.Group), total - ended}
+		return groupFigure{counts, p.Reader.Standing(g.Group), p.Reader.Rollout(g.Group), total - ended}
 	})
 	slices.SortStableFunc(list, func(a, b groupFigure) int {
 		return -cmp.Or(a.Still-b.Still, a.Overdue-b.Overdue, a.Stalled-b.Stalled, a.Moving-b.Moving)
@@ -38,10 +38,10 @@ func (p *screen) groupTable(groups []groupFigure) node {
 	list := listOf(groups, pick(p.has(paramShow), len(groups), groupsShown))
 	t := extract(p, "fleet", "Groups", columns, list, func(g *groupFigure) views.Row {
 		var behind node
-		if lags := p.Service.Lags(g.Group, 1); len(lags) > 0 && lags[0].BehindSeconds > 0 {
+		if lags := p.Reader.Lags(g.Group, 1); len(lags) > 0 && lags[0].BehindSeconds > 0 {
 			behind = all(behindText(lags[0].BehindSeconds), dim(p.subscriptionLink(g.Group, lags[0].Subscription)))
 		}
-		versions := each(g.Versions, func(v coordinator.Version) string { return v.Name })
+		versions := each(g.Versions, func(v query.Version) string { return v.Name })
 		r := row(elementID("g", g.Group), p.linkTo(p.at("/", paramGroup, g.Group), name(g.Group)), g.workers,
 			few(versions, len(versions), namesShown, name),
 			p.linkTo(p.set(paramGroup, g.Group).stillList(g.Standing), tally(red, g.Still)),
@@ -69,7 +69,7 @@ func (p *screen) rollouts(groups []groupFigure) node {
 				workers, subs = workers+v.Peers, subs+v.Subscriptions
 			}
 			unlabelled := max(g.workers-g.Peers[model.StatusStale]-workers, 0)
-			older := each(g.Versions[:len(g.Versions)-1], func(v coordinator.Version) string { return v.Name })
+			older := each(g.Versions[:len(g.Versions)-1], func(v query.Version) string { return v.Name })
 			return row(elementID("v", g.Group),
 				all(p.linkTo(p.at("/peers", paramGroup, g.Group, paramBy, "version"), name(g.Group)),
 					below(say("{} → {}", few(older, len(older), namesShown, name), newest.Name))),
@@ -83,14 +83,14 @@ func (p *screen) rollouts(groups []groupFigure) node {
 	return when(len(groups) > 0, t)
 }
 
-func (p *screen) rolloutWaits(g *groupFigure, newest coordinator.Version) node {
-	late, err := p.Service.Peers(
-		coordinator.PeerQuery{Page: model.Page{Limit: namesShown}, Group: g.Group, Overdue: true},
+func (p *screen) rolloutWaits(g *groupFigure, newest query.Version) node {
+	late, err := p.Reader.Peers(
+		query.PeerQuery{Page: model.Page{Limit: namesShown}, Group: g.Group, Overdue: true},
 	)
 	p.failed(err)
 	ids, draining := each(
 		late.Items,
-		func(x coordinator.Peer) string { return x.InstanceID },
+		func(x query.Peer) string { return x.InstanceID },
 	), g.Peers[model.StatusDraining]
 	return all(
 		block(

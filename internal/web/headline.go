@@ -3,8 +3,8 @@ package web
 import (
 	"cmp"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -34,7 +34,7 @@ func (p *screen) headline() node {
 }
 
 // stillList is the page that lists what stands still. Declared subscriptions may do so without an orphan.
-func (v view) stillList(s coordinator.Standing) view {
+func (v view) stillList(s query.Standing) view {
 	if s.Still > s.Stopped {
 		return v.beside("/subscriptions")
 	}
@@ -43,12 +43,12 @@ func (v view) stillList(s coordinator.Standing) view {
 
 // troubles link what needs attention on other pages.
 func (p *screen) troubles() node {
-	leaderless, _ := p.Service.Elections(coordinator.ElectionQuery{ // only a cursor can be refused
+	leaderless, _ := p.Reader.Elections(query.ElectionQuery{ // only a cursor can be refused
 		Page: model.Page{Limit: 1}, Group: p.group(), State: []model.ElectionState{model.ElectionExpired},
 	})
 	elsewhere, stalled := 0, 0
 	if p.has(paramGroup) {
-		elsewhere = max(p.Service.Standing("").Still-p.standing.Still, 0)
+		elsewhere = max(p.Reader.Standing("").Still-p.standing.Still, 0)
 	}
 	for _, g := range p.groups() {
 		stalled += g.Stalled
@@ -118,7 +118,7 @@ func (p *screen) banners() (list []node) {
 		if g.Conflicts > 0 {
 			add(elementID("conflict", g.Group), plural(g.Conflicts, "1 subscription processed twice in {}",
 				"{} subscriptions processed twice in {}", g.Group),
-				join("; ", each(p.Service.Conflicts(g.Group, namesShown), func(c coordinator.Conflict) node {
+				join("; ", each(p.Reader.Conflicts(g.Group, namesShown), func(c query.Conflict) node {
 					return say("{} by {}", p.subscriptionLink(c.Group, c.Subscription),
 						p.peerLinks(c.Group, c.Peers, len(c.Peers)))
 				})))

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 const (
@@ -74,7 +74,7 @@ func (s *site) live(w http.ResponseWriter, r *http.Request) {
 
 // invalidations formats the service's notices. During the pause after each, the service merges further changes.
 func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan<- string) error {
-	return s.Service.Invalidations(ctx, func(i coordinator.Invalidation) error {
+	return s.Reader.Invalidations(ctx, func(i query.Invalidation) error {
 		var b strings.Builder
 		id, pause := s.boot+"-"+decimal(i.Revision), pace
 		if len(i.Scopes) == 0 { // the first one

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 func request(t *testing.T, method, path string) *http.Request {
@@ -91,23 +91,23 @@ func liveServer(t *testing.T, o Options) *httptest.Server {
 
 func TestLive_AStreamGreetsWithTheClockAndCarriesScopesOnly(t *testing.T) {
 	s := rollout()
-	srv := liveServer(t, Options{Service: s, Now: func() time.Time { return now }})
+	srv := liveServer(t, Options{Service: s, Reader: s, Now: func() time.Time { return now }})
 	l := listen(t, t.Context(), srv.URL)
 	assert.Equal(t, http.StatusOK, l.response.StatusCode)
 	assert.Equal(t, "text/event-stream", l.response.Header.Get("Content-Type"))
 	assert.Equal(t, "no-store", l.response.Header.Get("Cache-Control"))
 	assert.Equal(t, contentSecurityPolicy, l.response.Header.Get("Content-Security-Policy"))
 	assert.Equal(t, `hello {"now":1773489791000,"missed":true}`, l.next(t))
-	s.notices <- coordinator.Invalidation{Scopes: []string{"peers"}, Revision: 12}
+	s.notices <- query.Invalidation{Scopes: []string{"peers"}, Revision: 12}
 	assert.Equal(t, `invalidate {"scope":"peers","revision":12}`, l.next(t))
 }
 
 func TestInvalidationsGiveAnIDToTheLastScopeOnly(t *testing.T) {
 	s := rollout()
-	l := listen(t, t.Context(), liveServer(t, Options{Service: s}).URL)
+	l := listen(t, t.Context(), liveServer(t, Options{Service: s, Reader: s}).URL)
 	l.next(t)
 	greeting := l.id
-	s.notices <- coordinator.Invalidation{Scopes: []string{"peers", "orphans"}, Revision: 22}
+	s.notices <- query.Invalidation{Scopes: []string{"peers", "orphans"}, Revision: 22}
 	assert.Equal(t, `invalidate {"scope":"peers","revision":22}`, l.next(t))
 	assert.Equal(t, greeting, l.id)
 	assert.Equal(t, `invalidate {"scope":"orphans","revision":22}`, l.next(t))
@@ -115,7 +115,7 @@ func TestInvalidationsGiveAnIDToTheLastScopeOnly(t *testing.T) {
 }
 
 func TestLive_StreamsAreLimitedAndTheirPlaceIsGivenBack(t *testing.T) {
-	srv := liveServer(t, Options{Service: rollout(), MaxStreams: 1})
+	srv := liveServer(t, Options{Reader: rollout(), Service: rollout(), MaxStreams: 1})
 	ctx, cancel := context.WithCancel(t.Context())
 	first := listen(t, ctx, srv.URL)
 	assert.Contains(t, first.next(t), "hello")
@@ -133,7 +133,7 @@ func TestLive_StreamsAreLimitedAndTheirPlaceIsGivenBack(t *testing.T) {
 
 func TestLive_StreamsEndWhenTheSiteStops(t *testing.T) {
 	term, end := context.WithCancel(t.Context())
-	srv := liveServer(t, Options{Service: rollout(), Term: func() context.Context { return term }})
+	srv := liveServer(t, Options{Reader: rollout(), Service: rollout(), Term: func() context.Context { return term }})
 	l := listen(t, t.Context(), srv.URL)
 	assert.Contains(t, l.next(t), "hello")
 	end()
@@ -158,11 +158,11 @@ func (*session) Logout(http.ResponseWriter, *http.Request) {}
 
 func TestLive_NothingIsToldToAReaderWhoseSessionIsOver(t *testing.T) {
 	stage, reader := rollout(), &session{}
-	srv := liveServer(t, Options{Service: stage, Login: reader})
+	srv := liveServer(t, Options{Service: stage, Reader: stage, Login: reader})
 	l := listen(t, t.Context(), srv.URL)
 	assert.Contains(t, l.next(t), "hello")
 	reader.over.Store(true)
-	stage.notices <- coordinator.Invalidation{Revision: 2, Scopes: []string{"peers"}}
+	stage.notices <- query.Invalidation{Revision: 2, Scopes: []string{"peers"}}
 	rest, err := io.ReadAll(l)
 	require.NoError(t, err, "the stream ends in order")
 	assert.Empty(t, string(rest))
@@ -176,7 +176,7 @@ func TestLive_HeadOfTheStreamAnswersAndEnds(t *testing.T) {
 
 func TestLive_AReaderThatComesBackLearnsWhetherItMissedAnything(t *testing.T) {
 	s := rollout()
-	srv := liveServer(t, Options{Service: s, Now: func() time.Time { return now }})
+	srv := liveServer(t, Options{Service: s, Reader: s, Now: func() time.Time { return now }})
 	first := listen(t, t.Context(), srv.URL)
 	first.next(t)
 	again := resume(t, t.Context(), srv.URL+"/live", first.id)
@@ -188,7 +188,7 @@ func TestLive_AReaderThatComesBackLearnsWhetherItMissedAnything(t *testing.T) {
 	s.revision++
 	s.mu.Unlock()
 	assert.Contains(t, resume(t, t.Context(), srv.URL+"/live", first.id).next(t), `"missed":true`)
-	other := liveServer(t, Options{Service: s})
+	other := liveServer(t, Options{Service: s, Reader: s})
 	assert.Contains(t, resume(t, t.Context(), other.URL+"/live", again.id).next(t), `"missed":true`,
 		"another process counts anew")
 }

@@ -17,8 +17,10 @@ import (
 
 // Options are what the dashboard is made of.
 type Options struct {
-	// Service answers every page. Required.
-	Service Coordinator
+	// Reader has the records that the pages show. Required.
+	Reader Reader
+	// Service executes the actions of the forms. Required.
+	Service Commands
 	// Webhooks answers the pages about endpoints and deliveries. Required.
 	Webhooks Webhooks
 	// Logger defaults to one that discards.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -15,7 +15,7 @@ const orphanColumns = "Subscription|Status:state|Age:age|Left by:fate+|Claim or 
 
 // orphanList lists unserved subscriptions, and the peers that take them over.
 func (p *screen) orphanList() []node {
-	list, err := p.Service.Orphans(p.orphanQuery())
+	list, err := p.Reader.Orphans(p.orphanQuery())
 	p.failed(err)
 	t := table(p, "orphans", "Orphans", orphanColumns, list, p.orphanRow).
 		or(p.unmatched("No orphan matches.", "No open orphans.")).note(p.dismissedNote(p.get(paramInstance))).
@@ -31,7 +31,7 @@ func (p *screen) orphanList() []node {
 	return []node{p.filter("Search subscriptions", paramWork, paramState, paramClaim, paramCause), t}
 }
 
-func firstGroup(list []coordinator.Orphan) string {
+func firstGroup(list []query.Orphan) string {
 	if len(list) == 0 {
 		return ""
 	}
@@ -40,12 +40,12 @@ func firstGroup(list []coordinator.Orphan) string {
 
 // orphans is the extract beside the overview, or beside one peer.
 func (p *screen) orphans() node {
-	list, err := p.Service.Orphans(coordinator.OrphanQuery{
+	list, err := p.Reader.Orphans(query.OrphanQuery{
 		Page: model.Page{Limit: orphansPerPage}, Group: p.group(), InstanceID: p.id, MostUrgent: true,
 		State: pick(p.has(paramOrphans), nil, unresolved()),
 	})
 	p.failed(err)
-	t := extract(p, "orphans", "Orphans", "", list, func(o *coordinator.Orphan) views.Row {
+	t := extract(p, "orphans", "Orphans", "", list, func(o *query.Orphan) views.Row {
 		return orphanLook(o, row(
 			elementID("o", o.ID),
 			all(
@@ -69,7 +69,7 @@ func unresolved() []model.OrphanState {
 
 // dismissed counts the subscriptions whose orphans were dismissed, and that no peer serves.
 func (p *screen) dismissed(instance string) int {
-	list, _ := p.Service.Orphans(coordinator.OrphanQuery{ // only a cursor can be refused
+	list, _ := p.Reader.Orphans(query.OrphanQuery{ // only a cursor can be refused
 		Page: model.Page{Limit: 1}, Group: p.group(), InstanceID: instance, Unattended: true,
 	})
 	return list.Total
@@ -80,12 +80,12 @@ func (p *screen) dismissedNote(instance string) node {
 		mark(amber, plural(p.dismissed(instance), "1 dismissed, not served", "{} dismissed, not served")))
 }
 
-func causeOf(o *coordinator.Orphan) views.Status {
+func causeOf(o *query.Orphan) views.Status {
 	return leavingStatus(o.Cause, o.EndUncertain, o.Overdue)
 }
 
 // orphanStatus is red only if the work has stopped.
-func orphanStatus(o *coordinator.Orphan) views.Status {
+func orphanStatus(o *query.Orphan) views.Status {
 	switch {
 	case o.State == model.OrphanResolved:
 		return status(green, "Resolved")
@@ -95,30 +95,30 @@ func orphanStatus(o *coordinator.Orphan) views.Status {
 	return status(red, pick(o.State == model.OrphanDelayed, "Held", "Standing still"))
 }
 
-func orphanLook(o *coordinator.Orphan, r views.Row) views.Row {
+func orphanLook(o *query.Orphan, r views.Row) views.Row {
 	r.Key, r.Done = orphanStatus(o).Key, o.State == model.OrphanResolved
 	r.Urgent, r.Pick, r.Name = !r.Done, pick(r.Done, "", o.ID), o.Subscription
 	return r
 }
 
 // orphanAge counts from the stop of the work, like the headline.
-func (p *screen) orphanAge(o *coordinator.Orphan) node {
+func (p *screen) orphanAge(o *query.Orphan) node {
 	return p.age(pick(o.State == model.OrphanResolved, o.OpenedAt, cmp.Or(o.StoppedAt, o.OpenedAt)))
 }
 
-func (p *screen) orphanDeadline(o *coordinator.Orphan) node {
+func (p *screen) orphanDeadline(o *query.Orphan) node {
 	running := o.State != model.OrphanResolved && (o.Cause == model.StatusDraining || o.Overdue)
 	return when(running, p.countdown(o.Deadline, o.Overdue))
 }
 
-func (p *screen) orphanRow(o *coordinator.Orphan) views.Row {
+func (p *screen) orphanRow(o *query.Orphan) views.Row {
 	return orphanLook(o, row(elementID("o", o.ID), all(p.subscriptionLink(o.Group, o.Subscription), p.inGroup(o.Group)),
 		views.Badge(orphanStatus(o)), p.orphanAge(o),
 		all(p.peerLink(o.Group, o.InstanceID), below(causeOf(o).Label, spaced(o.Intent), p.orphanDeadline(o))),
 		all(p.fate(o), below(name(o.DismissReason)), p.orphanActions(o))))
 }
 
-func (p *screen) orphanActions(o *coordinator.Orphan) node {
+func (p *screen) orphanActions(o *query.Orphan) node {
 	return when(o.State != model.OrphanResolved, rowActions(slices.Concat(
 		p.releaseAction(o.Claim),
 		p.action(
@@ -132,7 +132,7 @@ func (p *screen) orphanActions(o *coordinator.Orphan) node {
 }
 
 // fate says who takes an orphan over.
-func (p *screen) fate(o *coordinator.Orphan) node {
+func (p *screen) fate(o *query.Orphan) node {
 	covered := p.peerLinks(o.Group, o.CoveredBy, len(o.CoveredBy))
 	var fate node
 	switch c, a := o.Claim, o.Assignment; {
@@ -156,11 +156,11 @@ func (p *screen) fate(o *coordinator.Orphan) node {
 }
 
 // isIdle reports whether the holder of a claim is late to begin.
-func (p *screen) isIdle(c *coordinator.Claim) bool {
+func (p *screen) isIdle(c *query.Claim) bool {
 	return !c.IdleAt.IsZero() && !p.sum.Now.Before(c.IdleAt)
 }
 
-func (p *screen) claimProgress(c *coordinator.Claim) node {
+func (p *screen) claimProgress(c *query.Claim) node {
 	switch {
 	case p.isIdle(c):
 		return mark(amber, say("has not started for {}", p.age(c.ReadyAt)))

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -34,8 +34,8 @@ func (p *screen) withPeers(parts func() []node) []node {
 }
 
 // counts are those of a group, or of all for "". Peers that may still work do not count as terminated.
-func (p *screen) counts(group string) (g coordinator.GroupSummary, total int) {
-	i := slices.IndexFunc(p.sum.Groups, func(g coordinator.GroupSummary) bool { return g.Group == group })
+func (p *screen) counts(group string) (g query.GroupSummary, total int) {
+	i := slices.IndexFunc(p.sum.Groups, func(g query.GroupSummary) bool { return g.Group == group })
 	if group == "" {
 		g = p.sum.GroupSummary
 	} else if i >= 0 {

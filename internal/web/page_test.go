@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 // walk visits every element of a page.
@@ -145,7 +145,7 @@ func TestServe_EqualPicturesAreNotSentTwice(t *testing.T) {
 	clock := now
 	s := hooked()
 	h, err := New(Options{
-		Service: s, Webhooks: s.hooks, Now: func() time.Time { clock = clock.Add(time.Second); return clock },
+		Service: s, Reader: s, Webhooks: s.hooks, Now: func() time.Time { clock = clock.Add(time.Second); return clock },
 	})
 	require.NoError(t, err)
 	for _, path := range []string{
@@ -243,11 +243,11 @@ func TestDrain_ADrainReadsAsWhatItIs(t *testing.T) {
 	overdue := over
 	overdue.Overdue, overdue.OverdueSince = true, ago(time.Minute)
 	old := draining
-	old.LastHeartbeat = &coordinator.HeartbeatView{ReceivedAt: ago(time.Hour), InFlightCount: 99}
+	old.LastHeartbeat = &query.HeartbeatView{ReceivedAt: ago(time.Hour), InFlightCount: 99}
 
 	early.Shutdown.FinishedAt = ago(time.Second)
-	p := &screen{sum: coordinator.Summary{Now: now}}
-	for x, want := range map[*coordinator.Peer]string{
+	p := &screen{sum: query.Summary{Now: now}}
+	for x, want := range map[*query.Peer]string{
 		{}: "", &draining: "until 12:03:41 4 in flight", &old: "until 12:03:41 4 in flight", &over: "ended 12:03:10",
 		&early: "ended 12:03:10", &overdue: "since 12:02:11 0 in flight",
 	} {

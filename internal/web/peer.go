@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -17,13 +17,13 @@ func (p *screen) peer() []node {
 	key := model.PeerKey{Group: cmp.Or(p.group(), model.DefaultGroup), InstanceID: p.id}
 	p.about(p.id, "All peers", p.at("/peers"))
 	p.look(p.set(paramGroup, key.Group))
-	x, err := p.Service.Peer(key)
+	x, err := p.Reader.Peer(key)
 	if errors.Is(err, model.ErrNotFound) {
 		return p.formerPeer(key)
 	} else if p.failed(err) {
 		return nil
 	}
-	n, spark := cmp.Or(x.Shutdown, &coordinator.ShutdownView{}), sparkline(x.Intervals, x.HeartbeatTimeout)
+	n, spark := cmp.Or(x.Shutdown, &query.ShutdownView{}), sparkline(x.Intervals, x.HeartbeatTimeout)
 	var intervals node
 	if spark != nil {
 		intervals = section("Heartbeat intervals", block("wide", drawing(spark)),
@@ -40,7 +40,7 @@ func (p *screen) peer() []node {
 	return columns([]node{detail}, p.orphans(), p.events(eventsOf{instance: p.id}))
 }
 
-func (p *screen) peerFacts(x *coordinator.Peer) []views.Fact {
+func (p *screen) peerFacts(x *query.Peer) []views.Fact {
 	list := []views.Fact{
 		fact("Last heartbeat", cmp.Or(p.age(x.LastSeen), say("never"))), fact("First seen", p.clock(x.FirstSeen)),
 		fact("Incarnation", name(x.Incarnation)), fact("Last progress", p.age(x.ProgressAt)),
@@ -73,7 +73,7 @@ func given(n *int64) node {
 // successors says who would take over what from a worker that the service gives work to.
 func (p *screen) successors(key model.PeerKey) node {
 	takes := map[string][]string{}
-	for _, m := range p.Service.Successors(key) {
+	for _, m := range p.Reader.Successors(key) {
 		takes[m.To] = append(takes[m.To], m.Subscription)
 	}
 	return items("named", each(slices.Sorted(maps.Keys(takes)), func(to string) node {
@@ -83,7 +83,7 @@ func (p *screen) successors(key model.PeerKey) node {
 	}))
 }
 
-func (p *screen) peerActions(x *coordinator.Peer) (list []views.Link) {
+func (p *screen) peerActions(x *query.Peer) (list []views.Link) {
 	who := pairValue(x.Group, x.InstanceID)
 	switch {
 	case x.Status == model.StatusDraining:

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -29,7 +29,7 @@ func (p *screen) peerList() []node {
 
 func (p *screen) peers() node {
 	q := p.peerQuery()
-	list, err := p.Service.Peers(q)
+	list, err := p.Reader.Peers(q)
 	p.failed(err)
 	t := table(p, "peers", "Peers", "Peer|Status:status|Heartbeat:seen|Drain:drain|Subscriptions:subs+|Load:load|"+
 		"Version:ver|Intervals:spark+", list, p.peerRow)
@@ -45,7 +45,7 @@ func (p *screen) peers() node {
 		)
 }
 
-func (p *screen) peerRow(x *coordinator.Peer) views.Row {
+func (p *screen) peerRow(x *query.Peer) views.Row {
 	var load node
 	if hb := x.LastHeartbeat; hb != nil && x.Status != model.StatusTerminated {
 		load = all(loadText(x), bar(hb.LoadFactor, 1, hb.LoadFactor >= loadHigh))
@@ -67,11 +67,11 @@ func (p *screen) peerRow(x *coordinator.Peer) views.Row {
 }
 
 // isLeaving reports whether a peer announced its shutdown and may still work.
-func isLeaving(x *coordinator.Peer) bool {
+func isLeaving(x *query.Peer) bool {
 	return x.Shutdown != nil && (x.Status != model.StatusTerminated || x.EndUncertain || x.Overdue)
 }
 
-func peerStatus(x *coordinator.Peer) views.Status {
+func peerStatus(x *query.Peer) views.Status {
 	if x.Stuck && x.Status == model.StatusHealthy {
 		return status(flagStuck, "Stuck")
 	}
@@ -89,7 +89,7 @@ func leavingStatus(st model.Status, due, overdue bool) views.Status {
 	return status(string(st), capital(string(st)))
 }
 
-func flags(x *coordinator.Peer) node {
+func flags(x *query.Peer) node {
 	skew := *cmp.Or(x.ClockSkew, new(time.Duration))
 	return all(
 		span("flag", when(x.LastHeartbeat != nil && x.LastHeartbeat.IsLeader, "leader")),
@@ -100,7 +100,7 @@ func flags(x *coordinator.Peer) node {
 }
 
 // drainTime counts down, or says when the drain ended.
-func (p *screen) drainTime(x *coordinator.Peer) node {
+func (p *screen) drainTime(x *query.Peer) node {
 	switch n := x.Shutdown; {
 	case n == nil:
 		return nil
@@ -115,35 +115,35 @@ func (p *screen) drainTime(x *coordinator.Peer) node {
 }
 
 // inFlight is the newest count of a leaving peer.
-func inFlight(x *coordinator.Peer) int64 {
+func inFlight(x *query.Peer) int64 {
 	if hb := x.LastHeartbeat; hb != nil && hb.ReceivedAt.After(x.Shutdown.ReceivedAt) {
 		return hb.InFlightCount
 	}
 	return x.Shutdown.InFlightCount
 }
 
-func inFlightText(x *coordinator.Peer) node {
+func inFlightText(x *query.Peer) node {
 	if !isLeaving(x) {
 		return nil
 	}
 	return say("{} in flight", inFlight(x))
 }
 
-func loadFactor(x *coordinator.Peer) float64 {
-	return cmp.Or(x.LastHeartbeat, &coordinator.HeartbeatView{}).LoadFactor
+func loadFactor(x *query.Peer) float64 {
+	return cmp.Or(x.LastHeartbeat, &query.HeartbeatView{}).LoadFactor
 }
 
-func loadText(x *coordinator.Peer) string {
+func loadText(x *query.Peer) string {
 	return strconv.FormatFloat(loadFactor(x), 'f', pick(loadFactor(x) < 100, 2, 0), 64)
 }
 
 // labelTable compares all peers of the group by the values of a label.
 func (p *screen) labelTable() node {
 	by := p.get(paramBy)
-	counts, others := p.Service.LabelCounts(p.group(), by, labelValuesShown)
+	counts, others := p.Reader.LabelCounts(p.group(), by, labelValuesShown)
 	_, total := p.counts(p.group())
 	t := extract(p, "labels", "", "Value|Peers:share|Healthy:count|Draining:count|Stale:count|Terminated:count|"+
-		"Overdue:count|With orphans:count", listOf(counts, len(counts)), func(c *coordinator.LabelCount) views.Row {
+		"Overdue:count|With orphans:count", listOf(counts, len(counts)), func(c *query.LabelCount) views.Row {
 		value := pick(c.Without, dim(say("without {}", by)),
 			p.linkTo(p.with(paramLabel, by+"="+c.Value), name(cmp.Or(c.Value, `""`))))
 		cells := []any{value, all(c.Total, bar(c.Total, total, false))}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -18,7 +19,7 @@ func planRoute(id string) string { return "/plans/" + url.PathEscape(id) }
 
 // plan is the page of one plan: who is to take what, and why.
 func (p *screen) plan() []node {
-	plan, err := p.Service.PlanByID(p.id)
+	plan, err := p.Reader.PlanByID(p.id)
 	if p.failed(missing(err, "plan")) {
 		return nil
 	}
@@ -82,7 +83,7 @@ func (p *screen) planTable() node {
 		"plans",
 		"Plans",
 		"Plan|Status:state|Strategy:owner|Time:when",
-		listOf(p.Service.Plans(p.group()), plansShown),
+		listOf(p.Reader.Plans(p.group()), plansShown),
 		func(plan *state.Plan) views.Row {
 			return row(
 				elementID("pl", plan.ID),
@@ -115,7 +116,7 @@ func planContent(plan *state.Plan) string {
 // askPlan makes a plan. Applying it is another step.
 func (f *form) askPlan() (*question, error) {
 	q := asking("Make the plan", say("Plan takeovers for the open orphans?"))
-	group := f.groupField(paramIn, "", func(g coordinator.GroupSummary) string {
+	group := f.groupField(paramIn, "", func(g query.GroupSummary) string {
 		return " · " + counted(g.OpenOrphans, "open orphan", "open orphans")
 	})
 	group.Required, group.Value, q.once = true, f.values.Get(paramGroup), true
@@ -141,7 +142,7 @@ func (f *form) askPlan() (*question, error) {
 
 // askApply turns a plan into assignments.
 func (f *form) askApply() (*question, error) {
-	plan, err := f.Service.PlanByID(f.values.Get(paramPlan))
+	plan, err := f.Reader.PlanByID(f.values.Get(paramPlan))
 	q := asking("Apply the plan", say("Assign {}?", planContent(&plan)), plan.ID)
 	q.Group, q.Facts, q.count = plan.Group, f.planFacts(&plan), len(plan.Choices)
 	q.Effects = nodes("Each peer is asked in the answers to its heartbeats, and decides by itself.",

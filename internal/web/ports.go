@@ -6,50 +6,54 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// Coordinator is the part of *coordinator.Coordinator that the pages use. Stories replace it with fixtures.
-type Coordinator interface {
-	CancelDrain(ctx context.Context, key model.PeerKey) (coordinator.Peer, error)
+// Commands is the part of *coordinator.Coordinator that the forms use. Stories replace it with fixtures.
+type Commands interface {
+	CancelDrain(ctx context.Context, key model.PeerKey) (query.Peer, error)
 	RemovePeer(ctx context.Context, key model.PeerKey) error
-	RequestDrain(ctx context.Context, key model.PeerKey, reason string) (d state.Directive, created bool,
-		err error)
+	RequestDrain(ctx context.Context, key model.PeerKey, reason string) (d state.Directive, created bool, err error)
 	WithdrawDrain(ctx context.Context, key model.PeerKey) error
-	Peer(key model.PeerKey) (coordinator.Peer, error)
-	Peers(q coordinator.PeerQuery) (model.List[coordinator.Peer], error)
-	Conflicts(group string, limit int) []coordinator.Conflict
-	LabelCounts(group, label string, limit int) (counts []coordinator.LabelCount, others int)
-	Subscription(key model.SubscriptionKey) (coordinator.Subscription, error)
-	Subscriptions(q coordinator.SubscriptionQuery) (model.List[coordinator.Subscription], error)
-	Orphan(id string) (coordinator.Orphan, error)
-	Placements(group string, p model.Page, in ...state.Condition) (model.List[coordinator.Placement], error)
-	Lags(group string, most int) []coordinator.Lag
-	Lag(peer model.PeerKey, subscription string) *coordinator.Lag
-	Placement(k model.SubscriptionKey) (coordinator.Placement, error)
-	Pause(ctx context.Context, k model.SubscriptionKey, reason string, d time.Duration) (coordinator.Placement, error)
-	Resume(ctx context.Context, k model.SubscriptionKey) (coordinator.Placement, error)
-	Standing(group string) coordinator.Standing
-	Rollout(group string) coordinator.Rollout
-	Successors(key model.PeerKey) []coordinator.Move
-	Orphans(q coordinator.OrphanQuery) (model.List[coordinator.Orphan], error)
-	PeerOrphans(key model.PeerKey, limit int) model.List[coordinator.Orphan]
-	DismissOrphan(ctx context.Context, id, reason string) (coordinator.Orphan, error)
-	ClaimByID(id string) (coordinator.Claim, error)
-	Claims(q coordinator.ClaimQuery) (model.List[coordinator.Claim], error)
-	ReleaseClaim(ctx context.Context, id string) (coordinator.Claim, error)
+	Pause(ctx context.Context, k model.SubscriptionKey, reason string, d time.Duration) (query.Placement, error)
+	Resume(ctx context.Context, k model.SubscriptionKey) (query.Placement, error)
+	DismissOrphan(ctx context.Context, id, reason string) (query.Orphan, error)
+	ReleaseClaim(ctx context.Context, id string) (query.Claim, error)
 	Assign(ctx context.Context, a model.Assignment) (state.Assignment, error)
-	Assignments(q coordinator.AssignmentQuery) (model.List[state.Assignment], error)
 	MakePlan(ctx context.Context, r coordinator.PlanRequest) (state.Plan, error)
 	ApplyPlan(ctx context.Context, id string) (state.Plan, error)
+	Handoff(ctx context.Context) (bool, error)
+}
+
+// Reader is the same for *query.Reader, which the pages use.
+type Reader interface {
+	Peer(key model.PeerKey) (query.Peer, error)
+	Peers(q query.PeerQuery) (model.List[query.Peer], error)
+	Conflicts(group string, limit int) []query.Conflict
+	LabelCounts(group, label string, limit int) (counts []query.LabelCount, others int)
+	Subscription(key model.SubscriptionKey) (query.Subscription, error)
+	Subscriptions(q query.SubscriptionQuery) (model.List[query.Subscription], error)
+	Orphan(id string) (query.Orphan, error)
+	Placements(group string, p model.Page, in ...state.Condition) (model.List[query.Placement], error)
+	Lags(group string, most int) []query.Lag
+	Lag(peer model.PeerKey, subscription string) *query.Lag
+	Placement(k model.SubscriptionKey) (query.Placement, error)
+	Standing(group string) query.Standing
+	Rollout(group string) query.Rollout
+	Successors(key model.PeerKey) []query.Move
+	Orphans(q query.OrphanQuery) (model.List[query.Orphan], error)
+	PeerOrphans(key model.PeerKey, limit int) model.List[query.Orphan]
+	ClaimByID(id string) (query.Claim, error)
+	Claims(q query.ClaimQuery) (model.List[query.Claim], error)
+	Assignments(q query.AssignmentQuery) (model.List[state.Assignment], error)
 	PlanByID(id string) (state.Plan, error)
 	Plans(group string) []state.Plan
-	Elections(q coordinator.ElectionQuery) (model.List[coordinator.Election], error)
-	Handoff(ctx context.Context) (bool, error)
-	Glance(group string) coordinator.Summary
-	Events(q coordinator.EventQuery) (model.List[coordinator.JournalEntry], error)
-	Invalidations(ctx context.Context, deliver func(coordinator.Invalidation) error) error
+	Elections(q query.ElectionQuery) (model.List[query.Election], error)
+	Glance(group string) query.Summary
+	Events(q query.EventQuery) (model.List[query.JournalEntry], error)
+	Invalidations(ctx context.Context, deliver func(query.Invalidation) error) error
 }
 
 // Webhooks is the same for *webhook.Webhooks.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -21,9 +21,9 @@ type screen struct {
 
 	r      *http.Request
 	reader reader
-	sum    coordinator.Summary
+	sum    query.Summary
 	// standing covers the view's group.
-	standing coordinator.Standing
+	standing query.Standing
 	// id names the record of a page that shows one, and crumb leads to its list.
 	id, title string
 	crumb     node
@@ -36,14 +36,14 @@ type screen struct {
 func (s *site) screen(r *http.Request, v view) *screen {
 	return &screen{
 		site: s, view: v, r: r, reader: s.readerOf(r),
-		sum: s.Service.Glance(v.group()), standing: s.Service.Standing(v.group()),
+		sum: s.Reader.Glance(v.group()), standing: s.Reader.Standing(v.group()),
 	}
 }
 
 // look changes the view, and reads the counts again only for another group.
 func (p *screen) look(v view) {
 	if v.group() != p.group() {
-		p.sum, p.standing = p.Service.Glance(v.group()), p.Service.Standing(v.group())
+		p.sum, p.standing = p.Reader.Glance(v.group()), p.Reader.Standing(v.group())
 	}
 	p.view = v
 }
@@ -145,7 +145,7 @@ func (p *screen) groupSwitch() node {
 	if p.id != "" {
 		to = p.at(p.route[:strings.LastIndex(p.route, "/")])
 	}
-	f := p.groupField(paramGroup, "All groups", func(coordinator.GroupSummary) string { return "" })
+	f := p.groupField(paramGroup, "All groups", func(query.GroupSummary) string { return "" })
 	if f.Value = p.group(); f.Choices != nil {
 		f = chosenIn(f, f.Value)
 	}
@@ -153,8 +153,8 @@ func (p *screen) groupSwitch() node {
 }
 
 // groupField offers the groups, after a choice for none if that has a label. With too many, the name is typed.
-func (p *screen) groupField(name, none string, note func(coordinator.GroupSummary) string) views.Field {
-	if len(p.sum.Groups) > coordinator.MaxGroups {
+func (p *screen) groupField(name, none string, note func(query.GroupSummary) string) views.Field {
+	if len(p.sum.Groups) > query.MaxGroups {
 		return views.Field{Name: name, Label: "Group", Max: "255"}
 	}
 	options := pick(none != "", []string{"", none}, nil)
@@ -165,8 +165,8 @@ func (p *screen) groupField(name, none string, note func(coordinator.GroupSummar
 }
 
 // groups are those that the view covers.
-func (p *screen) groups() []coordinator.GroupSummary {
-	return slices.DeleteFunc(slices.Clone(p.sum.Groups), func(g coordinator.GroupSummary) bool {
+func (p *screen) groups() []query.GroupSummary {
+	return slices.DeleteFunc(slices.Clone(p.sum.Groups), func(g query.GroupSummary) bool {
 		return p.has(paramGroup) && p.group() != g.Group
 	})
 }

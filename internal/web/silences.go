@@ -5,8 +5,8 @@ import (
 	"context"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 	"github.com/coordsvc/coordsvc/internal/webhook"
@@ -41,7 +41,7 @@ func (f *form) askSilence() (*question, error) {
 	q.once, q.Effects = true, nodes("Choose a group, peers or subscriptions. To silence everything, enter * for peers.",
 		"No webhook is called about them. Orphans are still detected, shown and claimed.", afterSilence)
 	q.Fields = []views.Field{
-		f.groupField(paramIn, "Any group", func(g coordinator.GroupSummary) string {
+		f.groupField(paramIn, "Any group", func(g query.GroupSummary) string {
 			_, total := f.counts(g.Group)
 			return " · " + counted(total, "peer", "peers")
 		}),

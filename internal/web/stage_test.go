@@ -8,31 +8,32 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // stage is a coordinator that plays what a fixture says; only what pages read is there.
 type stage struct {
-	Coordinator
+	Commands
+	Reader
 
 	mu      sync.Mutex
-	summary coordinator.Summary
-	peers   []coordinator.Peer
-	orphans []coordinator.Orphan
-	events  []coordinator.JournalEntry
-	clashes []coordinator.Conflict
+	summary query.Summary
+	peers   []query.Peer
+	orphans []query.Orphan
+	events  []query.JournalEntry
+	clashes []query.Conflict
 	asked   []state.Assignment
-	claimed []coordinator.Claim
-	terms   []coordinator.Election
+	claimed []query.Claim
+	terms   []query.Election
 	plans   []state.Plan
-	placed  []coordinator.Placement
-	lags    []coordinator.Lag
-	moves   []coordinator.Move
+	placed  []query.Placement
+	lags    []query.Lag
+	moves   []query.Move
 	// pageSize cuts pages short, so that paging shows with few peers.
 	pageSize int
-	notices  chan coordinator.Invalidation
+	notices  chan query.Invalidation
 	revision uint64
 	hooks    *hooks
 	deeds    deeds
@@ -40,15 +41,15 @@ type stage struct {
 	settings []model.Setting
 }
 
-func (s *stage) Summary() coordinator.Summary {
+func (s *stage) Summary() query.Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.summary
 }
 
-func (s *stage) Glance(string) coordinator.Summary { return s.Summary() }
+func (s *stage) Glance(string) query.Summary { return s.Summary() }
 
-func (s *stage) Peer(key model.PeerKey) (coordinator.Peer, error) {
+func (s *stage) Peer(key model.PeerKey) (query.Peer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.peers {
@@ -56,13 +57,13 @@ func (s *stage) Peer(key model.PeerKey) (coordinator.Peer, error) {
 			return s.withTimeout(p), nil
 		}
 	}
-	return coordinator.Peer{}, fmt.Errorf("peer: %w", model.ErrNotFound)
+	return query.Peer{}, fmt.Errorf("peer: %w", model.ErrNotFound)
 }
 
-func (s *stage) Peers(q coordinator.PeerQuery) (model.List[coordinator.Peer], error) {
+func (s *stage) Peers(q query.PeerQuery) (model.List[query.Peer], error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var l model.List[coordinator.Peer]
+	var l model.List[query.Peer]
 	for _, p := range s.peers {
 		if (q.Group == "" || q.Group == p.Group) && (len(q.Status) == 0 || slices.Contains(q.Status, p.Status)) &&
 			(!q.HideEnded || p.Status != model.StatusTerminated || p.Overdue || p.OpenOrphans > 0) &&
@@ -72,14 +73,14 @@ func (s *stage) Peers(q coordinator.PeerQuery) (model.List[coordinator.Peer], er
 			l.Items = append(l.Items, s.withTimeout(p))
 		}
 	}
-	slices.SortFunc(l.Items, func(a, b coordinator.Peer) int {
+	slices.SortFunc(l.Items, func(a, b query.Peer) int {
 		return cmp.Or(compareBy(&q, &a, &b), cmp.Compare(a.Group, b.Group), cmp.Compare(a.InstanceID, b.InstanceID))
 	})
 	l.Total = len(l.Items)
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) withTimeout(p coordinator.Peer) coordinator.Peer {
+func (s *stage) withTimeout(p query.Peer) query.Peer {
 	for _, g := range s.summary.Groups {
 		if g.Group == p.Group {
 			p.HeartbeatTimeout = g.HeartbeatTimeout
@@ -88,7 +89,7 @@ func (s *stage) withTimeout(p coordinator.Peer) coordinator.Peer {
 	return p
 }
 
-func labelled(p *coordinator.Peer, labels map[string]string) bool {
+func labelled(p *query.Peer, labels map[string]string) bool {
 	for name, value := range labels {
 		if p.Labels[name] != value {
 			return false
@@ -98,22 +99,22 @@ func labelled(p *coordinator.Peer, labels map[string]string) bool {
 }
 
 // compareBy orders as the service promises to.
-func compareBy(q *coordinator.PeerQuery, a, b *coordinator.Peer) int {
+func compareBy(q *query.PeerQuery, a, b *query.Peer) int {
 	switch q.Order {
-	case coordinator.OrderUrgency:
+	case query.OrderUrgency:
 		return cmp.Compare(urgency(a), urgency(b))
-	case coordinator.OrderLastSeen:
+	case query.OrderLastSeen:
 		return a.LastSeen.Compare(b.LastSeen)
-	case coordinator.OrderLoad:
+	case query.OrderLoad:
 		return -cmp.Compare(loadOf(a), loadOf(b))
-	case coordinator.OrderLabel:
+	case query.OrderLabel:
 		return cmp.Or(cmp.Compare(cmp.Or(a.Labels[q.OrderLabel], "~"), cmp.Or(b.Labels[q.OrderLabel], "~")),
 			cmp.Compare(urgency(a), urgency(b)))
 	}
 	return 0
 }
 
-func urgency(p *coordinator.Peer) int {
+func urgency(p *query.Peer) int {
 	stale := p.Status == model.StatusStale
 	return slices.Index([]bool{
 		stale && p.OpenOrphans > 0, p.Overdue, p.Status == model.StatusDraining, p.Stuck, stale,
@@ -121,14 +122,14 @@ func urgency(p *coordinator.Peer) int {
 	}, true)
 }
 
-func loadOf(p *coordinator.Peer) float64 {
+func loadOf(p *query.Peer) float64 {
 	if p.LastHeartbeat == nil {
 		return 0
 	}
 	return p.LastHeartbeat.LoadFactor
 }
 
-func (s *stage) LabelCounts(group, label string, limit int) (counts []coordinator.LabelCount, others int) {
+func (s *stage) LabelCounts(group, label string, limit int) (counts []query.LabelCount, others int) {
 	at := map[string]int{}
 	for _, p := range s.peers {
 		if group != "" && group != p.Group {
@@ -139,7 +140,7 @@ func (s *stage) LabelCounts(group, label string, limit int) (counts []coordinato
 		if !known {
 			i = len(counts)
 			at[value] = i
-			counts = append(counts, coordinator.LabelCount{
+			counts = append(counts, query.LabelCount{
 				Value: value, Without: !found, Peers: map[model.Status]int{},
 			})
 		}
@@ -149,7 +150,7 @@ func (s *stage) LabelCounts(group, label string, limit int) (counts []coordinato
 		c.Overdue += map[bool]int{true: 1}[p.Overdue]
 		c.Orphaned += min(1, p.OpenOrphans)
 	}
-	slices.SortFunc(counts, func(a, b coordinator.LabelCount) int {
+	slices.SortFunc(counts, func(a, b query.LabelCount) int {
 		return cmp.Compare(cmp.Or(a.Value, "~"), cmp.Or(b.Value, "~"))
 	})
 	for len(counts) > limit {
@@ -172,8 +173,8 @@ func paged[T any](s *stage, cursor string, l model.List[T]) (model.List[T], erro
 	return l, nil
 }
 
-func (s *stage) Orphans(q coordinator.OrphanQuery) (model.List[coordinator.Orphan], error) {
-	var l model.List[coordinator.Orphan]
+func (s *stage) Orphans(q query.OrphanQuery) (model.List[query.Orphan], error) {
+	var l model.List[query.Orphan]
 	for _, o := range s.orphans {
 		if (q.Group == "" || q.Group == o.Group) && (q.InstanceID == "" || q.InstanceID == o.InstanceID) &&
 			(len(q.State) == 0 || slices.Contains(q.State, o.State)) && (q.Cause == "" || q.Cause == o.Cause) &&
@@ -190,8 +191,8 @@ func (s *stage) Orphans(q coordinator.OrphanQuery) (model.List[coordinator.Orpha
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) PeerOrphans(key model.PeerKey, limit int) model.List[coordinator.Orphan] {
-	var l model.List[coordinator.Orphan]
+func (s *stage) PeerOrphans(key model.PeerKey, limit int) model.List[query.Orphan] {
+	var l model.List[query.Orphan]
 	for _, resolved := range []bool{false, true} {
 		for _, o := range s.orphans {
 			if o.Group == key.Group && o.InstanceID == key.InstanceID &&
@@ -206,8 +207,8 @@ func (s *stage) PeerOrphans(key model.PeerKey, limit int) model.List[coordinator
 	return l
 }
 
-func (s *stage) Events(q coordinator.EventQuery) (model.List[coordinator.JournalEntry], error) {
-	var l model.List[coordinator.JournalEntry]
+func (s *stage) Events(q query.EventQuery) (model.List[query.JournalEntry], error) {
+	var l model.List[query.JournalEntry]
 	for _, e := range s.events {
 		if q.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) && len(l.Items) < q.Limit {
 			l.Items = append(l.Items, e)
@@ -220,8 +221,8 @@ func (s *stage) Events(q coordinator.EventQuery) (model.List[coordinator.Journal
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Conflicts(group string, limit int) []coordinator.Conflict {
-	var list []coordinator.Conflict
+func (s *stage) Conflicts(group string, limit int) []query.Conflict {
+	var list []query.Conflict
 	for _, c := range s.clashes {
 		if (group == "" || c.Group == group) && len(list) < limit {
 			list = append(list, c)
@@ -230,7 +231,7 @@ func (s *stage) Conflicts(group string, limit int) []coordinator.Conflict {
 	return list
 }
 
-func (s *stage) Assignments(q coordinator.AssignmentQuery) (model.List[state.Assignment], error) {
+func (s *stage) Assignments(q query.AssignmentQuery) (model.List[state.Assignment], error) {
 	var l model.List[state.Assignment]
 	for _, a := range s.asked {
 		if (q.Group == "" || q.Group == a.Group) && (len(q.State) == 0 || slices.Contains(q.State, a.State)) {
@@ -255,8 +256,8 @@ func (s *stage) PlanByID(id string) (state.Plan, error) {
 	return state.Plan{}, fmt.Errorf("plan: %w", model.ErrNotFound)
 }
 
-func (s *stage) Claims(q coordinator.ClaimQuery) (model.List[coordinator.Claim], error) {
-	var l model.List[coordinator.Claim]
+func (s *stage) Claims(q query.ClaimQuery) (model.List[query.Claim], error) {
+	var l model.List[query.Claim]
 	for _, c := range s.claimed {
 		if (q.Group == "" || q.Group == c.Group) && (len(q.State) == 0 || slices.Contains(q.State, c.State)) {
 			l.Items = append(l.Items, c)
@@ -266,8 +267,8 @@ func (s *stage) Claims(q coordinator.ClaimQuery) (model.List[coordinator.Claim],
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Elections(q coordinator.ElectionQuery) (model.List[coordinator.Election], error) {
-	var l model.List[coordinator.Election]
+func (s *stage) Elections(q query.ElectionQuery) (model.List[query.Election], error) {
+	var l model.List[query.Election]
 	for _, e := range s.terms {
 		if (len(q.State) == 0 || slices.Contains(q.State, e.State)) && (q.Group == "" || q.Group == e.Group) {
 			l.Items = append(l.Items, e)
@@ -278,8 +279,8 @@ func (s *stage) Elections(q coordinator.ElectionQuery) (model.List[coordinator.E
 }
 
 // Subscription is made of what the peers of the stage report.
-func (s *stage) Subscription(key model.SubscriptionKey) (coordinator.Subscription, error) {
-	sub := coordinator.Subscription{Group: key.Group, Name: key.Subscription}
+func (s *stage) Subscription(key model.SubscriptionKey) (query.Subscription, error) {
+	sub := query.Subscription{Group: key.Group, Name: key.Subscription}
 	for _, p := range s.peers {
 		switch {
 		case p.Group != key.Group || !slices.Contains(p.Subscriptions, key.Subscription):
@@ -309,8 +310,8 @@ func (s *stage) Subscription(key model.SubscriptionKey) (coordinator.Subscriptio
 	return sub, nil
 }
 
-func (s *stage) Subscriptions(q coordinator.SubscriptionQuery) (model.List[coordinator.Subscription], error) {
-	var l model.List[coordinator.Subscription]
+func (s *stage) Subscriptions(q query.SubscriptionQuery) (model.List[query.Subscription], error) {
+	var l model.List[query.Subscription]
 	names := map[model.SubscriptionKey]bool{}
 	for _, p := range s.peers {
 		for _, name := range p.Subscriptions {
@@ -326,16 +327,16 @@ func (s *stage) Subscriptions(q coordinator.SubscriptionQuery) (model.List[coord
 		}
 		l.Items = append(l.Items, sub)
 	}
-	slices.SortFunc(l.Items, func(a, b coordinator.Subscription) int {
+	slices.SortFunc(l.Items, func(a, b query.Subscription) int {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Name, b.Name))
 	})
 	l.Total = len(l.Items)
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Invalidations(ctx context.Context, deliver func(coordinator.Invalidation) error) error {
+func (s *stage) Invalidations(ctx context.Context, deliver func(query.Invalidation) error) error {
 	s.mu.Lock()
-	first := coordinator.Invalidation{Revision: s.revision}
+	first := query.Invalidation{Revision: s.revision}
 	s.mu.Unlock()
 	if err := deliver(first); err != nil {
 		return err

@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 func site1(t *testing.T, s *stage) http.Handler {
 	t.Helper()
 	h, err := New(Options{
-		Service: s, Webhooks: s.hooks, Now: func() time.Time { return now }, Version: "1.2.3", Identity: "coordsvc-0",
+		Service: s, Reader: s, Webhooks: s.hooks, Now: func() time.Time { return now }, Version: "1.2.3", Identity: "coordsvc-0",
 		Revision: "4f2a91c", GoVersion: "go1.26", Settings: s.settings,
 		ReadOnly: func(context.Context) bool { return s.readOnly },
 	})
@@ -97,7 +97,7 @@ func serveStories(addr string) error {
 	for _, st := range stories {
 		s := st.stage()
 		h, err := New(Options{
-			Service: s, Webhooks: s.hooks, Now: func() time.Time { return now }, Version: "1.2.3",
+			Service: s, Reader: s, Webhooks: s.hooks, Now: func() time.Time { return now }, Version: "1.2.3",
 			Identity: "coordsvc-0", Revision: "4f2a91c", GoVersion: "go1.26", Settings: s.settings,
 			ReadOnly: func(context.Context) bool { return s.readOnly }, BasePath: "/" + st.name,
 		})

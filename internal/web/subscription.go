@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -16,14 +16,14 @@ func (p *screen) subscription() []node {
 	key := model.SubscriptionKey{Group: cmp.Or(p.group(), model.DefaultGroup), Subscription: p.id}
 	p.about(p.id, "All subscriptions", p.at("/subscriptions"))
 	p.look(p.set(paramGroup, key.Group))
-	former, err := p.Service.Orphans(coordinator.OrphanQuery{
+	former, err := p.Reader.Orphans(query.OrphanQuery{
 		Page: model.Page{Limit: orphansPerPage}, Group: key.Group, Subscription: p.id,
 	})
 	p.failed(err)
 	only := eventsOf{subscription: p.id}
 	events := p.newestEvents(only, journalPerPage)
-	x, unplaced := p.Service.Placement(key)
-	s, err := p.Service.Subscription(key)
+	x, unplaced := p.Reader.Placement(key)
+	s, err := p.Reader.Subscription(key)
 	if err != nil && unplaced != nil && former.Total+len(events) == 0 {
 		p.failed(missing(err, "subscription"))
 		return nil
@@ -58,7 +58,7 @@ func (p *screen) subscription() []node {
 		section("Possible successors", p.standIns(&s, owner)),
 	)
 	owners := extract(p, "orphans", "Earlier owners", "Worker|Status:state|Left:when|What followed:owner+", former,
-		func(o *coordinator.Orphan) views.Row {
+		func(o *query.Orphan) views.Row {
 			return orphanLook(
 				o,
 				row(elementID("o", o.ID), all(p.peerLink(o.Group, o.InstanceID), below(causeOf(o).Label)),
@@ -72,15 +72,15 @@ func (p *screen) subscription() []node {
 }
 
 // ownerOf is the peer that runs a subscription, the first of several, or "".
-func ownerOf(s *coordinator.Subscription) string {
+func ownerOf(s *query.Subscription) string {
 	if len(s.ServedBy) > 0 {
 		return s.ServedBy[0]
 	}
-	return cmp.Or(s.Leaving, &coordinator.Peer{}).InstanceID
+	return cmp.Or(s.Leaving, &query.Peer{}).InstanceID
 }
 
 // ownedSince is zero if no record tells. The events are the newest first.
-func ownedSince(s *coordinator.Subscription, events []coordinator.JournalEntry) time.Time {
+func ownedSince(s *query.Subscription, events []query.JournalEntry) time.Time {
 	owner := ownerOf(s)
 	if x := s.Placement; x != nil && x.Phase == model.PhaseServing {
 		return x.Since
@@ -100,7 +100,7 @@ func ownedSince(s *coordinator.Subscription, events []coordinator.JournalEntry) 
 }
 
 func (p *screen) lagOf(owner model.PeerKey) node {
-	lag := p.Service.Lag(owner, p.id)
+	lag := p.Reader.Lag(owner, p.id)
 	if lag == nil {
 		return when(owner.InstanceID != "", dim("Its worker does not report this."))
 	}
@@ -116,8 +116,8 @@ func (p *screen) lagOf(owner model.PeerKey) node {
 }
 
 // standIns names the worker that the service would choose, or else the least loaded peers.
-func (p *screen) standIns(s *coordinator.Subscription, owner string) node {
-	for _, m := range p.Service.Successors(model.PeerKey{Group: s.Group, InstanceID: owner}) {
+func (p *screen) standIns(s *query.Subscription, owner string) node {
+	for _, m := range p.Reader.Successors(model.PeerKey{Group: s.Group, InstanceID: owner}) {
 		if m.Subscription == s.Name {
 			return cmp.Or(
 				say("{} would get it.", p.peerLink(s.Group, m.To)),
@@ -130,16 +130,16 @@ func (p *screen) standIns(s *coordinator.Subscription, owner string) node {
 	}
 	peers, err := p.candidates(s.Group, candidatesOffered)
 	p.failed(err)
-	peers = slices.DeleteFunc(peers, func(x coordinator.Peer) bool { return slices.Contains(s.ServedBy, x.InstanceID) })
+	peers = slices.DeleteFunc(peers, func(x query.Peer) bool { return slices.Contains(s.ServedBy, x.InstanceID) })
 	if len(peers) == 0 {
 		return span("late", "No other peer of its group is healthy.")
 	}
-	return all(items("named", each(peers[:min(len(peers), namesShown)], func(x coordinator.Peer) node {
+	return all(items("named", each(peers[:min(len(peers), namesShown)], func(x query.Peer) node {
 		return all(p.peerLink(x.Group, x.InstanceID), dim(peerLoad(&x)))
 	})), block("text dim", "These are healthy and lightly loaded. They have not offered to run it."))
 }
 
-func (p *screen) pauseActions(s *coordinator.Subscription) []views.Link {
+func (p *screen) pauseActions(s *query.Subscription) []views.Link {
 	switch x := s.Placement; {
 	case x == nil:
 		return nil
@@ -149,10 +149,10 @@ func (p *screen) pauseActions(s *coordinator.Subscription) []views.Link {
 	return p.action("Pause", "pause", paramSubscription, pairValue(s.Group, s.Name))
 }
 
-func (f *form) chosenPlacement() (model.SubscriptionKey, coordinator.Placement, error) {
+func (f *form) chosenPlacement() (model.SubscriptionKey, query.Placement, error) {
 	group, id, _ := pairOf(f.values.Get(paramSubscription))
 	key := model.SubscriptionKey{Group: group, Subscription: id}
-	x, err := f.Service.Placement(key)
+	x, err := f.Reader.Placement(key)
 	return key, x, missing(err, "declared subscription")
 }
 

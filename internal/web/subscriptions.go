@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -14,7 +14,7 @@ const subscriptionsPerPage, urgentShown = 50, 25
 
 // subscriptions lists who runs what, by name. Trouble stands above the first page, and first in a search.
 func (p *screen) subscriptions() []node {
-	list, err := p.Service.Subscriptions(coordinator.SubscriptionQuery{
+	list, err := p.Reader.Subscriptions(query.SubscriptionQuery{
 		Page: p.page(subscriptionsPerPage), Group: p.group(), Q: p.get(paramQ),
 	})
 	p.failed(err)
@@ -23,16 +23,16 @@ func (p *screen) subscriptions() []node {
 		slices.SortStableFunc(list.Items, byUrgency)
 	} else if !p.has(paramCursor) {
 		urgent := p.urgentSubscriptions()
-		list.Items = slices.Concat(urgent, slices.DeleteFunc(list.Items, func(a coordinator.Subscription) bool {
+		list.Items = slices.Concat(urgent, slices.DeleteFunc(list.Items, func(a query.Subscription) bool {
 			return slices.ContainsFunc(
 				urgent,
-				func(b coordinator.Subscription) bool { return a.Group == b.Group && a.Name == b.Name },
+				func(b query.Subscription) bool { return a.Group == b.Group && a.Name == b.Name },
 			)
 		}))
 		list.Total, parts = max(list.Total, len(list.Items)), append(parts, p.declared(), p.notRunning(), p.behind())
 	}
 	t := table(p, "subscriptions", "Subscriptions", "Subscription|Status:state|Served by:fate+|Left by:owner+", list,
-		func(s *coordinator.Subscription) views.Row {
+		func(s *query.Subscription) views.Row {
 			st, since := p.subscriptionStatus(s)
 			left := p.peerLinks(s.Group, s.OtherBy, s.Other)
 			if o := s.Orphan; o != nil {
@@ -47,23 +47,23 @@ func (p *screen) subscriptions() []node {
 }
 
 // urgentSubscriptions have an unresolved orphan or a dismissed one, or are served twice.
-func (p *screen) urgentSubscriptions() (list []coordinator.Subscription) {
+func (p *screen) urgentSubscriptions() (list []query.Subscription) {
 	seen := map[model.SubscriptionKey]bool{}
 	add := func(group, name string) {
 		key := model.SubscriptionKey{Group: group, Subscription: name}
-		if s, err := p.Service.Subscription(key); err == nil && !seen[key] { // it may have gone meanwhile
+		if s, err := p.Reader.Subscription(key); err == nil && !seen[key] { // it may have gone meanwhile
 			list, seen[key] = append(list, s), true
 		}
 	}
-	for _, q := range []coordinator.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unattended: true}} {
+	for _, q := range []query.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unattended: true}} {
 		q.Limit, q.Group = urgentShown, p.group()
-		orphans, err := p.Service.Orphans(q)
+		orphans, err := p.Reader.Orphans(q)
 		p.failed(err)
 		for i := range orphans.Items {
 			add(orphans.Items[i].Group, orphans.Items[i].Subscription)
 		}
 	}
-	for _, c := range p.Service.Conflicts(p.group(), urgentShown) {
+	for _, c := range p.Reader.Conflicts(p.group(), urgentShown) {
 		add(c.Group, c.Subscription)
 	}
 	slices.SortStableFunc(list, byUrgency)
@@ -79,7 +79,7 @@ const (
 	isServed
 )
 
-func conditionOf(s *coordinator.Subscription) int {
+func conditionOf(s *query.Subscription) int {
 	switch {
 	case s.Orphan != nil && !s.Orphan.StoppedAt.IsZero():
 		return isOrphaned
@@ -91,9 +91,9 @@ func conditionOf(s *coordinator.Subscription) int {
 	return pick(s.Serving == 0, isUnserved, isServed)
 }
 
-func byUrgency(a, b coordinator.Subscription) int { return conditionOf(&a) - conditionOf(&b) }
+func byUrgency(a, b query.Subscription) int { return conditionOf(&a) - conditionOf(&b) }
 
-func (p *screen) subscriptionStatus(s *coordinator.Subscription) (st views.Status, since node) {
+func (p *screen) subscriptionStatus(s *query.Subscription) (st views.Status, since node) {
 	if x := s.Placement; x != nil && s.Serving == 0 && (x.Pause != nil || conditionOf(s) == isUnserved) {
 		return p.placementStatus(x)
 	}
@@ -113,7 +113,7 @@ func (p *screen) subscriptionStatus(s *coordinator.Subscription) (st views.Statu
 	return status(green, "Served"), nil
 }
 
-func (p *screen) servedBy(s *coordinator.Subscription) node {
+func (p *screen) servedBy(s *query.Subscription) node {
 	if x := s.Leaving; x != nil && s.Serving == 0 {
 		return all(p.peerLink(s.Group, x.InstanceID), below(p.drainTime(x)))
 	}

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -16,11 +16,11 @@ const missingShown, lagsShown = 25, 10
 func (p *screen) declared() node {
 	groups := slices.DeleteFunc(
 		p.groups(),
-		func(g coordinator.GroupSummary) bool { return g.Subscriptions.Declared == 0 },
+		func(g query.GroupSummary) bool { return g.Subscriptions.Declared == 0 },
 	)
 	return when(len(groups) > 0, extract(p, "declared", "What should run",
 		"Group|Declared:count|Served:count|Missing:count|Paused:count", listOf(groups, len(groups)),
-		func(g *coordinator.GroupSummary) views.Row {
+		func(g *query.GroupSummary) views.Row {
 			c := g.Subscriptions
 			return row(elementID("w", g.Group), p.linkTo(p.at(p.route, paramGroup, g.Group), name(g.Group)), c.Declared,
 				c.Served, tally(pick(c.Unserved > 0, red, blue), c.Missing), tally(grey, c.Paused))
@@ -29,16 +29,16 @@ func (p *screen) declared() node {
 
 // notRunning shows the first ones of each condition, so that many of one kind hide no other.
 func (p *screen) notRunning() node {
-	var down model.List[coordinator.Placement]
+	var down model.List[query.Placement]
 	for _, condition := range []state.Condition{state.Unserved, state.Missing, state.Paused} {
-		list, err := p.Service.Placements(p.group(), model.Page{Limit: missingShown}, condition)
+		list, err := p.Reader.Placements(p.group(), model.Page{Limit: missingShown}, condition)
 		p.failed(err)
 		down.Items, down.Total = append(down.Items, list.Items...), down.Total+list.Total
 	}
 	return when(
 		down.Total > 0,
 		extract(p, "missing", "Not running", "Subscription|Status:state|Why:owner+|Worker:fate+", down,
-			func(x *coordinator.Placement) views.Row {
+			func(x *query.Placement) views.Row {
 				st, since := p.placementStatus(&x.Placement)
 				workers := pick(x.Owned(), []string{x.Owner.ID}, x.ServedBy)
 				return row(
@@ -63,7 +63,7 @@ func (p *screen) placementStatus(x *state.Placement) (st views.Status, since nod
 }
 
 // obstacle says why a subscription does not run.
-func (p *screen) obstacle(x *coordinator.Placement) node {
+func (p *screen) obstacle(x *query.Placement) node {
 	if x.Pause != nil {
 		return all(name(x.Pause.Reason), below(say("until {}", p.clock(x.Pause.Until))))
 	}
@@ -83,12 +83,12 @@ func (p *screen) obstacle(x *coordinator.Placement) node {
 
 func (p *screen) behind() node {
 	lags := slices.DeleteFunc(
-		slices.Clone(p.Service.Lags(p.group(), lagsShown)),
-		func(l coordinator.Lag) bool { return l.BehindSeconds <= 0 },
+		slices.Clone(p.Reader.Lags(p.group(), lagsShown)),
+		func(l query.Lag) bool { return l.BehindSeconds <= 0 },
 	)
 	return when(len(lags) > 0, extract(p, "behind", "Furthest behind",
 		"Subscription|Behind:status|Trend:spark+|Position:when|Worker:fate+", listOf(lags, lagsShown),
-		func(l *coordinator.Lag) views.Row {
+		func(l *query.Lag) views.Row {
 			return row(
 				elementID("g", l.Group, l.InstanceID, l.Subscription),
 				all(p.subscriptionLink(l.Group, l.Subscription), p.inGroup(l.Group)),
@@ -102,6 +102,6 @@ func (p *screen) behind() node {
 		}))
 }
 
-func (p *screen) stalled(l *coordinator.Lag) node {
+func (p *screen) stalled(l *query.Lag) node {
 	return when(l.Stalled, span("late", say("stalled for {}", p.age(l.AdvancedAt))))
 }

@@ -7,15 +7,15 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func (s *stage) Placements(
 	group string, _ model.Page, in ...state.Condition,
-) (l model.List[coordinator.Placement], _ error) {
+) (l model.List[query.Placement], _ error) {
 	for _, x := range s.placed {
 		if (group == "" || group == x.Group) && slices.Contains(in, x.Condition()) {
 			l.Items, l.Total = append(l.Items, x), l.Total+1
@@ -24,16 +24,16 @@ func (s *stage) Placements(
 	return l, nil
 }
 
-func (s *stage) Placement(k model.SubscriptionKey) (coordinator.Placement, error) {
+func (s *stage) Placement(k model.SubscriptionKey) (query.Placement, error) {
 	for _, x := range s.placed {
 		if x.Group == k.Group && x.Subscription == k.Subscription {
 			return x, nil
 		}
 	}
-	return coordinator.Placement{}, model.ErrNotFound
+	return query.Placement{}, model.ErrNotFound
 }
 
-func (s *stage) Lag(_ model.PeerKey, subscription string) *coordinator.Lag {
+func (s *stage) Lag(_ model.PeerKey, subscription string) *query.Lag {
 	for i := range s.lags {
 		if s.lags[i].Subscription == subscription {
 			return &s.lags[i]
@@ -42,8 +42,8 @@ func (s *stage) Lag(_ model.PeerKey, subscription string) *coordinator.Lag {
 	return nil
 }
 
-func (s *stage) Standing(group string) (st coordinator.Standing) {
-	list, _ := s.Orphans(coordinator.OrphanQuery{Group: group, State: unresolved()})
+func (s *stage) Standing(group string) (st query.Standing) {
+	list, _ := s.Orphans(query.OrphanQuery{Group: group, State: unresolved()})
 	for _, o := range list.Items {
 		if o.StoppedAt.IsZero() {
 			st.Moving, st.LastDeadline = st.Moving+1, o.Deadline
@@ -52,14 +52,14 @@ func (s *stage) Standing(group string) (st coordinator.Standing) {
 		key := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
 		st.Still, st.Oldest = st.Still+1, append(
 			st.Oldest,
-			coordinator.Standstill{SubscriptionKey: key, Since: o.StoppedAt},
+			query.Standstill{SubscriptionKey: key, Since: o.StoppedAt},
 		)
 	}
 	st.Stopped, st.Oldest = st.Still, st.Oldest[:min(st.Still, namesShown)]
 	return st
 }
 
-func (s *stage) Rollout(string) coordinator.Rollout { return coordinator.Rollout{} }
+func (s *stage) Rollout(string) query.Rollout { return query.Rollout{} }
 
 func (h *hooks) Failing() (n int) {
 	for _, w := range h.endpoints {
@@ -68,8 +68,8 @@ func (h *hooks) Failing() (n int) {
 	return n
 }
 
-func (s *stage) Lags(string, int) []coordinator.Lag          { return s.lags }
-func (s *stage) Successors(model.PeerKey) []coordinator.Move { return s.moves }
+func (s *stage) Lags(string, int) []query.Lag          { return s.lags }
+func (s *stage) Successors(model.PeerKey) []query.Move { return s.moves }
 
 // declaring is a rollout in which declared work is missing for every reason, and some is behind.
 func declaring() *stage {
@@ -77,7 +77,7 @@ func declaring() *stage {
 	add := func(name, obstacle string, x state.Placement) {
 		x.Group, x.Subscription, x.Phase = "orders", name, pick(x.Phase == "", model.PhaseFree, x.Phase)
 		x.DownSince = ago(pick(x.Unserved, 4*time.Minute, 2*time.Second))
-		s.placed = append(s.placed, coordinator.Placement{Placement: x, Obstacle: obstacle})
+		s.placed = append(s.placed, query.Placement{Placement: x, Obstacle: obstacle})
 	}
 	add("orders.returns", "no_worker", state.Placement{Unserved: true})
 	add("orders.poison", "resting", state.Placement{Unserved: true, NotBefore: now.Add(time.Minute)})
@@ -85,15 +85,15 @@ func declaring() *stage {
 	add("orders.stock", "starting", state.Placement{Phase: model.PhaseStarting, Owner: state.Process{ID: worker}})
 	add("orders.tax", "", state.Placement{Pause: &state.Pause{Reason: "new tax table", Since: ago(time.Hour)}})
 	g := &s.summary.Groups[1]
-	g.Subscriptions, g.Stalled = coordinator.Counts{Declared: 9, Served: 4, Missing: 4, Unserved: 2, Paused: 1}, 1
+	g.Subscriptions, g.Stalled = query.Counts{Declared: 9, Served: 4, Missing: 4, Unserved: 2, Paused: 1}, 1
 	for i, curve := range [][]float32{{280, 290, 300, 310, 320, 330, 340}, {90, 80, 60, 45, 30, 20, 12.5}} {
-		s.lags = append(s.lags, coordinator.Lag{Stalled: i == 0, Lag: presence.Lag{
+		s.lags = append(s.lags, query.Lag{Stalled: i == 0, Lag: presence.Lag{
 			PeerKey: model.PeerKey{Group: "orders", InstanceID: worker}, AdvancedAt: ago(6 * time.Minute), Curve: curve,
 			Subscription: []string{"orders.search", "orders.mail"}[i],
 			Work:         model.Work{Position: 1042, HasPosition: true, BehindSeconds: float64(curve[6])},
 		}})
 	}
-	s.moves = []coordinator.Move{
+	s.moves = []query.Move{
 		{Subscription: "orders.audit", To: "orders-worker-85c6d-kf8ww"},
 		{Subscription: "orders.mail", To: "orders-worker-85c6d-kf8ww"},
 		{Subscription: "orders.search"},

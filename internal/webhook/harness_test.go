@@ -20,6 +20,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -137,7 +138,7 @@ func (r *rig) await(what string, holds func() bool) {
 // events are those of a type, the newest first.
 func (r *rig) events(t model.EventType) (events []model.Event) {
 	r.t.Helper()
-	list, err := r.c.Events(coordinator.EventQuery{Types: []string{string(t)}, Page: model.Page{Limit: 1000}})
+	list, err := r.c.Reader().Events(query.EventQuery{Types: []string{string(t)}, Page: model.Page{Limit: 1000}})
 	require.NoError(r.t, err)
 	for _, e := range list.Items {
 		events = append(events, e.Event)

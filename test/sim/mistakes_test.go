@@ -31,16 +31,8 @@ var mistakes = []mistake{
 		"l.session, l.draft = session, state.Draft{State: state.New(), Recipients: l.opts.Recipients}",
 		"l.session = session\n	if l.draft.Number == 0 {\n		l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}\n	}",
 	},
-	{
-		"who becomes healthy is not expected", "coordinator/conclude.go",
-		"		c.track(name, p)\n	}\n	for _, e := range d.Emitted()",
-		"	}\n	for _, e := range d.Emitted()",
-	},
-	{
-		"a new leader expects nobody", "coordinator/coordinator.go",
-		"		c.track(name, p)\n	}\n	if c.ledger",
-		"		_, _ = name, p\n	}\n	if c.ledger",
-	},
+	{"a healthy peer gets no timeout", "monitor/stored.go", "	m.track(name, p)\n", ""},
+	{"a new leader starts no timeouts", "monitor/monitor.go", "m.track(name, p)", "_, _ = name, p"},
 	{
 		"a notification that is sent again drains again", "rules/shutdown.go",
 		"known != nil && known.ReceivedAt.Equal(n.ReceivedAt)", "false",
@@ -78,14 +70,11 @@ var mistakes = []mistake{
 		"case old.Active() && old.Identity != identity:",
 		"case false:",
 	},
-	{
-		"leases never run out", "coordinator/conclude.go", "c.rules.ExpireElection(d, name, c.leases.LastSeen(name));",
-		"_ = name;",
-	},
+	{"leases never run out", "monitor/reconcile.go", "m.rules.ExpireElection(d, name, m.Leases.RenewedAt(name))", "_ = name"},
 	{"drains never end", "rules/rules.go", "	r.expireDrains(d)\n", ""},
 	{"what is claimed is given to another one", "rules/claim.go", "case old.Active():", "case false:"},
 	{
-		"who is silent stays healthy", "coordinator/conclude.go", "for name := range c.presence.PopExpired() {",
+		"who is silent stays healthy", "monitor/reconcile.go", "for name := range m.Presence.PopExpired() {",
 		"for _, name := range []string{} {",
 	},
 	{"tokens repeat", "rules/claim.go", "max(c.Token, old.Token+1)", "old.Token"},

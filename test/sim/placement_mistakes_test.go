@@ -42,14 +42,14 @@ var placementMistakes = []mistake{
 	{"a restless fleet is never balanced", fleetRules, "f.RestlessSince.Add(", "f.ChangedAt.Add("},
 	{"all moves at once", "rules/balance.go", `d.Placements.In(group, "")/10)`, `d.Placements.In(group, ""))`},
 	{
-		"a break counts where work must not run twice", "coordinator/breaks.go",
-		" && !d.Workloads.Of(state.Parts(name)[0]).StopWhenCutOff", ` && state.Parts(name)[0] != ""`,
+		"a break counts where work must not run twice", "monitor/breaks.go",
+		" && !d.Workloads.Of(state.GroupOf(name)).StopWhenCutOff", ` && state.GroupOf(name) != ""`,
 	},
 	{"an inherited token starts again", "rules/restore.go", "return !reported &&", "return false &&"},
 	{"a lost revision proves nothing", "rules/restore.go", "if !lost ||", "if true || !lost ||"},
 	{"an inherited epoch starts again", "coordinator/elections.go", "if t.Starting {", "if false {"},
-	{"an inherited claim keeps its token", "coordinator/claims.go", "v.Terms.Inherited(r.Token)", "false"},
+	{"an inherited claim keeps its token", "query/claims.go", "v.Terms.Inherited(r.Token)", "false"},
 	{"a term forgets the gaps before it", "state/term.go", "append(slices.Clone(kept), g)", "append(kept[:0:0], g)"},
 	{"a revision lies in a gap", "rules/serve.go", "s.NewestEntry()", "s.Number"},
-	{"breaks with one cause count each", "coordinator/breaks.go", "b.name == name ||", "true ||"},
+	{"breaks with one cause count each", "monitor/breaks.go", "b.name == name ||", "true ||"},
 }

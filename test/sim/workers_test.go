@@ -11,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,7 +20,7 @@ type worker struct {
 	hb      model.Heartbeat
 	life    int
 	wants   int // the subscription that it claims
-	has     coordinator.Claim
+	has     query.Claim
 	silent  bool
 	leaving bool // was told that its shutdown is stored
 	// announced is when a replica received its shutdown first; it is sent again whenever an answer is missing.
@@ -153,7 +154,7 @@ func (w *world) claim(i int) {
 // release gives back what a worker claimed last.
 func (w *world) release(i int) {
 	k, id, c := w.workers[i], w.workers[i].hb.InstanceID, w.workers[i].has
-	if k.has = (coordinator.Claim{}); c.ID == "" {
+	if k.has = (query.Claim{}); c.ID == "" {
 		return
 	}
 	w.once("the release of "+c.Subscription, c.Token, id)
@@ -182,7 +183,7 @@ func (w *world) stand(i int) {
 func (w *world) restart(i int) {
 	k := w.workers[i]
 	k.life++
-	k.has, k.manner, k.ended = coordinator.Claim{}, manner(w.rnd.IntN(int(manners))), false
+	k.has, k.manner, k.ended = query.Claim{}, manner(w.rnd.IntN(int(manners))), false
 	k.hb.Incarnation, k.hb.InFlightCount, k.hb.Pending, k.hb.HasPending = "1", 1, nil, false
 	k.hb.InstanceID, k.silent, k.leaving, k.announced = fmt.Sprintf("w%d-%d", i, k.life), false, false, time.Time{}
 	w.change(i)

@@ -31,11 +31,11 @@ func stages() []stage {
 	// If you move one of these to another package, add that to the stage "scale".
 	// They send thousands of requests, one after the other. Other tests run the same calls with the race detector.
 	scale := "^(" + strings.Join([]string{
-		"TestEventsSearchStopsAtItsBoundAndGoesOn",
+		"TestEvents_SearchStopsAtItsLimitAndResumes",
 		"TestHeartbeat_ItsCostDoesNotGrowWithWorkersOrSubscriptions",
-		"TestOrphansFindsAnExactNameBeyondWhatASearchReads",
+		"TestOrphans_FindsExactNameBeyondTheSearchLimit",
 		"TestPageCostDoesNotGrowWithTheRecords",
-		"TestPage_ALongSearchEndsAtItsBoundAndGoesOn",
+		"TestPeers_SearchStopsAtItsLimitAndResumes",
 		"TestServeHTTP_NoExtremeValueInAnyFieldBreaksTheService",
 	}, "|") + ")$"
 	return []stage{

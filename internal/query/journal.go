@@ -1,4 +1,4 @@
-package coordinator
+package query
 
 import (
 	"bytes"
@@ -13,14 +13,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Position is a place in the journal: the number of an entry, then the event's index in it. The zero Position is before
-// everything.
+// Position identifies an event in the journal: the number of its entry, and its index in that entry. The zero Position
+// precedes all events.
 type Position struct {
 	Revision uint64
 	Index    int
 }
 
-// Before orders positions.
+// Before reports whether p precedes q.
 func (p Position) Before(q Position) bool {
 	if p.Revision != q.Revision {
 		return p.Revision < q.Revision
@@ -28,10 +28,10 @@ func (p Position) Before(q Position) bool {
 	return p.Index < q.Index
 }
 
-// String is the resume position as it stands in an SSE id and a cursor.
+// String formats the position for an SSE id or a cursor.
 func (p Position) String() string { return fmt.Sprintf("%d-%d", p.Revision, p.Index) }
 
-// ParsePosition reads what String wrote.
+// ParsePosition parses a position that Position.String formatted.
 func ParsePosition(text string) (Position, error) {
 	var p Position
 	var rest string
@@ -42,7 +42,7 @@ func ParsePosition(text string) (Position, error) {
 	return p, nil
 }
 
-// JournalEntry is one event with its place.
+// JournalEntry is an event with its position in the journal.
 type JournalEntry struct {
 	Position
 	Event model.Event
@@ -57,15 +57,16 @@ type EventQuery struct {
 	Types      []string
 	Group      string
 	InstanceID string
-	// Q matches a substring of the instance id, case-insensitively. Events also matches a subscription's whole name.
+	// Q matches a substring of the instance id, ignoring case. In Reader.Events, it also matches a subscription's whole
+	// name.
 	Q string
-	// Subscription keeps the events that name it. Only Events applies it.
+	// Subscription keeps only the events that name this subscription. Reader.Events applies it, and Matches does not.
 	Subscription string
-	// OldestFirst turns the default order, newest first, around.
+	// OldestFirst reverses the default order, which is newest first.
 	OldestFirst bool
 }
 
-// Matches reports whether an event of a type and about a peer passes the filter.
+// Matches reports whether an event with this type, group and instance id passes the filter.
 func (q *EventQuery) Matches(t model.EventType, group, instanceID string) bool {
 	return (q.Group == "" || group == q.Group) && (q.InstanceID == "" || instanceID == q.InstanceID) &&
 		containsFold(instanceID, q.Q) && q.MatchesType(t)
@@ -76,21 +77,14 @@ func (q *EventQuery) MatchesType(t model.EventType) bool {
 	return len(q.Types) == 0 || slices.ContainsFunc(q.Types, func(p string) bool { return model.MatchEventType(p, t) })
 }
 
-// Invalidation tells a live reader that something in some scopes changed. It never carries rows.
-type Invalidation struct {
-	// Scopes are of peers, orphans, claims, assignments, events, leader, health, webhooks and elections.
-	Scopes []string
-	// Revision grows with every announcement. Who has this notice has been told everything up to it.
-	Revision uint64
-}
-
-// listEvents names the list in its cursors.
+// listEvents marks the cursors of this list, so that a cursor from another list is rejected.
 const listEvents = "events"
 
-// Events pages the journal, newest first unless asked otherwise. A search examines at most maxExamined events.
-func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
+// Events returns one page of the journal, newest first by default. A search reads at most MaxExamined events for one
+// page.
+func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 	list := model.List[JournalEntry]{Items: []JournalEntry{}}
-	limit, place, err := q.Read(listEvents)
+	limit, key, err := q.Read(listEvents)
 	if err != nil {
 		return list, err
 	}
@@ -99,18 +93,20 @@ func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
 		start.Revision = 0
 	}
 	after := start
-	if place != "" {
-		if after, err = ParsePosition(place); err != nil {
+	if key != "" {
+		if after, err = ParsePosition(key); err != nil {
 			return list, model.Invalid("/cursor", err.Error())
 		}
 	}
-	selected := c.View().Events.Select(q.Group, q.InstanceID, q.MatchesType)
-	searches, found := q.Q+q.Subscription != "", eventSearch(q.Q)
+	selected := rd.view().Events.Select(q.Group, q.InstanceID, q.MatchesType)
+	searches := q.Q+q.Subscription != ""
+	found := eventSearch(q.Q)
 	if q.Subscription != "" {
 		found = subscriptionSearch(q.Subscription)
 	}
-	list.Partial = searches && selected.Len > maxExamined
-	if q.Q = ""; !searches {
+	list.Partial = searches && selected.Len > MaxExamined
+	q.Q = "" // found applies the search, so Matches must not
+	if !searches {
 		list.Total = selected.Len
 	} else if !list.Partial {
 		for _, e := range matchingEvents(selected, q, start) {
@@ -122,11 +118,13 @@ func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
 	examined := 0
 	for at, e := range matchingEvents(selected, q, after) {
 		hit := found(e)
-		if hit && len(list.Items) == limit || examined == maxExamined {
+		if hit && len(list.Items) == limit || examined == MaxExamined {
 			list.NextCursor = model.Cursor(listEvents, after.String())
 			break
 		}
-		if examined, after = examined+1, at; hit {
+		examined = examined + 1
+		after = at
+		if hit {
 			list.Items = append(list.Items, entry(at, e))
 		}
 	}
@@ -134,7 +132,7 @@ func (c *Coordinator) Events(q EventQuery) (model.List[JournalEntry], error) {
 	return list, nil
 }
 
-// matchingEvents yields those that follow a position in the order of the query.
+// matchingEvents yields the matching events that follow a position, in the order of the query.
 func matchingEvents(
 	in state.EventSelection, q EventQuery, after Position,
 ) iter.Seq2[Position, *state.Event] {
@@ -145,7 +143,8 @@ func matchingEvents(
 	return func(yield func(Position, *state.Event) bool) {
 		for number, events := range in.Entries(after.Revision, q.OldestFirst) {
 			for i := range order(events) {
-				at, e := Position{Revision: number, Index: i}, &events[i]
+				at := Position{Revision: number, Index: i}
+				e := &events[i]
 				follows := at != after && after.Before(at) == q.OldestFirst
 				if follows && q.Matches(e.Type, e.Group, e.InstanceID) && !yield(at, e) {
 					return
@@ -155,7 +154,7 @@ func matchingEvents(
 	}
 }
 
-// eventSearch matches a part of the instance id, or a whole value of the payload, such as a subscription's name.
+// eventSearch returns a filter for events whose instance id contains text, or whose payload has text as a whole value.
 func eventSearch(text string) func(*state.Event) bool {
 	quoted, _ := json.Marshal(text) //nolint:errchkjson // a string
 	key := slices.Concat(quoted, []byte(":"))
@@ -164,7 +163,8 @@ func eventSearch(text string) func(*state.Event) bool {
 	}
 }
 
-// subscriptionSearch matches a name only under its own keys, because a subscription is often named like its group.
+// subscriptionSearch returns a filter for events that name a subscription. It looks only at the subscription fields,
+// because a group often has the same name.
 func subscriptionSearch(name string) func(*state.Event) bool {
 	quoted, _ := json.Marshal(name) //nolint:errchkjson // a string
 	named := regexp.MustCompile(`"subscriptions?":(\[("(\\.|[^"\\])*",)*)?` + regexp.QuoteMeta(string(quoted)))

@@ -1,4 +1,4 @@
-package coordinator
+package query
 
 import (
 	"slices"
@@ -10,30 +10,32 @@ import (
 
 // Rollout compares the versions that a group's peers run.
 type Rollout struct {
-	// Versions has the one that began last at its end. A group with fewer than two has no rollout.
+	// Versions are sorted by when they began, the newest last. With fewer than two, the group is not in a rollout.
 	Versions []Version
-	// LongestGap is the longest time between an owner's stop and the next owner, since the newest version began.
+	// LongestGap is the longest time for which a subscription had no owner since the newest version began.
 	LongestGap time.Duration
 }
 
-// Version counts the peers with one value of the label version.
+// Version counts the peers that have one value of the label "version".
 type Version struct {
 	Name string
-	// Peers may still work. Only the newest version is listed for its Stale peers alone: it is a failed rollout.
+	// Peers counts the version's peers that may still work, and Stale its stale ones. A version with only stale peers
+	// is listed only if it is the newest, because that is a failed rollout.
 	Peers, Stale int
-	// Subscriptions, Began and LastStart are set only in a rollout. They cover a sample of a large group.
+	// Subscriptions, Began and LastStart are set only during a rollout. In a large group, they are estimated from a
+	// sample.
 	Subscriptions    int
 	Began, LastStart time.Time
 }
 
-const versionLabel, maxVersions = "version", 20
+const maxVersions = 20
 
-// Rollout reads a group.
-func (c *Coordinator) Rollout(group string) (r Rollout) {
-	v := c.View()
-	for _, name := range take(v.Peers.LabelValues(versionLabel), sampled) {
+// Rollout returns a group's versions and their peer counts.
+func (rd *Reader) Rollout(group string) (r Rollout) {
+	v := rd.view()
+	for _, name := range take(v.Peers.LabelValues(model.VersionLabel), sampled) {
 		version := Version{Name: name}
-		for like, class := range v.Peers.Classes(group, versionLabel, name) {
+		for like, class := range v.Peers.Classes(group, model.VersionLabel, name) {
 			if like.Status == model.StatusHealthy || like.Leaving() {
 				version.Peers += class.Len
 			} else if like.Status == model.StatusStale {
@@ -65,20 +67,23 @@ func (c *Coordinator) Rollout(group string) (r Rollout) {
 	return r
 }
 
-// read follows the version back through peers whose lives overlap, so that replacing its oldest peer does not
-// make it new.
+// read sets the version's subscriptions and times. Began reaches back through ended peers whose lifetimes overlap, so
+// that replacing the oldest peer does not make the version look new.
 func (version *Version) read(v *state.State, group string) {
 	var ended []*state.Peer
 	started := func(p *state.Peer) time.Time { return latest(p.FirstSeen, p.StartedAt) }
-	for like, class := range v.Peers.Classes(group, versionLabel, version.Name) {
-		sample, works, subscriptions := first(class, sampled), like.Status == model.StatusHealthy || like.Leaving(), 0
+	for like, class := range v.Peers.Classes(group, model.VersionLabel, version.Name) {
+		sample := first(class, sampled)
+		works := like.Status == model.StatusHealthy || like.Leaving()
+		subscriptions := 0
 		if !works && like.Status != model.StatusStale {
 			ended = append(ended, sample...)
 			continue
 		}
 		for _, p := range sample {
 			version.beganBy(started(p))
-			version.LastStart, subscriptions = latest(version.LastStart, started(p)), subscriptions+len(p.Reported)
+			version.LastStart = latest(version.LastStart, started(p))
+			subscriptions = subscriptions + len(p.Reported)
 		}
 		if works && len(sample) > 0 {
 			version.Subscriptions += subscriptions * class.Len / len(sample)

@@ -1,4 +1,4 @@
-package coordinator
+package query
 
 import (
 	"cmp"
@@ -9,16 +9,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Standing says which work stands still, and which is being handed over.
+// Standing summarises which subscriptions no peer works on, and which are being handed over.
 type Standing struct {
-	// Stopped counts the unresolved orphans whose peers have stopped. Still adds the unserved declared subscriptions
-	// that have no such orphan.
+	// Stopped counts the unresolved orphans whose former owners have stopped. Still counts those, plus the unserved
+	// subscriptions without such an orphan.
 	Still, Stopped int
-	// Oldest are the first few that stand still.
+	// Oldest are the few subscriptions that have been without a worker for longest.
 	Oldest []Standstill
-	// Moving counts the orphans whose peers still work.
+	// Moving counts the orphans whose former owners are still draining.
 	Moving int
-	// LastDeadline is the latest of all drains; zero if no peer drains.
+	// LastDeadline is the latest deadline of all draining peers, or zero if none drains.
 	LastDeadline time.Time
 }
 
@@ -29,27 +29,19 @@ type Standstill struct {
 	Since time.Time
 }
 
-// sampled bounds each list that Standing and Rollout read, so that they stay cheap in a disaster.
-const sampled, oldestNamed = 1000, 3
+// sampled bounds each list that Standing and Rollout read, so that they stay cheap during a mass failure.
+const sampled = 1000
 
-// first returns the beginning of a list.
-func first[R any](l state.List[R], n int) (records []R) {
-	if l.Len == 0 {
-		return nil
-	}
-	for _, r := range l.From("") {
-		if records = append(records, r); len(records) == n {
-			break
-		}
-	}
-	return records
-}
+// oldestNamed is how many stopped subscriptions Standing names.
+const oldestNamed = 3
 
-// Standing reads a group, or all for "". With over 1,000 unserved subscriptions, Still is a lower bound.
-func (c *Coordinator) Standing(group string) Standing {
-	v := c.View()
+// Standing returns the standing of a group ("" for all). With over 1,000 unserved subscriptions, Still is a lower
+// bound.
+func (rd *Reader) Standing(group string) Standing {
+	v := rd.view()
 	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Running() }
-	orphans, unserved := v.OldestOrphans(group, stopped), v.Placements.Select(group, state.Unserved)
+	orphans := v.OldestOrphans(group, stopped)
+	unserved := v.Placements.Select(group, state.Unserved)
 	s := Standing{Still: orphans.Len, Stopped: orphans.Len, Moving: v.Peers.Orphaned(group) - orphans.Len}
 	for _, o := range first(orphans, sampled/10) {
 		key := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
@@ -58,11 +50,13 @@ func (c *Coordinator) Standing(group string) Standing {
 	for _, x := range first(unserved, sampled) {
 		if v.OrphansOfSubscription(x.Group, x.Subscription, stopped).Len == 0 {
 			key := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
-			s.Still, s.Oldest = s.Still+1, append(s.Oldest, Standstill{key, x.DownSince})
+			s.Still = s.Still + 1
+			s.Oldest = append(s.Oldest, Standstill{key, x.DownSince})
 		}
 	}
 	slices.SortStableFunc(s.Oldest, func(a, b Standstill) int { return a.Since.Compare(b.Since) })
-	s.Still, s.Oldest = max(s.Still, unserved.Len), s.Oldest[:min(len(s.Oldest), oldestNamed)]
+	s.Still = max(s.Still, unserved.Len)
+	s.Oldest = s.Oldest[:min(len(s.Oldest), oldestNamed)]
 	for like, class := range v.Peers.Classes(group, "", "") {
 		if like.Status == model.StatusDraining {
 			for _, p := range first(class, sampled) {
@@ -73,7 +67,8 @@ func (c *Coordinator) Standing(group string) Standing {
 	return s
 }
 
-// stoppedAt is when an orphan's peer was last known to work. The orphan of a drain opens before that.
+// stoppedAt returns when an orphan's former owner last worked on it. For a drain, that is later than the orphan's
+// opening.
 func stoppedAt(o state.OrphanRef) time.Time {
 	if o.Dropped {
 		return o.OpenedAt

@@ -1,0 +1,47 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Assign asks one peer to serve some subscriptions. It returns once the assignment is stored.
+func (c *Coordinator) Assign(ctx context.Context, a model.Assignment) (state.Assignment, error) {
+	a.Group = cmp.Or(a.Group, model.DefaultGroup)
+	a.Subscriptions = model.FoldDuplicates(a.Subscriptions)
+	if err := c.opts.Limits.CheckAssignment(&a); err != nil {
+		return state.Assignment{}, err
+	}
+	if len(a.Subscriptions) == 0 {
+		return state.Assignment{}, model.Invalid("/subscriptions", "is empty; name at least one subscription")
+	}
+	return do(ctx, c, a.Group, func(d *state.Draft) (state.Assignment, error) {
+		if a.AssignedAt.IsZero() {
+			a.AssignedAt = d.Now.UTC()
+		}
+		r, refused := c.rules.Assign(d, &a)
+		if refused != nil {
+			return state.Assignment{}, refused
+		}
+		return *r, nil
+	})
+}
+
+// AcknowledgeAssignment ends an assignment because its target has accepted it. Repeating the call returns the same
+// result.
+func (c *Coordinator) AcknowledgeAssignment(ctx context.Context, id string) (state.Assignment, error) {
+	lane := operatorLane
+	if r := c.View().Assignments.Get(id); r != nil {
+		lane = r.Group
+	}
+	return do(ctx, c, lane, func(d *state.Draft) (state.Assignment, error) {
+		taken, refused := c.rules.Acknowledge(d, id)
+		if refused != nil {
+			return state.Assignment{}, refused
+		}
+		return *taken, nil
+	})
+}

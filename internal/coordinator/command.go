@@ -1,0 +1,104 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"go.opentelemetry.io/otel/propagation"
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Commands wait in one lane for each group. These lanes are for the commands without a group. No group can have these
+// names.
+const (
+	operatorLane = "\x00operator"
+	deliveryLane = "\x00delivery"
+)
+
+var errSlow = errors.New("the store does not answer")
+
+// do applies change in the ledger's writer, and returns its result once the entry is stored. lane is the command's
+// group. The writer serves the lanes in turn, so one group's backlog does not delay another group.
+func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, c.opts.Patience, errSlow)
+	defer cancel()
+	// After a timeout, the writer may still set answer. So it is read only on success.
+	answer := new(T)
+	if trace.SpanContextFromContext(ctx).IsValid() { // a request without a trace does not start one
+		var span trace.Span
+		ctx, span = c.opts.Tracer.Start(ctx, "store entry")
+		defer span.End()
+	}
+	cause := traceparent(ctx)
+	actor := c.opts.Actor(ctx)
+	err := c.ledger.Do(ctx, lane, func(d *state.Draft) (refused error) {
+		d.Cause = cause
+		d.Actor = actor
+		defer func() {
+			d.Cause = ""
+			d.Actor = ""
+		}()
+		*answer, refused = change(d)
+		return refused
+	})
+	var none T
+	switch {
+	case err == nil:
+		return *answer, nil
+	case errors.Is(err, ledger.ErrDeposed) && !errors.Is(err, ledger.ErrInDoubt):
+		return none, model.ErrNotLeading
+	case errors.Is(err, ledger.ErrInDoubt), errors.Is(err, ledger.ErrBusy), errors.Is(err, ledger.ErrUnavailable):
+		return none, fmt.Errorf("%w: %w", model.ErrUnavailable, err)
+	}
+	return none, err
+}
+
+// Change applies a change in the ledger's writer, and returns once it is stored.
+func (c *Coordinator) Change(ctx context.Context, change func(*state.Draft) error) error {
+	return c.changeIn(ctx, operatorLane, change)
+}
+
+func (c *Coordinator) changeIn(ctx context.Context, lane string, change func(*state.Draft) error) error {
+	_, err := do(ctx, c, lane, func(d *state.Draft) (struct{}, error) { return struct{}{}, change(d) })
+	return err
+}
+
+// made is the result of an idempotent command: the record, and whether this request created it.
+type made[T any] struct {
+	record  T
+	created bool
+}
+
+// traceparent returns the W3C traceparent of the span in ctx, or "" if it is not sampled. Events carry it, so that
+// their webhooks join the same trace.
+func traceparent(ctx context.Context) string {
+	if !trace.SpanContextFromContext(ctx).IsSampled() {
+		return ""
+	}
+	carrier := propagation.MapCarrier{}
+	propagation.TraceContext{}.Inject(ctx, carrier)
+	return carrier["traceparent"]
+}
+
+// id is an identifier in a request, with the JSON pointer at which an error is reported.
+type id struct{ pointer, value string }
+
+// checkIDs validates identifiers, and returns one error that lists all invalid ones.
+func (c *Coordinator) checkIDs(ids ...id) error {
+	all := &model.InvalidError{}
+	for _, i := range ids {
+		var wrong *model.InvalidError
+		if errors.As(c.opts.Limits.CheckID(i.pointer, i.value), &wrong) {
+			all.Fields = append(all.Fields, wrong.Fields...)
+		}
+	}
+	if len(all.Fields) > 0 {
+		return all
+	}
+	return nil
+}

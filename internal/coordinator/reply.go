@@ -1,0 +1,114 @@
+package coordinator
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// HeartbeatReply is the response to a heartbeat.
+type HeartbeatReply struct {
+	Status           model.Status
+	Outcome          model.Outcome
+	ReceivedAt       time.Time
+	HeartbeatTimeout time.Duration
+	// NextHeartbeat is when the worker should send its next heartbeat: after about a third of the timeout.
+	NextHeartbeat time.Duration
+	// Leader is the identity of the replica that leads, "" for none.
+	Leader string
+	// Claims are the peer's active claims. Assignments are its open assignments, highest priority first.
+	Claims      []query.Claim
+	Assignments []state.Assignment
+	Directives  []state.Directive
+	// Lost lists the subscriptions that the heartbeat reported although another process has taken them over.
+	Lost []model.Loss
+	// List has all subscriptions that a placed worker must run. If it is nil, the worker continues unchanged.
+	List *model.ServeList
+	// ETag identifies the orders in this reply. It is set only for a held heartbeat.
+	ETag string
+	// term identifies the leader's term in which the heartbeat was received.
+	term uint64
+}
+
+// addOrders adds the sender's claims, assignments, directives and serve list to a reply.
+func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
+	group := groupOf(hb)
+	reply.Claims = c.activeClaimsOf(group, hb.InstanceID)
+	reply.Assignments = c.handOut(group, hb.InstanceID)
+	reply.Directives = c.reader.Directives(c.View(), group, hb.InstanceID)
+	reply.List = nil
+	// A held heartbeat can outlast a reload of the store. After a restore, the peer's record may not reflect this
+	// heartbeat, so it gets no list.
+	if v := c.View(); hb.CanServe != nil && v.Terms.Began() == reply.term {
+		who := model.PeerKey{Group: group, InstanceID: hb.InstanceID}
+		reply.List = c.rules.Serve(v, c.opts.Now(), who, hb.Incarnation)
+	}
+}
+
+// nextHeartbeat returns a third of the timeout, randomly shortened by up to 10%. That spreads the heartbeats of workers
+// that started together.
+func (c *Coordinator) nextHeartbeat(timeout time.Duration) time.Duration {
+	third := timeout / 3
+	return third - time.Duration(float64(third)*0.1*c.opts.Jitter())
+}
+
+// activeClaimsOf returns a peer's active claims.
+func (c *Coordinator) activeClaimsOf(group, id string) []query.Claim {
+	v := c.View()
+	if v.Claims.Active() == 0 {
+		return nil
+	}
+	var claims []query.Claim
+	for name := range v.Claims.OwnedBy(group, id) {
+		claims = append(claims, c.reader.DescribeClaim(v, v.Claims.Get(name)))
+	}
+	return claims
+}
+
+// handOut returns a peer's open assignments, highest priority first. It notes the pending ones as delivered.
+func (c *Coordinator) handOut(group, id string) []state.Assignment {
+	v := c.View()
+	if v.Assignments.Open() == 0 {
+		return nil
+	}
+	var assigned []state.Assignment
+	for name := range v.Assignments.For(group, id) {
+		a := v.Assignments.Get(name)
+		assigned = append(assigned, *a)
+		if a.State == model.AssignmentPending {
+			c.monitor.Delivered(a.ID)
+		}
+	}
+	slices.SortStableFunc(assigned, func(a, b state.Assignment) int {
+		return cmp.Or(cmp.Compare(b.Priority, a.Priority), a.AssignedAt.Compare(b.AssignedAt))
+	})
+	return assigned
+}
+
+// etag returns a hash of the parts of a reply that a worker must act on. It omits times and the revision, which change
+// even when nothing needs doing.
+func etag(r *HeartbeatReply) string {
+	h := fnv.New64a()
+	add := func(parts ...any) { _, _ = fmt.Fprintln(h, parts...) }
+	add(r.Status, r.Lost)
+	for i := range r.Claims {
+		add(r.Claims[i].ID, r.Claims[i].Ready)
+	}
+	for i := range r.Assignments {
+		add(r.Assignments[i].ID)
+	}
+	for i := range r.Directives {
+		add(r.Directives[i].Type, r.Directives[i].RequestedAt.UnixNano())
+	}
+	if r.List != nil {
+		add(r.List.Grants, r.List.StopWhenCutOff, r.List.Changed)
+	}
+	return strconv.FormatUint(h.Sum64(), 36)
+}

@@ -1,0 +1,175 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
+	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/query"
+)
+
+// term is the state of this replica's current or latest period of leadership.
+type term struct {
+	// writing is locked by the goroutine that loads the store or runs the ledger's writer.
+	writing sync.Mutex
+	// begun is the session for which Begin has loaded the store, until Lead starts. writing guards it.
+	begun string
+	epoch atomic.Uint64
+	// loading is when the current load of the store began, or nil.
+	loading atomic.Pointer[time.Time]
+	// serving is true while Lead runs.
+	serving atomic.Bool
+	started ports.Broadcast
+}
+
+// Begin loads the store for a new term, and gives every known peer one full timeout. It is the elector's EpochSource.
+func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, err error) {
+	c.term.writing.Lock()
+	defer c.term.writing.Unlock()
+	c.term.begun = ""
+	c.term.loading.Store(new(c.opts.Now()))
+	defer c.term.loading.Store(nil)
+	c.monitor.Reset()
+	c.outbox.Reset()
+	if epoch, err = c.ledger.Begin(ctx, session); err != nil {
+		if errors.Is(err, ledger.ErrCorrupt) {
+			select {
+			case c.broken <- err:
+			default:
+			}
+		}
+		return 0, err
+	}
+	c.term.epoch.Store(epoch)
+	c.term.begun = session
+	c.monitor.Begin(c.View())
+	c.reader.WakeAll()
+	return epoch, nil
+}
+
+// Run leads whenever this replica is elected. It returns when ctx ends, or with an error if the store is corrupt.
+func (c *Coordinator) Run(ctx context.Context) error {
+	for {
+		elected := c.opts.Elector.Changed()
+		fence, leads := c.opts.Elector.Fence()
+		var again <-chan time.Time
+		if leads {
+			if err := c.serve(ctx, fence.Session); ctx.Err() == nil {
+				c.opts.Logger.Warn("the term ended", "error", err)
+			}
+			again = time.After(beginAgain)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case err := <-c.broken:
+			return err
+		case <-elected:
+		case <-again:
+		}
+	}
+}
+
+// beginAgain is how long a replica that is still elected waits before it retries a failed term.
+const beginAgain = 100 * time.Millisecond
+
+func (c *Coordinator) serve(ctx context.Context, session string) error {
+	c.term.writing.Lock()
+	begun := c.term.begun == session
+	c.term.writing.Unlock()
+	// A term that ended with a failed write must load the store again.
+	if !begun {
+		if _, err := c.Begin(ctx, session); err != nil {
+			return err
+		}
+	}
+	c.opts.Logger.Info("leading", "identity", c.opts.Elector.Identity(), "epoch", c.term.epoch.Load())
+	return c.Lead(ctx)
+}
+
+// Loading reports whether this replica has been loading the store for a second or more. During a shorter load, requests
+// wait instead of failing.
+func (c *Coordinator) Loading() bool {
+	began := c.term.loading.Load()
+	return began != nil && c.opts.Now().Sub(*began) >= time.Second
+}
+
+// Serves reports whether this replica leads and has loaded the store.
+func (c *Coordinator) Serves() bool { return c.term.serving.Load() && c.opts.Elector.IsLeader() }
+
+// Started returns a channel that is closed when this replica next begins to serve.
+func (c *Coordinator) Started() <-chan struct{} { return c.term.started.Changed() }
+
+// Lead runs the ledger's writer and the background work of the term that Begin has loaded. It returns when ctx ends or
+// another replica leads.
+func (c *Coordinator) Lead(ctx context.Context) error {
+	var background sync.WaitGroup
+	defer background.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	background.Go(func() { c.runClock(ctx) })
+	background.Go(func() {
+		defer cancel()
+		c.stepDownOnFailingWrites(ctx)
+	})
+	background.Go(func() { c.outbox.Run(ctx) })
+	background.Go(func() { c.autoAssign(ctx) })
+
+	c.term.writing.Lock()
+	defer c.term.writing.Unlock()
+	c.term.begun = ""
+	c.term.serving.Store(true)
+	defer c.term.serving.Store(false)
+	c.term.started.Notify()
+	return c.ledger.Lead(ctx, c.monitor.UntilDue, c.opts.Now)
+}
+
+func (c *Coordinator) runClock(ctx context.Context) {
+	clock := time.NewTicker(monitor.TickEvery)
+	defer clock.Stop()
+	for {
+		select {
+		case <-clock.C:
+			c.Tick()
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Tick advances the clocks of the timeouts. Lead calls it regularly. Tests that control time call it themselves.
+func (c *Coordinator) Tick() { c.monitor.Tick() }
+
+// Turn writes one entry with the waiting commands and the expired timeouts. Lead does that in a loop.
+func (c *Coordinator) Turn(ctx context.Context) error { return c.ledger.Turn(ctx, c.opts.Now()) }
+
+// Leader returns which replica leads, and its epoch.
+func (c *Coordinator) Leader() query.Leader {
+	e := c.opts.Elector
+	return query.Leader{
+		Identity: e.CurrentLeader(), IsLeader: e.IsLeader(), Epoch: max(c.term.epoch.Load(), e.Epoch()),
+		Replica: e.Identity(),
+	}
+}
+
+// Handoff releases leadership, so that another replica can take over. It returns false if this replica did not lead.
+func (c *Coordinator) Handoff(ctx context.Context) (bool, error) {
+	if !c.opts.Elector.IsLeader() {
+		return false, nil
+	}
+	if err := c.opts.Elector.Release(ctx); err != nil {
+		return false, fmt.Errorf("hand leadership over: %w", err)
+	}
+	c.opts.Logger.Info("leadership handed over", "identity", c.opts.Elector.Identity())
+	return true, nil
+}
+
+// Replicas returns the registered replicas, including this one. It returns none if the store allows only one.
+func (c *Coordinator) Replicas() []model.ReplicaView { return c.opts.Replicas() }

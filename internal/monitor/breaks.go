@@ -1,0 +1,155 @@
+package monitor
+
+import (
+	"sort"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// One broken connection does not prove a crash, because a proxy may have closed it. So the monitor compares it with
+// the other connections that broke at about the same time.
+const (
+	// together is how close in time two breaks must be to have the same cause.
+	together = time.Second
+	// If more than one in massShare of the held connections break together, the usual heartbeat timeout applies.
+	massShare = 10
+	// Otherwise a break is a crash once half of the other peers have reconnected, and none has done so for backFor.
+	backFor = 2 * time.Second
+	// askAgain is how often an undecided break is judged again.
+	askAgain = 500 * time.Millisecond
+)
+
+// linkBreak records that the connection of a held heartbeat closed before its reply.
+type linkBreak struct {
+	name, incarnation string
+	// received is when the held heartbeat arrived.
+	received time.Time
+	// at is when the connection closed.
+	at time.Time
+	// back is when the peer sent its next held heartbeat, or zero.
+	back time.Time
+	// until is when the break stops being relevant, and may be forgotten.
+	until time.Time
+	// held is how many heartbeats were held before this series of breaks began.
+	held int
+}
+
+type breaks struct {
+	mu sync.Mutex
+	// recent has the breaks in the order of time. newest has the latest break of each peer.
+	recent []*linkBreak
+	newest map[string]*linkBreak
+}
+
+func (bs *breaks) add(b *linkBreak) {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	for len(bs.recent) > 0 && b.at.After(bs.recent[0].until) {
+		if old := bs.recent[0]; bs.newest[old.name] == old {
+			delete(bs.newest, old.name)
+		}
+		bs.recent = bs.recent[1:]
+	}
+	if n := len(bs.recent); n > 0 && b.at.Sub(bs.recent[n-1].at) <= together {
+		b.held = max(b.held, bs.recent[n-1].held)
+	}
+	if bs.newest == nil {
+		bs.newest = map[string]*linkBreak{}
+	}
+	bs.recent = append(bs.recent, b)
+	bs.newest[b.name] = b
+}
+
+func (bs *breaks) reconnected(name string, now time.Time) {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	if b := bs.newest[name]; b != nil && b.back.IsZero() {
+		b.back = now
+	}
+}
+
+type verdict int
+
+const (
+	usualTimeout verdict = iota
+	undecided
+	crashed
+)
+
+// judge decides whether a peer's latest broken connection shows a crash. For a crash, it also returns when the broken
+// heartbeat had arrived.
+func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	own := bs.newest[name]
+	if own == nil || !own.back.IsZero() || now.After(own.until) {
+		return usualTimeout, time.Time{}
+	}
+	others := 0
+	back := 0
+	lastBack := time.Time{}
+	first := sort.Search(len(bs.recent), func(i int) bool { return own.at.Sub(bs.recent[i].at) <= together })
+	for _, b := range bs.recent[first:] {
+		if b.at.Sub(own.at) > together {
+			break
+		}
+		if b.name == name || own.incarnation != "" && b.incarnation == own.incarnation { // a break of the same process is no independent evidence
+			continue
+		}
+		others++
+		if others*massShare > own.held {
+			return usualTimeout, time.Time{}
+		}
+		if !b.back.IsZero() {
+			back++
+		}
+		if b.back.After(lastBack) {
+			lastBack = b.back
+		}
+	}
+	if 2*back < others || now.Sub(lastBack) < backFor {
+		return undecided, time.Time{}
+	}
+	return crashed, own.received
+}
+
+// maxBreakAge limits how long breaks are kept in a group with a long heartbeat timeout.
+const maxBreakAge = 2 * time.Minute
+
+// NoteBreak records that the connection of a held heartbeat closed, and starts the peer's disconnect timeout. received
+// is when that heartbeat arrived.
+func (m *Monitor) NoteBreak(name, incarnation string, received time.Time) {
+	p := m.Peer(name)
+	now := m.opts.Now()
+	if p == nil || incarnation != "" && incarnation != p.Incarnation {
+		return
+	}
+	m.breaks.add(&linkBreak{
+		name: name, incarnation: incarnation, received: received, at: now, held: m.Held.Count() + 1,
+		until: now.Add(min(m.rules.Timeout(p.Group), maxBreakAge)),
+	})
+	if within := m.rules.DisconnectTimeout(p.Group); within > 0 {
+		m.disconnects.Remove(name)
+		m.disconnects.Start(name, within)
+	}
+}
+
+// expireDisconnected ends the heartbeat timeout early for each peer whose broken connection shows a crash.
+func (m *Monitor) expireDisconnected(d *state.Draft) {
+	for name := range m.disconnects.PopExpired() {
+		switch verdict, received := m.breaks.judge(name, d.Now); {
+		case verdict == undecided:
+			m.disconnects.Start(name, askAgain)
+			continue
+		// With when_cut_off: stop, a worker stops only after its full timeout, and its successor must wait for that.
+		case verdict == crashed && !d.Workloads.Of(state.GroupOf(name)).StopWhenCutOff:
+			m.Presence.Expire(name, received)
+		}
+		m.disconnects.Remove(name)
+	}
+}
+
+// NoteReconnect records that a peer has sent a held heartbeat again, so its last broken connection was no crash.
+func (m *Monitor) NoteReconnect(name string) { m.breaks.reconnected(name, m.opts.Now()) }

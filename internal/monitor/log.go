@@ -1,0 +1,67 @@
+package monitor
+
+import (
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// logEvent counts an event in the metrics, and logs it with its main fields.
+func (m *Monitor) logEvent(stored *state.Event) {
+	m.opts.Metrics.Event(stored.Type)
+	e := stored.Decode()
+	d := &e.Data
+	attrs := []any{"type", e.Type, "event_id", e.ID, "epoch", d.Epoch}
+	for _, a := range []struct{ name, value string }{
+		{"group", d.Group},
+		{"instance_id", d.InstanceID},
+		{"status", string(d.Status)},
+		{"previous_status", string(d.PreviousStatus)},
+		{"cause", string(d.Cause)},
+		{"intent", string(d.Intent)},
+		{"resolution", string(d.Resolution)},
+		{"claimant", d.Claimant},
+		{"subscription", d.Subscription},
+		{"assignment_id", d.AssignmentID},
+		{"identity", d.Identity},
+		{"reason", d.Reason},
+	} {
+		if a.value != "" {
+			attrs = append(attrs, a.name, a.value)
+		}
+	}
+	if strings.HasPrefix(string(e.Type), "subscription.") && len(d.Subscriptions) > 0 {
+		attrs = append(attrs, "subscriptions", d.Subscriptions)
+	}
+	if len(d.Uncovered) > 0 {
+		attrs = append(attrs, "uncovered", d.Uncovered)
+	}
+	if d.Deadline != nil {
+		attrs = append(attrs, "deadline", *d.Deadline)
+	}
+	if _, rest, traced := strings.Cut(e.Traceparent, "-"); traced { // version-traceid-spanid-flags
+		traceID, _, _ := strings.Cut(rest, "-")
+		attrs = append(attrs, "trace_id", traceID)
+	}
+	m.opts.Logger.Info("event", attrs...)
+}
+
+// logEntry writes the log lines and metrics for a stored entry.
+func (m *Monitor) logEntry(d *state.Draft) {
+	for _, e := range d.Emitted() {
+		m.logEvent(&e)
+	}
+	for _, group := range d.Restored {
+		m.opts.Logger.Warn("store was restored: the group's subscriptions restart with new fencing tokens", "group", group)
+	}
+	for _, x := range d.Granted() {
+		m.opts.Logger.Info("subscription placed", "group", x.Group, "subscription", x.Subscription,
+			"instance_id", x.Owner.ID, "fencing_token", x.Token)
+	}
+	for _, s := range d.ExpiredSilences {
+		m.opts.Logger.Info("silence ended", "silence_id", s.ID, "silenced_deliveries", s.Silenced)
+	}
+	m.opts.Metrics.Silenced(d.Silenced)
+	m.opts.Metrics.Dropped("webhook_"+rules.DeadQueueFull, d.Refused)
+}

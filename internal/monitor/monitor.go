@@ -1,0 +1,178 @@
+package monitor
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/presence"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/timers"
+)
+
+// Options configures New. All are required.
+type Options struct {
+	Rules   *rules.Rules
+	Elector ports.Elector
+	// Store is asked only whether it has lost entries: see ledger.Witness.
+	Store ledger.Store
+	// JournalSize is how many events are kept.
+	JournalSize int
+	Now         func() time.Time
+	Logger      *slog.Logger
+	Metrics     ports.Metrics
+}
+
+// Monitor watches the peers for one replica. It is safe for concurrent use, except that only the ledger's writer may
+// call Reset, Begin, Reconcile and Stored.
+type Monitor struct {
+	// Presence has each peer's newest heartbeat, and its heartbeat timeout.
+	Presence *presence.Presence
+	// Lags has how far each peer is behind with its subscriptions.
+	Lags *presence.Lags
+	// Leases times the leader of each active election, by the election's name.
+	Leases *timers.Set
+	// Progress times each peer that has work in flight, since its progress count last changed.
+	Progress *timers.Set
+	// Held has the heartbeat requests that wait for a change.
+	Held HeldHeartbeats
+
+	opts  Options
+	rules *rules.Rules
+	peers peerCache
+
+	// stalls times each subscription that is behind, since its position last advanced.
+	stalls *timers.Set
+	// disconnects times each peer whose held heartbeat lost its connection.
+	disconnects *timers.Set
+	breaks      breaks
+
+	// delivered has the ids of the assignments that heartbeat replies have included, until an entry records that.
+	delivered nameSet
+	// endedStalls has the names of the stalls that heartbeats have disproved, until an entry records that.
+	endedStalls nameSet
+	// timedOut has the peers that timed out but did not fit into an entry yet.
+	timedOut []timedOut
+	// announced is the epoch for which leader.changed was last emitted.
+	announced uint64
+
+	busDown atomic.Bool
+	// graceUntil is the end of the latest grace period, in Unix nanoseconds.
+	graceUntil atomic.Int64
+	heartbeats atomic.Uint64
+	renewals   atomic.Uint64
+}
+
+// New returns a Monitor that watches nothing until Begin.
+func New(o Options) *Monitor {
+	return &Monitor{
+		Presence:    presence.New(o.Now),
+		Lags:        presence.NewLags(),
+		Leases:      timers.NewSet(o.Now),
+		Progress:    timers.NewSet(o.Now),
+		opts:        o,
+		rules:       o.Rules,
+		peers:       peerCache{byName: map[string]*state.Peer{}},
+		stalls:      timers.NewSet(o.Now),
+		disconnects: timers.NewSet(o.Now),
+	}
+}
+
+func (m *Monitor) timerSets() []*timers.Set {
+	return []*timers.Set{m.Leases, m.Progress, m.disconnects, m.stalls}
+}
+
+// Reset drops the heartbeats and timeouts of the previous term. Call it before loading the store.
+func (m *Monitor) Reset() {
+	m.Presence.Reset()
+	m.Lags.Reset()
+	for _, set := range m.timerSets() {
+		set.Reset()
+	}
+	m.timedOut = nil
+	m.peers.clear()
+}
+
+// Begin gives every peer and every active election in a freshly loaded state one full timeout.
+func (m *Monitor) Begin(v *state.State) {
+	for name, p := range v.Peers.All() {
+		m.track(name, p)
+	}
+	if v.Groups().Len > 0 {
+		m.beginGrace()
+	}
+	for name, e := range v.Elections.All() {
+		if e.Active() {
+			m.Leases.Start(name, e.TTL)
+		}
+	}
+}
+
+// TickEvery is how often Tick must be called. A much longer gap counts as a pause of this process.
+const TickEvery = 100 * time.Millisecond
+
+// Tick advances the clocks of all timeouts. After a pause of this process, it restarts the heartbeat timeouts.
+func (m *Monitor) Tick() {
+	now := m.opts.Now()
+	if pause := m.Presence.Tick(now); pause > 0 {
+		if m.Presence.RestartAfterPause(pause) {
+			m.beginGrace()
+		}
+		m.disconnects.Reset() // the workers closed their connections because this process did not answer
+		m.opts.Metrics.Paused()
+		m.opts.Logger.Warn("process was paused", "gap_seconds", pause.Seconds())
+	}
+	for _, set := range m.timerSets() {
+		set.Tick(now)
+	}
+}
+
+// BusUp records that the bus is delivering messages. After an outage, the peers on the bus get a full timeout.
+func (m *Monitor) BusUp() {
+	m.Presence.BusUp(m.opts.Now().Add(m.rules.Default.HeartbeatTimeout))
+	if m.busDown.Swap(false) {
+		m.beginGrace()
+	}
+}
+
+// BusDown records that the bus has stopped delivering messages. Its peers do not time out until BusUp.
+func (m *Monitor) BusDown() {
+	m.Presence.BusDown()
+	m.busDown.Store(true)
+}
+
+// IsBusDown reports whether the timeouts of the peers on the bus are suspended.
+func (m *Monitor) IsBusDown() bool { return m.busDown.Load() }
+
+// beginGrace records that heartbeat timeouts have just restarted. The grace period lasts for the shortest of them.
+func (m *Monitor) beginGrace() {
+	timeout := m.rules.Default.HeartbeatTimeout
+	for group := range m.rules.Groups {
+		timeout = min(timeout, m.rules.Timeout(group))
+	}
+	m.graceUntil.Store(m.opts.Now().Add(timeout).UnixNano())
+}
+
+// GraceUntil returns the end of the grace period after a failover, a pause or an outage of the bus. The affected peers
+// do not turn stale before it. It returns the zero time if there is no such period now.
+func (m *Monitor) GraceUntil(now time.Time) time.Time {
+	if until := time.Unix(0, m.graceUntil.Load()); now.Before(until) {
+		return until
+	}
+	return time.Time{}
+}
+
+// CountHeartbeat adds a heartbeat to Activity.
+func (m *Monitor) CountHeartbeat() { m.heartbeats.Add(1) }
+
+// CountRenewal adds a lease renewal to Activity.
+func (m *Monitor) CountRenewal() { m.renewals.Add(1) }
+
+// Activity returns how many heartbeats and lease renewals this process has handled. Most of them store nothing, so
+// live pages need these counts to notice them.
+func (m *Monitor) Activity() (heartbeats, renewals uint64) {
+	return m.heartbeats.Load(), m.renewals.Load()
+}

@@ -1,0 +1,78 @@
+package monitor
+
+import (
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/presence"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// peerCache has the stored record of each peer in a hash map. A lookup in the state's tree would make each heartbeat
+// slower in a large fleet.
+type peerCache struct {
+	mu     sync.RWMutex
+	byName map[string]*state.Peer
+}
+
+func (c *peerCache) put(name string, p *state.Peer) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.byName[name] = p
+}
+
+func (c *peerCache) delete(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.byName, name)
+}
+
+func (c *peerCache) clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	clear(c.byName)
+}
+
+// Peer returns the newest stored record of a peer in constant time, or nil.
+func (m *Monitor) Peer(name string) *state.Peer {
+	m.peers.mu.RLock()
+	defer m.peers.mu.RUnlock()
+	return m.peers.byName[name]
+}
+
+// track caches a peer's record, and starts its heartbeat timeout if that applies to its status.
+func (m *Monitor) track(name string, p *state.Peer) {
+	m.peers.put(name, p)
+	if p.HasTimeout() {
+		m.Presence.Expect(name, m.rules.Timeout(p.Group))
+	}
+}
+
+// Record notes a heartbeat in memory, and restarts the timeouts that it affects. v is the newest stored state.
+func (m *Monitor) Record(
+	v *state.State, now time.Time, name string, hb *model.Heartbeat, from model.Entrance,
+) presence.Arrival {
+	a := m.Presence.Record(now, name, hb, m.rules.Timeout(hb.Group), from == model.EntranceBus)
+	if a.Newest {
+		m.timeProgress(name, hb, a.Progressed)
+		m.recordWork(v, now, hb)
+	}
+	return a
+}
+
+// timeProgress restarts a peer's progress timeout when its count changes or its work begins. A peer without work in
+// flight, or without a count, has no such timeout.
+func (m *Monitor) timeProgress(name string, hb *model.Heartbeat, progressed bool) {
+	after := m.rules.StuckAfter(hb.Group)
+	switch {
+	case !hb.HasProgress || hb.InFlightCount == 0 || after <= 0:
+		m.Progress.Remove(name)
+	case progressed:
+		m.Progress.Remove(name)
+		m.Progress.Start(name, after)
+	}
+}
+
+// Delivered notes that a heartbeat reply included an assignment. A later entry records that.
+func (m *Monitor) Delivered(assignmentID string) { m.delivered.add(assignmentID) }

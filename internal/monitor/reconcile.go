@@ -1,0 +1,145 @@
+package monitor
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// pollEvery is the longest time for which the writer waits before it checks the deadlines again.
+const pollEvery = 50 * time.Millisecond
+
+// UntilDue returns how long the writer may wait for a command. Heartbeat timeouts, leases and drain deadlines shorten
+// the wait, so that their events follow within milliseconds.
+func (m *Monitor) UntilDue(v *state.State) time.Duration {
+	wait := m.Leases.UntilExpiry(m.Presence.UntilExpiry(pollEvery))
+	now := m.opts.Now()
+	for p := range v.Peers.DrainExpired(now.Add(wait)) {
+		wait = p.Drain.Deadline.Sub(now)
+		break
+	}
+	return max(wait, time.Millisecond)
+}
+
+// Reconcile adds the effects of expired timeouts and of earlier changes to an entry, until the entry is full.
+func (m *Monitor) Reconcile(d *state.Draft) {
+	m.announceTerm(d)
+	m.reportRollback(d)
+	d.QuietUntil = m.GraceUntil(d.Now)
+	unrecorded := m.rules.Deliver(d, m.delivered.take())
+	m.delivered.add(unrecorded...)
+	if d.PlacementsPending() { // placements can fill many entries, and crash detection must not wait for them
+		m.expireDisconnected(d)
+		m.expirePeers(d)
+	}
+	m.rules.Reconcile(d)
+	if d.Full() {
+		return
+	}
+	m.expireDisconnected(d)
+	m.expirePeers(d)
+	m.reconcileStalls(d)
+	for name := range m.Progress.PopExpired() {
+		beat := m.Presence.Newest(name)
+		m.rules.MarkStuck(d, name, beat.Progress, beat.InFlightCount, beat.ProgressAt)
+		if d.Full() {
+			return
+		}
+	}
+	for name := range m.Leases.PopExpired() {
+		m.rules.ExpireElection(d, name, m.Leases.RenewedAt(name))
+		if d.Full() {
+			return
+		}
+	}
+	m.rules.Reconcile(d) // the timeouts have marked more records as dirty
+	m.rules.ForgetEvents(d, m.opts.JournalSize)
+}
+
+// announceTerm emits leader.changed in the first entry of a term.
+func (m *Monitor) announceTerm(d *state.Draft) {
+	if m.announced >= d.Epoch {
+		return
+	}
+	d.Emit(model.EventLeaderChanged, model.EventData{
+		Identity: m.opts.Elector.Identity(), PreviousIdentity: lastLeader(&d.State),
+	})
+	d.RecordTerm()
+	m.announced = d.Epoch
+}
+
+// lastLeader returns the identity in the newest leader.changed event, or "" if the journal has dropped it.
+func lastLeader(v *state.State) string {
+	for _, entry := range v.Events.Backward() {
+		for _, e := range slices.Backward(entry.Events) {
+			if e.Type == model.EventLeaderChanged {
+				return e.Decode().Data.Identity
+			}
+		}
+	}
+	return ""
+}
+
+// reportRollback emits store.rolled_back if the store has noticed that it lost acknowledged entries.
+func (m *Monitor) reportRollback(d *state.Draft) {
+	witness, can := m.opts.Store.(ledger.Witness)
+	if !can {
+		return
+	}
+	if r := witness.TakeRollback(); r != nil {
+		m.opts.Logger.Error("store rolled back: acknowledged changes are lost", "lost_since", r.Since,
+			"last_kept", r.Kept, "last_lost", r.Lost)
+		d.Emit(model.EventStoreRolledBack, model.EventData{LostSince: r.Since, LastKept: r.Kept, LastLost: r.Lost})
+	}
+}
+
+// timedOut lists peers of one group that timed out together.
+type timedOut struct {
+	group string
+	names []string
+	// massChecked is true once the rules have checked these peers for mass staleness.
+	massChecked bool
+}
+
+// expirePeers applies the expired heartbeat timeouts, group by group, until the entry is full.
+func (m *Monitor) expirePeers(d *state.Draft) {
+	byGroup := map[string][]string{}
+	for name := range m.Presence.PopExpired() {
+		group := state.GroupOf(name)
+		byGroup[group] = append(byGroup[group], name)
+	}
+	for _, group := range slices.Sorted(maps.Keys(byGroup)) {
+		slices.Sort(byGroup[group]) // so that the events do not depend on the order of simultaneous heartbeats
+		m.timedOut = append(m.timedOut, timedOut{group: group, names: byGroup[group]})
+	}
+	for len(m.timedOut) > 0 && !d.Full() {
+		batch := &m.timedOut[0]
+		if !batch.massChecked {
+			m.rules.DetectMassStaleness(d, batch.group, batch.names)
+			batch.massChecked = true
+		}
+		for len(batch.names) > 0 && !d.Full() {
+			m.expirePeer(d, batch.names[0])
+			batch.names = batch.names[1:]
+		}
+		if len(batch.names) == 0 {
+			m.timedOut = m.timedOut[1:]
+		}
+	}
+}
+
+// expirePeer applies one peer's timeout, unless a heartbeat has arrived since it expired.
+func (m *Monitor) expirePeer(d *state.Draft, name string) {
+	p := d.Peers.Get(name)
+	if p == nil || p.LastSeen.Equal(d.Now.UTC()) { // this entry has removed the peer, or has a heartbeat of it
+		return
+	}
+	resumed := m.Presence.Resume(name)
+	if !resumed {
+		m.rules.ExpirePeer(d, name, m.Presence.LastSeen(name))
+	}
+}

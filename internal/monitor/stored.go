@@ -1,0 +1,44 @@
+package monitor
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Stored updates the timeouts after an entry was stored, logs its events, and wakes the held heartbeats that it affects.
+func (m *Monitor) Stored(d *state.Draft) {
+	for _, name := range d.WrittenPeers() {
+		m.updatePeer(d.Now, name, d.Peers.Get(name))
+	}
+	m.logEntry(d)
+	for _, name := range d.WrittenElections() {
+		m.Leases.Remove(name) // a new term must not inherit the rest of the previous lease
+		if e := d.Elections.Get(name); e.Active() {
+			m.Leases.Start(name, e.TTL)
+		}
+	}
+	m.Held.wake(d.WrittenPeers()...)
+	m.Held.wake(d.ChangedReplies()...)
+	for _, group := range d.Redeclared() {
+		m.Held.wake(m.Held.peersOf(group)...)
+	}
+}
+
+// updatePeer adjusts a peer's timeouts to its new record. p is nil if the peer was removed.
+func (m *Monitor) updatePeer(now time.Time, name string, p *state.Peer) {
+	if p == nil || (p.Gone() && !p.Leaving()) {
+		m.timeStalls(now, state.PeerKeyOf(name), nil)
+	}
+	if p == nil {
+		m.peers.delete(name)
+		m.Presence.Remove(name)
+		m.Progress.Remove(name)
+		return
+	}
+	if p.Status == model.StatusTerminated && p.Since.Equal(now) {
+		m.Presence.ForgetWork(name)
+	}
+	m.track(name, p)
+}

@@ -1,0 +1,53 @@
+package query
+
+import (
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// AssignmentQuery filters and pages assignments.
+type AssignmentQuery struct {
+	model.Page
+	Group            string
+	TargetInstanceID string
+	State            []model.AssignmentState
+}
+
+// AssignmentByID returns one assignment, or ErrNotFound.
+func (rd *Reader) AssignmentByID(id string) (state.Assignment, error) {
+	if r := rd.view().Assignments.Get(id); r != nil {
+		return *r, nil
+	}
+	return state.Assignment{}, model.NotFound("assignment", id)
+}
+
+// Assignments returns one page of assignments, newest first.
+func (rd *Reader) Assignments(q AssignmentQuery) (model.List[state.Assignment], error) {
+	list := listing[*state.Assignment, state.Assignment]{
+		kind: "a", of: rd.view().Assignments.Newest(state.Narrowest(q.Group, q.TargetInstanceID, ""), q.State...),
+		show: func(r *state.Assignment) state.Assignment { return *r },
+	}
+	if q.Group != "" && q.TargetInstanceID != "" {
+		list.matches = func(r *state.Assignment) bool { return q.Group == r.Group }
+	}
+	return list.page(q.Page)
+}
+
+// PlanByID returns one plan, or ErrNotFound.
+func (rd *Reader) PlanByID(id string) (state.Plan, error) {
+	if r := rd.view().Plans.Get(id); r != nil {
+		return *r, nil
+	}
+	return state.Plan{}, model.NotFound("plan", id)
+}
+
+// Plans returns the plans of a group ("" for all), newest first.
+func (rd *Reader) Plans(group string) []state.Plan {
+	plans := []state.Plan{}
+	for _, r := range rd.view().Plans.Newest() {
+		if group == "" || group == r.Group {
+			plans = append(plans, *r)
+		}
+	}
+	return plans
+}

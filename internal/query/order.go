@@ -1,0 +1,69 @@
+package query
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// PeerOrder is how a list of peers is ordered.
+type PeerOrder string
+
+// The orders of peers. The default order is by group and instance id, which also breaks ties in the others.
+const (
+	// OrderUrgency lists departed peers with open orphans first (oldest first), and then draining peers (earliest
+	// deadline first). Stuck, stale, healthy and terminated peers follow.
+	OrderUrgency PeerOrder = "urgency"
+	// OrderLastSeen lists the peer with the oldest last heartbeat first.
+	OrderLastSeen PeerOrder = "last_seen"
+	// OrderLoad begins with the highest load factor.
+	OrderLoad PeerOrder = "load"
+	// OrderLabel is by the value of one label, then by urgency; peers without it come last.
+	OrderLabel PeerOrder = "label"
+)
+
+// sorted reads all matching peers, and sorts them in the query's order.
+func (rd *Reader) sorted(q *PeerQuery, peers state.List[*state.Peer]) state.List[*state.Peer] {
+	byKey := map[string]*state.Peer{}
+	for name, r := range peers.From("") {
+		if q.Matches(r) {
+			byKey[rd.sortKey(q, r)+name] = r
+		}
+	}
+	return state.Sorted(byKey)
+}
+
+// OrderLabel lists the peers that have the label first.
+const (
+	rankLabelled   = "0"
+	rankUnlabelled = "1"
+)
+
+// sortKey returns a peer's key in the query's order. The caller appends the peer's name to break ties.
+func (rd *Reader) sortKey(q *PeerQuery, r *state.Peer) string {
+	switch q.Order {
+	case OrderUrgency:
+		return urgency(r)
+	case OrderLastSeen:
+		lastSeen := latest(r.LastSeen, rd.monitor.Presence.LastSeen(r.Name()))
+		if lastSeen.IsZero() {
+			return fmt.Sprintf("%020d", int64(math.MaxInt64)) // peers without any heartbeat come last
+		}
+		return fmt.Sprintf("%020d", lastSeen.UnixNano())
+	case OrderLoad:
+		const most = 1e12
+		return fmt.Sprintf("%020d", int64((most-min(max(rd.monitor.Presence.Newest(r.Name()).LoadFactor, 0), most))*1e6))
+	case OrderLabel:
+		if value, is := r.Labels[q.OrderLabel]; is {
+			return rankLabelled + value + "\x00" + urgency(r)
+		}
+		return rankUnlabelled + urgency(r)
+	}
+	return ""
+}
+
+func urgency(r *state.Peer) string {
+	rank, since := r.Urgency()
+	return rank + since
+}

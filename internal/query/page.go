@@ -1,0 +1,112 @@
+package query
+
+import (
+	"iter"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// MaxExamined limits how many records one search request reads. In a longer list, the search stops there and returns a
+// cursor. The total then counts only the matches that were found.
+const MaxExamined = 20_000
+
+// listing describes how to cut one page out of a sorted list of records.
+type listing[R, T any] struct {
+	// kind says which list a cursor belongs to.
+	kind string
+	of   state.List[R]
+	// matches applies the filters that no index covers. If it is nil, only the records of the page are read.
+	matches func(R) bool
+	show    func(R) T
+	// bounded limits a search to MaxExamined records.
+	bounded bool
+}
+
+func (l *listing[R, T]) page(p model.Page) (model.List[T], error) {
+	list := model.List[T]{Items: []T{}, Partial: l.matches != nil && l.bounded && l.of.Len > MaxExamined}
+	limit, after, err := p.Read(l.kind)
+	if err != nil {
+		return list, err
+	}
+	begin := after
+	whole := l.matches != nil && !list.Partial
+	if whole {
+		begin = ""
+	}
+	examined := 0
+	last := ""
+	for key, r := range l.of.From(begin) {
+		past := key > after
+		if !whole && !past {
+			continue
+		}
+		examined++
+		if l.matches == nil || l.matches(r) {
+			list.Total++
+			if past && len(list.Items) < limit {
+				list.Items = append(list.Items, l.show(r))
+				last = key
+			} else if past && list.NextCursor == "" {
+				list.NextCursor = model.Cursor(l.kind, last)
+			}
+		}
+		if list.Partial && examined == MaxExamined && list.NextCursor == "" {
+			list.NextCursor = model.Cursor(l.kind, key)
+		}
+		if !whole && list.NextCursor != "" {
+			break
+		}
+	}
+	if l.matches == nil {
+		list.Total = l.of.Len
+	}
+	return list, nil
+}
+
+// exactFirst moves the exact matches of a search to the front of a list that is too long for one request. hits has
+// those matches, keyed by what the function name returns for them.
+func exactFirst[R any](of state.List[R], hits map[string]R, name func(string, R) string) state.List[R] {
+	others := state.List[R]{Len: of.Len - len(hits), From: func(from string) iter.Seq2[string, R] {
+		return func(yield func(string, R) bool) {
+			for key, r := range of.From(from) {
+				if _, hit := hits[name(key, r)]; !hit && !yield(key, r) {
+					return
+				}
+			}
+		}
+	}}
+	const beforeAnyKey = "\x00"
+	return state.Union(state.Sorted(hits).Ranked(beforeAnyKey), others)
+}
+
+func ownKey[R any](key string, _ R) string { return key }
+
+func containsFold(text, part string) bool {
+	return part == "" || strings.Contains(strings.ToLower(text), strings.ToLower(part))
+}
+
+// first returns the first n records of a list.
+func first[R any](l state.List[R], n int) (records []R) {
+	if l.Len == 0 {
+		return nil
+	}
+	for _, r := range l.From("") {
+		records = append(records, r)
+		if len(records) == n {
+			break
+		}
+	}
+	return records
+}
+
+func take(names iter.Seq[string], n int) (first []string) {
+	for name := range names {
+		first = append(first, name)
+		if len(first) == n {
+			break
+		}
+	}
+	return first
+}

@@ -1,0 +1,169 @@
+package query
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// HeartbeatView is a peer's newest heartbeat, with the fields that workers send.
+type HeartbeatView struct {
+	Timestamp     time.Time
+	ReceivedAt    time.Time
+	Subscriptions []string
+	InFlightCount int64
+	IsLeader      bool
+	LoadFactor    float64
+	// Progress is nil if the peer sends no progress count.
+	Progress *int64
+}
+
+// ShutdownView is the shutdown notification of a draining or terminated peer.
+type ShutdownView struct {
+	Group                string
+	InstanceID           string
+	Intent               model.Intent
+	InitiatedAt          time.Time
+	ExpectedCompletionAt time.Time
+	// Deadline is ExpectedCompletionAt converted to the service's clock.
+	Deadline time.Time
+	// FinishedAt is when the peer reported that it had stopped; zero if it did not.
+	FinishedAt    time.Time
+	ReceivedAt    time.Time
+	Subscriptions []string
+	InFlightCount int64
+	// Metadata is a JSON object.
+	Metadata    []byte
+	Incarnation string
+}
+
+// Peer is a peer's stored record combined with its newest heartbeat, in the form that readers see.
+type Peer struct {
+	Group      string
+	InstanceID string
+	Status     model.Status
+	Overdue    bool
+	// EndUncertain is true if the drain deadline has passed, and no heartbeat or timeout has shown yet whether the peer
+	// still works.
+	EndUncertain bool
+	// OverdueSince is the drain deadline that has passed. It is zero unless Overdue is true.
+	OverdueSince time.Time
+	// LastSeen is the arrival of the newest heartbeat, or zero if the peer never sent one.
+	LastSeen      time.Time
+	LastHeartbeat *HeartbeatView
+	Shutdown      *ShutdownView
+	// TimeRemaining is the time until the drain deadline, and 0 after it. It is nil without a drain.
+	TimeRemaining *time.Duration
+	Subscriptions []string
+	// ClockSkew is how far the sender's clock is ahead of the service's, estimated from recent heartbeats. It is nil if
+	// they have no timestamps.
+	ClockSkew   *time.Duration
+	Labels      map[string]string
+	Incarnation string
+	FirstSeen   time.Time
+	// Intervals are the newest heartbeat intervals, oldest first (at most 32), for sparklines.
+	Intervals []time.Duration
+	// HeartbeatTimeout is the timeout of the peer's group.
+	HeartbeatTimeout time.Duration
+	// IDConflict is true if two processes send heartbeats under this instance id.
+	IDConflict bool
+	// Stuck is true if the peer has had work in flight without progress for the group's StuckAfter.
+	Stuck bool
+	// ProgressAt is when the peer's progress count last changed, or its work began. It is zero if the peer has no work
+	// in flight or sends no count.
+	ProgressAt time.Time
+	// Flapping is true if the peer turned stale and recovered three times within ten minutes. That ends at
+	// FlappingUntil, unless it happens again.
+	Flapping      bool
+	FlappingUntil time.Time
+	// OpenOrphans counts this peer's open orphans.
+	OpenOrphans int
+	Directives  []state.Directive
+	// Assigned counts the peer's open assignments.
+	Assigned int
+}
+
+// describePeer combines a peer's stored record with its newest heartbeat.
+func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
+	now := rd.now()
+	seen := rd.monitor.Presence.Sighting(r.Name())
+	p := Peer{
+		Group: r.Group, InstanceID: r.ID, Status: r.Status, Overdue: r.Overdue,
+		LastSeen:      latest(r.LastSeen, seen.LastSeen),
+		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
+		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
+		EndUncertain: r.EndUncertain(), Assigned: v.Assignments.CountFor(r.Group, r.ID),
+		HeartbeatTimeout: rd.rules.Timeout(r.Group), Directives: rd.Directives(v, r.Group, r.ID),
+		IDConflict: rules.HasIDConflict(r, now, rd.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,
+	}
+	if !seen.ReceivedAt.IsZero() {
+		p.LastHeartbeat = &HeartbeatView{
+			Timestamp: seen.Timestamp, ReceivedAt: seen.ReceivedAt, Subscriptions: r.Reported,
+			InFlightCount: seen.InFlightCount, IsLeader: seen.IsLeader, LoadFactor: seen.LoadFactor,
+		}
+		if seen.HasProgress {
+			p.LastHeartbeat.Progress = &seen.Progress
+			if seen.InFlightCount > 0 {
+				p.ProgressAt = seen.ProgressAt
+			}
+		}
+	}
+	if seen.Known {
+		skew := -seen.Offset
+		p.ClockSkew = &skew
+	}
+	if r.Flapping {
+		p.FlappingUntil = r.Swings[len(r.Swings)-1].Add(model.FlappingWindow)
+	}
+	for range r.Episode.Open() {
+		p.OpenOrphans++
+	}
+	if r.Drain != nil {
+		left := time.Duration(0)
+		if r.Status == model.StatusDraining {
+			left = max(r.Drain.Deadline.Sub(now), 0)
+		}
+		p.Shutdown = DescribeShutdown(r)
+		p.TimeRemaining = &left
+		if r.Overdue {
+			p.OverdueSince = r.Drain.Deadline
+		}
+	}
+	return p
+}
+
+// Peer returns one peer, or ErrNotFound.
+func (rd *Reader) Peer(k model.PeerKey) (Peer, error) {
+	v := rd.view()
+	if r := v.Peers.Get(state.Name(k.Group, k.InstanceID)); r != nil {
+		return rd.describePeer(v, r), nil
+	}
+	return Peer{}, model.NotFound("peer", k.Group+"/"+k.InstanceID)
+}
+
+// DescribeShutdown returns the shutdown notification of a peer, which must have a drain.
+func DescribeShutdown(p *state.Peer) *ShutdownView {
+	n := p.Drain
+	return &ShutdownView{
+		Group: p.Group, InstanceID: p.ID, Intent: n.Intent, InitiatedAt: n.InitiatedAt,
+		ExpectedCompletionAt: n.ExpectedCompletionAt, Deadline: n.Deadline, ReceivedAt: n.ReceivedAt,
+		Subscriptions: p.Serves, InFlightCount: n.InFlightCount, Metadata: n.Metadata, Incarnation: n.Incarnation,
+		FinishedAt: n.FinishedAt,
+	}
+}
+
+// Directives returns a peer's directives that have not expired.
+func (rd *Reader) Directives(v *state.State, group, id string) []state.Directive {
+	if v.Directives.Len() == 0 {
+		return nil
+	}
+	var list []state.Directive
+	for _, r := range v.Directives.All(group, id) {
+		if rd.now().Before(r.ExpiresAt) {
+			list = append(list, *r)
+		}
+	}
+	return list
+}

@@ -1,0 +1,88 @@
+package query
+
+import (
+	"context"
+	"iter"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// eventsAfter yields the journal's events that follow a position, oldest first.
+func eventsAfter(v *state.State, after Position) iter.Seq2[Position, *state.Event] {
+	return func(yield func(Position, *state.Event) bool) {
+		for name, r := range v.Events.From(state.EventName(after.Revision)) {
+			at := Position{Revision: state.EventNumber(name)}
+			for i := range r.Events {
+				at.Index = i
+				if (after == Position{} || after.Before(at)) && !yield(at, &r.Events[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// entry decodes a stored event for readers.
+func entry(at Position, e *state.Event) JournalEntry {
+	return JournalEntry{Position: at, Raw: e.JSON, Event: e.Decode()}
+}
+
+// undecoded is like entry, but sets only the fields that filters need. That avoids parsing JSON, which every open
+// stream would repeat.
+func undecoded(at Position, e *state.Event) JournalEntry {
+	return JournalEntry{Position: at, Raw: e.JSON, Event: model.Event{
+		Type: e.Type, Data: model.EventData{Group: e.Group, InstanceID: e.InstanceID},
+	}}
+}
+
+// Head returns the position of the newest event.
+func (rd *Reader) Head() Position { return head(rd.view()) }
+
+func head(v *state.State) Position {
+	name, r := v.Events.Last()
+	if r == nil {
+		return Position{}
+	}
+	return Position{Revision: state.EventNumber(name), Index: len(r.Events) - 1}
+}
+
+// After returns up to limit events that follow a position. If there are none, it waits until there is one or ctx ends.
+// It returns ErrGap if the journal has dropped the position, or the store was restored since.
+//
+// The journal's newest event is included even if the filter rejects it, so that the caller's position advances. Each
+// Event has only its type, group and instance id. Raw has the complete JSON.
+func (rd *Reader) After(
+	ctx context.Context, pos Position, filter EventQuery, limit int,
+) ([]JournalEntry, error) {
+	for {
+		changed := rd.signals.events.on(filter.Group)
+		v := rd.view()
+		last := head(v)
+		if pos != (Position{}) && (last.Before(pos) || v.Events.Get(state.EventName(pos.Revision)) == nil) {
+			return nil, model.ErrGap
+		}
+		var entries []JournalEntry
+		for at, e := range eventsAfter(v, pos) {
+			if at != last && !filter.Matches(e.Type, e.Group, e.InstanceID) {
+				continue
+			}
+			entries = append(entries, undecoded(at, e))
+			if len(entries) == limit {
+				break
+			}
+		}
+		if len(entries) > 0 {
+			return entries, nil
+		}
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		changed.wait(ctx)
+		// While this stream waited, other groups' events may have pushed its position out of the journal. It has missed
+		// nothing, so it resumes at the last of those.
+		if quiet := rd.signals.events.quietThrough(changed); pos.Before(quiet) {
+			pos = Position{Revision: quiet.Revision, Index: quiet.Index - 1}
+		}
+	}
+}

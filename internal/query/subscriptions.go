@@ -1,0 +1,128 @@
+package query
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Subscription is a named unit of work, with the peers that report it.
+type Subscription struct {
+	Group string
+	Name  string
+	// ServedBy names up to 20 healthy peers that report the subscription, and Serving counts them all. OtherBy and
+	// Other do the same for the peers that had it when they left, or dropped it.
+	ServedBy, OtherBy []string
+	Serving, Other    int
+	// Leaving is a peer that announced its shutdown and may still work on the subscription, or nil.
+	Leaving *Peer
+	// ConflictSince is set while several healthy peers serve the subscription in a group that does not allow that.
+	ConflictSince time.Time
+	// Claim is the active claim, Orphan the newest unresolved orphan.
+	Claim  *Claim
+	Orphan *Orphan
+	// Placement is nil unless the subscription is declared or offered.
+	Placement *state.Placement
+}
+
+// SubscriptionQuery filters and pages subscriptions that any peer lists. Order is by group, then name.
+type SubscriptionQuery struct {
+	model.Page
+	Group string
+	// Q matches a substring of the name, case-insensitively.
+	Q string
+}
+
+// Subscription returns a subscription with its peers, or ErrNotFound if no peer lists it.
+func (rd *Reader) Subscription(k model.SubscriptionKey) (Subscription, error) {
+	v := rd.view()
+	sub := rd.describeSubscription(v, k)
+	if sub.Serving+sub.Other == 0 {
+		return Subscription{}, model.NotFound("subscription", k.Group+"/"+k.Subscription)
+	}
+	return sub, nil
+}
+
+func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) Subscription {
+	sub := Subscription{Group: k.Group, Name: k.Subscription}
+	name := state.Name(k.Group, k.Subscription)
+	sub.ServedBy, sub.Serving = named(v.Peers.Serving(k.Group, k.Subscription))
+	sub.OtherBy, sub.Other = named(v.Peers.FormerlyServing(k.Group, k.Subscription))
+	sub.Placement = v.Placements.Get(name)
+	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated),
+		v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining)); p != nil {
+		sub.Leaving = new(rd.describePeer(v, p))
+	}
+	if conflict := v.Conflicts.Get(name); conflict != nil && conflict.Announced {
+		sub.ConflictSince = conflict.Since
+	}
+	if r := v.Claims.Get(name); r.Active() {
+		claim := rd.DescribeClaim(v, r)
+		sub.Claim = &claim
+	}
+	if p := v.Peers.OrphanOwner(k.Group, k.Subscription); p != nil {
+		o := p.Episode.Find(k.Subscription)
+		if o.State != model.OrphanResolved {
+			orphan := rd.DescribeOrphan(v, p.RefTo(o))
+			sub.Orphan = &orphan
+		}
+	}
+	return sub
+}
+
+// Subscriptions returns one page of the subscriptions that peers serve, or served when they left, sorted by group and
+// name.
+func (rd *Reader) Subscriptions(q SubscriptionQuery) (model.List[Subscription], error) {
+	v := rd.view()
+	list := listing[model.SubscriptionKey, Subscription]{
+		kind: "s", of: v.Peers.Subscriptions(q.Group), bounded: true,
+		show: func(k model.SubscriptionKey) Subscription { return rd.describeSubscription(v, k) },
+	}
+	if q.Q == "" {
+		return list.page(q.Page)
+	}
+	list.matches = func(k model.SubscriptionKey) bool { return containsFold(k.Subscription, q.Q) }
+	if list.of.Len > MaxExamined {
+		hits := map[string]model.SubscriptionKey{}
+		for _, p := range peersOf(v, q.Group, q.Q).From("") {
+			hits[state.Name(p.Group, q.Q)] = model.SubscriptionKey{Group: p.Group, Subscription: q.Q}
+		}
+		list.of = exactFirst(list.of, hits, ownKey)
+	}
+	return list.page(q.Page)
+}
+
+// Conflict is one subscription that more than one healthy peer reports for longer than a timeout.
+type Conflict struct {
+	Group        string
+	Subscription string
+	Peers        []string
+	Since        time.Time
+}
+
+// OrphanedSubscriptions maps each draining, terminated or stale peer of a group to the subscriptions that it had. It
+// includes those that were taken over.
+func (rd *Reader) OrphanedSubscriptions(group string) map[string][]string {
+	gone := map[string][]string{}
+	for _, p := range rd.view().Peers.Select(group, "", "", (*state.Peer).Gone).From("") {
+		if len(p.Serves) > 0 {
+			gone[p.ID] = p.Serves
+		}
+	}
+	return gone
+}
+
+// Conflicts returns up to limit subscriptions that several healthy peers have served for longer than a timeout.
+func (rd *Reader) Conflicts(group string, limit int) (list []Conflict) {
+	v := rd.view()
+	for _, r := range v.Conflicts.Announced(group).From("") {
+		if len(list) == limit {
+			break
+		}
+		by, _ := named(v.Peers.Serving(r.Group, r.Subscription))
+		list = append(list, Conflict{Group: r.Group, Subscription: r.Subscription, Peers: by, Since: r.Since})
+	}
+	return list
+}

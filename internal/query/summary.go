@@ -1,0 +1,129 @@
+package query
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Leader identifies the replica that leads.
+type Leader struct {
+	// Identity is the leader's identity, or "" if there is no leader.
+	Identity string
+	// IsLeader is true if this replica leads.
+	IsLeader bool
+	Epoch    uint64
+	// Replica is this replica's identity.
+	Replica string
+}
+
+// MaxGroups is how many groups the dashboard offers in its group filter.
+const MaxGroups = 200
+
+// GroupSummary has the counts of one group's peers, orphans and subscriptions.
+type GroupSummary struct {
+	Group string
+	Peers map[model.Status]int
+	// EndUncertain and Overdue count the terminated peers that may still work: see Peer.
+	EndUncertain, Overdue int
+	// Stuck and Flapping count the peers that are stuck, or flapping. Peers counts them too, by their status.
+	Stuck, Flapping int
+	// OpenOrphans counts the unresolved orphans, delayed ones included.
+	OpenOrphans      int
+	OpenClaims       int
+	Conflicts        int
+	HeartbeatTimeout time.Duration
+	// MassStaleUntil is when the group's delayed orphans open. It is zero unless the group is in mass staleness.
+	MassStaleUntil time.Time
+	Shared         bool
+	Subscriptions  Counts
+	Stalled        int
+}
+
+// Summary has the counts of all groups, and the health of the service. Its cost does not grow with the number of peers.
+type Summary struct {
+	// GroupSummary counts all groups together.
+	GroupSummary
+
+	Now        time.Time
+	Groups     []GroupSummary
+	TotalPeers int
+	Leader     Leader
+	Parts      []model.PartHealth
+	// Replicas are the registered replicas, including this one. It is empty if the store allows only one.
+	Replicas []model.ReplicaView
+	// CrashDetectionSuspended is true while the bus is down. Peers that send heartbeats over it do not turn stale then.
+	CrashDetectionSuspended bool
+	// GraceUntil is the end of the grace period after a failover, a pause or a bus outage, or zero. The affected peers
+	// do not turn stale before it.
+	GraceUntil time.Time
+}
+
+// Summary returns the counts of every group, and the health of the service.
+func (rd *Reader) Summary() Summary {
+	v := rd.view()
+	return rd.summary(v, slices.Collect(groupNames(v)))
+}
+
+// Groups returns one page of the groups' summaries, sorted by name.
+func (rd *Reader) Groups(p model.Page) (model.List[GroupSummary], error) {
+	v := rd.view()
+	list := listing[string, GroupSummary]{
+		kind: "g", of: v.Groups(),
+		show: func(group string) GroupSummary { return rd.groupSummary(v, group) },
+	}
+	return list.page(p)
+}
+
+// troubledGroups is how many groups with conflicts Glance includes beyond MaxGroups, and also how many in mass
+// staleness.
+const troubledGroups = 20
+
+// Glance is like Summary, but lists a bounded number of groups: the first MaxGroups, the given one, and some with
+// problems.
+func (rd *Reader) Glance(group string) Summary {
+	v := rd.view()
+	groups := slices.Concat(take(groupNames(v), MaxGroups+1), []string{group},
+		take(v.Conflicts.Groups(), troubledGroups), take(v.StaleGroups.Delayed(), troubledGroups))
+	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
+	slices.Sort(groups)
+	return rd.summary(v, slices.Compact(groups))
+}
+
+func (rd *Reader) summary(v *state.State, groups []string) Summary {
+	now := rd.now()
+	all := rd.groupSummary(v, "")
+	sum := Summary{
+		Now: now, GraceUntil: rd.monitor.GraceUntil(now), CrashDetectionSuspended: rd.monitor.IsBusDown(),
+		Leader: rd.replica.Leader(), Parts: rd.replica.Health(), Replicas: rd.replica.Replicas(), GroupSummary: all,
+		TotalPeers: v.Peers.Len(),
+	}
+	for _, group := range groups {
+		sum.Groups = append(sum.Groups, rd.groupSummary(v, group))
+	}
+	return sum
+}
+
+func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
+	g := GroupSummary{
+		Group: group, Peers: map[model.Status]int{}, Overdue: v.Peers.Overdue(group),
+		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
+		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group), EndUncertain: v.Peers.EndUncertain(group),
+		HeartbeatTimeout: rd.rules.Timeout(group), Shared: rd.rules.Shared(group),
+		Subscriptions: countsOf(v, group), Stalled: v.Stalls.In(group),
+	}
+	if w := v.StaleGroups.Get(group); w != nil {
+		g.MassStaleUntil = w.DelayedUntil
+	}
+	for _, s := range model.Statuses() {
+		if n := v.Peers.CountIn(group, s); n > 0 {
+			g.Peers[s] = n
+		}
+	}
+	return g
+}
+
+// HeldHeartbeats returns the number of heartbeat requests that wait for a change.
+func (rd *Reader) HeldHeartbeats() int { return rd.monitor.Held.Count() }

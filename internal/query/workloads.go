@@ -1,0 +1,93 @@
+package query
+
+import (
+	"cmp"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Workload is a group's declaration with its current counts. UpdatedAt is zero if the group has no declaration, and its
+// workers only offer subscriptions.
+type Workload struct {
+	state.Workload
+	Counts
+}
+
+// Counts counts a group's declared and offered subscriptions by condition. Missing includes Unserved, whose alarm has
+// been raised.
+type Counts struct{ Declared, Served, Missing, Unserved, Paused int }
+
+func countsOf(v *state.State, group string) Counts {
+	in := func(c state.Condition) int { return v.Placements.In(group, c) }
+	return Counts{
+		Declared: in(""), Served: in(state.Served), Missing: in(state.Missing) + in(state.Unserved),
+		Unserved: in(state.Unserved), Paused: in(state.Paused),
+	}
+}
+
+// Move is a handover of one subscription from one worker to another.
+type Move = rules.Move
+
+// Placement is a subscription that should run, with its owner and its current state.
+type Placement struct {
+	state.Placement
+
+	// Obstacle is the reason why the subscription is not served, or "".
+	Obstacle string
+	// ServedBy names up to 20 healthy peers that report the subscription. Lag is the largest lag among them and the
+	// owner.
+	ServedBy []string
+	Lag      *Lag
+}
+
+// Workload returns a group's workload, or ErrNotFound if the group neither declares nor offers subscriptions.
+func (rd *Reader) Workload(group string) (Workload, error) {
+	v := rd.view()
+	if group == "" || v.Workloads.Get(group) == nil && v.Placements.In(group, "") == 0 {
+		return Workload{}, model.NotFound("workload", group)
+	}
+	return DescribeWorkload(v, group), nil
+}
+
+// DescribeWorkload returns a group's declaration, or the defaults, with its current counts.
+func DescribeWorkload(v *state.State, group string) Workload {
+	return Workload{
+		*cmp.Or(v.Workloads.Get(group), &state.Workload{Workload: model.DefaultWorkload(group)}), countsOf(v, group),
+	}
+}
+
+// DescribePlacement adds the obstacle, the serving peers and the lag to a stored placement.
+func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placement {
+	p := Placement{Placement: *x, Obstacle: rules.Obstacle(v, x)}
+	p.ServedBy, _ = named(v.Peers.Serving(x.Group, x.Subscription))
+	for _, id := range append([]string{x.Owner.ID}, p.ServedBy...) {
+		lag, known := rd.monitor.Lags.Of(model.PeerKey{Group: x.Group, InstanceID: id}, x.Subscription)
+		if known && (p.Lag == nil || lag.BehindSeconds > p.Lag.BehindSeconds) {
+			p.Lag = new(lagIn(v, &lag))
+		}
+	}
+	return p
+}
+
+// Placement returns a subscription that should run, or ErrNotFound.
+func (rd *Reader) Placement(k model.SubscriptionKey) (Placement, error) {
+	v := rd.view()
+	x := v.Placements.Get(state.Name(k.Group, k.Subscription))
+	if x == nil || x.Retired {
+		return Placement{}, model.NotFound("subscription", k.Group+"/"+k.Subscription)
+	}
+	return rd.DescribePlacement(v, x), nil
+}
+
+// Placements returns one page of a group's declared and offered subscriptions that are in one of the conditions. "" is
+// all groups, and no condition is any.
+func (rd *Reader) Placements(group string, p model.Page, in ...state.Condition) (model.List[Placement], error) {
+	v := rd.view()
+	list := listing[*state.Placement, Placement]{
+		kind: "w", of: v.Placements.Select(group, in...),
+		show: func(x *state.Placement) Placement { return rd.DescribePlacement(v, x) },
+	}
+	return list.page(p)
+}
