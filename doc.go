@@ -7,7 +7,8 @@
 //   - internal/state: the stored records, in tables
 //   - internal/rules: what heartbeats, notifications, claims and the passing of time do to it; one of them, with the
 //     table of its tests
-//   - internal/coordinator: the use cases, a file each, on the ledger that one replica writes
+//   - internal/coordinator: the commands, a file each, on the ledger that one replica writes
+//   - internal/monitor: the timeouts that the leader keeps in memory; internal/query: the reads
 //   - internal/api: the HTTP entrance, generated from openapi.yaml, with thin handlers
 //   - internal/app: how the parts are put together, run and stopped
 //   - docs/architecture.md and docs/decisions.md: the rest, and the reasons

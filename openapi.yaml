@@ -1500,6 +1500,8 @@ paths:
       x-coordsvc-binding: {covers: group, group: body.group, default: default}
       summary: Propose a peer for each open orphan
       description: |
+        Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
+
         The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
         that are neither stuck nor asked to drain, and that send no `can_serve`.
         It gives a reason for each choice. It assigns nothing, and moves no

@@ -108,7 +108,8 @@ func (w *Worker) note(reply *answer, err error, sent time.Time) {
 	if reply != nil {
 		w.state.newest = reply
 		w.state.timeout = seconds(reply.HeartbeatTimeoutSeconds)
-		w.state.seen.Status, w.state.seen.AnsweredAt = reply.Status, sent
+		w.state.seen.Status = reply.Status
+		w.state.seen.AnsweredAt = sent
 		w.state.seen.Server = w.replicas.answering()
 		if w.shares != nil {
 			w.applyList(reply)
@@ -132,13 +133,17 @@ func (w *Worker) message() *rest.HeartbeatRequest {
 	}
 	s := &w.state
 	m := &rest.HeartbeatRequest{Progress: s.progress}
-	m.Group, m.InstanceID, m.Incarnation = &w.opts.Group, w.opts.InstanceID, &w.opts.Incarnation
+	m.Group = &w.opts.Group
+	m.InstanceID = w.opts.InstanceID
+	m.Incarnation = &w.opts.Incarnation
 	m.Timestamp = new(time.Now().UTC().Format(time.RFC3339Nano))
-	m.LoadFactor, m.IsLeader = s.loadFactor, s.isLeader
+	m.LoadFactor = s.loadFactor
+	m.IsLeader = s.isLeader
 	if len(s.labels) > 0 {
 		m.Labels = &s.labels
 	}
-	m.Subscriptions, m.InFlightCount = new(slices.Clone(s.subscriptions)), s.inFlight
+	m.Subscriptions = new(slices.Clone(s.subscriptions))
+	m.InFlightCount = s.inFlight
 	if s.departure != nil {
 		s.stopping = unique(append(s.stopping, s.subscriptions...))
 		m.Pending = new(slices.Clone(s.stopping))

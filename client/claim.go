@@ -57,7 +57,8 @@ func retries() *backoff.ExponentialBackOff {
 
 // takeOver claims what others leave.
 func (w *Worker) takeOver(ctx context.Context) {
-	retry, seen := retries(), &rest.OrphanList{}
+	retry := retries()
+	seen := &rest.OrphanList{}
 	for {
 		won := false
 		list, err := w.awaitWork(ctx, seen)

@@ -40,7 +40,11 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 	}
 	err := w.contained("OnDrain", func() error { return w.opts.drained(within, w, departure) })
 	cancel()
-	w.edit(func(s *state) { s.workEnded, s.failure, s.finished = true, err, w.opts.finished(s, err) })
+	w.edit(func(s *state) {
+		s.finished = w.opts.finished(s, err)
+		s.workEnded = true
+		s.failure = err
+	})
 	if err != nil {
 		w.opts.Logger.Warn("the work ended with an error", "instance_id", w.opts.InstanceID, "error", err)
 	}
@@ -59,7 +63,8 @@ func (o *Options) drained(ctx context.Context, w *Worker, d Departure) error {
 	}
 	for {
 		w.mu.Lock()
-		idle, changed := w.state.inFlight == nil || *w.state.inFlight == 0, w.state.changed
+		idle := w.state.inFlight == nil || *w.state.inFlight == 0
+		changed := w.state.changed
 		w.mu.Unlock()
 		if idle {
 			return nil
@@ -125,7 +130,9 @@ func (w *Worker) hurryHandOver() {
 // work has ended.
 func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	w.mu.Lock()
-	d, ended, failure := *w.state.departure, w.state.workEnded, w.state.failure
+	d := *w.state.departure
+	ended := w.state.workEnded
+	failure := w.state.failure
 	body := rest.ShutdownRequest{
 		Group: &w.opts.Group, InstanceID: w.opts.InstanceID, Incarnation: &w.opts.Incarnation,
 		Subscriptions: new(unique(slices.Concat(w.state.leftWith, w.state.subscriptions))),
@@ -144,9 +151,11 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	}
 	left := max(0, time.Until(began.Add(d.Within)))
 	if ended {
-		left, body.InFlightCount = 0, nil
+		left = 0
+		body.InFlightCount = nil
 	}
-	body.Intent, body.DrainTimeoutSeconds = d.Intent, new(left.Seconds())
+	body.Intent = d.Intent
+	body.DrainTimeoutSeconds = new(left.Seconds())
 	if len(d.Metadata) > 0 {
 		text, err := json.Marshal(d.Metadata)
 		if err != nil {
@@ -206,7 +215,9 @@ func (w *Worker) sendEmptyHeartbeat(ctx context.Context) {
 	w.mu.Unlock()
 	if finished {
 		m := w.message()
-		m.Subscriptions, m.Pending, m.InFlightCount = &[]string{}, nil, new(int64(0))
+		m.Subscriptions = &[]string{}
+		m.Pending = nil
+		m.InFlightCount = new(int64(0))
 		_, _ = w.send(ctx, m) // without it, that version waits for a heartbeat timeout
 	}
 }

@@ -113,7 +113,8 @@ func (e *Election) left() time.Duration {
 func (e *Election) set(epoch int64, sent time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.epoch, e.sent = epoch, sent
+	e.epoch = epoch
+	e.sent = sent
 }
 
 // leadRun is one run of Lead.

@@ -46,7 +46,8 @@ func (w *Worker) handle(life context.Context) {
 		case <-w.answered:
 		}
 		w.mu.Lock()
-		newest, leaving := w.state.newest, w.state.departure != nil
+		newest := w.state.newest
+		leaving := w.state.departure != nil
 		w.mu.Unlock()
 		h.notifyLost(ctx, newest.Lost)
 		h.notifyStatus(ctx, newest.Status)
@@ -71,10 +72,12 @@ func (h *handling) notifyStatus(ctx context.Context, status PeerStatus) {
 
 // notifyLost stops what other processes have taken over.
 func (h *handling) notifyLost(ctx context.Context, losses []Loss) {
-	logged, call := h.lost, h.w.opts.OnClaimLost
+	logged := h.lost
+	call := h.w.opts.OnClaimLost
 	h.lost = map[string]bool{}
 	for _, l := range losses {
-		if h.lost[l.Subscription] = true; !logged[l.Subscription] {
+		h.lost[l.Subscription] = true
+		if !logged[l.Subscription] {
 			h.w.opts.Logger.Warn("subscription was taken over", "subscription", l.Subscription, "holder", l.Holder)
 		}
 		// An answer may be to a heartbeat from before the subscription was stopped.

@@ -27,10 +27,14 @@ func (w *Worker) beatHeld(life context.Context) {
 	defer open.Wait()
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
-	retry, timer, ended := retries(), time.NewTimer(0), make(chan exchange)
+	retry := retries()
+	timer := time.NewTimer(0)
+	ended := make(chan exchange)
 	defer timer.Stop()
 	soon := func() { timer.Reset(max(0, heldSpacing-time.Since(w.lastSent))) }
-	for seen, failures := "", 0; ; {
+	seen := ""
+	failures := 0
+	for {
 		select {
 		case <-life.Done():
 			return
@@ -42,7 +46,9 @@ func (w *Worker) beatHeld(life context.Context) {
 				soon()
 			}
 		case <-timer.C:
-			x, m, hold := exchange{sent: time.Now()}, w.message(), w.hold()
+			x := exchange{sent: time.Now()}
+			m := w.message()
+			hold := w.hold()
 			etag := seen
 			open.Go(func() {
 				x.reply, x.err = w.sendHeld(ctx, m, etag, hold)
@@ -51,17 +57,20 @@ func (w *Worker) beatHeld(life context.Context) {
 				case <-ctx.Done():
 				}
 			})
-			w.lastSent, seen = x.sent, ""
+			w.lastSent = x.sent
+			seen = ""
 			timer.Reset(hold + hold/5) // the next one is due by the worker's clock, answered or not
 		case x := <-ended:
-			switch w.noteHeld(x); {
+			w.noteHeld(x)
+			switch {
 			case !x.sent.Equal(w.lastSent): // a newer one is open, as always if a server hangs at a short timeout
 				if x.err != nil && time.Since(w.Snapshot().AnsweredAt) > 3*w.hold() {
 					w.opts.Logger.Warn("heartbeat not accepted", "instance_id", w.opts.InstanceID, "error", x.err)
 				}
 			case x.err != nil:
 				retry.MaxInterval = w.interval
-				if failures++; failures == 1 {
+				failures++
+				if failures == 1 {
 					soon()
 					continue
 				}
@@ -74,7 +83,8 @@ func (w *Worker) beatHeld(life context.Context) {
 				timer.Reset(w.interval)
 			default:
 				retry.Reset()
-				seen, failures = *x.reply.Etag, 0
+				seen = *x.reply.Etag
+				failures = 0
 				soon()
 			}
 		}
@@ -94,7 +104,8 @@ func (w *Worker) sendHeld(
 	var params rest.PostHeldHeartbeatParams
 	limit := w.opts.RequestTimeout
 	if seen != "" {
-		params.Seen, limit = &seen, limit+hold
+		params.Seen = &seen
+		limit += hold
 	}
 	reply, err := askWithin[answer](ctx, w.replicas, limit,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {

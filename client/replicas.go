@@ -190,7 +190,8 @@ func refusal(resp *http.Response, text []byte) *RefusedError {
 	refused := &RefusedError{Status: resp.StatusCode, Detail: http.StatusText(resp.StatusCode)}
 	var problem rest.Problem
 	if json.Unmarshal(text, &problem) == nil && problem.Type != "" {
-		refused.Type, refused.Detail = problem.Type, problem.Title
+		refused.Type = problem.Type
+		refused.Detail = problem.Title
 		if problem.Detail != nil {
 			refused.Detail = *problem.Detail
 		}

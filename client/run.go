@@ -52,7 +52,8 @@ func (s *Share) Report(position int64, behind time.Duration) {
 // InstanceID defaults to the host's name and the process id, Logger to slog's default. Run returns an error only for
 // wrong options, and if the service refuses the first heartbeat.
 func Run(ctx context.Context, o Options, handlers map[string]Handler) error {
-	o.Handlers, o.InstanceID = handlers, orElse(o.InstanceID, DefaultInstanceID())
+	o.Handlers = handlers
+	o.InstanceID = orElse(o.InstanceID, DefaultInstanceID())
 	if o.Handlers == nil {
 		o.Handlers = map[string]Handler{} // Start names the mistake
 	}

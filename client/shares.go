@@ -86,7 +86,10 @@ func newShares(handlers map[string]Handler) (*shares, error) {
 
 // describe fills in the keys of placement.
 func (s *shares) describe(m *rest.HeartbeatRequest, capacity int) {
-	pending, work, cannot, room := []string{}, map[string]rest.Work{}, map[string]string{}, maxRefusals
+	pending := []string{}
+	work := map[string]rest.Work{}
+	cannot := map[string]string{}
+	room := maxRefusals
 	for _, name := range slices.Sorted(maps.Keys(s.running)) {
 		if r := s.running[name]; r.stopping {
 			pending = append(pending, name)
@@ -95,19 +98,25 @@ func (s *shares) describe(m *rest.HeartbeatRequest, capacity int) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.failed)) {
-		if room -= len(name) + len(s.failed[name].reason); room >= 0 {
+		room -= len(name) + len(s.failed[name].reason)
+		if room >= 0 {
 			cannot[name] = s.failed[name].reason
 		}
 	}
-	m.CanServe, m.Capacity, m.Follows = &s.canServe, new(int64(capacity)), new(s.follows)
-	m.Pending, m.Work, m.Cannot = &pending, &work, &cannot
+	m.CanServe = &s.canServe
+	m.Capacity = new(int64(capacity))
+	m.Follows = new(s.follows)
+	m.Pending = &pending
+	m.Work = &work
+	m.Cannot = &cannot
 }
 
 // applyList takes the list of an answer. The lock is held, and the answer is noted.
 func (w *Worker) applyList(reply *answer) {
 	s := w.shares
 	if reply.Serve != nil && reply.Revision != nil && *reply.Revision >= s.follows { // answers may overtake
-		s.follows, s.listed = *reply.Revision, map[string]int64{}
+		s.follows = *reply.Revision
+		s.listed = map[string]int64{}
 		s.stopWhenCutOff = reply.WhenCutOff != nil && *reply.WhenCutOff == rest.CutOffStop
 		for _, g := range *reply.Serve {
 			s.listed[g.Subscription] = g.FencingToken
@@ -119,7 +128,8 @@ func (w *Worker) applyList(reply *answer) {
 
 // checkCutOff drops the list if the worker must stop by itself, and then follows the list. The lock is held.
 func (w *Worker) checkCutOff() {
-	s, left := w.shares, time.Until(w.state.seen.AnsweredAt.Add(w.state.timeout))
+	s := w.shares
+	left := time.Until(w.state.seen.AnsweredAt.Add(w.state.timeout))
 	if s.cutOff != nil {
 		s.cutOff.Stop()
 	}
@@ -139,7 +149,8 @@ func (w *Worker) checkCutOff() {
 
 // followList stops and starts handlers. The lock is held.
 func (w *Worker) followList() {
-	s, serves := w.shares, []string{}
+	s := w.shares
+	serves := []string{}
 	for name, r := range s.running {
 		if !r.stopping && (s.closed || s.listed[name] != r.Token) {
 			r.stopping = true
@@ -154,7 +165,8 @@ func (w *Worker) followList() {
 			serves = append(serves, name)
 		}
 	}
-	if slices.Sort(serves); !slices.Equal(serves, w.state.subscriptions) {
+	slices.Sort(serves)
+	if !slices.Equal(serves, w.state.subscriptions) {
 		w.state.subscriptions = serves
 		w.hurry()
 	}
@@ -175,7 +187,8 @@ func (w *Worker) startHandler(name string, token int64) {
 		defer stop()
 		err := w.contained(name, func() error { return of.handler(ctx, r.Share) })
 		w.edit(func(*state) {
-			if delete(s.running, name); ctx.Err() == nil && w.staying.Err() == nil {
+			delete(s.running, name)
+			if ctx.Err() == nil && w.staying.Err() == nil {
 				reason := cmp.Or(err, errReturned).Error()
 				w.opts.Logger.Warn("handler failed", "subscription", name, "error", reason)
 				s.failed[name] = failure{token, strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")}
@@ -194,7 +207,8 @@ var errReturned = errors.New("the handler returned before its context ended")
 // If it does not answer, or half of the window is over, the worker stops the rest by itself.
 func (w *Worker) drainShares(within time.Duration) {
 	s := w.shares
-	half, slow := time.NewTimer(within/2), time.NewTimer(time.Second)
+	half := time.NewTimer(within / 2)
+	slow := time.NewTimer(time.Second)
 	defer half.Stop()
 	defer slow.Stop()
 	for overdue := false; ; {
@@ -203,7 +217,8 @@ func (w *Worker) drainShares(within time.Duration) {
 			s.closed = true
 			w.followList()
 		}
-		done, kept := len(s.running) == 0, len(w.state.subscriptions)
+		done := len(s.running) == 0
+		kept := len(w.state.subscriptions)
 		w.mu.Unlock()
 		if done {
 			return

@@ -3092,6 +3092,8 @@ type ClientInterface interface {
 
 	// CreatePlanWithBody Propose a peer for each open orphan
 	//
+	// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
+	//
 	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
 	// that are neither stuck nor asked to drain, and that send no `can_serve`.
 	// It gives a reason for each choice. It assigns nothing, and moves no
@@ -3106,6 +3108,8 @@ type ClientInterface interface {
 	CreatePlanWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreatePlan Propose a peer for each open orphan
+	//
+	// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 	//
 	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
 	// that are neither stuck nor asked to drain, and that send no `can_serve`.
@@ -4366,6 +4370,8 @@ func (c *Client) ListPlans(ctx context.Context, params *ListPlansParams, reqEdit
 
 // CreatePlanWithBody Propose a peer for each open orphan
 //
+// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
+//
 // The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
 // that are neither stuck nor asked to drain, and that send no `can_serve`.
 // It gives a reason for each choice. It assigns nothing, and moves no
@@ -4390,6 +4396,8 @@ func (c *Client) CreatePlanWithBody(ctx context.Context, contentType string, bod
 }
 
 // CreatePlan Propose a peer for each open orphan
+//
+// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 //
 // The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
 // that are neither stuck nor asked to drain, and that send no `can_serve`.
@@ -9010,6 +9018,8 @@ type ClientWithResponsesInterface interface {
 
 	// CreatePlanWithBodyWithResponse Propose a peer for each open orphan
 	//
+	// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
+	//
 	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
 	// that are neither stuck nor asked to drain, and that send no `can_serve`.
 	// It gives a reason for each choice. It assigns nothing, and moves no
@@ -9024,6 +9034,8 @@ type ClientWithResponsesInterface interface {
 	CreatePlanWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreatePlanResponse, error)
 
 	// CreatePlanWithResponse Propose a peer for each open orphan
+	//
+	// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 	//
 	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
 	// that are neither stuck nor asked to drain, and that send no `can_serve`.
@@ -17511,6 +17523,8 @@ func (c *ClientWithResponses) ListPlansWithResponse(ctx context.Context, params 
 
 // CreatePlanWithBodyWithResponse Propose a peer for each open orphan
 //
+// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
+//
 // The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
 // that are neither stuck nor asked to drain, and that send no `can_serve`.
 // It gives a reason for each choice. It assigns nothing, and moves no
@@ -17531,6 +17545,8 @@ func (c *ClientWithResponses) CreatePlanWithBodyWithResponse(ctx context.Context
 }
 
 // CreatePlanWithResponse Propose a peer for each open orphan
+//
+// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 //
 // The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
 // that are neither stuck nor asked to drain, and that send no `can_serve`.

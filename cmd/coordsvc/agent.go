@@ -79,7 +79,8 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, s, args) },
 	}
-	flags, o := cmd.Flags(), &f.options
+	flags := cmd.Flags()
+	o := &f.options
 	flags.StringVar(&f.server, "server", "",
 		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
 	flags.StringVar(&o.Worker.Group, "group", "default", "the worker's group")
@@ -188,15 +189,19 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	o.Worker.Labels = labels
 	o.Logger = slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: level})).With("component", "agent")
 	o.Worker.Logger = o.Logger
-	o.Command, o.Environ = args, s.environ
-	o.Stdin, o.Stdout, o.Stderr = os.Stdin, s.out, s.err
+	o.Command = args
+	o.Environ = s.environ
+	o.Stdin = os.Stdin
+	o.Stdout = s.out
+	o.Stderr = s.err
 	return nil
 }
 
 func (f *agentFlags) fillPreemption(s *streams) error {
 	o := &f.options.Preemption
 	for cloud := range strings.SplitSeq(orDefault(f.clouds, s.getenv(envWatchPreemption)), ",") {
-		if cloud = strings.TrimSpace(cloud); cloud != "" {
+		cloud = strings.TrimSpace(cloud)
+		if cloud != "" {
 			o.Clouds = append(o.Clouds, cloud)
 		}
 	}

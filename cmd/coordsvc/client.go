@@ -205,7 +205,9 @@ func readRefusal(status int, answer []byte) *refusal {
 	}
 	r := &refusal{status: status}
 	if json.Unmarshal(answer, &problem) == nil {
-		r.title, r.detail, r.errors = problem.Title, problem.Detail, problem.Errors
+		r.title = problem.Title
+		r.detail = problem.Detail
+		r.errors = problem.Errors
 	}
 	return r
 }

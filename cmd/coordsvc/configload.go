@@ -175,7 +175,7 @@ func groupSettings() map[string]groupSetting {
 		},
 		"auto_assign": {
 			"<strategy>|off",
-			"Strategy for assigning unclaimed orphans: least_loaded, rendezvous or sticky.",
+			"Strategy for assigning unclaimed orphans: least_loaded, rendezvous or sticky. Frozen: new workers use placement.",
 			func(g *app.GroupOptions, s string) error {
 				g.AutoAssign = offWord(s)
 				return nil
@@ -260,10 +260,12 @@ func explain(faults []app.Fault, origins map[string]given) []string {
 
 // didYouMean suggests the nearest of the known names, when one is near.
 func didYouMean(name string, known []string) string {
-	best, distance := "", 4
+	best := ""
+	distance := 4
 	for _, candidate := range slices.Sorted(slices.Values(known)) {
 		if d := editDistance(strings.ReplaceAll(name, "-", "_"), candidate); d < distance {
-			best, distance = candidate, d
+			best = candidate
+			distance = d
 		}
 	}
 	if best == "" {

@@ -97,7 +97,9 @@ func isService(ctx context.Context, s *streams, server string) bool {
 
 func (f *demoFlags) serveAndDrive(ctx context.Context, s *streams) error {
 	options := app.Defaults()
-	options.Listen, options.HeartbeatTimeout, options.LogLevel = f.listen, f.timeout, slog.LevelWarn
+	options.Listen = f.listen
+	options.HeartbeatTimeout = f.timeout
+	options.LogLevel = slog.LevelWarn
 	options.StuckAfter = 2 * f.timeout // soon enough to be seen
 	options.PeerRetention = 10 * time.Minute
 	options.DataDir = f.dataDir
@@ -109,7 +111,8 @@ func (f *demoFlags) serveAndDrive(ctx context.Context, s *streams) error {
 func withService(
 	ctx context.Context, s *streams, options app.Options, workers func(ctx context.Context, url string) error,
 ) error {
-	options.Build, options.LogOutput = buildInfo(), s.err
+	options.Build = buildInfo()
+	options.LogOutput = s.err
 	if options.DataDir == "" {
 		dir, err := os.MkdirTemp("", "coordsvc-demo-")
 		if err != nil {

@@ -23,7 +23,8 @@ The default is ` + defaultServer + `.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if client.server == "" {
 				listen := s.getenv(envPrefix + "LISTEN")
-				if client.holds = s.getenv(envPrefix + "TLS_CERT_FILE"); client.holds != "" {
+				client.holds = s.getenv(envPrefix + "TLS_CERT_FILE")
+				if client.holds != "" {
 					listen = orDefault(listen, app.Defaults().Listen)
 				}
 				client.server = fromListen(listen, client.holds != "")

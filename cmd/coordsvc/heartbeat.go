@@ -44,7 +44,8 @@ func (p *peerFlags) fields(cmd *cobra.Command) (map[string]any, error) {
 		}
 	}
 	for i, name := range p.subscriptions {
-		if p.subscriptions[i] = strings.TrimSpace(name); strings.Contains(name, ",") {
+		p.subscriptions[i] = strings.TrimSpace(name)
+		if strings.Contains(name, ",") {
 			cmd.PrintErrf("coordsvc: %q is one subscription; repeat --subscription for several\n", name)
 		}
 	}

@@ -38,7 +38,8 @@ in ./coordsvc-data.`)
 
 func serve(ctx context.Context, s *streams, options app.Options) error {
 	options.Build = buildInfo()
-	options.LogOutput, options.InContainer = s.err, os.Getpid() == 1
+	options.LogOutput = s.err
+	options.InContainer = os.Getpid() == 1
 	options.Getenv = os.Getenv
 	options.Level = new(slog.LevelVar)
 	options.Level.Set(options.LogLevel)

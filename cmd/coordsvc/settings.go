@@ -178,7 +178,8 @@ func amqpSettings() []*setting {
 func setBindings(o *app.Options, s string) error {
 	o.AMQP.Bindings = nil
 	for part := range strings.SplitSeq(s, ",") {
-		if part = strings.TrimSpace(part); part == "" {
+		part = strings.TrimSpace(part)
+		if part == "" {
 			continue
 		}
 		b, err := amqpbus.ParseBinding(part)

@@ -128,7 +128,8 @@ func parseNetworks(s string) ([]netip.Prefix, error) {
 		}
 		prefix, err := netip.ParsePrefix(part)
 		if addr, addrErr := netip.ParseAddr(part); addrErr == nil {
-			prefix, err = netip.PrefixFrom(addr, addr.BitLen()), nil
+			prefix = netip.PrefixFrom(addr, addr.BitLen())
+			err = nil
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%q is not a network such as 10.0.0.0/8 or fd00::/8", part)

@@ -79,7 +79,8 @@ func (n *shutdownFlags) fill(cmd *cobra.Command, message map[string]any) error {
 	message["intent"] = n.intent
 	switch {
 	case n.finished: // an older service knows only the window
-		message["finished"], message["drain_timeout_seconds"] = true, 0
+		message["finished"] = true
+		message["drain_timeout_seconds"] = 0
 	case n.completionAt != "":
 		message["expected_completion_at"] = n.completionAt
 	default:

@@ -30,8 +30,10 @@ Exit code: 0 if no rule was broken, else 1. The rules are in docs/worker.md.`,
 				return usageError("no command to check; give it after --, as in: coordsvc worker-check -- ./worker")
 			}
 			options := app.Defaults()
-			options.Listen, options.HeartbeatTimeout = "127.0.0.1:0", workercheck.Timeout
-			options.DataDir, options.LogLevel = "", slog.LevelError
+			options.Listen = "127.0.0.1:0"
+			options.HeartbeatTimeout = workercheck.Timeout
+			options.DataDir = ""
+			options.LogLevel = slog.LevelError
 			err := withService(cmd.Context(), s, options, func(ctx context.Context, url string) error {
 				return workercheck.Run(ctx, workercheck.Options{
 					Service: url, Command: args, Environ: s.environ, Report: s.out, Output: s.err,

@@ -49,7 +49,9 @@ func (f *clientFlags) printf(format string, args ...any) {
 }
 
 func workloadApplyCommand(s *streams) *cobra.Command {
-	client, file, dryRun := &clientFlags{streams: s}, "", false
+	client := &clientFlags{streams: s}
+	file := ""
+	dryRun := false
 	cmd := &cobra.Command{
 		Use: "apply -f FILE", Short: "Declare the workloads of a YAML or JSON file",
 		Long: `Declare the workloads of a YAML or JSON file. Separate several with a line ---.
@@ -68,9 +70,11 @@ Only group and subscriptions are required.`,
 			if err != nil {
 				return err
 			}
-			query, verb := "", "declared"
+			query := ""
+			verb := "declared"
 			if dryRun {
-				query, verb = "?dry_run=true", "would be declared"
+				query = "?dry_run=true"
+				verb = "would be declared"
 			}
 			for _, w := range declared {
 				got, err := callFor[rest.Workload](cmd.Context(), client, http.MethodPut, workloadPath(w.group)+query,
@@ -110,7 +114,8 @@ func workloadShowCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show GROUP", Short: "List a group's subscriptions and their owners", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, path := cmd.Context(), workloadPath(args[0])
+			ctx := cmd.Context()
+			path := workloadPath(args[0])
 			w, err := callFor[rest.Workload](ctx, client, http.MethodGet, path, nil)
 			if err != nil {
 				return err
@@ -122,7 +127,8 @@ func workloadShowCommand(s *streams) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				all, cursor = append(all, page.Items...), page.NextCursor
+				all = append(all, page.Items...)
+				cursor = page.NextCursor
 			}
 			slices.SortFunc(all, func(a, b rest.Placement) int { return byNumber(a.Subscription, b.Subscription) })
 			client.printf("%s: %d declared, %d served, %d missing, %d paused\n\n%s", w.Group, w.Counts.Declared,
@@ -145,7 +151,8 @@ func placementTable(all ...rest.Placement) string {
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(table, "SUBSCRIPTION\tCONDITION\tWORKER\tBEHIND\tNOTE") // a builder takes everything
 	for i := range all {
-		p, behind := &all[i], "-"
+		p := &all[i]
+		behind := "-"
 		if p.Work != nil && p.Work.BehindSeconds != nil {
 			behind = fmt.Sprintf("%.1fs", *p.Work.BehindSeconds)
 		}
@@ -157,9 +164,11 @@ func placementTable(all ...rest.Placement) string {
 }
 
 func placementNote(p *rest.Placement) string {
-	note, until := textOr(p.Reason, ""), p.RetryAt
+	note := textOr(p.Reason, "")
+	until := p.RetryAt
 	if p.Pause != nil {
-		note, until = fmt.Sprintf("%q", p.Pause.Reason), p.Pause.Until
+		note = fmt.Sprintf("%q", p.Pause.Reason)
+		until = p.Pause.Until
 	} else if p.Stalled {
 		note = "stalled"
 	}

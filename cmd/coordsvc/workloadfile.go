@@ -78,7 +78,8 @@ func readWorkloads(file string, stdin io.Reader) (all []declaration, err error) 
 		case doc == nil: // an empty document
 			continue
 		}
-		if doc.Group = strings.TrimSpace(doc.Group); doc.Group == "" || doc.Subscriptions == nil {
+		doc.Group = strings.TrimSpace(doc.Group)
+		if doc.Group == "" || doc.Subscriptions == nil {
 			return nil, usageError("%s: each workload needs group and subscriptions", file)
 		} else if seen[doc.Group] {
 			return nil, usageError("%s: the group %q appears twice; keep one", file, doc.Group)

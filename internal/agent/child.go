@@ -55,7 +55,10 @@ type child struct {
 func startChild(o *Options, environ []string) (*child, error) {
 	c := &child{exited: make(chan exit, 1)}
 	c.cmd = exec.Command(o.Command[0], o.Command[1:]...) //nolint:gosec,noctx // what it is for; it ends by signals, not with a context
-	c.cmd.Env, c.cmd.Stdin, c.cmd.Stdout, c.cmd.Stderr = environ, o.Stdin, o.Stdout, o.Stderr
+	c.cmd.Env = environ
+	c.cmd.Stdin = o.Stdin
+	c.cmd.Stdout = o.Stdout
+	c.cmd.Stderr = o.Stderr
 	c.cmd.SysProcAttr = attributes(o.Stdin)
 	started := make(chan error)
 	go func() {
@@ -106,5 +109,8 @@ func (c *child) guard() (dismiss func(), err error) {
 	if err != nil {
 		return func() {}, fmt.Errorf("start a guard: %w", err)
 	}
-	return func() { _, _ = shell.Process.Kill(), shell.Wait() }, nil
+	return func() {
+		_ = shell.Process.Kill()
+		_ = shell.Wait()
+	}, nil
 }

@@ -13,7 +13,8 @@ func attributes(stdin io.Reader) *syscall.SysProcAttr {
 	a := &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	if f, ok := stdin.(*os.File); ok {
 		if _, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS); err == nil {
-			a.Foreground, a.Ctty = true, int(f.Fd())
+			a.Foreground = true
+			a.Ctty = int(f.Fd())
 		}
 	}
 	return a

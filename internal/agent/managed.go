@@ -35,7 +35,9 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	}
 	m := &managed{opts: o, children: map[*child]bool{}}
 	if len(o.Each) > 0 {
-		m.opts.Stdin, o.Worker.Handlers = nil, map[string]client.Handler{} // several children cannot share a terminal
+		// Several children cannot share a terminal.
+		m.opts.Stdin = nil
+		o.Worker.Handlers = map[string]client.Handler{}
 		for _, pattern := range o.Each {
 			o.Worker.Handlers[pattern] = m.serve
 		}
@@ -101,7 +103,8 @@ func (m *managed) watchPreemption(ctx context.Context) {
 
 // start runs the command with placeholders replaced. Each is in the environment too, as COORDSVC_ and its name.
 func (m *managed) start(values map[string]string) (*child, error) {
-	o, environ := m.opts, slices.Clone(m.opts.Environ)
+	o := m.opts
+	environ := slices.Clone(m.opts.Environ)
 	var pairs []string
 	for name, value := range values {
 		pairs = append(pairs, "{"+name+"}", value)
@@ -199,7 +202,8 @@ func (m *managed) campaign(ctx context.Context) (code int, err error) {
 	}
 	candidacy := client.Candidacy{Name: m.opts.Elect, TTL: m.opts.Lease, Once: m.opts.Once, Lead: lead}
 	e, refused := m.worker.Campaign(candidacy)
-	if close(ready); refused != nil {
+	close(ready)
+	if refused != nil {
 		return 0, refused
 	}
 	defer context.AfterFunc(ctx, e.Resign)()

@@ -85,7 +85,8 @@ func readNames(text []byte) ([]string, error) {
 	default:
 		for _, name := range strings.FieldsFunc(string(text),
 			func(r rune) bool { return r == ',' || r == '\n' || r == '\r' }) {
-			if name = strings.TrimSpace(name); name != "" {
+			name = strings.TrimSpace(name)
+			if name != "" {
 				names = append(names, name)
 			}
 		}

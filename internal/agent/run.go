@@ -122,7 +122,8 @@ const signalLag = 50 * time.Millisecond
 func (a *agent) supervise(ctx context.Context) {
 	defer a.due.Stop()
 	defer a.killed.Stop()
-	early, draining := ctx.Done(), a.worker.Draining()
+	early := ctx.Done()
+	draining := a.worker.Draining()
 	var announced <-chan struct{}
 	for {
 		select {

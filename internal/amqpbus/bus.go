@@ -143,7 +143,7 @@ func (b *Bus) Run(ctx context.Context, r Receiver) error {
 // reconnect has once run until ctx ends: each time until its connection ends. Growing jittered pauses lie between,
 // shorter again after a connection that lasted.
 func (b *Bus) reconnect(ctx context.Context, once func(context.Context) (worked bool, err error), set func(error)) {
-	retry := b.options.RetryMin
+	retry := b.retries()
 	for ctx.Err() == nil {
 		began := time.Now()
 		worked, err := once(ctx)
@@ -154,11 +154,10 @@ func (b *Bus) reconnect(ctx context.Context, once func(context.Context) (worked 
 			b.counts.connectionsLost.Add(1)
 		}
 		if worked && time.Since(began) > b.options.RetryMax {
-			retry = b.options.RetryMin
+			retry.Reset()
 		}
 		set(err)
-		pause(ctx, jittered(retry))
-		retry = min(2*retry, b.options.RetryMax)
+		pause(ctx, jittered(retry.NextBackOff()))
 	}
 	set(errStopped)
 }
@@ -195,7 +194,8 @@ func (b *Bus) note(change func()) {
 			b.options.Logger.Warn("bus down", "broker", b.address, "reason", reason)
 		}
 	}
-	b.health.Ready, b.health.Reason = ready, reason
+	b.health.Ready = ready
+	b.health.Reason = reason
 }
 
 // reason says what is wrong. Under the lock.

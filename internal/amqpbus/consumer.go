@@ -81,7 +81,8 @@ func subscribe(conn *amqp.Connection, queue string, prefetch int, ended chan<- e
 	if err != nil {
 		return nil, fmt.Errorf("open a channel: %w", err)
 	}
-	closed, cancelled := ch.NotifyClose(make(chan *amqp.Error, 1)), ch.NotifyCancel(make(chan string, 1))
+	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
+	cancelled := ch.NotifyCancel(make(chan string, 1))
 	if err := ch.Qos(prefetch, 0, false); err != nil {
 		return nil, fmt.Errorf("set the prefetch limit of queue %q: %w", queue, err)
 	}

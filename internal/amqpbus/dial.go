@@ -90,7 +90,8 @@ func (o *Options) uri() amqp.URI {
 		uri.CACertFile = o.CAFile
 	}
 	if o.CertFile != "" {
-		uri.CertFile, uri.KeyFile = o.CertFile, o.KeyFile
+		uri.CertFile = o.CertFile
+		uri.KeyFile = o.KeyFile
 	}
 	return uri
 }

@@ -120,15 +120,18 @@ func decode(topic string, body []byte, group string) (incoming, error) {
 	case model.TopicHeartbeat:
 		var hb model.Heartbeat
 		hb, err = DecodeHeartbeat(body)
-		m.heartbeat, named = &hb, &hb.Group
+		m.heartbeat = &hb
+		named = &hb.Group
 	case model.TopicShutdown:
 		var n model.Shutdown
 		n, err = DecodeShutdown(body)
-		m.shutdown, named = &n, &n.Group
+		m.shutdown = &n
+		named = &n.Group
 	case model.TopicWorkAssignment:
 		var a model.Assignment
 		a, err = DecodeAssignment(body)
-		m.assignment, named = &a, &a.Group
+		m.assignment = &a
+		named = &a.Group
 	default:
 		return incoming{}, fmt.Errorf("%q: %w", topic, errUnknownTopic)
 	}

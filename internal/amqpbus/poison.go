@@ -56,10 +56,12 @@ func (b *Bus) publishDeadLetters(ctx context.Context, deadLetters <-chan deadLet
 
 // publishDeadLetter puts a message that cannot be taken into the dead-letter queue.
 func (b *Bus) publishDeadLetter(ctx context.Context, letter deadLetter) error {
-	d, reason := &letter.delivery, letter.reason.Error()
+	d := &letter.delivery
+	reason := letter.reason.Error()
 	headers := keptHeaders(d.Headers)
 	headers[headerReason] = strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
-	headers[headerExchange], headers[headerRoutingKey] = d.Exchange, d.RoutingKey
+	headers[headerExchange] = d.Exchange
+	headers[headerRoutingKey] = d.RoutingKey
 	headers[headerRefusedAt] = b.options.Now().UTC().Format(time.RFC3339Nano)
 	err := b.send(ctx, "", b.deadLetterQueue(), amqp.Publishing{
 		DeliveryMode: amqp.Persistent, ContentType: d.ContentType, ContentEncoding: d.ContentEncoding,
@@ -81,10 +83,12 @@ const maxHeaderText = 16 << 10
 
 // keptHeaders are those that can be published again. CC and BCC would route the message back to where it came from.
 func keptHeaders(all amqp.Table) amqp.Table {
-	kept, room := amqp.Table{}, maxHeaderText
+	kept := amqp.Table{}
+	room := maxHeaderText
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if size := len(fmt.Sprintln(name, all[name])); name != "CC" && name != "BCC" && size <= room {
-			kept[name], room = all[name], room-size
+			kept[name] = all[name]
+			room -= size
 		}
 	}
 	if len(kept) < len(all) {

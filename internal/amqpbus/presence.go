@@ -23,10 +23,20 @@ type presence struct {
 func newPresence(r Receiver) *presence { return &presence{receiver: r, lost: errNotYet} }
 
 // consuming is called before the first message of a connection.
-func (p *presence) consuming() { p.change(func() { p.tried, p.lost = true, nil }) }
+func (p *presence) consuming() {
+	p.change(func() {
+		p.tried = true
+		p.lost = nil
+	})
+}
 
 // gone is called after the last message of a connection, or when there was none.
-func (p *presence) gone(reason error) { p.change(func() { p.tried, p.lost = true, reason }) }
+func (p *presence) gone(reason error) {
+	p.change(func() {
+		p.tried = true
+		p.lost = reason
+	})
+}
 
 // blocks is told why the broker takes nothing from publishers, "" when it does.
 func (p *presence) blocks(reason string) { p.change(func() { p.blocked = reason }) }
@@ -49,7 +59,8 @@ func (p *presence) change(change func()) {
 	if p.reported && up == p.up {
 		return
 	}
-	p.reported, p.up = true, up
+	p.reported = true
+	p.up = up
 	if up {
 		p.receiver.BusUp()
 	} else {

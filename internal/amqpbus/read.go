@@ -23,7 +23,8 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 		if last != nil {
 			_ = last.Ack(true) // fails with the connection, and then nothing waits any more
 		}
-		last, waiting = nil, 0
+		last = nil
+		waiting = 0
 	}
 	defer ack()
 	for {
@@ -33,7 +34,9 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 				return
 			}
 			c.take(ctx, &d, deadLetters)
-			if last, waiting = &d, waiting+1; waiting >= ackEvery {
+			last = &d
+			waiting++
+			if waiting >= ackEvery {
 				ack()
 			}
 			idle.Reset(ackIdle)
@@ -73,7 +76,8 @@ func (c *consumer) deliver(ctx context.Context, d *amqp.Delivery) error {
 	if len(d.Body) > maxBody {
 		return fmt.Errorf("%w: it has %d bytes, at most %d are read", errTooLarge, len(d.Body), maxBody)
 	}
-	body, group := d.Body, model.DefaultGroup
+	body := d.Body
+	group := model.DefaultGroup
 	if replica == "" { // replicas say what they mean
 		body = unwrap(body)
 		if bound := c.bus.groups[d.Exchange]; bound != "" {

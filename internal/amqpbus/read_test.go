@@ -234,7 +234,8 @@ func TestReadShared_AShutdownIsHeldWhileItCannotBeCommittedAndThenAcknowledged(t
 				r := newRecorder()
 				offers := 0
 				r.refuse = func(string) error {
-					if offers++; offers < 10 {
+					offers++
+					if offers < 10 {
 						return fmt.Errorf("commit: %w", reason)
 					}
 					return nil

@@ -41,7 +41,7 @@ func (c *consumer) offer(ctx context.Context, d *amqp.Delivery) error {
 	if c.stray(d, true) {
 		return nil
 	}
-	retry := c.bus.options.RetryMin
+	retry := c.bus.retries()
 	for retrying := false; ; retrying = true {
 		err := c.deliver(ctx, d)
 		if !passing(err) {
@@ -50,11 +50,10 @@ func (c *consumer) offer(ctx context.Context, d *amqp.Delivery) error {
 		if !retrying {
 			c.bus.options.Logger.Warn("a shutdown notification is held until it can be committed", "error", err)
 		}
-		pause(ctx, jittered(retry))
+		pause(ctx, jittered(retry.NextBackOff()))
 		if ctx.Err() != nil {
 			return err
 		}
-		retry = min(2*retry, c.bus.options.RetryMax)
 	}
 }
 

@@ -141,7 +141,8 @@ func TestMay_EveryTokenReachesWhatItsScopeAndBindingAllowAndNoMore(t *testing.T)
 							assert.Equal(t, !may, r.status == http.StatusForbidden, "%s as %s of %v %v: %s %s: %d %s",
 								name, scope, groups, instances, method, path, r.status, r.body)
 							assert.NotEqual(t, http.StatusUnauthorized, r.status, name)
-							if calls++; !may {
+							calls++
+							if !may {
 								refused++
 							}
 						}

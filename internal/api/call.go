@@ -36,7 +36,8 @@ func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.Stric
 // of 0, which would read as the default.
 func (a *API) checkParameters(operation string, params reflect.Value) error {
 	for _, p := range a.parameters[operation] {
-		given, schema := reflect.Indirect(jsonField(params, p.Value.Name)), p.Value.Schema.Value
+		given := reflect.Indirect(jsonField(params, p.Value.Name))
+		schema := p.Value.Schema.Value
 		if !given.IsValid() {
 			continue
 		}

@@ -26,10 +26,12 @@ func (b *batchItems) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if err := wire.Expect(dec, '[', "an array of heartbeats"); err != nil {
 		return err
 	}
-	b.count, b.items = 0, []batchItem{}
+	b.count = 0
+	b.items = []batchItem{}
 	return wire.Elements(dec, func() error {
 		text, err := dec.ReadValue()
-		if b.count++; err == nil && b.count <= b.limit {
+		b.count++
+		if err == nil && b.count <= b.limit {
 			hb, wrong := wire.DecodeHeartbeat(text)
 			b.items = append(b.items, batchItem{hb, wrong})
 		}

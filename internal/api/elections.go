@@ -76,7 +76,8 @@ func candidate(inQuery, inBody *string, name, identity string) (coordinator.Leas
 	t := coordinator.Lease{Group: wire.Value(inQuery), Name: name, Identity: identity}
 	var wrong wire.Fields
 	if t.Group == "" && inBody != nil {
-		t.Group, t.GroupInBody = wrong.Group(inBody), true
+		t.Group = wrong.Group(inBody)
+		t.GroupInBody = true
 	}
 	return t, wrong.Err()
 }

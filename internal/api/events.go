@@ -15,7 +15,7 @@ import (
 
 // events answers GET /v1/events: a page, or the stream for those who accept nothing but that.
 func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListEventsParams) error {
-	query := query.EventQuery{
+	filter := query.EventQuery{
 		Types: wire.Value(params.Type), Group: wire.Value(params.Group), InstanceID: wire.Value(params.InstanceID),
 	}
 	if wantsStream(r.Header.Values("Accept")) {
@@ -23,19 +23,20 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 		if err != nil {
 			return err
 		}
-		return a.stream(w, r, query, after)
+		return a.stream(w, r, filter, after)
 	}
 	if err := a.checkParameters(opEvents, reflect.ValueOf(params)); err != nil {
 		return err
 	}
-	query.Page, query.OldestFirst = page(params.Limit, params.Cursor), wire.Value(params.Order) == apigen.Oldest
-	return a.eventPage(w, query)
+	filter.Page = page(params.Limit, params.Cursor)
+	filter.OldestFirst = wire.Value(params.Order) == apigen.Oldest
+	return a.eventPage(w, filter)
 }
 
-func (a *API) eventPage(w http.ResponseWriter, query query.EventQuery) error {
+func (a *API) eventPage(w http.ResponseWriter, filter query.EventQuery) error {
 	// The head is read first: what comes in between is on the page and once more in the stream, never in neither.
 	head := a.reader.Head()
-	list, err := a.reader.Events(query)
+	list, err := a.reader.Events(filter)
 	if err != nil {
 		return err
 	}

@@ -78,14 +78,16 @@ func newFromParsed(opts Options, doc *openapi3.T) *API {
 		origins:  http.NewCrossOriginProtection(),
 		spec:     spec{text: servedSpec(opts.Spec, opts.BasePath)},
 	}
-	a.parameters, a.spec.page = parametersOf(doc), sync.OnceValues(func() ([]byte, error) { return renderDocs(doc) })
+	a.parameters = parametersOf(doc)
+	a.spec.page = sync.OnceValues(func() ([]byte, error) { return renderDocs(doc) })
 	a.router = a.newRouter()
 	return a
 }
 
 func (a *API) newRouter() *echo.Echo {
 	e := echo.New()
-	e.HideBanner, e.HidePort = true, true
+	e.HideBanner = true
+	e.HidePort = true
 	e.Binder = a.bodies
 	e.HTTPErrorHandler = a.handleError
 	apigen.RegisterHandlers(e, &routes{

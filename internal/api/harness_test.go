@@ -172,7 +172,8 @@ func (h *harness) awaitEvent(want model.EventType) model.Event {
 		entries, err := h.service.Reader().After(ctx, pos, query.EventQuery{}, 100)
 		require.NoError(h.t, err, "waiting for %s", want)
 		for _, e := range entries {
-			if pos = e.Position; e.Event.Type == want {
+			pos = e.Position
+			if e.Event.Type == want {
 				require.NoError(h.t, json.Unmarshal(e.Raw, &e.Event))
 				return e.Event
 			}

@@ -31,7 +31,8 @@ func (a *API) serveHeartbeat(w *recorder, r *http.Request) {
 func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string) error {
 	buf := a.bodies.take()
 	hb, err := a.readHeartbeat(w, r, buf)
-	if a.bodies.put(buf); err != nil { // a request that waits keeps no buffer
+	a.bodies.put(buf)
+	if err != nil { // a request that waits keeps no buffer
 		return err
 	}
 	reply, err := a.service.HeldHeartbeat(r.Context(), a.opts.Term().Done(), hb, seen)
@@ -109,11 +110,13 @@ func (a *API) applyBatch(r *http.Request, items []batchItem) []error {
 	hbs := make([]model.Heartbeat, 0, len(items))
 	at := make([]int, 0, len(items))
 	for i := range items {
-		if fates[i] = items[i].err; fates[i] == nil {
+		fates[i] = items[i].err
+		if fates[i] == nil {
 			fates[i] = a.mayBeat(r, items[i].hb.Group, items[i].hb.InstanceID)
 		}
 		if fates[i] == nil {
-			hbs, at = append(hbs, items[i].hb), append(at, i)
+			hbs = append(hbs, items[i].hb)
+			at = append(at, i)
 		}
 	}
 	for i, item := range a.service.HeartbeatBatch(r.Context(), hbs) {

@@ -50,7 +50,8 @@ func shutdownMessage(b *apigen.ShutdownRequest) (model.Shutdown, error) {
 		Finished:             wire.Value(b.Finished),
 	}
 	if b.DrainTimeoutSeconds != nil {
-		n.DrainTimeout, n.HasDrainTimeout = duration(*b.DrainTimeoutSeconds), true
+		n.DrainTimeout = duration(*b.DrainTimeoutSeconds)
+		n.HasDrainTimeout = true
 	}
 	return n, wrong.Err()
 }

@@ -25,15 +25,15 @@ const (
 // stream sends events until the client leaves, reads too slowly, or the streams are ended. It holds no queue: the
 // journal is the queue, and a client that is slower than the journal's bound gets a gap.
 func (a *API) stream(
-	w http.ResponseWriter, r *http.Request, query query.EventQuery, after *query.Position,
+	w http.ResponseWriter, r *http.Request, filter query.EventQuery, after *query.Position,
 ) error {
-	ctx, leave, err := a.streams.join(r.Context(), query.Group)
+	ctx, leave, err := a.streams.join(r.Context(), filter.Group)
 	if err != nil {
 		return err
 	}
 	defer leave()
 	s := &eventStream{
-		api: a, query: query, request: r, out: w, control: http.NewResponseController(w), pos: a.reader.Head(),
+		api: a, filter: filter, request: r, out: w, control: http.NewResponseController(w), pos: a.reader.Head(),
 	}
 	if after != nil {
 		s.pos = *after
@@ -54,7 +54,7 @@ func (a *API) stream(
 // eventStream is one client's stream.
 type eventStream struct {
 	api     *API
-	query   query.EventQuery
+	filter  query.EventQuery
 	request *http.Request
 	out     http.ResponseWriter
 	control *http.ResponseController
@@ -117,7 +117,7 @@ func (s *eventStream) wait(ctx context.Context) ([]query.JournalEntry, error) {
 	silent := s.api.opts.StreamKeepAlive - s.api.opts.Now().Sub(s.sent)
 	ctx, cancel := context.WithTimeout(ctx, max(silent, 0))
 	defer cancel()
-	return s.api.reader.After(ctx, s.pos, s.query, streamBatch)
+	return s.api.reader.After(ctx, s.pos, s.filter, streamBatch)
 }
 
 // gap tells the client that events are missing and goes on with the oldest that there is.
@@ -136,7 +136,7 @@ func (s *eventStream) gap() ([]query.JournalEntry, error) {
 // add appends an event if the client asked for it.
 func (s *eventStream) add(e *query.JournalEntry) {
 	s.pos = e.Position
-	if !s.query.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) {
+	if !s.filter.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) {
 		return
 	}
 	fmt.Fprintf(&s.buf, "id: %s\nevent: %s\ndata: %s\n\n", e.Position, e.Event.Type, e.Raw)

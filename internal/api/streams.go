@@ -60,7 +60,8 @@ func (s *streams) makeRoom(group string) bool {
 	largest := 0
 	for id, m := range s.open {
 		if n := s.perGroup[m.group]; n > largest || n == largest && id > newest {
-			newest, largest = id, n
+			newest = id
+			largest = n
 		}
 	}
 	if largest <= s.perGroup[group]+1 {
@@ -77,7 +78,8 @@ func (s *streams) remove(id uint64) {
 	}
 	m.cancel()
 	delete(s.open, id)
-	if s.perGroup[m.group]--; s.perGroup[m.group] == 0 {
+	s.perGroup[m.group]--
+	if s.perGroup[m.group] == 0 {
 		delete(s.perGroup, m.group)
 	}
 }

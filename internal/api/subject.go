@@ -44,8 +44,10 @@ func (a *API) subjectOf(b *contract.Binding, request any) (subject, error) {
 }
 
 func (a *API) subjectOfElection(request any) (subject, error) {
-	group, name := new(textField(request, "query.group")), textField(request, "path.name")
-	t, err := coordinator.Lease{}, errors.New("the body names no candidate")
+	group := new(textField(request, "query.group"))
+	name := textField(request, "path.name")
+	t := coordinator.Lease{}
+	err := errors.New("the body names no candidate")
 	switch body := reflect.ValueOf(request).FieldByName("Body").Interface().(type) {
 	case *apigen.AcquireRequest:
 		t, err = candidate(group, body.Group, name, body.Identity)
@@ -66,7 +68,8 @@ func textField(request any, source string) string {
 	case "query":
 		part = part.FieldByName("Params")
 	case "body":
-		if part = part.FieldByName("Body").Elem(); !part.IsValid() {
+		part = part.FieldByName("Body").Elem()
+		if !part.IsValid() {
 			return ""
 		}
 	}

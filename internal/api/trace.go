@@ -37,7 +37,8 @@ func (a *API) begin(r *http.Request) (*http.Request, trace.Span) {
 	if auth.OverTLS(r) {
 		scheme = "https"
 	}
-	name, host := spanMethod(r.Method), url.URL{Host: r.Host}
+	name := spanMethod(r.Method)
+	host := url.URL{Host: r.Host}
 	about := []attribute.KeyValue{
 		semconv.HTTPRequestMethodKey.String(r.Method), semconv.URLPath(r.URL.Path), semconv.URLScheme(scheme),
 		semconv.ServerAddress(host.Hostname()), semconv.UserAgentOriginal(r.UserAgent()),

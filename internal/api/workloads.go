@@ -15,7 +15,8 @@ import (
 func (h *handlers) PutWorkload(
 	ctx context.Context, r apigen.PutWorkloadRequestObject,
 ) (apigen.PutWorkloadResponseObject, error) {
-	b, w := r.Body, model.DefaultWorkload(r.Group)
+	b := r.Body
+	w := model.DefaultWorkload(r.Group)
 	var wrong wire.Fields
 	wrong.Require("/subscriptions", b.Subscriptions != nil)
 	if b.WhenCutOff != nil && !b.WhenCutOff.Valid() {
@@ -27,9 +28,12 @@ func (h *handlers) PutWorkload(
 	given := func(seconds *float64, otherwise time.Duration) time.Duration {
 		return *cmp.Or(optional(seconds, duration), &otherwise)
 	}
-	w.Subscriptions, w.WatchOnly = b.Subscriptions, b.Place != nil && !*b.Place
-	w.AlertAfter, w.StartWithin = given(b.AlertAfterSeconds, w.AlertAfter), given(b.StartWithinSeconds, w.StartWithin)
-	w.ReturnWithin, w.StopWhenCutOff = given(b.ReturnWithinSeconds, 0), wire.Value(b.WhenCutOff) == apigen.CutOffStop
+	w.Subscriptions = b.Subscriptions
+	w.WatchOnly = b.Place != nil && !*b.Place
+	w.AlertAfter = given(b.AlertAfterSeconds, w.AlertAfter)
+	w.StartWithin = given(b.StartWithinSeconds, w.StartWithin)
+	w.ReturnWithin = given(b.ReturnWithinSeconds, 0)
+	w.StopWhenCutOff = wire.Value(b.WhenCutOff) == apigen.CutOffStop
 	change, err := h.service.Declare(ctx, w, wire.Value(r.Params.DryRun))
 	out := workload(&change.Workload)
 	out.Changes = &apigen.WorkloadChanges{
@@ -122,7 +126,8 @@ func placement(p query.Placement) apigen.Placement {
 		out.Pause = &apigen.Pause{Reason: p.Pause.Reason, Since: shown(p.Pause.Since), Until: timeOrNull(p.Pause.Until)}
 	}
 	if lag := p.Lag; lag != nil {
-		out.Work, out.Stalled = &apigen.Work{BehindSeconds: &lag.BehindSeconds, InFlight: &lag.InFlight}, lag.Stalled
+		out.Work = &apigen.Work{BehindSeconds: &lag.BehindSeconds, InFlight: &lag.InFlight}
+		out.Stalled = lag.Stalled
 		if lag.HasPosition {
 			out.Work.Position = &lag.Position
 		}

@@ -74,7 +74,8 @@ func concrete(listen net.Addr, local net.IP) string {
 // bracketed puts brackets around a bare IPv6 host in HOST:PORT or SCHEME://HOST:PORT. Kubernetes substitutes a pod's
 // address without them.
 func bracketed(address string) string {
-	from, to := strings.LastIndex(address, "/")+1, strings.LastIndex(address, ":")
+	from := strings.LastIndex(address, "/") + 1
+	to := strings.LastIndex(address, ":")
 	if to < from {
 		return address
 	}

@@ -29,7 +29,8 @@ type Copying struct {
 // CopyStore copies a stopped service's data, and returns the number of records. o has the settings of both stores. It
 // holds both elections meanwhile, so no replica leads.
 func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
-	from, to := o.only(c.From), o.only(c.To)
+	from := o.only(c.From)
+	to := o.only(c.To)
 	to.Cluster = cmp.Or(c.ToCluster, o.Cluster)
 	if err := cmp.Or(c.check(&from, &to), from.Validate(), to.Validate()); err != nil {
 		return 0, err
@@ -79,11 +80,13 @@ func (c Copying) check(from, to *Options) error {
 // only drops the settings that would choose another store.
 func (o *Options) only(store string) Options {
 	kept := *o
-	if kept.Consul.CheckListen = ""; store != StoreConsul {
+	kept.Consul.CheckListen = ""
+	if store != StoreConsul {
 		kept.Consul.Addr = ""
 	}
 	if store != StorePostgres {
-		kept.Postgres.URL, kept.Postgres.URLFile = "", ""
+		kept.Postgres.URL = ""
+		kept.Postgres.URLFile = ""
 	}
 	return kept
 }
@@ -93,7 +96,8 @@ const occupyWithin = 5 * time.Second
 
 // occupy wins a store's election without ever announcing a leader: followers take it for one that is still loading.
 func occupy(ctx context.Context, o *Options) (_ ledger.Term, release func(), err error) {
-	won, e := make(chan string), &engines{}
+	won := make(chan string)
+	e := &engines{}
 	e.takeEpoch = func(ctx context.Context, session string) (uint64, error) {
 		select {
 		case won <- session:

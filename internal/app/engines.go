@@ -82,16 +82,19 @@ func (e *engines) openRabbitMQ(o *Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	e.bus, e.broker = bus, bus
+	e.bus = bus
+	e.broker = bus
 	return nil
 }
 
 // timeouts are the shortest and the longest of all groups. Peers are judged by their own group's.
 func timeouts(o *Options) (shortest, longest time.Duration) {
-	shortest, longest = o.HeartbeatTimeout, o.HeartbeatTimeout
+	shortest = o.HeartbeatTimeout
+	longest = o.HeartbeatTimeout
 	for _, g := range o.Groups {
 		if g.HeartbeatTimeout > 0 {
-			shortest, longest = min(shortest, g.HeartbeatTimeout), max(longest, g.HeartbeatTimeout)
+			shortest = min(shortest, g.HeartbeatTimeout)
+			longest = max(longest, g.HeartbeatTimeout)
 		}
 	}
 	return shortest, longest
@@ -108,7 +111,10 @@ func (e *engines) openEmbedded(ctx context.Context, o *Options, listen net.Addr,
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
-	e.elector, e.ledger, e.storeKind, e.closeStore = elector, store, "bbolt", store.Close
+	e.elector = elector
+	e.ledger = store
+	e.storeKind = "bbolt"
+	e.closeStore = store.Close
 	return nil
 }
 
@@ -147,7 +153,9 @@ func (e *engines) openConsul(_ context.Context, o *Options, listen net.Addr, log
 	if err != nil {
 		return fmt.Errorf("build the elector: %w", err)
 	}
-	e.ledger, e.elector, e.storeKind = store, elector, "consul"
+	e.ledger = store
+	e.elector = elector
+	e.storeKind = "consul"
 	e.closeStore = func() error {
 		transport.CloseIdleConnections()
 		return nil

@@ -9,9 +9,12 @@ import (
 
 // health is that of the parts besides the store.
 func (p *parts) health() []model.PartHealth {
-	bus, elector := p.bus.Health(), p.elector.Health()
+	bus := p.bus.Health()
+	elector := p.elector.Health()
 	if p.clustered() && !p.replica.Leads() {
-		bus.Ready, bus.Reason = true, "" // only the leader is on it
+		// Only the leader connects to the bus.
+		bus.Ready = true
+		bus.Reason = ""
 	}
 	if p.replica.HasTwin() {
 		elector.Ready = false

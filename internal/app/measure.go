@@ -59,8 +59,10 @@ func (p *parts) state() telemetry.State {
 		s.ReplicaCount = p.replica.Count()
 	}
 	if p.replica.Active() {
-		s.Elections, s.WebhookQueueDepth = p.coordinator.Reader().ElectionCounts(), p.webhooks.Pending()
-		s.HeldHeartbeats, s.Lags = p.coordinator.Reader().HeldHeartbeats(), p.coordinator.Reader().DeclaredLags(telemetry.MaxLags)
+		s.Elections = p.coordinator.Reader().ElectionCounts()
+		s.WebhookQueueDepth = p.webhooks.Pending()
+		s.HeldHeartbeats = p.coordinator.Reader().HeldHeartbeats()
+		s.Lags = p.coordinator.Reader().DeclaredLags(telemetry.MaxLags)
 	} else {
 		s.Groups = nil // only the leader reports on workers
 	}

@@ -208,9 +208,12 @@ func autoAssign(o *Options) map[string]coordinator.AutoAssign {
 
 func coreConfig(o *Options) model.Config {
 	c := model.DefaultConfig()
-	c.Default.HeartbeatTimeout, c.Default.StuckAfter = o.HeartbeatTimeout, o.StuckAfter
-	c.Default.DisconnectTimeout, c.PeerRetention = o.DisconnectTimeout, o.PeerRetention
-	c.MaxPeers, c.MaxPeersPerGroup = o.Limits.Peers, cmp.Or(o.Limits.PeersPerGroup, max(1, o.Limits.Peers/2))
+	c.Default.HeartbeatTimeout = o.HeartbeatTimeout
+	c.Default.StuckAfter = o.StuckAfter
+	c.Default.DisconnectTimeout = o.DisconnectTimeout
+	c.PeerRetention = o.PeerRetention
+	c.MaxPeers = o.Limits.Peers
+	c.MaxPeersPerGroup = cmp.Or(o.Limits.PeersPerGroup, max(1, o.Limits.Peers/2))
 	c.MaxElections = o.Limits.Elections
 	c.Groups = make(map[string]model.GroupSettings, len(o.Groups))
 	for name, g := range o.Groups {
@@ -232,7 +235,9 @@ func coreConfig(o *Options) model.Config {
 
 func messageLimits(o *Options) model.Limits {
 	l := model.DefaultLimits()
-	l.Subscriptions, l.Labels, l.MetadataBytes = o.Limits.Subscriptions, o.Limits.Labels, int(o.Limits.Metadata)
+	l.Subscriptions = o.Limits.Subscriptions
+	l.Labels = o.Limits.Labels
+	l.MetadataBytes = int(o.Limits.Metadata)
 	l.MaxDrain = o.MaxDrain
 	return l
 }
@@ -251,7 +256,8 @@ func (p *parts) buildHTTP() error {
 	var access api.Access
 	var door web.Login
 	if p.gate != nil {
-		access, door = p.gate, p.gate
+		access = p.gate
+		door = p.gate
 	}
 	pages, err := web.New(web.Options{
 		Login: door, Refused: p.metrics.Refusals.Inc,

@@ -22,7 +22,9 @@ func (e *engines) openPostgres(ctx context.Context, o *Options, listen net.Addr,
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
-	e.ledger, e.storeKind, e.closeStore = db, StorePostgres, db.Close
+	e.ledger = db
+	e.storeKind = StorePostgres
+	e.closeStore = db.Close
 	e.replicaURL = func(context.Context) string {
 		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, db.LocalIP()))
 	}

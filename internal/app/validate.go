@@ -227,7 +227,8 @@ func (v *validator) groups(o *Options) {
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		g, prefix := o.Groups[name], "groups."+name
+		g := o.Groups[name]
+		prefix := "groups." + name
 		if !validName(name) {
 			v.fault(prefix, "a group's name must be 1 to 255 bytes of UTF-8 without control characters")
 		}

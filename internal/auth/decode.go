@@ -153,7 +153,8 @@ func (d *decoder) faulty(node *yaml.Node) bool {
 func (d *decoder) field(e *entry, key, value *yaml.Node) {
 	switch key.Value {
 	case "id":
-		if e.id = d.text("id", value); !validID(e.id) {
+		e.id = d.text("id", value)
+		if !validID(e.id) {
 			d.fault(value, "id must be %d characters of %s, as in the token behind %s", idLength, alphabet, prefix)
 		}
 	case "name":
@@ -201,7 +202,8 @@ func (d *decoder) mapping(node *yaml.Node, right string) []pair {
 	var pairs []pair
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(mapping.Content); i += 2 {
-		key, value := mapping.Content[i], resolved(mapping.Content[i+1])
+		key := mapping.Content[i]
+		value := resolved(mapping.Content[i+1])
 		if seen[key.Value] {
 			d.fault(key, "%s appears twice; keep one", quoted(key.Value))
 			continue
@@ -261,7 +263,8 @@ func isNull(node *yaml.Node) bool { return node.Kind == yaml.ScalarNode && node.
 // disagreements are what entries that are right by themselves may not have in common, and must.
 func disagreements(entries []entry) []fault {
 	var faults []fault
-	byID, byName := map[string]int{}, map[string]int{}
+	byID := map[string]int{}
+	byName := map[string]int{}
 	for i, e := range entries {
 		if j, found := byID[e.id]; found {
 			faults = append(faults, fault{

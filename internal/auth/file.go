@@ -121,7 +121,8 @@ func (f *File) unchanged(info os.FileInfo) bool {
 func (f *File) load() ([]byte, *Tokens, error) {
 	readAt := f.options.Now()
 	content, info, err := read(f.options.Path)
-	f.seen, f.readAt = info, readAt
+	f.seen = info
+	f.readAt = readAt
 	if err != nil {
 		return nil, nil, err
 	}

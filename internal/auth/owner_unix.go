@@ -13,7 +13,8 @@ func keepOwner(file *os.File, like os.FileInfo) error {
 	if err != nil {
 		return err
 	}
-	is, should := mine.Sys().(*syscall.Stat_t), like.Sys().(*syscall.Stat_t)
+	is := mine.Sys().(*syscall.Stat_t)
+	should := like.Sys().(*syscall.Stat_t)
 	if is.Uid == should.Uid && is.Gid == should.Gid {
 		return nil
 	}

@@ -68,7 +68,8 @@ func (p *Pair) current() *tls.Certificate {
 		problem = err.Error()
 	}
 	if problem != p.problem {
-		p.problem, p.since = problem, time.Now()
+		p.problem = problem
+		p.since = time.Now()
 		if problem != "" {
 			p.logger.Warn("cannot reload the TLS certificate; keeping the last one", "error", problem)
 		}
@@ -98,6 +99,7 @@ func (p *Pair) read() error {
 	if p.certificate != nil {
 		p.logger.Info("the TLS certificate changed", "until", pair.Leaf.NotAfter)
 	}
-	p.text, p.certificate = text, &pair
+	p.text = text
+	p.certificate = &pair
 	return nil
 }

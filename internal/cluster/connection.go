@@ -95,7 +95,8 @@ func (cs *connections) connect(r *http.Request) (*connection, error) {
 	dialer := &net.Dialer{Timeout: time.Second, KeepAlive: 5 * time.Second}
 	dial := dialer.DialContext
 	if r.URL.Scheme == "https" {
-		if dial = cs.dialTLS; dial == nil {
+		dial = cs.dialTLS
+		if dial == nil {
 			dial = (&tls.Dialer{NetDialer: dialer}).DialContext
 		}
 	}

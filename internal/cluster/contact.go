@@ -42,7 +42,9 @@ type suspicion struct {
 func (r *Replica) keepContact(ctx context.Context) {
 	var suspected *suspicion
 	for ctx.Err() == nil {
-		changed, named, began := r.LeaderChanged(), r.leader.Load(), time.Now()
+		changed := r.LeaderChanged()
+		named := r.leader.Load()
+		began := time.Now()
 		pause := statusEvery
 		if r.reachLeader(ctx, named) {
 			r.contactAt.Store(&began)

@@ -56,12 +56,14 @@ type leader struct {
 
 func newForwarder(o Options) *forwarder {
 	s := &forwarder{opts: o, maxWaiting: 10_000}
-	s.pauses.began, s.logFailures.Interval = time.Now(), 10*time.Second
+	s.pauses.began = time.Now()
+	s.logFailures.Interval = 10 * time.Second
 	// Status reports use the pool too, so that they find silent connections before a caller does.
 	mayReuse := func(r *http.Request) bool { return r.URL.Path == statusPath || s.repeatable(r) }
 	pool := &connections{dialTLS: o.DialTLS, repeatable: mayReuse, idle: make(chan *connection, maxIdle)}
 	s.probes = &connections{dialTLS: o.DialTLS, repeatable: mayReuse}
-	s.transport, s.close = pool, pool.closeIdle
+	s.transport = pool
+	s.close = pool.closeIdle
 	s.buffers.New = func() any { return new([32 << 10]byte) }
 	s.stopping, s.Stop = context.WithCancel(context.Background())
 	return s
@@ -118,7 +120,8 @@ func (s *forwarder) forward(w http.ResponseWriter, r *http.Request) {
 	defer resp.Body.Close()
 	delete(resp.Header, "Connection")
 	maps.Copy(w.Header(), resp.Header)
-	if w.WriteHeader(resp.StatusCode); isStream(resp) {
+	w.WriteHeader(resp.StatusCode)
+	if isStream(resp) {
 		if !isLongLived(r) {
 			w = &streaming{w, http.NewResponseController(w)}
 		}
@@ -134,7 +137,10 @@ func (s *forwarder) forward(w http.ResponseWriter, r *http.Request) {
 // outgoing drops the headers of this hop, and names the caller.
 func (s *forwarder) outgoing(r *http.Request) *http.Request {
 	out := r.WithContext(r.Context())
-	out.URL, out.Header, out.RequestURI, out.Close = new(*r.URL), maps.Clone(r.Header), "", false
+	out.URL = new(*r.URL)
+	out.Header = maps.Clone(r.Header)
+	out.RequestURI = ""
+	out.Close = false
 	for name := range strings.SplitSeq(strings.Join(r.Header["Connection"], ","), ",") {
 		out.Header.Del(strings.TrimSpace(name))
 	}

@@ -72,7 +72,8 @@ func newRegistry(self Status, log *slog.Logger) *registry {
 
 // receive records another replica's status, while this one leads.
 func (r *registry) receive(w Status) statusReply {
-	now, self := time.Now(), r.self
+	now := time.Now()
+	self := r.self
 	if skew := now.Sub(w.SentAt).Abs(); skew > maxSkew {
 		r.logSkew.Do(func() {
 			r.log.Warn("the clocks of two replicas differ", "replica", w.Identity, "by_seconds", skew.Seconds())
@@ -134,7 +135,8 @@ func (r *registry) recordReply(a statusReply) {
 		r.log.Error("another process runs under this replica's identity: give each its own --identity",
 			"identity", r.self.Identity, "its_url", *a.Twin)
 	}
-	r.reply, r.at = a, time.Now()
+	r.reply = a
+	r.at = time.Now()
 	r.urls = a.URLs
 }
 
@@ -148,7 +150,8 @@ func (r *registry) reset() {
 
 // HasTwin reports whether another process answers to this replica's identity.
 func (r *registry) HasTwin() bool {
-	self, now := r.self, time.Now()
+	self := r.self
+	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.reply.Twin != nil && now.Sub(r.at) <= replicaTimeout {
@@ -164,12 +167,14 @@ func (r *registry) HasTwin() bool {
 
 // Views are the replicas in the order of their names, the leader being this one.
 func (r *registry) Views() []model.ReplicaView {
-	self, now := r.self, time.Now()
+	self := r.self
+	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.forget(now)
 	views := []model.ReplicaView{view(&self, now)}
-	views[0].Self, views[0].Leading = true, true
+	views[0].Self = true
+	views[0].Leading = true
 	for _, other := range r.others {
 		views = append(views, view(&other.Status, other.at))
 	}

@@ -153,14 +153,19 @@ func (r *Replica) Run(ctx context.Context, lead func() (stop func())) error {
 // trackUntil hands each change of the leader to the forwarder, until a condition holds or ctx ends.
 func (r *Replica) trackUntil(ctx context.Context, done func() bool) {
 	for ctx.Err() == nil {
-		changed, started := r.opts.Elector.Changed(), r.opts.Coordinator.Started()
+		changed := r.opts.Elector.Changed()
+		started := r.opts.Coordinator.Started()
 		address := r.opts.Elector.Address()
 		if !r.opts.Elector.IsLeader() {
 			r.doubtedAt.CompareAndSwap(nil, new(time.Now()))
-		} else if r.doubtedAt.Store(nil); !r.Active() {
-			address = ports.Address{} // elected, but not serving yet
+		} else {
+			r.doubtedAt.Store(nil)
+			if !r.Active() {
+				address = ports.Address{} // elected, but not serving yet
+			}
 		}
-		if r.setLeader(address); done() {
+		r.setLeader(address)
+		if done() {
 			return
 		}
 		select {

@@ -69,11 +69,13 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 			continue
 		case notConnected(err):
 		default:
-			if reason = errLost; r.Context().Err() != nil || !s.repeatable(r) {
+			reason = errLost
+			if r.Context().Err() != nil || !s.repeatable(r) {
 				return nil, fmt.Errorf("%w: %w", errLost, err)
 			}
 			if r.URL.Query().Has(paramSeen) { // it has waited long enough, and its time to find a leader begins now
-				r, arrived = withoutWaiting(r), time.Now()
+				r = withoutWaiting(r)
+				arrived = time.Now()
 			}
 		}
 		if !whole {
@@ -119,7 +121,8 @@ func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*
 	ctx, cancel := context.WithCancelCause(r.Context())
 	unwatch := context.AfterFunc(l.replaced, func() { cancel(errNoLeader) })
 	if isLongLived(r) {
-		replaced, ending := unwatch, context.AfterFunc(s.stopping, func() { cancel(errStopping) })
+		replaced := unwatch
+		ending := context.AfterFunc(s.stopping, func() { cancel(errStopping) })
 		unwatch = func() bool { ending(); return replaced() }
 	}
 	resp, err := s.transport.RoundTrip(s.addressed(r.WithContext(ctx), l, kept, whole))
@@ -144,9 +147,13 @@ func (s *forwarder) addressed(r *http.Request, l *leader, kept []byte, whole boo
 	r.Header.Set(headerProof, l.signer.proof(r.Method, r.URL.RequestURI(), r.Header.Get(headerCaller)))
 	switch {
 	case whole && len(kept) == 0:
-		r.Body, r.ContentLength, r.TransferEncoding = http.NoBody, 0, nil
+		r.Body = http.NoBody
+		r.ContentLength = 0
+		r.TransferEncoding = nil
 	case whole:
-		r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(kept)), int64(len(kept)), nil
+		r.Body = io.NopCloser(bytes.NewReader(kept))
+		r.ContentLength = int64(len(kept))
+		r.TransferEncoding = nil
 	default:
 		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(kept), r.Body))
 	}

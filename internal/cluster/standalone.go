@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 )
@@ -90,7 +92,8 @@ func (e *Standalone) TryAcquire(ctx context.Context) (bool, error) {
 	}
 	session := e.identity + "/" + rand.Text()
 	epoch, err := e.takeEpoch(ctx, session)
-	if e.setHealth(err); err != nil {
+	e.setHealth(err)
+	if err != nil {
 		return false, fmt.Errorf("acquire leadership: take the epoch: %w", err)
 	}
 	e.epoch.Store(epoch)
@@ -111,15 +114,18 @@ func (e *Standalone) Release(context.Context) error {
 
 // Run implements ports.Elector. It retries a store that cannot be read.
 func (e *Standalone) Run(ctx context.Context) error {
-	const retryMin, retryMax = 100 * time.Millisecond, 5 * time.Second
-	for retry := retryMin; ctx.Err() == nil; {
+	retry := &backoff.ExponentialBackOff{
+		InitialInterval: 100 * time.Millisecond, MaxInterval: 5 * time.Second, Multiplier: 2,
+	}
+	for ctx.Err() == nil {
 		changed := e.Changed()
 		var again <-chan time.Time
 		if _, err := e.TryAcquire(ctx); err == nil {
-			retry = retryMin
+			retry.Reset()
 		} else if ctx.Err() == nil {
-			e.log.Warn("leadership not gained", "error", err, "retry_in", retry)
-			again, retry = time.After(retry), min(2*retry, retryMax)
+			wait := retry.NextBackOff()
+			e.log.Warn("leadership not gained", "error", err, "retry_in", wait)
+			again = time.After(wait)
 		}
 		select {
 		case <-ctx.Done():

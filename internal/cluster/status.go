@@ -22,7 +22,8 @@ func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err
 	defer cancel()
 	status := r.self
 	status.ReplicaURL = r.ownURL(ctx)
-	status.Parts, status.SentAt = r.opts.Coordinator.Health(), time.Now()
+	status.Parts = r.opts.Coordinator.Health()
+	status.SentAt = time.Now()
 	text, err := json.Marshal(status)
 	if err != nil {
 		return false, err

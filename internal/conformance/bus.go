@@ -63,7 +63,8 @@ func Bus(t *testing.T, factory BusFactory) {
 }
 
 func ownMessagesNeverComeBack(t *testing.T, b BusBackend) {
-	sender, other := consume(t, b, "replica-a", nil), consume(t, b, "replica-b", nil)
+	sender := consume(t, b, "replica-a", nil)
+	other := consume(t, b, "replica-b", nil)
 	for n := range int64(10) {
 		sender.PublishHeartbeat(t.Context(), heartbeat(fmt.Sprintf("worker-%d", n), n))
 		publishAssignment(t, sender, assignment(fmt.Sprintf("worker-%d", n)))
@@ -96,12 +97,19 @@ func alonePublishingGoesNowhere(t *testing.T, b BusBackend) {
 }
 
 func messagesArriveAsTheyWereSent(t *testing.T, b BusBackend) {
-	sender, other := consume(t, b, "replica-a", nil), consume(t, b, "replica-b", nil)
+	sender := consume(t, b, "replica-a", nil)
+	other := consume(t, b, "replica-b", nil)
 	hb := heartbeat("wörker/1 %2F", 7)
-	hb.Group, hb.Incarnation, hb.LoadFactor, hb.IsLeader = "orders", "pod-1", 0.25, true
-	hb.Labels, hb.Progress, hb.HasProgress = map[string]string{"zone": "a"}, 12, true
+	hb.Group = "orders"
+	hb.Incarnation = "pod-1"
+	hb.LoadFactor = 0.25
+	hb.IsLeader = true
+	hb.Labels = map[string]string{"zone": "a"}
+	hb.Progress = 12
+	hb.HasProgress = true
 	n := shutdown("wörker/1 %2F", 7)
-	n.Metadata, n.Incarnation = []byte(`{"reason":"spot"}`), "pod-1"
+	n.Metadata = []byte(`{"reason":"spot"}`)
+	n.Incarnation = "pod-1"
 	a := assignment("wörker/1 %2F")
 	check := func() {
 		call := receive(t, b.Within, "a message", other.calls)
@@ -143,7 +151,8 @@ func messagesArriveAsTheyWereSent(t *testing.T, b BusBackend) {
 
 func heartbeatsEndWithTheNewest(t *testing.T, b BusBackend) {
 	const peers, beats = 5, 200
-	sender, other := consume(t, b, "replica-a", nil), consume(t, b, "replica-b", nil)
+	sender := consume(t, b, "replica-a", nil)
+	other := consume(t, b, "replica-b", nil)
 	for n := range int64(beats) {
 		for p := range peers {
 			sender.PublishHeartbeat(t.Context(), heartbeat(fmt.Sprintf("worker-%d", p), n))
@@ -152,7 +161,8 @@ func heartbeatsEndWithTheNewest(t *testing.T, b BusBackend) {
 	last := map[string]int64{}
 	for finished := 0; finished < peers; {
 		call := receive(t, b.Within, "the newest heartbeats", other.calls)
-		id, n := call.heartbeat.InstanceID, call.heartbeat.InFlightCount
+		id := call.heartbeat.InstanceID
+		n := call.heartbeat.InFlightCount
 		if before, seen := last[id]; seen && n <= before {
 			t.Fatalf("%s: beat %d after beat %d", id, n, before)
 		}
@@ -165,7 +175,8 @@ func heartbeatsEndWithTheNewest(t *testing.T, b BusBackend) {
 
 func shutdownsKeepTheirOrder(t *testing.T, b BusBackend) {
 	const count = 50
-	sender, other := consume(t, b, "replica-a", nil), consume(t, b, "replica-b", nil)
+	sender := consume(t, b, "replica-a", nil)
+	other := consume(t, b, "replica-b", nil)
 	sender.stop()
 	for n := range int64(count) {
 		b.Announce(t, shutdown("worker", n))
@@ -208,7 +219,8 @@ func aPanickingReceiverDoesNotStopTheConsuming(t *testing.T, b BusBackend) {
 // goodComesThrough sends messages of "bad", which the receiver does not take, and then some of "good".
 func goodComesThrough(t *testing.T, b BusBackend, refuse func(received) error) {
 	t.Helper()
-	sender, other := consume(t, b, "replica-a", nil), consume(t, b, "replica-b", refuse)
+	sender := consume(t, b, "replica-a", nil)
+	other := consume(t, b, "replica-b", refuse)
 	for _, id := range []string{"bad", "good"} {
 		sender.PublishHeartbeat(t.Context(), heartbeat(id, 1))
 		publishAssignment(t, sender, assignment(id))
@@ -266,7 +278,8 @@ func aShutdownIsOfferedUntilItIsCommitted(t *testing.T, b BusBackend) {
 }
 
 func aSlowReceiverDoesNotBlockPublishing(t *testing.T, b BusBackend) {
-	entered, leave := make(chan struct{}, 1), make(chan struct{})
+	entered := make(chan struct{}, 1)
+	leave := make(chan struct{})
 	sender := consume(t, b, "replica-a", nil)
 	other := consume(t, b, "replica-b", func(received) error {
 		select {
@@ -297,7 +310,8 @@ func aSlowReceiverDoesNotBlockPublishing(t *testing.T, b BusBackend) {
 }
 
 func losingTheBusIsToldAndSurvived(t *testing.T, b BusBackend) {
-	sender, other := consume(t, b, "replica-a", nil), consume(t, b, "replica-b", nil)
+	sender := consume(t, b, "replica-a", nil)
+	other := consume(t, b, "replica-b", nil)
 	for round := range int64(2) {
 		b.Cut(t)
 		for _, r := range []replica{sender, other} {
@@ -347,7 +361,8 @@ func losingTheBusIsToldAndSurvived(t *testing.T, b BusBackend) {
 }
 
 func aCancelledContextPublishesNothing(t *testing.T, b BusBackend) {
-	sender, other := consume(t, b, "replica-a", nil), consume(t, b, "replica-b", nil)
+	sender := consume(t, b, "replica-a", nil)
+	other := consume(t, b, "replica-b", nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	wantError(t, sender.PublishShutdown(ctx, shutdown("cancelled", 0)), context.Canceled)
@@ -361,7 +376,8 @@ func aCancelledContextPublishesNothing(t *testing.T, b BusBackend) {
 }
 
 func consumingEndsWithItsContext(t *testing.T, b BusBackend) {
-	sender, other := consume(t, b, "replica-a", nil), consume(t, b, "replica-b", nil)
+	sender := consume(t, b, "replica-a", nil)
+	other := consume(t, b, "replica-b", nil)
 	other.stop()
 	sender.PublishHeartbeat(t.Context(), heartbeat("worker", 1))
 	if len(other.calls) != 0 {

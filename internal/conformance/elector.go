@@ -155,7 +155,9 @@ func aLeaderKnowsItsTerm(t *testing.T, b ElectorBackend) {
 
 func acquiringTwiceIsOneTerm(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
-	if first, second := acquire(t, e), acquire(t, e); first != second {
+	first := acquire(t, e)
+	second := acquire(t, e)
+	if first != second {
 		t.Errorf("the second acquire changed the term from %+v to %+v", first, second)
 	}
 	release(t, e)
@@ -211,7 +213,8 @@ func everyTermHasItsOwnSessionAndALargerEpoch(t *testing.T, b ElectorBackend) {
 		if sessions[fence.Session] || fence.Epoch <= last {
 			t.Fatalf("term %+v after epoch %d (session seen before: %t)", fence, last, sessions[fence.Session])
 		}
-		sessions[fence.Session], last = true, fence.Epoch
+		sessions[fence.Session] = true
+		last = fence.Epoch
 		release(t, e)
 	}
 }
@@ -219,7 +222,8 @@ func everyTermHasItsOwnSessionAndALargerEpoch(t *testing.T, b ElectorBackend) {
 func gainAndReleaseCloseChanged(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
 	for _, change := range []func(){func() { acquire(t, e) }, func() { release(t, e) }} {
-		first, second := e.Changed(), e.Changed()
+		first := e.Changed()
+		second := e.Changed()
 		change()
 		receive(t, b.Within, "the first waiter wakes", first)
 		receive(t, b.Within, "the second waiter wakes", second)

@@ -11,7 +11,8 @@ import (
 )
 
 func theFirstWins(t *testing.T, b ElectorBackend) {
-	first, second := b.New(t, "replica-a", nil), b.New(t, "replica-b", nil)
+	first := b.New(t, "replica-a", nil)
+	second := b.New(t, "replica-b", nil)
 	fence := acquire(t, first)
 	changed := second.Changed()
 	leads, err := second.TryAcquire(t.Context())
@@ -140,7 +141,8 @@ func changeHands(t *testing.T, b ElectorBackend, electors []Candidate) (terms []
 			return slices.ContainsFunc(electors, func(e Candidate) bool {
 				fence, leads := e.Fence()
 				if leads {
-					leader, terms = e, append(terms, fence)
+					leader = e
+					terms = append(terms, fence)
 				}
 				return leads
 			})
@@ -164,11 +166,13 @@ func checkTerms(t *testing.T, terms []model.Fence, atLeast int) {
 	if len(terms) < atLeast {
 		t.Errorf("%d terms for %d changes", len(terms), atLeast)
 	}
-	epochs, sessions := map[uint64]bool{}, map[string]bool{}
+	epochs := map[uint64]bool{}
+	sessions := map[string]bool{}
 	for _, f := range terms {
 		if epochs[f.Epoch] || sessions[f.Session] {
 			t.Fatalf("term %+v repeats an epoch or a session", f)
 		}
-		epochs[f.Epoch], sessions[f.Session] = true, true
+		epochs[f.Epoch] = true
+		sessions[f.Session] = true
 	}
 }

@@ -59,7 +59,8 @@ func (b LedgerBackend) lead(t *testing.T) *writer {
 	w := &writer{t: t, store: b.Open(t), term: b.Term(t)}
 	found, newest, err := w.store.Load(t.Context(), w.term)
 	require.NoError(t, err)
-	w.found, w.next = found, newest+1
+	w.found = found
+	w.next = newest + 1
 	return w
 }
 

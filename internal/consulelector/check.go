@@ -83,11 +83,11 @@ func (c *check) run(ctx context.Context) {
 
 // keepRegistered registers the check, and again when Consul has stopped calling because its agent forgot it.
 func (c *check) keepRegistered(ctx context.Context) {
-	retry := elector.RetryMin
+	retry := elector.Retries()
 	for ctx.Err() == nil {
 		if c.fresh() {
 			c.note(nil)
-			retry = elector.RetryMin
+			retry.Reset()
 			elector.Pause(ctx, checkInterval)
 			continue
 		}
@@ -97,8 +97,7 @@ func (c *check) keepRegistered(ctx context.Context) {
 		}
 		if ctx.Err() == nil && err != nil {
 			c.note(err)
-			elector.Pause(ctx, retry)
-			retry = min(2*retry, elector.RetryMax)
+			elector.Pause(ctx, retry.NextBackOff())
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -38,7 +39,7 @@ func (c *Coordinator) AcknowledgeAssignment(ctx context.Context, id string) (sta
 		lane = r.Group
 	}
 	return do(ctx, c, lane, func(d *state.Draft) (state.Assignment, error) {
-		taken, refused := c.rules.Acknowledge(d, id)
+		taken, refused := rules.Acknowledge(d, id)
 		if refused != nil {
 			return state.Assignment{}, refused
 		}

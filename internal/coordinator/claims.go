@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -35,7 +36,7 @@ func (c *Coordinator) Claim(
 			return made[query.Claim]{}, refused
 		}
 		if r.Starting {
-			given = c.rules.ReplaceInheritedToken(d, given)
+			given = rules.ReplaceInheritedToken(d, given)
 		}
 		return made[query.Claim]{c.reader.DescribeClaim(&d.State, given), is}, nil
 	})

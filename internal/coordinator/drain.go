@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -124,7 +125,7 @@ func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (query.P
 // RemovePeer deletes a peer's record at once, and resolves its orphans.
 func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
 	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
-		if !c.rules.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
+		if !rules.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
 			return model.NotFound("peer", k.Group+"/"+k.InstanceID)
 		}
 		return nil
@@ -170,7 +171,7 @@ func (c *Coordinator) RequestDrain(
 // WithdrawDrain cancels an open request that a peer drain.
 func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error {
 	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
-		return c.rules.WithdrawDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
+		return rules.WithdrawDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
 	})
 	if err == nil {
 		c.opts.Logger.Info("request to drain withdrawn", "group", k.Group, "instance_id", k.InstanceID)

@@ -88,7 +88,7 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 	}
 	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Election], error) {
 		if t.Starting {
-			c.rules.EndInheritedTerm(d, electionOf(&d.State, &t), t.Identity)
+			rules.EndInheritedTerm(d, electionOf(&d.State, &t), t.Identity)
 		}
 		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
 		return made[*state.Election]{is, leads}, refused
@@ -154,7 +154,7 @@ func (c *Coordinator) ReleaseElection(ctx context.Context, t Lease) (query.Elect
 	}
 	ended, err := do(ctx, c, c.ElectionOf(t).Group, func(d *state.Draft) (*state.Election, error) {
 		k := electionOf(&d.State, &t)
-		return c.rules.Resign(d, k, t.Identity, t.Epoch, c.monitor.Leases.RenewedAt(state.Name(k.Group, k.Name)))
+		return rules.Resign(d, k, t.Identity, t.Epoch, c.monitor.Leases.RenewedAt(state.Name(k.Group, k.Name)))
 	})
 	if err != nil {
 		return query.Election{}, err

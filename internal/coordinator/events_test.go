@@ -62,7 +62,8 @@ func TestAfterReportsNoGapWhenOtherGroupsReplaceTheJournal(t *testing.T) {
 		var streams sync.WaitGroup
 		for i := range 900 {
 			streams.Go(func() {
-				got, err := c.reader.After(ctx, c.reader.Head(), query.EventQuery{Group: []string{"quiet", "last"}[i%2]}, 10)
+				filter := query.EventQuery{Group: []string{"quiet", "last"}[i%2]}
+				got, err := c.reader.After(ctx, c.reader.Head(), filter, 10)
 				if assert.NoError(t, err) && assert.Len(t, got, 1) {
 					assert.Equal(t, c.reader.Head(), got[0].Position)
 				}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -216,7 +217,7 @@ func TestPeers_SearchStopsAtItsLimitAndResumes(t *testing.T) {
 	assert.Len(t, subs.Items, 1)
 	lead(t, c)
 	require.NoError(t, c.Change(t.Context(), func(d *state.Draft) error {
-		c.rules.MarkStuck(d, state.Name(last.Group, last.InstanceID), 1, 1, d.Now)
+		rules.MarkStuck(d, state.Name(last.Group, last.InstanceID), 1, 1, d.Now)
 		return nil
 	}))
 	peers, err = c.reader.Peers(query.PeerQuery{Stuck: true})

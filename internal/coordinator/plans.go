@@ -38,7 +38,7 @@ func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, 
 	}
 	proposal := c.rules.Propose(c.View(), c.opts.Now(), r.Group, r.Strategy)
 	return do(ctx, c, r.Group, func(d *state.Draft) (state.Plan, error) {
-		return *c.rules.Plan(d, proposal), nil
+		return *rules.Plan(d, proposal), nil
 	})
 }
 

@@ -9,5 +9,7 @@ import (
 
 // RecordAttempt stores the result of a webhook delivery attempt. It returns a nil delivery if that no longer exists.
 func (c *Coordinator) RecordAttempt(ctx context.Context, s *rules.AttemptResult) (*state.Delivery, error) {
-	return do(ctx, c, deliveryLane, func(d *state.Draft) (*state.Delivery, error) { return c.rules.RecordAttempt(d, s), nil })
+	return do(ctx, c, deliveryLane, func(d *state.Draft) (*state.Delivery, error) {
+		return c.rules.RecordAttempt(d, s), nil
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -40,7 +41,7 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, dryRun bool
 		change.Workload, change.Moves, err = c.reader.Preview(v, &w)
 		return change, err
 	}
-	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error { return c.rules.Declare(d, &w) })
+	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error { return rules.Declare(d, &w) })
 	if err == nil {
 		c.opts.Logger.Info("workload declared", "group", w.Group, "added", len(change.Added),
 			"removed", len(change.Removed))
@@ -51,7 +52,7 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, dryRun bool
 
 // Undeclare removes a group's workload.
 func (c *Coordinator) Undeclare(ctx context.Context, group string) error {
-	err := c.changeIn(ctx, group, func(d *state.Draft) error { return c.rules.Undeclare(d, group) })
+	err := c.changeIn(ctx, group, func(d *state.Draft) error { return rules.Undeclare(d, group) })
 	if err == nil {
 		c.opts.Logger.Info("workload deleted", "group", group)
 	}
@@ -78,18 +79,18 @@ func (c *Coordinator) Pause(
 		if length > 0 {
 			until = d.Now.Add(length)
 		}
-		return c.rules.Pause(d, k, reason, until)
+		return rules.Pause(d, k, reason, until)
 	})
 }
 
 // Resume lets a subscription be placed again at once, after a pause or after repeated crashes.
 func (c *Coordinator) Resume(ctx context.Context, k model.SubscriptionKey) (query.Placement, error) {
-	return c.editPlacement(ctx, k, c.rules.Resume)
+	return c.editPlacement(ctx, k, rules.Resume)
 }
 
 // ForceHandover frees a subscription whose owner does not stop, so that the next worker can start it.
 func (c *Coordinator) ForceHandover(ctx context.Context, k model.SubscriptionKey) (query.Placement, error) {
-	p, err := c.editPlacement(ctx, k, c.rules.ForceHandover)
+	p, err := c.editPlacement(ctx, k, rules.ForceHandover)
 	if err == nil {
 		c.opts.Logger.Warn("handover forced", "group", k.Group, "subscription", k.Subscription,
 			"abandoned", p.Abandoned)

@@ -84,7 +84,8 @@ func (o *operator) register(ctx context.Context, address string) error {
 	if err != nil {
 		return fmt.Errorf("read the webhook's secret: %w", err)
 	}
-	o.id, o.verify = made.ID, verify
+	o.id = made.ID
+	o.verify = verify
 	return nil
 }
 

@@ -47,7 +47,8 @@ func (f *fleet) roll(ctx context.Context) {
 				f.trouble(ctx, err)
 				return
 			}
-			if workers = append(workers, w); version > 1 && pause(ctx, step) {
+			workers = append(workers, w)
+			if version > 1 && pause(ctx, step) {
 				workers[0].Drain(goclient.Departure{Within: 30 * time.Second})
 				<-workers[0].Done()
 				workers = workers[1:]
@@ -62,14 +63,16 @@ func (f *fleet) roll(ctx context.Context) {
 func (r *rollouts) report(ctx context.Context, version int) {
 	for served := false; !served && pause(ctx, 50*time.Millisecond); {
 		r.mu.Lock()
-		if served = r.serving == placedPartitions; served && version == 1 {
+		served = r.serving == placedPartitions
+		if served && version == 1 {
 			r.printf("%s: the service has placed %d subscriptions on %d workers", placedGroup, r.starts, placedWorkers)
 		} else if served {
 			r.printf("%s is rolled out as v%d: %d moves for %d subscriptions, the longest stood still for %s",
 				placedGroup, version, r.starts, placedPartitions, r.longestGap.Round(time.Millisecond))
 		}
 		if served {
-			r.starts, r.longestGap = 0, 0
+			r.starts = 0
+			r.longestGap = 0
 		}
 		r.mu.Unlock()
 	}
@@ -78,7 +81,8 @@ func (r *rollouts) report(ctx context.Context, version int) {
 // project is a handler that begins behind, and catches up.
 func (r *rollouts) project(ctx context.Context, share *goclient.Share) error {
 	r.mu.Lock()
-	r.serving, r.starts = r.serving+1, r.starts+1
+	r.serving++
+	r.starts++
 	if stopped, moved := r.stoppedAt[share.Subscription]; moved {
 		r.longestGap = max(r.longestGap, time.Since(stopped))
 	}
@@ -89,6 +93,7 @@ func (r *rollouts) project(ctx context.Context, share *goclient.Share) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.serving, r.stoppedAt[share.Subscription] = r.serving-1, time.Now()
+	r.serving--
+	r.stoppedAt[share.Subscription] = time.Now()
 	return nil
 }

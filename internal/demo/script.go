@@ -56,7 +56,10 @@ func (f *fleet) script(round int) []scene {
 		}},
 		{5.5, func(context.Context) {
 			f.printf("search-2 finishes at last, after its deadline")
-			w("search-2").change(func() { w("search-2").stuck, w("search-2").inFlight = false, 0 })
+			w("search-2").change(func() {
+				w("search-2").stuck = false
+				w("search-2").inFlight = 0
+			})
 		}},
 		{6, func(context.Context) {
 			w("billing-3").begin()

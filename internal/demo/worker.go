@@ -93,7 +93,8 @@ func (w *worker) drain(ctx context.Context, intent string, d time.Duration, stuc
 		w.mu.Unlock()
 		return
 	}
-	w.draining, w.stuck = true, stuck
+	w.draining = true
+	w.stuck = stuck
 	w.inFlight = max(w.inFlight, 8)
 	body := object{
 		"group": w.group, "instance_id": w.id, "incarnation": w.incarnation(), "intent": intent,
@@ -160,7 +161,8 @@ func (w *worker) message() (object, bool) {
 		reported = append(reported, w.extra)
 	}
 	if w.finished {
-		w.running, reported = false, []string{}
+		w.running = false
+		reported = []string{}
 	}
 	return object{
 		"group": w.group, "instance_id": w.id, "incarnation": w.incarnation(),

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 )
@@ -16,13 +18,22 @@ const (
 	lookAgain = 50 * time.Millisecond
 	// longPoll bounds one read, and so how long a follower goes on naming a leader while the engine is silent.
 	longPoll = 3 * time.Second
-	// RetryMin is the first pause after a failure.
-	RetryMin = 100 * time.Millisecond
-	// RetryMax is the longest.
-	RetryMax = 5 * time.Second
 	// loadingPatience bounds a renewal while the store is loaded.
 	loadingPatience = 5 * time.Second
 )
+
+// The longest waits before a retry. A read is cheap, unlike an attempt to lead, which loads the store.
+const (
+	maxReadWait    = time.Second
+	maxAttemptWait = 5 * time.Second
+)
+
+// Retries returns the waits after consecutive failures of a lock's engine.
+func Retries() *backoff.ExponentialBackOff {
+	return &backoff.ExponentialBackOff{
+		InitialInterval: 100 * time.Millisecond, MaxInterval: maxAttemptWait, Multiplier: 2,
+	}
+}
 
 // Run implements ports.Elector: it follows while another leads, competes when the lock is free, and waits while
 // it leads itself.
@@ -34,38 +45,39 @@ func (e *Elector) Run(ctx context.Context) error {
 
 // campaign goes through the states until ctx ends.
 func (e *Elector) campaign(ctx context.Context) {
-	retry := RetryMin
+	retry := Retries()
 	for ctx.Err() == nil {
-		err := e.round(ctx, &retry)
+		maxWait, err := e.round(ctx, retry)
 		if err == nil || errors.Is(err, errReleased) {
-			retry = RetryMin
+			retry.Reset()
 			continue
 		}
 		if ctx.Err() != nil {
 			break
 		}
 		e.setHealth(err)
-		e.options.Logger.Debug("campaign failed", "error", err, "retry_in", retry)
-		Pause(ctx, retry)
-		retry = min(2*retry, RetryMax)
+		retry.MaxInterval = maxWait // it limits only the later waits
+		wait := min(retry.NextBackOff(), maxWait)
+		e.options.Logger.Debug("campaign failed", "error", err, "retry_in", wait)
+		Pause(ctx, wait)
 	}
 }
 
-// round goes through the states once. It resets retry when it sees another leader.
-func (e *Elector) round(ctx context.Context, retry *time.Duration) error {
+// round goes through the states once. It resets retry when it sees another leader. After an error, maxWait limits
+// the wait before the next round.
+func (e *Elector) round(ctx context.Context, retry backoff.BackOff) (maxWait time.Duration, err error) {
 	e.mu.Lock()
 	t := e.term
 	e.mu.Unlock()
 	if t != nil {
 		lead(ctx, t)
-		return nil
+		return 0, nil
 	}
 	if err := e.watchLeader(ctx, retry); err != nil || ctx.Err() != nil {
-		*retry = min(*retry, time.Second) // a read is cheap, unlike an attempt that loads the store
-		return err
+		return maxReadWait, err
 	}
-	_, err := e.TryAcquire(ctx)
-	return err
+	_, err = e.TryAcquire(ctx)
+	return maxAttemptWait, err
 }
 
 // lead waits for the term's end.
@@ -77,7 +89,7 @@ func lead(ctx context.Context, t *term) {
 }
 
 // watchLeader returns when the lock is free and this replica does not stand back.
-func (e *Elector) watchLeader(ctx context.Context, retry *time.Duration) error {
+func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error {
 	var index uint64
 	for ctx.Err() == nil {
 		wait := longPoll
@@ -92,13 +104,14 @@ func (e *Elector) watchLeader(ctx context.Context, retry *time.Duration) error {
 		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session { // or nobody leads until its TTL ends
 			cleanup, cancel := Outliving(ctx)
 			err = e.free(cleanup, *own)
-			if cancel(); err != nil {
+			cancel()
+			if err != nil {
 				return err
 			}
 			continue
 		}
 		if seen.Holder.Epoch != 0 && seen.Session != "" {
-			*retry = RetryMin
+			retry.Reset()
 		}
 		e.setHealth(nil)
 		e.observe(seen)
@@ -106,7 +119,8 @@ func (e *Elector) watchLeader(ctx context.Context, retry *time.Duration) error {
 		if seen.Session == "" && left <= 0 {
 			return nil
 		}
-		if index = seen.Index; index == 0 {
+		index = seen.Index
+		if index == 0 {
 			Pause(ctx, lookAgain)
 		}
 	}
@@ -128,12 +142,17 @@ func (e *Elector) observe(seen Sight) {
 		return
 	}
 	if seen.Renewal != "" && seen.Renewal != e.renewal {
-		e.renewal, e.renewedAt = seen.Renewal, time.Now()
+		e.renewal = seen.Renewal
+		e.renewedAt = time.Now()
 	}
-	leader, address, epoch := e.leader, e.address, e.epoch
-	e.leader, e.address = "", ports.Address{}
+	leader := e.leader
+	address := e.address
+	epoch := e.epoch
+	e.leader = ""
+	e.address = ports.Address{}
 	if seen.Session != "" {
-		e.leader, e.address = seen.Holder.Identity, seen.Holder.Address
+		e.leader = seen.Holder.Identity
+		e.address = seen.Holder.Address
 		if seen.Holder.Epoch == 0 { // it is still loading the store
 			e.address = ports.Address{}
 		}
@@ -156,7 +175,8 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	locking, locked := Within(ctx, defaultAcquireTimeout)
 	defer locked()
 	h := Holder{Identity: e.options.Identity}
-	h.URL, h.Secret = e.options.URL(locking), rand.Text()
+	h.URL = e.options.URL(locking)
+	h.Secret = rand.Text()
 	session, taken, err := e.options.Lock.Take(locking, h)
 	fence := model.Fence{Session: session}
 	if taken {
@@ -196,7 +216,8 @@ func (e *Elector) enter(ctx context.Context, fence *model.Fence, h Holder) error
 	if err != nil {
 		return err
 	}
-	fence.Epoch, h.Epoch = epoch, epoch
+	fence.Epoch = epoch
+	h.Epoch = epoch
 	ctx, cancel := Within(ctx, defaultAcquireTimeout)
 	defer cancel()
 	seen := Elapsed()

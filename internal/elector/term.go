@@ -37,7 +37,10 @@ func (e *Elector) begin(fence model.Fence, address ports.Address, seen time.Dura
 	t := &term{fence: fence, cancel: cancel, done: make(chan struct{})}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.term, e.leader, e.address, e.epoch = t, e.options.Identity, address, max(e.epoch, fence.Epoch)
+	e.term = t
+	e.leader = e.options.Identity
+	e.address = address
+	e.epoch = max(e.epoch, fence.Epoch)
 	t.doubt = time.AfterFunc(e.options.TrustWindow, func() { e.expire(t) })
 	e.trust(t, seen)
 	go e.keep(ctx, t)
@@ -127,7 +130,10 @@ func (e *Elector) endTerm(t *term) *term {
 	if e.term == nil || t != nil && e.term != t {
 		return nil
 	}
-	t, e.term, e.leader, e.address = e.term, nil, "", ports.Address{}
+	t = e.term
+	e.term = nil
+	e.leader = ""
+	e.address = ports.Address{}
 	t.doubt.Stop()
 	t.cancel()
 	e.options.Logger.Info("leadership lost", "identity", e.options.Identity, "epoch", t.fence.Epoch)

@@ -13,17 +13,21 @@ import (
 // from the fault on.
 func Match(pattern, text string) bool {
 	// Where to go on after the newest star: one star is enough, for what an earlier one could take, it could take too.
-	star, resume := -1, 0
-	p, t := 0, 0
+	star := -1
+	resume := 0
+	p := 0
+	t := 0
 	for t < len(text) {
 		if p < len(pattern) && pattern[p] == '*' {
 			p++
-			star, resume = p, t
+			star = p
+			resume = t
 			continue
 		}
 		r, size := utf8.DecodeRuneInString(text[t:])
 		if width, ok := one(pattern[p:], r); ok {
-			p, t = p+width, t+size
+			p += width
+			t += size
 			continue
 		}
 		if star < 0 {
@@ -31,7 +35,8 @@ func Match(pattern, text string) bool {
 		}
 		_, size = utf8.DecodeRuneInString(text[resume:])
 		resume += size
-		p, t = star, resume
+		p = star
+		t = resume
 	}
 	return strings.Trim(pattern[p:], "*") == ""
 }

@@ -80,8 +80,10 @@ func split(writes map[string][]byte) (entries []map[string][]byte) {
 	size := 0
 	for _, key := range slices.Sorted(maps.Keys(writes)) {
 		n := len(key) + len(writes[key])
-		if size += n; len(entries) == 0 || len(entries[len(entries)-1]) == MostRecords/2-1 || size > MostBytes/2 {
-			entries, size = append(entries, map[string][]byte{}), n
+		size += n
+		if len(entries) == 0 || len(entries[len(entries)-1]) == MostRecords/2-1 || size > MostBytes/2 {
+			entries = append(entries, map[string][]byte{})
+			size = n
 		}
 		entries[len(entries)-1][key] = writes[key]
 	}

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -173,11 +175,13 @@ func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err e
 		return 0, fmt.Errorf("load the ledger: %w", err)
 	}
 	small := l.draft.Small
-	l.session, l.draft = session, state.Draft{State: state.New(), Recipients: l.opts.Recipients}
+	l.session = session
+	l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}
 	if err := l.draft.Load(records); err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
-	l.draft.Number, l.draft.Small = newest, small
+	l.draft.Number = newest
+	l.draft.Small = small
 	l.draft.Epoch = newest + 1
 	gap := state.Gap{After: newest, Began: newest}
 	if store, skips := l.opts.Store.(Resumer); skips {
@@ -231,7 +235,8 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 		if !some {
 			break
 		}
-		commands, refusals = append(commands, c), append(refusals, l.try(c.change))
+		commands = append(commands, c)
+		refusals = append(refusals, l.try(c.change))
 	}
 	l.behind = l.draft.Full()
 	if err := l.try(func(d *state.Draft) error { l.opts.Reconcile(d); return nil }); err != nil {
@@ -261,9 +266,6 @@ func (l *Ledger) try(change func(*state.Draft) error) (err error) {
 	return l.draft.Try(change)
 }
 
-// The pauses before a store that did not answer is asked again.
-const retryMin, retryMax = time.Millisecond, 200 * time.Millisecond
-
 // append stores the draft, if it changes anything. Nothing else may be answered before that is known.
 func (l *Ledger) append(ctx context.Context) (changed bool, err error) {
 	e := Entry{Writes: l.draft.Close()}
@@ -273,13 +275,17 @@ func (l *Ledger) append(ctx context.Context) (changed bool, err error) {
 		}
 		return false, l.verify(ctx)
 	}
-	e.Number, l.verified = l.draft.Number, l.draft.Now
+	e.Number = l.draft.Number
+	l.verified = l.draft.Now
 	err = l.store(ctx, e)
-	for pause := retryMin; errors.Is(err, ErrUnavailable); pause = min(2*pause, retryMax) {
+	retry := backoff.ExponentialBackOff{
+		InitialInterval: time.Millisecond, MaxInterval: 200 * time.Millisecond, Multiplier: 2,
+	}
+	for errors.Is(err, ErrUnavailable) {
 		select {
 		case <-ctx.Done():
 			return true, fmt.Errorf("%w: %w", ErrInDoubt, err)
-		case <-time.After(pause):
+		case <-time.After(retry.NextBackOff()):
 		}
 		if err = l.store(ctx, e); errors.Is(err, ErrDeposed) {
 			// An earlier attempt may have been written, and others have followed.

@@ -43,7 +43,8 @@ func (m *memory) Append(_ context.Context, _ string, e Entry) error {
 		}
 	}
 	for key, value := range e.Writes {
-		if m.records[key] = value; value == nil {
+		m.records[key] = value
+		if value == nil {
 			delete(m.records, key)
 		}
 	}

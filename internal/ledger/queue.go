@@ -48,11 +48,13 @@ func (q *queue) pop() (command, bool) {
 	commands := q.lanes[lane]
 	c := commands[0]
 	commands[0] = command{}
-	q.turns, q.waiting = q.turns[1:], q.waiting-1
+	q.turns = q.turns[1:]
+	q.waiting--
 	if len(commands) == 1 {
 		delete(q.lanes, lane)
 	} else {
-		q.lanes[lane], q.turns = commands[1:], append(q.turns, lane)
+		q.lanes[lane] = commands[1:]
+		q.turns = append(q.turns, lane)
 	}
 	return c, true
 }

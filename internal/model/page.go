@@ -32,7 +32,8 @@ const (
 // Read is how many items the page of a list has, and the place after which it begins; "" for its begin.
 func (p Page) Read(list string) (limit int, after string, err error) {
 	var wrong []FieldError
-	if limit = p.Limit; limit == 0 {
+	limit = p.Limit
+	if limit == 0 {
 		limit = defaultLimit
 	}
 	if limit < 1 || limit > MaxLimit {

@@ -108,7 +108,8 @@ func (d *distribution) choose(strategy Strategy, v Vacancy) (target, reason stri
 	case StrategyRendezvous:
 		at, runnerUp := d.highest(v.Subscription)
 		target = d.loads[at].InstanceID
-		if reason = "its hash with the subscription is the highest"; runnerUp != "" {
+		reason = "its hash with the subscription is the highest"
+		if runnerUp != "" {
 			reason += fmt.Sprintf("; %s would be next", runnerUp)
 		}
 		d.give(at)
@@ -154,11 +155,14 @@ func (d *distribution) highest(subscription string) (at int, runnerUp string) {
 		switch better := w > first || (w == first && (i == 0 || c.InstanceID < d.loads[at].InstanceID)); {
 		case better:
 			if i > 0 {
-				second, runnerUp = first, d.loads[at].InstanceID
+				second = first
+				runnerUp = d.loads[at].InstanceID
 			}
-			first, at = w, i
+			first = w
+			at = i
 		case w > second || runnerUp == "":
-			second, runnerUp = w, c.InstanceID
+			second = w
+			runnerUp = c.InstanceID
 		}
 	}
 	return at, runnerUp

@@ -220,7 +220,8 @@ func (l Limits) pending(wrong *FieldErrors, h *Heartbeat) {
 	for i, name := range h.Pending {
 		l.id(wrong, "/pending/"+strconv.Itoa(i), name)
 	}
-	all, total := FoldDuplicates(slices.Concat(h.Subscriptions, h.Pending)), 0
+	all := FoldDuplicates(slices.Concat(h.Subscriptions, h.Pending))
+	total := 0
 	for _, name := range all {
 		total += len(name)
 	}

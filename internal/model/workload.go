@@ -103,7 +103,8 @@ func (l Limits) CheckWorkload(w *Workload) error {
 
 // patterns expands nothing, because every heartbeat repeats its list.
 func (l Limits) patterns(wrong *FieldErrors, pointer string, patterns []string) {
-	names, size := 0, 0
+	names := 0
+	size := 0
 	for i, pattern := range patterns {
 		r, err := ranges.Parse(pattern)
 		if fault := l.idFault(pattern, l.IDBytes); fault != "" {
@@ -111,7 +112,8 @@ func (l Limits) patterns(wrong *FieldErrors, pointer string, patterns []string) 
 		} else if err != nil {
 			wrong.Add(pointer+"/"+strconv.Itoa(i), err.Error())
 		}
-		names, size = names+r.Len(), size+len(pattern)
+		names += r.Len()
+		size += len(pattern)
 	}
 	switch {
 	case len(patterns) > maxPatterns || size > maxPatternBytes:

@@ -95,7 +95,8 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 		if b.at.Sub(own.at) > together {
 			break
 		}
-		if b.name == name || own.incarnation != "" && b.incarnation == own.incarnation { // a break of the same process is no independent evidence
+		// Another break of the same process is no independent evidence.
+		if b.name == name || (own.incarnation != "" && b.incarnation == own.incarnation) {
 			continue
 		}
 		others++

@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// maxHeldOfPeer limits the held heartbeats under one instance id. Each process has one, and ids can be shared by mistake.
+// maxHeldOfPeer limits the held heartbeats under one instance id. Each process has one, and ids can be shared by
+// mistake.
 const maxHeldOfPeer = 4
 
 // HeldHeartbeat is a heartbeat request that waits for a change of its reply.

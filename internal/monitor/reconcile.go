@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -30,7 +31,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	m.announceTerm(d)
 	m.reportRollback(d)
 	d.QuietUntil = m.GraceUntil(d.Now)
-	unrecorded := m.rules.Deliver(d, m.delivered.take())
+	unrecorded := rules.Deliver(d, m.delivered.take())
 	m.delivered.add(unrecorded...)
 	if d.PlacementsPending() { // placements can fill many entries, and crash detection must not wait for them
 		m.expireDisconnected(d)
@@ -45,19 +46,19 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	m.reconcileStalls(d)
 	for name := range m.Progress.PopExpired() {
 		beat := m.Presence.Newest(name)
-		m.rules.MarkStuck(d, name, beat.Progress, beat.InFlightCount, beat.ProgressAt)
+		rules.MarkStuck(d, name, beat.Progress, beat.InFlightCount, beat.ProgressAt)
 		if d.Full() {
 			return
 		}
 	}
 	for name := range m.Leases.PopExpired() {
-		m.rules.ExpireElection(d, name, m.Leases.RenewedAt(name))
+		rules.ExpireElection(d, name, m.Leases.RenewedAt(name))
 		if d.Full() {
 			return
 		}
 	}
 	m.rules.Reconcile(d) // the timeouts have marked more records as dirty
-	m.rules.ForgetEvents(d, m.opts.JournalSize)
+	rules.ForgetEvents(d, m.opts.JournalSize)
 }
 
 // announceTerm emits leader.changed in the first entry of a term.

@@ -43,7 +43,7 @@ func (m *Monitor) timeStalls(now time.Time, peer model.PeerKey, work map[string]
 }
 
 func (m *Monitor) reconcileStalls(d *state.Draft) {
-	m.endedStalls.add(m.rules.EndStalls(d, m.endedStalls.take())...)
+	m.endedStalls.add(rules.EndStalls(d, m.endedStalls.take())...)
 	if d.Full() {
 		return
 	}
@@ -51,7 +51,7 @@ func (m *Monitor) reconcileStalls(d *state.Draft) {
 		lag, known := m.Lags.Of(state.PeerKeyOf(name), state.LastPart(name))
 		// Otherwise the position advanced just after the timeout expired.
 		if known && d.Now.Sub(lag.AdvancedAt) >= m.rules.StuckAfter(lag.Group)/2 {
-			m.rules.MarkStalled(d, &state.Stall{
+			rules.MarkStalled(d, &state.Stall{
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
 				Since: lag.AdvancedAt.UTC(),
 			}, lag.BehindSeconds)

@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Stored updates the timeouts after an entry was stored, logs its events, and wakes the held heartbeats that it affects.
+// Stored updates the timeouts after an entry was stored, logs its events, and wakes the held heartbeats that it
+// affects.
 func (m *Monitor) Stored(d *state.Draft) {
 	for _, name := range d.WrittenPeers() {
 		m.updatePeer(d.Now, name, d.Peers.Get(name))

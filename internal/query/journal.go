@@ -122,7 +122,7 @@ func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 			list.NextCursor = model.Cursor(listEvents, after.String())
 			break
 		}
-		examined = examined + 1
+		examined++
 		after = at
 		if hit {
 			list.Items = append(list.Items, entry(at, e))

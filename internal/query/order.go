@@ -53,7 +53,8 @@ func (rd *Reader) sortKey(q *PeerQuery, r *state.Peer) string {
 		return fmt.Sprintf("%020d", lastSeen.UnixNano())
 	case OrderLoad:
 		const most = 1e12
-		return fmt.Sprintf("%020d", int64((most-min(max(rd.monitor.Presence.Newest(r.Name()).LoadFactor, 0), most))*1e6))
+		load := min(max(rd.monitor.Presence.Newest(r.Name()).LoadFactor, 0), most)
+		return fmt.Sprintf("%020d", int64((most-load)*1e6))
 	case OrderLabel:
 		if value, is := r.Labels[q.OrderLabel]; is {
 			return rankLabelled + value + "\x00" + urgency(r)

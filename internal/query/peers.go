@@ -52,7 +52,7 @@ func (rd *Reader) Peers(q PeerQuery) (model.List[Peer], error) {
 		list.kind = "p/" + string(q.Order)
 		list.of = rd.sorted(&q, list.of)
 	case !indexed:
-		list.matches = func(r *state.Peer) bool { return q.Matches(r) }
+		list.matches = q.Matches
 		if q.Q != "" && list.of.Len > MaxExamined {
 			list.of = exactFirst(list.of, exactPeers(v, &q), ownKey)
 		}

@@ -83,7 +83,7 @@ func (version *Version) read(v *state.State, group string) {
 		for _, p := range sample {
 			version.beganBy(started(p))
 			version.LastStart = latest(version.LastStart, started(p))
-			subscriptions = subscriptions + len(p.Reported)
+			subscriptions += len(p.Reported)
 		}
 		if works && len(sample) > 0 {
 			version.Subscriptions += subscriptions * class.Len / len(sample)

@@ -50,7 +50,7 @@ func (rd *Reader) Standing(group string) Standing {
 	for _, x := range first(unserved, sampled) {
 		if v.OrphansOfSubscription(x.Group, x.Subscription, stopped).Len == 0 {
 			key := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
-			s.Still = s.Still + 1
+			s.Still++
 			s.Oldest = append(s.Oldest, Standstill{key, x.DownSince})
 		}
 	}

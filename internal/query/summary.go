@@ -110,7 +110,8 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 	g := GroupSummary{
 		Group: group, Peers: map[model.Status]int{}, Overdue: v.Peers.Overdue(group),
 		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
-		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group), EndUncertain: v.Peers.EndUncertain(group),
+		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group),
+		EndUncertain:     v.Peers.EndUncertain(group),
 		HeartbeatTimeout: rd.rules.Timeout(group), Shared: rd.rules.Shared(group),
 		Subscriptions: countsOf(v, group), Stalled: v.Stalls.In(group),
 	}

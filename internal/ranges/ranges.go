@@ -74,7 +74,8 @@ func Expand(patterns []string) (names []string) {
 		r, _ := Parse(pattern)
 		for i := range r.Len() {
 			if name, _ := r.Member(i); !seen[name] {
-				names, seen[name] = append(names, name), true
+				names = append(names, name)
+				seen[name] = true
 			}
 		}
 	}

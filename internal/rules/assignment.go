@@ -29,7 +29,7 @@ func (r *Rules) assign(d *state.Draft, id string, a *model.Assignment) *state.As
 }
 
 // Acknowledge ends an assignment because its target has accepted it. Repeating the call changes nothing.
-func (*Rules) Acknowledge(d *state.Draft, id string) (*state.Assignment, error) {
+func Acknowledge(d *state.Draft, id string) (*state.Assignment, error) {
 	a := d.Assignments.Get(id)
 	switch {
 	case a == nil:
@@ -44,7 +44,7 @@ func (*Rules) Acknowledge(d *state.Draft, id string) (*state.Assignment, error) 
 
 // Deliver marks assignments as delivered after a heartbeat reply has included them. It returns the ids that did not fit
 // into this entry.
-func (*Rules) Deliver(d *state.Draft, ids []string) (rest []string) {
+func Deliver(d *state.Draft, ids []string) (rest []string) {
 	for i, id := range ids {
 		if d.Full() {
 			return ids[i:]
@@ -80,7 +80,7 @@ func emitAssignment(d *state.Draft, a *state.Assignment, t model.EventType) {
 }
 
 // completeAssignments ends each assignment of a healthy peer that now serves all its subscriptions.
-func (*Rules) completeAssignments(d *state.Draft, p *state.Peer) {
+func completeAssignments(d *state.Draft, p *state.Peer) {
 	if p.Status != model.StatusHealthy {
 		return
 	}
@@ -98,7 +98,7 @@ func (*Rules) completeAssignments(d *state.Draft, p *state.Peer) {
 
 // expirePlanned ends the assignments that plans gave to a departed peer, so that another peer can be chosen. Manual
 // assignments stay, because the operator may be waiting for a restart. p is nil if the peer was removed.
-func (*Rules) expirePlanned(d *state.Draft, name string, p *state.Peer) {
+func expirePlanned(d *state.Draft, name string, p *state.Peer) {
 	if p != nil && !p.Gone() {
 		return
 	}
@@ -114,7 +114,7 @@ func (*Rules) expirePlanned(d *state.Draft, name string, p *state.Peer) {
 	}
 }
 
-func (*Rules) expireAssignments(d *state.Draft) {
+func expireAssignments(d *state.Draft) {
 	for a := range state.WhileRoom(d, d.Assignments.Expired(d.Now)) {
 		endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
 	}

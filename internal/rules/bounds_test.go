@@ -50,7 +50,7 @@ func TestByteBudgetBoundsJournalQueueAndLog(t *testing.T) {
 	large := model.EventData{Reason: strings.Repeat("x", size)}
 	for range 400 {
 		w.draft.Open(w.now)
-		w.rules.ForgetEvents(&w.draft, 1000)
+		ForgetEvents(&w.draft, 1000)
 		w.draft.Emit(model.EventPeerJoined, large)
 		w.draft.Close()
 	}

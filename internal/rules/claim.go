@@ -142,10 +142,10 @@ func endClaim(d *state.Draft, c *state.Claim, how model.ClaimState) *state.Claim
 }
 
 // reconcileClaims ends the queued claims that no longer apply, and marks those ready whose previous owner has stopped.
-func (r *Rules) reconcileClaims(d *state.Draft) {
+func reconcileClaims(d *state.Draft) {
 	for name := range d.DirtyClaims() {
 		if c := d.Claims.Get(name); c.Active() {
-			r.reconcileClaim(d, c)
+			reconcileClaim(d, c)
 		}
 		if d.Full() {
 			return
@@ -153,7 +153,7 @@ func (r *Rules) reconcileClaims(d *state.Draft) {
 	}
 }
 
-func (*Rules) reconcileClaim(d *state.Draft, c *state.Claim) {
+func reconcileClaim(d *state.Draft, c *state.Claim) {
 	k := model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription}
 	holder := d.Peers.Get(state.Name(c.Group, c.Holder))
 	switch {

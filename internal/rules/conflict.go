@@ -33,7 +33,7 @@ func (r *Rules) updateConflicts(d *state.Draft, group string, subs []string) {
 }
 
 // announceConflicts emits subscription.conflict for each conflict that has lasted longer than the heartbeat timeout.
-func (*Rules) announceConflicts(d *state.Draft) {
+func announceConflicts(d *state.Draft) {
 	for c := range state.WhileRoom(d, d.Conflicts.Unannounced(d.Now)) {
 		announced := *c
 		announced.Announced = true

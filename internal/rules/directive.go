@@ -33,7 +33,7 @@ func (r *Rules) RequestDirective(
 }
 
 // WithdrawDirective cancels an open request to a peer.
-func (*Rules) WithdrawDirective(d *state.Draft, k model.DirectiveKey) error {
+func WithdrawDirective(d *state.Draft, k model.DirectiveKey) error {
 	ask := d.Directives.Get(state.Name(k.Group, k.InstanceID, string(k.Type)))
 	if ask == nil || !d.Now.Before(ask.ExpiresAt) {
 		return model.ErrNotFound
@@ -61,7 +61,7 @@ func emitDirective(d *state.Draft, ask *state.Directive, t model.EventType, reas
 
 // endAnsweredDirectives ends the directives of a peer that has begun to drain, has restarted or was removed. p is nil
 // if it was removed.
-func (*Rules) endAnsweredDirectives(d *state.Draft, name string, p *state.Peer) {
+func endAnsweredDirectives(d *state.Draft, name string, p *state.Peer) {
 	// The loop deletes records, so it iterates over a copy.
 	for _, ask := range maps.Collect(d.Directives.All(state.Parts(name)...)) {
 		if p == nil || p.Drain != nil || ask.Incarnation != "" && p.Incarnation != ask.Incarnation {
@@ -70,7 +70,7 @@ func (*Rules) endAnsweredDirectives(d *state.Draft, name string, p *state.Peer) 
 	}
 }
 
-func (*Rules) expireDirectives(d *state.Draft) {
+func expireDirectives(d *state.Draft) {
 	for ask := range state.WhileRoom(d, d.Directives.Expired(d.Now)) {
 		endDirective(d, ask, model.DirectiveExpired)
 	}

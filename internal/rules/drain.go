@@ -19,7 +19,7 @@ import (
 //	(no record)  stale        it claimed a subscription, and sent no heartbeat in time     peer.stale
 //	stale        healthy      a heartbeat arrives                                          peer.recovered
 //	any          draining     a notification begins a new drain: see shutdown.go           peer.draining
-//	draining     draining     another notification of the same process is merged           none
+//	draining     (same)       another notification of the same process is merged           none
 //	draining     healthy      an operator cancels the drain                                peer.recovered
 //	draining     terminated   the deadline passes, or the peer reports that no work is     peer.terminated
 //	                          left, or the heartbeats of a placed worker time out
@@ -30,7 +30,7 @@ import (
 // A terminated peer may still work. The next owners of its subscriptions wait until WorkFinished is set:
 //
 //	end uncertain   the deadline has passed, and no heartbeat has arrived since
-//	overdue         a heartbeat after the deadline still reports work
+//	overdue         a heartbeat after the deadline still reports work in flight
 //	work finished   the peer reported that no work is left, or its heartbeats timed out
 
 // shortenEndlessDrains repairs records from version e4b7771, which accepted any deadline. It shortens only drains that
@@ -41,7 +41,7 @@ func (r *Rules) shortenEndlessDrains(d *state.Draft) {
 		p := *old
 		p.Drain = new(*old.Drain)
 		p.Drain.Deadline = r.latestDeadline(d)
-		r.reviseEpisode(d, &p, nil)
+		reviseEpisode(d, &p, nil)
 	}
 }
 
@@ -117,7 +117,7 @@ func (r *Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.H
 		p.Overdue = done.IsZero() && (finishing(hb) || !hb.HasInFlight && len(hb.Subscriptions) > 0)
 	}
 	if begun := begunInDrain(old, p); len(begun) > 0 {
-		r.reviseEpisode(d, p, begun)
+		reviseEpisode(d, p, begun)
 	} else {
 		putChanged(d, old, p)
 	}

@@ -96,7 +96,7 @@ func forgetDrops(p *state.Peer, which func(state.Drop) bool) (subs []string) {
 }
 
 // openDrops turns dropped subscriptions into orphans once their delay has passed.
-func (*Rules) openDrops(d *state.Draft) {
+func openDrops(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Peers.WithDueDrop(d.Now)) {
 		p := *old
 		subs := forgetDrops(&p, func(drop state.Drop) bool { return !drop.Due.IsZero() && !d.Now.Before(drop.Due) })

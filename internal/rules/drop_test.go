@@ -74,7 +74,7 @@ func TestOpenDrops_ADroppedOrphanEndsLikeAnyOther(t *testing.T) {
 	w.beats(timeout, "b", 1, "taken")
 	assert.Equal(t, []string{"peer.joined b", "orphan.resolved a taken_over [taken]"}, w.says())
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		return w.rules.Dismiss(d, w.peer("a").Name(), w.peer("a").Episode.Find("dismissed").ID, "")
+		return Dismiss(d, w.peer("a").Name(), w.peer("a").Episode.Find("dismissed").ID, "")
 	}))
 	assert.Len(t, w.peer("a").Episode.Orphans, 1)
 

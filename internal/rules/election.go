@@ -77,7 +77,7 @@ func CheckHolder(s *state.State, k model.ElectionKey, identity string, epoch uin
 
 // Resign ends the leader's term at its request. renewed is the time of its last renewal. An epoch of 0 matches any term
 // of the identity. Repeating the call changes nothing.
-func (*Rules) Resign(
+func Resign(
 	d *state.Draft, k model.ElectionKey, identity string, epoch uint64, renewed time.Time,
 ) (*state.Election, error) {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
@@ -95,7 +95,7 @@ func (*Rules) Resign(
 
 // ExpireElection ends the term of a leader that did not renew its lease in time. renewed is the time of its last
 // renewal.
-func (*Rules) ExpireElection(d *state.Draft, name string, renewed time.Time) {
+func ExpireElection(d *state.Draft, name string, renewed time.Time) {
 	if e := d.Elections.Get(name); e.Active() {
 		endElection(d, e, model.ElectionExpired, renewed)
 	}

@@ -17,9 +17,9 @@ import (
 //	(none)       delayed   its peer turns stale while it flaps, or in mass staleness   none
 //	(none)       resolved  its peer leaves, but another healthy peer serves it         none
 //	delayed      open      the delay ends, or its peer announces a shutdown            orphan.detected
-//	open         open      a peer claims it                                            orphan.claimed
-//	open         open      the claim expires                                           orphan.detected
-//	open         open      its draining peer terminates                                orphan.escalated
+//	open         (same)    a peer claims it                                            orphan.claimed
+//	open         (same)    the claim expires                                           orphan.detected
+//	open         (same)    its draining peer terminates                                orphan.escalated
 //	open         resolved  one of the resolutions below applies                        orphan.resolved
 //	delayed      resolved  the same                                                    none
 //
@@ -63,7 +63,7 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 	}
 	p.Episodes = a.Number
 	p.Episode = a
-	found := r.addOrphans(d, p, p.Serves)
+	found := addOrphans(d, p, p.Serves)
 	dropClaimed(d, p, later(d.Now, a.DelayedUntil))
 	// A stale peer has announced its shutdown, so its delayed orphans open.
 	if !isDelayed(d, p) {
@@ -85,11 +85,11 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 }
 
 // reviseEpisode updates a leaving peer's episode after a further notification or heartbeat. It adds orphans for subs.
-func (r *Rules) reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
+func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	p.Episode = clone(p.Episode)
 	p.Episode.Intent = p.Drain.Intent
 	p.Episode.Deadline = p.Drain.Deadline
-	found := r.addOrphans(d, p, subs)
+	found := addOrphans(d, p, subs)
 	d.PutPeer(p)
 	if found {
 		d.Emit(model.EventOrphanDetected, orphanData(d, p, subscriptions(p.Episode, "")))
@@ -98,7 +98,7 @@ func (r *Rules) reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 
 // addOrphans adds an orphan for each of subs that the peer's episode does not have yet. It reports whether any new
 // orphan is open.
-func (*Rules) addOrphans(d *state.Draft, p *state.Peer, subs []string) (found bool) {
+func addOrphans(d *state.Draft, p *state.Peer, subs []string) (found bool) {
 	for _, sub := range subs {
 		if o := p.Episode.Find(sub); o != nil && (!o.Dropped || o.State != model.OrphanResolved) {
 			o.Dropped = false

@@ -41,7 +41,7 @@ func (r *Rules) orphanDelay(d *state.Draft, p *state.Peer) (until time.Time) {
 }
 
 // endFlapping clears the flapping mark of peers that have had no recovery for ten minutes.
-func (*Rules) endFlapping(d *state.Draft) {
+func endFlapping(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Peers.NoLongerFlapping(d.Now)) {
 		p := *old
 		p.Flapping = false

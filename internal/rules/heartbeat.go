@@ -209,14 +209,14 @@ func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 }
 
 // Remove deletes a peer's record, and resolves its orphans as removed. It returns false if the peer is unknown.
-func (r *Rules) Remove(d *state.Draft, name, reason string) bool {
+func Remove(d *state.Draft, name, reason string) bool {
 	old := d.Peers.Get(name)
 	if old == nil {
 		return false
 	}
 	p := *old
 	endStuck(d, &p, nil)
-	r.closeEpisode(d, &p, model.ResolvedRemoved)
+	closeEpisode(d, &p, model.ResolvedRemoved)
 	d.Emit(model.EventPeerRemoved, model.EventData{
 		Group: p.Group, InstanceID: p.ID, PreviousStatus: p.Status, Reason: reason,
 	})

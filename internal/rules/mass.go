@@ -50,7 +50,7 @@ func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t model.EventType) {
 
 // endMassStaleness deletes the expired windows of staleness. For a window with mass staleness, it emits that this has
 // ended.
-func (r *Rules) endMassStaleness(d *state.Draft) {
+func endMassStaleness(d *state.Draft) {
 	for w := range state.WhileRoom(d, d.StaleGroups.Over(d.Now)) {
 		if !w.DelayedUntil.IsZero() {
 			emitMassStaleness(d, w, model.EventGroupMassStalenessEnded)
@@ -63,7 +63,7 @@ func (r *Rules) endMassStaleness(d *state.Draft) {
 func isDelayed(d *state.Draft, p *state.Peer) bool { return d.Now.Before(p.Episode.DelayedUntil) }
 
 // openDelayed opens the delayed orphans whose delay has ended, and emits orphan.detected.
-func (*Rules) openDelayed(d *state.Draft) {
+func openDelayed(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Peers.DelayExpired(d.Now)) {
 		p := *old
 		p.Episode = clone(p.Episode)

@@ -115,7 +115,7 @@ func TestMarkStuck_LastsUntilProgressOrDeparture(t *testing.T) {
 	}
 	stick := func(w *world) {
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			w.rules.MarkStuck(d, w.peer("a").Name(), 7, 2, start)
+			MarkStuck(d, w.peer("a").Name(), 7, 2, start)
 			return nil
 		}))
 	}

@@ -170,7 +170,7 @@ func (m *naive) step(w *world, rnd *rand.Rand) {
 			beat()
 		}
 	case n < 73:
-		_ = w.entry(func(d *state.Draft) error { w.rules.Remove(d, name, "removed"); return nil })
+		_ = w.entry(func(d *state.Draft) error { Remove(d, name, "removed"); return nil })
 		w.presence.Remove(name)
 		delete(m.peers, id)
 		clear(m.owed) // its orphans are removed with it

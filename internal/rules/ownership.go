@@ -318,7 +318,8 @@ func (o *ownership) place() {
 		// The end of an assignment does not queue the placement, so the rules poll.
 		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
 	case o.r.fits(s, o.peer(o.Next), o.Placement):
-		// Keep the successor from the revocation. A new choice could prefer the newest version, and undo a balancing move.
+		// Keep the successor from the revocation. A new choice could prefer the newest version, and undo a balancing
+		// move.
 		to = o.peer(o.Next)
 	default:
 		to = o.r.pick(o.d, o.Placement)

@@ -34,7 +34,7 @@ func (c *crew) declare(change func(*model.Workload), subs ...string) {
 	if change != nil {
 		change(&w)
 	}
-	require.NoError(c.t, c.entry(func(d *state.Draft) error { return c.rules.Declare(d, &w) }))
+	require.NoError(c.t, c.entry(func(d *state.Draft) error { return Declare(d, &w) }))
 }
 
 // join begins a new process under an id.
@@ -192,7 +192,7 @@ func (c *crew) finish(id string) {
 
 func (c *crew) pause(sub string, until time.Time) {
 	require.NoError(c.t, c.edit(func(d *state.Draft, k model.SubscriptionKey) error {
-		return c.rules.Pause(d, k, "migration", until)
+		return Pause(d, k, "migration", until)
 	}, sub))
 }
 
@@ -288,15 +288,15 @@ func TestPause_LeavesNoOrphanAndRefusesClaims(t *testing.T) {
 	assert.Equal(t, state.Paused, c.record("s").Condition())
 	_, err := c.claims("x", "s")
 	require.ErrorIs(t, err, model.ErrClaimDelayed)
-	require.ErrorIs(t, c.edit(c.rules.Resume, "typo"), model.ErrNotFound)
-	require.NoError(t, c.edit(c.rules.Resume, "s"))
+	require.ErrorIs(t, c.edit(Resume, "typo"), model.ErrNotFound)
+	require.NoError(t, c.edit(Resume, "s"))
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 
 func TestForceHandover_OnlyAnOperatorEndsTheWaitForAHandler(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
-	require.ErrorIs(t, c.edit(c.rules.ForceHandover, "s"), model.ErrNotStopping)
+	require.ErrorIs(t, c.edit(ForceHandover, "s"), model.ErrNotStopping)
 	c.send("a", func(hb *model.Heartbeat) { hb.CanServe = []string{"u"} })
 	c.send("a", func(hb *model.Heartbeat) {
 		hb.Subscriptions, hb.Pending, hb.Follows = nil, []string{"s"}, int64(c.draft.Number)
@@ -305,7 +305,7 @@ func TestForceHandover_OnlyAnOperatorEndsTheWaitForAHandler(t *testing.T) {
 	assert.Contains(t, c.events(), "subscription.unserved [s] stopping")
 	c.wait(time.Hour)
 	assert.Empty(t, c.list("b"))
-	require.NoError(t, c.edit(c.rules.ForceHandover, "s"))
+	require.NoError(t, c.edit(ForceHandover, "s"))
 	assert.Equal(t, []string{"s"}, c.list("b"))
 }
 
@@ -327,7 +327,7 @@ func TestPlace_RestsDoubleAndThenWaitForAnOperator(t *testing.T) {
 	crash()
 	c.wait(time.Hour)
 	require.Empty(t, c.list("a"))
-	require.NoError(t, c.edit(c.rules.Resume, "s"))
+	require.NoError(t, c.edit(Resume, "s"))
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 

@@ -116,7 +116,7 @@ func (r *Rules) Propose(s *state.State, now time.Time, group string, by model.St
 }
 
 // Plan stores a proposal from Propose. It creates no assignments.
-func (*Rules) Plan(d *state.Draft, proposal *state.Plan) *state.Plan {
+func Plan(d *state.Draft, proposal *state.Plan) *state.Plan {
 	p := *proposal
 	p.ID = d.ID("pln")
 	p.CreatedAt = d.Now.UTC()
@@ -252,7 +252,7 @@ func (r *Rules) AssignVacant(d *state.Draft, group string, choices []model.Choic
 }
 
 // forgetPlans deletes the plans that expired long ago, and the oldest ones beyond maxPlans.
-func (*Rules) forgetPlans(d *state.Draft) {
+func forgetPlans(d *state.Draft) {
 	for oldest := range state.Consume(d, d.Plans.Oldest) {
 		if d.Plans.Len() <= maxPlans && d.Now.Before(oldest.ExpiresAt.Add(planTTL)) {
 			return

@@ -15,7 +15,7 @@ import (
 func (w *world) plan() (p *state.Plan) {
 	w.t.Helper()
 	require.NoError(w.t, w.entry(func(d *state.Draft) error {
-		p = w.rules.Plan(d, w.rules.Propose(&d.State, d.Now, model.DefaultGroup,
+		p = Plan(d, w.rules.Propose(&d.State, d.Now, model.DefaultGroup,
 			model.StrategyLeastLoaded))
 		return nil
 	}))
@@ -120,7 +120,7 @@ func TestCandidates_ExcludesPeersStuckOrAskedToDrain(t *testing.T) {
 		w.beats(0, id, 0)
 	}
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		w.rules.MarkStuck(d, w.peer("stuck").Name(), 1, 1, start)
+		MarkStuck(d, w.peer("stuck").Name(), 1, 1, start)
 		_, _, err := w.rules.RequestDirective(d,
 			model.DirectiveKey{PeerKey: w.peer("asked").Key(), Type: model.DirectiveDrain}, "")
 		return err
@@ -148,7 +148,7 @@ func TestAssignVacantChoosesAgainWhenTheTargetLeavesOrNeverBegins(t *testing.T) 
 	assert.Equal(t, []string{"peer.draining b", "assignment.expired b"}, w.says())
 	require.Equal(t, []string{"assignment.created c"}, assign())
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		_, err := w.rules.Acknowledge(d, w.emitted[0].Data.AssignmentID)
+		_, err := Acknowledge(d, w.emitted[0].Data.AssignmentID)
 		return err
 	}))
 	w.beats(timeout-1, "c", 0)

@@ -9,7 +9,7 @@ import (
 )
 
 // closeEpisode resolves all of a peer's unresolved orphans, and moves the episode to the history.
-func (*Rules) closeEpisode(d *state.Draft, p *state.Peer, how model.Resolution) {
+func closeEpisode(d *state.Draft, p *state.Peer, how model.Resolution) {
 	if p.Episode == nil {
 		return
 	}
@@ -28,16 +28,16 @@ func resolve(
 	var subs, emitted []string
 	a := clone(p.Episode)
 	for o := range a.Open() {
-		if which(o) {
-			// A delayed orphan was never announced, so its end needs no event.
-			if o.State == model.OrphanOpen {
-				emitted = append(emitted, o.Subscription)
-			}
-			o.State = model.OrphanResolved
-			o.Resolution = how
-			o.ResolvedAt = d.Now.UTC()
-			subs = append(subs, o.Subscription)
+		if !which(o) {
+			continue
 		}
+		if o.State == model.OrphanOpen { // a delayed orphan was never announced, so its end needs no event
+			emitted = append(emitted, o.Subscription)
+		}
+		o.State = model.OrphanResolved
+		o.Resolution = how
+		o.ResolvedAt = d.Now.UTC()
+		subs = append(subs, o.Subscription)
 	}
 	if len(subs) == 0 {
 		return false
@@ -54,7 +54,7 @@ func resolve(
 }
 
 // Dismiss resolves one orphan at an operator's request.
-func (*Rules) Dismiss(d *state.Draft, name, id, reason string) error {
+func Dismiss(d *state.Draft, name, id, reason string) error {
 	old := d.Peers.Get(name)
 	if old == nil || old.Episode == nil {
 		return model.ErrNotFound
@@ -76,14 +76,14 @@ func (*Rules) Dismiss(d *state.Draft, name, id, reason string) error {
 
 // reconcileOrphans resolves the queued orphans and drops that a healthy peer now serves, or that are paused or retired.
 // If several peers left the same subscription behind, writing one record queues the next.
-func (r *Rules) reconcileOrphans(d *state.Draft) {
+func reconcileOrphans(d *state.Draft) {
 	for name, dirty := range d.DirtyOrphans() {
 		if old := d.Peers.Get(name); old != nil {
 			p := *old
 			served := forgetDrops(&p, func(drop state.Drop) bool {
 				return d.Peers.Served(p.Group, drop.Subscription, "") || withdrawal(d, p.Group, drop.Subscription) != ""
 			})
-			taken := r.takeOver(d, &p, dirty)
+			taken := takeOver(d, &p, dirty)
 			withdrawn := withdraw(d, &p, dirty)
 			reduced := false
 			if !p.Gone() {
@@ -101,7 +101,7 @@ func (r *Rules) reconcileOrphans(d *state.Draft) {
 
 // takeOver resolves the orphans that another peer now serves. It emits one event for each claimant, and one for the
 // unclaimed orphans.
-func (*Rules) takeOver(d *state.Draft, p *state.Peer, dirty func(string) bool) (taken bool) {
+func takeOver(d *state.Draft, p *state.Peer, dirty func(string) bool) (taken bool) {
 	by := map[string]string{}
 	for o := range p.Episode.Open() {
 		if dirty(o.Subscription) && d.Peers.Served(p.Group, o.Subscription, p.Name()) {

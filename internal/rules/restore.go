@@ -53,7 +53,7 @@ func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, reveal
 
 // EndInheritedTerm ends a candidate's own term if an earlier leader of the service granted it, so that Acquire grants a
 // new epoch.
-func (*Rules) EndInheritedTerm(d *state.Draft, k model.ElectionKey, identity string) {
+func EndInheritedTerm(d *state.Draft, k model.ElectionKey, identity string) {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
 	if e.Active() && e.Identity == identity && d.Terms.Inherited(e.Epoch) {
 		endElection(d, e, model.ElectionExpired, time.Time{})
@@ -61,7 +61,7 @@ func (*Rules) EndInheritedTerm(d *state.Draft, k model.ElectionKey, identity str
 }
 
 // ReplaceInheritedToken gives an active claim a new token if an earlier leader granted it.
-func (*Rules) ReplaceInheritedToken(d *state.Draft, c *state.Claim) *state.Claim {
+func ReplaceInheritedToken(d *state.Draft, c *state.Claim) *state.Claim {
 	if !d.Terms.Inherited(c.Token) {
 		return c
 	}

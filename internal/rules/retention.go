@@ -24,7 +24,7 @@ func (r *Rules) forget(d *state.Draft) {
 		if d.Now.Sub(p.Since) <= r.PeerRetention {
 			break
 		}
-		r.Remove(d, p.Name(), "retention")
+		Remove(d, p.Name(), "retention")
 	}
 	for c := range state.Consume(d, d.Claims.OldestEnded) {
 		// Keep a claim until the entry number has passed its token. Otherwise the next claim could get the same token.
@@ -66,6 +66,6 @@ func (r *Rules) admit(d *state.Draft, group string) error {
 		return fmt.Errorf("%w: --%s is %d, and every peer is alive or has open orphans", model.ErrLimit,
 			setting, most)
 	}
-	r.Remove(d, p.Name(), "limit")
+	Remove(d, p.Name(), "limit")
 	return nil
 }

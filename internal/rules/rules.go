@@ -48,10 +48,10 @@ func (r *Rules) Reconcile(d *state.Draft) {
 	r.shortenEndlessDrains(d)
 	r.expireDrains(d)
 	for _, step := range []func(*state.Draft){
-		r.reconcilePeers, r.reconcileOrphans, r.reconcileClaims, r.expireClaims, r.Place, r.openDrops,
-		r.expireAssignments, r.expireDirectives,
-		r.announceConflicts, r.endMassStaleness, r.openDelayed, r.endFlapping, r.assignPlanned,
-		r.forget, r.forgetPlans, r.endSilences, r.forgetWebhooks,
+		r.reconcilePeers, reconcileOrphans, reconcileClaims, r.expireClaims, r.Place, openDrops,
+		expireAssignments, expireDirectives,
+		announceConflicts, endMassStaleness, openDelayed, endFlapping, r.assignPlanned,
+		r.forget, forgetPlans, endSilences, forgetWebhooks,
 	} {
 		if !d.Full() {
 			step(d)
@@ -64,12 +64,12 @@ func (r *Rules) reconcilePeers(d *state.Draft) {
 	for m := range d.DirtyPeers() {
 		p := d.Peers.Get(m.Name)
 		if p != nil {
-			r.completeAssignments(d, p)
+			completeAssignments(d, p)
 		}
-		r.expirePlanned(d, m.Name, p)
+		expirePlanned(d, m.Name, p)
 		forgetWithheld(d, m.Name)
-		r.endAnsweredDirectives(d, m.Name, p)
-		r.endLeftStalls(d, m.Name, p)
+		endAnsweredDirectives(d, m.Name, p)
+		endLeftStalls(d, m.Name, p)
 		r.updateConflicts(d, state.GroupOf(m.Name), m.Changed)
 		if d.Full() {
 			return

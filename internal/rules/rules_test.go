@@ -125,7 +125,7 @@ func TestDismiss_AnOrphanIsDismissedOnce(t *testing.T) {
 	w.leaves(0, "a", time.Minute)
 	dismiss := func() error {
 		return w.entry(func(d *state.Draft) error {
-			return w.rules.Dismiss(d, w.peer("a").Name(), w.peer("a").Episode.Find("s").ID, "by hand")
+			return Dismiss(d, w.peer("a").Name(), w.peer("a").Episode.Find("s").ID, "by hand")
 		})
 	}
 	require.NoError(t, dismiss())
@@ -242,7 +242,7 @@ func TestRemove_LaterShutdownCreatesNewPeer(t *testing.T) {
 	w.beats(0, "a", 1, "s")
 	w.leaves(0, "a", time.Hour)
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		assert.True(t, w.rules.Remove(d, w.peer("a").Name(), "removed"))
+		assert.True(t, Remove(d, w.peer("a").Name(), "removed"))
 		return nil
 	}))
 	assert.Nil(t, w.peer("a"))

@@ -85,7 +85,7 @@ func (r *Rules) Shutdown(
 	p.Overdue = false
 	p.HandsOver = false
 	if outcome == model.OutcomeMerged { // peer.draining was already emitted
-		r.reviseEpisode(d, &p, p.Serves)
+		reviseEpisode(d, &p, p.Serves)
 	} else {
 		r.leave(d, &p, model.StatusDraining, model.EventPeerDraining)
 	}

@@ -83,10 +83,10 @@ const silenceRetention = 24 * time.Hour
 
 // endSilences sends the events that ended silences withheld, if an orphan in them is still open. It also deletes old
 // silences.
-func (r *Rules) endSilences(d *state.Draft) {
+func endSilences(d *state.Draft) {
 	for s := range state.WhileRoom(d, d.Silences.Ended(d.Now)) {
 		for w := range state.Consume(d, func() *state.Withheld { return d.Withheld.First(s.ID) }) {
-			r.sendWithheld(d, w)
+			sendWithheld(d, w)
 		}
 		if d.Full() {
 			return
@@ -105,7 +105,7 @@ func (r *Rules) endSilences(d *state.Draft) {
 
 // sendWithheld creates the deliveries of one withheld event. If the entry fills up, it stores the remaining webhooks
 // for the next entry.
-func (*Rules) sendWithheld(d *state.Draft, w *state.Withheld) {
+func sendWithheld(d *state.Draft, w *state.Withheld) {
 	d.ForgetWithheld(w)
 	var e model.Event
 	if err := json.Unmarshal(w.Event, &e); err != nil {

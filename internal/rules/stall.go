@@ -17,7 +17,7 @@ func mayStall(p *state.Peer, sub string) bool {
 }
 
 // MarkStalled records and emits that a subscription has been behind at the same position for the group's StuckAfter.
-func (*Rules) MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
+func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 	if d.Stalls.Get(s.Name()) != nil || !mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
 		return
 	}
@@ -29,7 +29,7 @@ func (*Rules) MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64)
 }
 
 // EndStalls ends the named stalls. It returns the names that did not fit into this entry.
-func (*Rules) EndStalls(d *state.Draft, names []string) (rest []string) {
+func EndStalls(d *state.Draft, names []string) (rest []string) {
 	for i, name := range names {
 		if d.Full() {
 			return names[i:]
@@ -45,14 +45,14 @@ func (*Rules) EndStalls(d *state.Draft, names []string) (rest []string) {
 }
 
 // endLeftStalls ends the stalls of the subscriptions that a peer no longer runs. p is nil if the peer was removed.
-func (r *Rules) endLeftStalls(d *state.Draft, name string, p *state.Peer) {
+func endLeftStalls(d *state.Draft, name string, p *state.Peer) {
 	var over []string
 	for key, s := range d.Stalls.All(name) {
 		if !mayStall(p, s.Subscription) {
 			over = append(over, key)
 		}
 	}
-	if len(r.EndStalls(d, over)) > 0 {
+	if len(EndStalls(d, over)) > 0 {
 		d.MarkPeer(name, nil) // continue in the next entry
 	}
 }

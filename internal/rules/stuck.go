@@ -8,7 +8,7 @@ import (
 )
 
 // MarkStuck records and emits that a peer has had work in flight for too long without progress.
-func (*Rules) MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time.Time) {
+func MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time.Time) {
 	old := d.Peers.Get(name)
 	if old == nil || old.Stuck != nil ||
 		old.Status != model.StatusHealthy && old.Status != model.StatusDraining {

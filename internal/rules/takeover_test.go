@@ -146,7 +146,7 @@ func TestReconcileClaims_AClaimEndsWhenItsHolderIsRemoved(t *testing.T) {
 	_, err := w.claims("holder", "s")
 	require.NoError(t, err)
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		w.rules.Remove(d, state.Name(model.DefaultGroup, "holder"), "removed")
+		Remove(d, state.Name(model.DefaultGroup, "holder"), "removed")
 		return nil
 	}))
 	assert.Equal(t, model.ClaimExpired, w.claimOn("s").State)
@@ -180,7 +180,7 @@ func TestAssign_AnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
 	}
 	first := assign()
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		w.rules.Deliver(d, []string{first, first, "unknown"})
+		Deliver(d, []string{first, first, "unknown"})
 		return nil
 	}))
 	assert.Equal(t, []string{"assignment.delivered a"}, w.says())
@@ -190,7 +190,7 @@ func TestAssign_AnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
 	w.beats(time.Second, "a", 0)
 	second, third := assign(), assign()
 	acknowledge := func(id string) error {
-		return w.entry(func(d *state.Draft) error { _, err := w.rules.Acknowledge(d, id); return err })
+		return w.entry(func(d *state.Draft) error { _, err := Acknowledge(d, id); return err })
 	}
 	require.NoError(t, acknowledge(second))
 	require.NoError(t, acknowledge(second))
@@ -216,7 +216,7 @@ func TestRequestDirective_EndsWhenFollowedWithdrawnOrExpired(t *testing.T) {
 	for want, end := range map[string]func(w *world){
 		"peer.draining a": func(w *world) { w.leaves(0, "a", time.Hour) },
 		"peer.drain_request_ended a": func(w *world) {
-			require.NoError(t, w.entry(func(d *state.Draft) error { return w.rules.WithdrawDirective(d, k) }))
+			require.NoError(t, w.entry(func(d *state.Draft) error { return WithdrawDirective(d, k) }))
 		},
 		"peer.drain_request_ended a ": func(w *world) { w.status(time.Minute, "b") },
 	} {
@@ -286,7 +286,7 @@ func TestAcquire_AnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
 	}
 	resign := func(identity string, epoch uint64) error {
 		return w.entry(func(d *state.Draft) error {
-			_, err := w.rules.Resign(d, k, identity, epoch, w.now)
+			_, err := Resign(d, k, identity, epoch, w.now)
 			return err
 		})
 	}
@@ -304,7 +304,7 @@ func TestAcquire_AnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
 	assert.True(t, won)
 	assert.Greater(t, second.Epoch, first.Epoch)
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		w.rules.ExpireElection(d, state.Name("g", "report"), start)
+		ExpireElection(d, state.Name("g", "report"), start)
 		return nil
 	}))
 	require.ErrorIs(t, resign("b", second.Epoch), model.ErrNotHolder)

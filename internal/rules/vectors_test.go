@@ -64,6 +64,7 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 		w.rules.ExpirePeer(&w.draft, name, w.presence.LastSeen(name))
 	}
 	w.rules.Reconcile(&w.draft)
+	checkInvariants(w.t, &w.draft.State)
 	w.emitted, w.size = nil, 0
 	for key, value := range w.draft.Close() {
 		w.size += len(key) + len(value)
@@ -168,7 +169,7 @@ func (w *world) step(self, op, id string, message json.RawMessage) (removed bool
 		}
 	case "remove":
 		_ = w.entry(func(d *state.Draft) error {
-			removed = w.rules.Remove(d, state.Name(model.DefaultGroup, id), "removed")
+			removed = Remove(d, state.Name(model.DefaultGroup, id), "removed")
 			return nil
 		})
 		w.presence.Remove(state.Name(model.DefaultGroup, id))

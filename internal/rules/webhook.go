@@ -199,7 +199,7 @@ func (r *Rules) updateEndpoint(d *state.Draft, old *state.Webhook, one *state.De
 	case !w.Enabled, one.Test && !s.Gone:
 		return
 	case s.Gone:
-		r.disable(d, &w, "the receiver answered 410 Gone")
+		disable(d, &w, "the receiver answered 410 Gone")
 		return
 	case s.Success && w.FailingSince.IsZero():
 		return
@@ -211,7 +211,7 @@ func (r *Rules) updateEndpoint(d *state.Draft, old *state.Webhook, one *state.De
 		w.LastFailureAt = now
 	case !now.Before(w.FailingSince.Add(r.Sending.DisableAfter)):
 		w.LastFailureAt = now
-		r.disable(d, &w, "no attempt has succeeded since "+w.FailingSince.Format(time.RFC3339))
+		disable(d, &w, "no attempt has succeeded since "+w.FailingSince.Format(time.RFC3339))
 		return
 	case now.Sub(w.LastFailureAt) >= time.Hour:
 		w.LastFailureAt = now
@@ -232,7 +232,7 @@ func (s *Sending) maxFailureGap() time.Duration {
 }
 
 // disable turns a webhook off, and emits webhook.disabled with the reason.
-func (*Rules) disable(d *state.Draft, w *state.Webhook, reason string) {
+func disable(d *state.Draft, w *state.Webhook, reason string) {
 	w.Enabled = false
 	w.DisabledReason = reason
 	w.DisabledAt = d.Now.UTC()
@@ -253,7 +253,7 @@ func PublicURL(raw string) string {
 }
 
 // forgetWebhooks removes the unsent events and the deliveries of each deleted webhook, and then its record.
-func (*Rules) forgetWebhooks(d *state.Draft) {
+func forgetWebhooks(d *state.Draft) {
 	for _, id := range slices.Collect(d.Webhooks.Deleted()) {
 		firstDue := func() string {
 			for eventKey := range d.Unsent.For(id) {
@@ -279,7 +279,7 @@ func (*Rules) forgetWebhooks(d *state.Draft) {
 
 // ForgetEvents trims the journal to the newest most events. An event that is still unsent is first copied into a
 // delivery.
-func (r *Rules) ForgetEvents(d *state.Draft, most int) {
+func ForgetEvents(d *state.Draft, most int) {
 	for number := range state.Consume(d, d.Events.Oldest) {
 		if d.Events.Count() <= most && d.Events.Bytes() <= byteBudget(most) {
 			return

@@ -129,7 +129,7 @@ func TestForgetEvents_KeepsUnsentEventsUntilTheWebhookIsDeleted(t *testing.T) {
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	w.beats(0, "a", 0)
 	w.beats(0, "b", 0)
-	require.NoError(t, w.entry(func(d *state.Draft) error { w.rules.ForgetEvents(d, 1); return nil }))
+	require.NoError(t, w.entry(func(d *state.Draft) error { ForgetEvents(d, 1); return nil }))
 	assert.Len(t, w.due("e"), 1)
 	assert.Equal(t, 1, w.draft.Deliveries.Count("e", "pending"))
 	assert.Equal(t, 2, Waiting(&w.draft.State, "e"))

@@ -27,7 +27,7 @@ func roomForNames(d *state.Draft, group string, more int) error {
 }
 
 // Declare replaces a group's workload. Declaring the same workload again changes nothing.
-func (*Rules) Declare(d *state.Draft, w *model.Workload) error {
+func Declare(d *state.Draft, w *model.Workload) error {
 	old := d.Workloads.Get(w.Group)
 	switch {
 	case old != nil && reflect.DeepEqual(&old.Workload, w):
@@ -44,7 +44,7 @@ func (*Rules) Declare(d *state.Draft, w *model.Workload) error {
 }
 
 // Undeclare removes a group's workload. Subscriptions that workers offer keep running, with the default settings.
-func (*Rules) Undeclare(d *state.Draft, group string) error {
+func Undeclare(d *state.Draft, group string) error {
 	if d.Workloads.Get(group) == nil {
 		return model.NotFound("workload", group)
 	}
@@ -67,7 +67,7 @@ func editPlacement(d *state.Draft, k model.SubscriptionKey, change func(*state.P
 }
 
 // Pause makes the owner stop a subscription, and turns its alarm off. If until is zero, the pause lasts until Resume.
-func (*Rules) Pause(d *state.Draft, k model.SubscriptionKey, reason string, until time.Time) error {
+func Pause(d *state.Draft, k model.SubscriptionKey, reason string, until time.Time) error {
 	return editPlacement(d, k, func(x *state.Placement) error {
 		since := d.Now.UTC()
 		if x.Pause != nil {
@@ -83,7 +83,7 @@ func (*Rules) Pause(d *state.Draft, k model.SubscriptionKey, reason string, unti
 
 // Resume lets a subscription be placed again at once. It ends a pause, a rest after crashes, and a wait after a failed
 // start.
-func (*Rules) Resume(d *state.Draft, k model.SubscriptionKey) error {
+func Resume(d *state.Draft, k model.SubscriptionKey) error {
 	return editPlacement(d, k, func(x *state.Placement) error {
 		if x.Pause != nil || x.Resting {
 			d.Emit(model.EventSubscriptionResumed, model.EventData{
@@ -106,7 +106,7 @@ const maxAbandoned = 10
 
 // ForceHandover frees a subscription whose owner does not stop. Only the fencing token then protects the data from that
 // owner.
-func (*Rules) ForceHandover(d *state.Draft, k model.SubscriptionKey) error {
+func ForceHandover(d *state.Draft, k model.SubscriptionKey) error {
 	return editPlacement(d, k, func(x *state.Placement) error {
 		if x.Phase != model.PhaseStopping {
 			return fmt.Errorf("%w, but %s. Pause it, or drain its owner", model.ErrNotStopping, x.Phase)

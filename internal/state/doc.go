@@ -19,7 +19,7 @@
 //	past/               ended episodes
 //	event/              an entry's events
 //	webhook/            an endpoint and its secrets
-//	due/                deliveries before their first attempt
+//	due/                events before their first delivery attempt
 //	delivery/           an attempted delivery
 //	silence/            a silence
 //	withheld/           a silenced orphan.detected

@@ -232,8 +232,8 @@ func (d *Draft) HalfFull() bool { return d.reaches(commandRecords, commandBytes)
 
 func (d *Draft) reaches(records, bytes int) bool {
 	if d.Small {
-		records = records / 4
-		bytes = bytes / 4
+		records /= 4
+		bytes /= 4
 	}
 	return len(d.writes) >= records || d.bytes >= bytes
 }

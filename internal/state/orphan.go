@@ -59,7 +59,8 @@ func (s *State) IsClaimed(o OrphanRef) bool {
 
 // IsPlanned reports whether a plan has an open assignment for an unresolved orphan.
 func (s *State) IsPlanned(o OrphanRef) bool {
-	return o.State != model.OrphanResolved && s.Assignments.counted(s.Assignments.plannedCounts, o.Group, o.Subscription) > 0
+	return o.State != model.OrphanResolved &&
+		s.Assignments.counted(s.Assignments.plannedCounts, o.Group, o.Subscription) > 0
 }
 
 // takeoverFlags encodes whether an orphan is claimed and whether it is planned, as a part of its index key.

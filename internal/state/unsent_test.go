@@ -31,5 +31,6 @@ func TestRemoveUnsent_UpdatesOnlyOnePair(t *testing.T) {
 	loaded := New()
 	require.NoError(t, loaded.Load(d.Close()))
 	assert.Equal(t, 2950, d.Unsent.Count(""))
-	assert.Equal(t, loaded.Unsent.indexes[loaded.Unsent.byWebhook].set.Keys(), d.Unsent.indexes[d.Unsent.byWebhook].set.Keys())
+	byWebhook := d.Unsent.byWebhook
+	assert.Equal(t, loaded.Unsent.indexes[byWebhook].set.Keys(), d.Unsent.indexes[byWebhook].set.Keys())
 }

@@ -78,7 +78,8 @@ func (m *Metrics) instrumentHeartbeats() error {
 		all.WithLabelValues(outcome, string(model.EntranceHTTP))
 		all.WithLabelValues(outcome, string(model.EntranceBus))
 	}
-	m.heartbeats, m.acceptedHTTP = all, all.WithLabelValues("accepted", "http")
+	m.heartbeats = all
+	m.acceptedHTTP = all.WithLabelValues("accepted", "http")
 	return m.registry.Register(all)
 }
 

@@ -231,12 +231,14 @@ func (g *gauges) instrument(meter metric.Meter) error {
 		metric.WithDescription("Messages on RabbitMQ, by result."))
 	behind, also := meter.Float64ObservableGauge("coordsvc_subscription_behind_seconds",
 		metric.WithDescription("How far a declared subscription is behind, for the 1,000 that are furthest."))
-	faults, all := []error{err, also}, []metric.Observable{messages, behind}
+	faults := []error{err, also}
+	all := []metric.Observable{messages, behind}
 	rows := readings()
 	instruments := make([]metric.Int64Observable, len(rows))
 	for i, r := range rows {
 		instruments[i], err = meter.Int64ObservableGauge(r.name, metric.WithDescription(r.description))
-		faults, all = append(faults, err), append(all, instruments[i])
+		faults = append(faults, err)
+		all = append(all, instruments[i])
 	}
 	_, err = meter.RegisterCallback(func(_ context.Context, o metric.Observer) error {
 		source := g.source.Load()

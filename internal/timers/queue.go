@@ -25,7 +25,8 @@ func (t *Timer) Timeout() time.Duration { return t.timeout }
 // Queue orders running timers by their expiry. It is not safe for concurrent use.
 type Queue struct {
 	clock clock
-	// byTimeout has one list for each duration, with the oldest start first. So a restart only moves a timer to the back.
+	// byTimeout has one list for each duration, with the oldest start first. So a restart only moves a timer to the
+	// back.
 	byTimeout map[time.Duration]*list.List
 	// Suspended, if set, reports whether a timer must not expire now. The queue then restarts it instead.
 	Suspended func(name string) bool
@@ -182,8 +183,8 @@ func timerAt(e *list.Element) *Timer {
 	return t
 }
 
-// PopAll yields the names that pop returns, until it finds none. The owner of a Queue uses it to release its lock while the
-// caller handles each name.
+// PopAll yields the names that pop returns, until it finds none. The owner of a Queue uses it to release its lock while
+// the caller handles each name.
 func PopAll(pop func() (name string, found bool)) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for {

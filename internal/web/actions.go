@@ -81,7 +81,8 @@ func actions() map[string]func(*form) (*question, error) {
 
 // act answers everything under /actions/.
 func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
-	ask, p := actions()[name], s.screen(r, view{route: actionsPrefix + name})
+	ask := actions()[name]
+	p := s.screen(r, view{route: actionsPrefix + name})
 	switch {
 	case ask == nil:
 		s.fail(w, r, http.StatusNotFound, "There is no such action", "Check the address.")
@@ -160,10 +161,12 @@ func (f *form) carryOut(q *question) {
 		f.notDone(q, err)
 		return
 	}
-	if f.log(pick(repeated, "done already", "done"), pick(repeated, 0, out.objects)); f.Acted != nil && !repeated {
+	f.log(pick(repeated, "done already", "done"), pick(repeated, 0, out.objects))
+	if f.Acted != nil && !repeated {
 		f.Acted(f.name, out.objects)
 	}
-	if f.title = q.Button; out.secret != nil {
+	f.title = q.Button
+	if out.secret != nil {
 		f.renderOnce(f.w, f.r, http.StatusOK, f.frame(out.secret))
 		return
 	}
@@ -207,7 +210,9 @@ func (f *form) notDone(q *question, err error) {
 
 // confirm shows the question, under a notice if that has a title.
 func (f *form) confirm(status int, q *question, title, text string) {
-	f.title, q.Back, q.Action = q.Button, f.BasePath+f.back, f.BasePath+f.route
+	f.title = q.Button
+	q.Back = f.BasePath + f.back
+	q.Action = f.BasePath + f.route
 	q.Notice = when(title != "", views.Live("notice", "alert", banner("notice", views.ToneWarn, all(title), all(text))))
 	q.Hidden = append(
 		f.set(paramOnce, pick(q.once, rand.Text(), "")).hidden(),

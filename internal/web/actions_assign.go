@@ -22,7 +22,8 @@ func (f *form) askAssign() (*question, error) {
 		return nil, missing(err, "orphan")
 	}
 	peers, err := f.candidates(o.Group, candidatesRead)
-	q, others := f.aboutOrphan(asking("Assign", say("Assign {} to a peer?", o.Subscription)), &o), f.leftBesides(&o)
+	q := f.aboutOrphan(asking("Assign", say("Assign {} to a peer?", o.Subscription)), &o)
+	others := f.leftBesides(&o)
 	q.Fields = []views.Field{targetField(peers)}
 	q.Effects = nodes(
 		"The peer is asked in the answers to its heartbeats, and decides by itself.",
@@ -66,7 +67,8 @@ func (s *site) candidates(group string, most int) (peers []query.Peer, _ error) 
 		if err != nil {
 			return nil, err
 		}
-		peers, q.Cursor = append(peers, list.Items...), list.NextCursor
+		peers = append(peers, list.Items...)
+		q.Cursor = list.NextCursor
 	}
 	slices.SortStableFunc(peers, func(a, b query.Peer) int {
 		return cmp.Or(

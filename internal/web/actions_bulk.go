@@ -60,7 +60,8 @@ func (c *chosen[T]) tick(keys []string, read func(string) (T, error)) error {
 
 // all takes the result of a filter.
 func (c *chosen[T]) all(list model.List[T], err error) error {
-	switch c.list = list.Items; {
+	c.list = list.Items
+	switch {
 	case err != nil:
 		return err
 	case list.Total > listLimit || list.NextCursor != "":
@@ -87,18 +88,22 @@ func (c *chosen[T]) single() *T {
 
 // question names one record in its title, or several in a list.
 func (c *chosen[T]) question(button, title string) *question {
-	q, keys := asking(button, say(title, counted(len(c.list), c.noun, c.nouns))), []string{}
+	q := asking(button, say(title, counted(len(c.list), c.noun, c.nouns)))
+	keys := []string{}
 	for i := range c.list {
 		group, id, line := c.names(&c.list[i])
-		if keys = append(keys, group, id); c.one {
-			q.Title, q.Group = say(title, id), group
+		keys = append(keys, group, id)
+		if c.one {
+			q.Title = say(title, id)
+			q.Group = group
 		} else if i < namedInList {
 			q.Named = append(q.Named, all(line, dim(name(group))))
 		}
 	}
 	q.Named = append(q.Named, nodes(dim(plural(max(len(c.list)-namedInList, 0), "and 1 more", "and {} more")))...)
 	q.Warnings = nodes(plural(c.gone, "1 that you ticked is gone.", "{} that you ticked are gone."))
-	q.seen, q.count = digest(keys...), len(c.list)
+	q.seen = digest(keys...)
+	q.count = len(c.list)
 	return q
 }
 
@@ -112,7 +117,8 @@ func (c *chosen[T]) each(d deed, change func(*T) (changed bool, err error)) (out
 		changed, err := change(record)
 		return pick(changed, done(sayOf(d.done, idOf(0))), unchanged(sayOf(cmp.Or(d.same, d.done), idOf(0)))), err
 	}
-	changed, errs := make([]bool, len(c.list)), make([]error, len(c.list))
+	changed := make([]bool, len(c.list))
+	errs := make([]error, len(c.list))
 	var workers errgroup.Group
 	workers.SetLimit(atOnce)
 	for i := range c.list {
@@ -138,7 +144,8 @@ func (c *chosen[T]) each(d deed, change func(*T) (changed bool, err error)) (out
 	}
 	if failed != nil {
 		_, why := inWords(errs[failed[0]])
-		out.Tone, out.Text = views.ToneWarn, out.Text+fmt.Sprintf(
+		out.Tone = views.ToneWarn
+		out.Text += fmt.Sprintf(
 			"%d failed, the first %s: %s",
 			len(failed),
 			short(idOf(failed[0])),

@@ -26,9 +26,11 @@ func (f *form) askDrain() (*question, error) {
 		say("A worker may ignore the request, which expires after {}.", length(f.DirectiveTTL)),
 	)
 	emptied := f.emptiedGroups(c.list)
-	q.Warnings, q.Danger = append(emptied, q.Warnings...), emptied != nil
+	q.Warnings = append(emptied, q.Warnings...)
+	q.Danger = emptied != nil
 	if x := c.single(); x != nil {
-		switch f.aboutPeer(q, x, drainState(x)...); {
+		f.aboutPeer(q, x, drainState(x)...)
+		switch {
 		case x.Status == model.StatusDraining:
 			q.already = sayOf("%s is draining already", x.InstanceID)
 		case x.Shutdown != nil:
@@ -51,14 +53,17 @@ func (f *form) askDrain() (*question, error) {
 
 // emptiedGroups warns of each group whose healthy peers are all chosen.
 func (f *form) emptiedGroups(list []query.Peer) (warnings []node) {
-	peers, subs := map[string]int{}, map[string][]string{}
+	peers := map[string]int{}
+	subs := map[string][]string{}
 	for i := range list {
 		if x := &list[i]; x.Status == model.StatusHealthy {
-			peers[x.Group], subs[x.Group] = peers[x.Group]+1, append(subs[x.Group], x.Subscriptions...)
+			peers[x.Group]++
+			subs[x.Group] = append(subs[x.Group], x.Subscriptions...)
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(peers)) {
 		f.sum = f.Reader.Glance(group) // among many groups, it may not have this one yet
+		f.now = f.sum.Now
 		if g, _ := f.counts(group); peers[group] >= g.Peers[model.StatusHealthy] {
 			n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
 			warnings = append(warnings, all(say("No healthy peer would be left in {}.", group),

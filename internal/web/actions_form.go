@@ -50,7 +50,8 @@ func readForm(w http.ResponseWriter, p *screen, name string) (*form, error) {
 		}
 		f.values = p.r.PostForm
 	}
-	f.back, f.fixed = localPath(f.values.Get(paramBack)), true
+	f.back = localPath(f.values.Get(paramBack))
+	f.fixed = true
 	f.params = carried(
 		f.values,
 	).set(

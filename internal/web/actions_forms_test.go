@@ -110,7 +110,9 @@ func TestReadForm_FormsAreBounded(t *testing.T) {
 
 func TestActionsWorkBelowABasePath(t *testing.T) {
 	s := rollout()
-	h, err := New(Options{Service: s, Reader: s, Webhooks: s.hooks, BasePath: "/coord", Now: func() time.Time { return now }})
+	h, err := New(Options{
+		Service: s, Reader: s, Webhooks: s.hooks, BasePath: "/coord", Now: func() time.Time { return now },
+	})
 	require.NoError(t, err)
 	links := 0
 	for _, path := range []string{

@@ -28,7 +28,8 @@ func (f *form) chooseOrphans() (*chosen[query.Orphan], error) {
 	}
 	v, err := parseView("/orphans", f.values)
 	q := v.orphanQuery()
-	if q.Page = (model.Page{Limit: listLimit}); len(q.State) == 0 || q.State[0] == model.OrphanResolved {
+	q.Page = (model.Page{Limit: listLimit})
+	if len(q.State) == 0 || q.State[0] == model.OrphanResolved {
 		q.State = unresolved()
 	}
 	return c, cmp.Or(err, c.all(f.Reader.Orphans(q)))
@@ -37,7 +38,8 @@ func (f *form) chooseOrphans() (*chosen[query.Orphan], error) {
 // aboutOrphan asks again if the orphan's state or claim changes.
 func (f *form) aboutOrphan(q *question, o *query.Orphan) *question {
 	claim := cmp.Or(o.Claim, &query.Claim{})
-	q.Group, q.seen = o.Group, digest(o.ID, string(o.State), claim.ID)
+	q.Group = o.Group
+	q.seen = digest(o.ID, string(o.State), claim.ID)
 	q.Facts = []views.Fact{
 		fact("Left by", name(o.InstanceID)), fact("Cause", causeOf(o).Label), fact("Open for", f.age(o.OpenedAt)),
 		fact("Claimed by", name(claim.Holder)), fact("Covered by", name(some(o.CoveredBy, 2))),
@@ -54,14 +56,16 @@ func (f *form) askDismiss() (*question, error) {
 		err = cmp.Or(err, pick(f.posted && !c.one, nil, noSuch("orphan")))
 		return &question{already: "They are resolved already"}, err
 	}
-	q, holders := c.question("Dismiss", "Dismiss {}?"), []string{}
+	q := c.question("Dismiss", "Dismiss {}?")
+	holders := []string{}
 	q.seen = digest(each(c.list, func(o query.Orphan) string { return o.ID })...)
 	for i := range c.list {
 		if claim := c.list[i].Claim; claim != nil {
 			holders = append(holders, claim.Holder)
 		}
 	}
-	q.Danger, q.Effects = true, nodes(
+	q.Danger = true
+	q.Effects = nodes(
 		"A dismissed orphan counts as resolved, and no peer is asked to take it over. You cannot undo this.",
 		plural(
 			len(holders),

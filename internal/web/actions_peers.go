@@ -33,13 +33,16 @@ func (f *form) choosePeers() (*chosenPeers, error) {
 	}
 	v, err := parseView("/peers", f.values)
 	q := v.peerQuery()
-	q.Order, q.OrderLabel, q.Page = "", "", model.Page{Limit: listLimit}
+	q.Order = ""
+	q.OrderLabel = ""
+	q.Page = model.Page{Limit: listLimit}
 	return c, cmp.Or(err, c.all(f.Reader.Peers(q)))
 }
 
 // aboutPeer asks again if the peer's process, or the state that is given, changes.
 func (f *form) aboutPeer(q *question, x *query.Peer, state ...string) *question {
-	q.Group, q.seen = x.Group, digest(append(state, x.Group, x.InstanceID, x.Incarnation)...)
+	q.Group = x.Group
+	q.seen = digest(append(state, x.Group, x.InstanceID, x.Incarnation)...)
 	q.Facts = []views.Fact{
 		fact("Status", peerStatus(x).Label), fact("Last heartbeat", f.age(x.LastSeen)),
 		fact("Subscriptions", len(x.Subscriptions)), fact("Open orphans", when(x.OpenOrphans > 0, x.OpenOrphans)),
@@ -55,17 +58,20 @@ func (f *form) askForget() (*question, error) {
 	if err != nil || len(c.list) == 0 {
 		return &question{already: "Forgotten already"}, cmp.Or(err, pick(f.posted, nil, noSuch("peer")))
 	}
-	orphans, alive := 0, 0
+	orphans := 0
+	alive := 0
 	for i := range c.list {
 		x := &c.list[i]
-		orphans, alive = orphans+x.OpenOrphans, alive+pick(
+		orphans += x.OpenOrphans
+		alive += pick(
 			x.Status == model.StatusHealthy || x.Status == model.StatusDraining,
 			1,
 			0,
 		)
 	}
 	q := c.question("Forget", "Forget {}?")
-	q.Danger, q.Effects = true, nodes(
+	q.Danger = true
+	q.Effects = nodes(
 		"Status, heartbeats and labels are deleted on every replica. You cannot undo this.",
 		plural(orphans, "1 open orphan resolves as removed, and no peer is asked to take it over.",
 			"{} open orphans resolve as removed, and no peer is asked to take them over."),

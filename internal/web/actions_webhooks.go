@@ -14,7 +14,8 @@ import (
 func (f *form) aboutWebhook(button, title string, effects ...any) (*question, *webhook.Webhook, error) {
 	w, err := f.Webhooks.Get(f.values.Get(paramWebhook))
 	q := asking(button, say(title, w.URL), w.ID, w.DisabledAt.String())
-	q.Effects, q.Facts = nodes(effects...), []views.Fact{
+	q.Effects = nodes(effects...)
+	q.Facts = []views.Fact{
 		fact("State", f.endpointState(&w)), fact("Pending", w.Counts.Pending), fact("Description", name(w.Description)),
 	}
 	return q, &w, missing(err, "webhook")
@@ -23,7 +24,8 @@ func (f *form) aboutWebhook(button, title string, effects ...any) (*question, *w
 func (f *form) askTest() (*question, error) {
 	q, w, err := f.aboutWebhook("Send a test", "Send a test to {}?",
 		"One signed event of the type webhook.test is sent, without retries.", "The delivery log shows the answer.")
-	q.once, q.do = true, func(ctx context.Context) (outcome, error) {
+	q.once = true
+	q.do = func(ctx context.Context) (outcome, error) {
 		d, err := f.Webhooks.Test(ctx, w.ID)
 		out := done("A test is on its way")
 		out.Text = d.ID
@@ -38,7 +40,9 @@ func (f *form) askRotate() (*question, error) {
 		"The next page shows the new secret once. Give it to the receiver.",
 		"Until the overlap ends, every delivery carries the signatures of both secrets.")
 	// A form that is sent twice, even to another replica, must not discard a secret that still signs.
-	q.seen, q.once, q.Danger = digest(w.ID, w.UpdatedAt.String(), w.OldSecretExpiresAt.String()), true, true
+	q.seen = digest(w.ID, w.UpdatedAt.String(), w.OldSecretExpiresAt.String())
+	q.once = true
+	q.Danger = true
 	q.Fields = []views.Field{field(paramOverlap, "Overlap",
 		"24h", "24 hours", "1h", "1 hour", "168h", "7 days", "0s", "None: the old secret leaked")}
 	q.Warnings = nodes(
@@ -92,7 +96,8 @@ func (f *form) askDisable() (*question, error) {
 
 func (f *form) switchWebhook(q *question, w *webhook.Webhook, on bool) *question {
 	result := pick(on, "The webhook is enabled", "The webhook is disabled")
-	q.Danger, q.already = !on, pick(w.Enabled == on, result, "")
+	q.Danger = !on
+	q.already = pick(w.Enabled == on, result, "")
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Webhooks.Patch(ctx, w.ID, webhook.Patch{Enabled: &on})
 		return done(result), err
@@ -106,7 +111,8 @@ func (f *form) askRetry() (*question, error) {
 	d, err := f.Webhooks.Delivery(f.values.Get(paramMessage))
 	w, gone := f.Webhooks.Get(d.WebhookID)
 	q := asking("Retry now", say("Deliver {} again?", string(d.EventType)), d.ID, d.Status())
-	q.Effects, q.Facts = nodes(retryEffect), []views.Fact{
+	q.Effects = nodes(retryEffect)
+	q.Facts = []views.Fact{
 		fact(
 			"To",
 			name(w.URL),

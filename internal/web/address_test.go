@@ -152,7 +152,9 @@ func TestSwitchTheme_TheThemeIsKeptInACookieAndLeavesTheAddress(t *testing.T) {
 
 func TestURL_LinksStandBehindTheBasePath(t *testing.T) {
 	s := hooked()
-	h, err := New(Options{Service: s, Reader: s, Webhooks: s.hooks, BasePath: "/coord/", Now: func() time.Time { return now }})
+	h, err := New(Options{
+		Service: s, Reader: s, Webhooks: s.hooks, BasePath: "/coord/", Now: func() time.Time { return now },
+	})
 	require.NoError(t, err)
 	for _, path := range []string{
 		"/coord", "/coord/", "/", "/coord/drains", "/coord/system", "/coord/peers?by=version",

@@ -31,7 +31,7 @@ func (p *screen) assignments() []node {
 			p,
 			"assignments",
 			"Assignments",
-			"Subscriptions|Status:state|Target:owner+|Time:when+",
+			assignmentColumns(),
 			asked,
 			p.assignmentRow,
 		).
@@ -41,10 +41,28 @@ func (p *screen) assignments() []node {
 			or(
 				pick(ended, "No assignments are stored.", "No assignment waits for its target."),
 			),
-		table(p, paramClaims, "Claims", "Subscription|Status:state|Holder:owner+|Time:when+", claims, p.claimRow).
+		table(p, paramClaims, "Claims", claimColumns(), claims, p.claimRow).
 			or(pick(ended, "No claims are stored.", "No active claims.")),
 		p.planTable(),
 	}, p.events(eventsOf{types: "assignment.* orphan.claimed orphan.resolved"}))
+}
+
+func assignmentColumns() []views.Column {
+	return []views.Column{
+		{Name: "Subscriptions"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Target", Width: views.WidthOwner, Wide: true},
+		{Name: "Time", Width: views.WidthWhen, Wide: true},
+	}
+}
+
+func claimColumns() []views.Column {
+	return []views.Column{
+		{Name: "Subscription"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Holder", Width: views.WidthOwner, Wide: true},
+		{Name: "Time", Width: views.WidthWhen, Wide: true},
+	}
 }
 
 func openAssignments() []model.AssignmentState {
@@ -95,7 +113,8 @@ func (p *screen) releaseAction(c *query.Claim) []views.Link {
 func (f *form) askRelease() (*question, error) {
 	c, err := f.Reader.ClaimByID(f.values.Get(paramClaim))
 	q := asking("Release", say("Release the claim on {}?", c.Subscription), c.ID, strconv.FormatBool(c.Ready))
-	q.Group, q.Danger = c.Group, true
+	q.Group = c.Group
+	q.Danger = true
 	q.Facts = []views.Fact{
 		fact("Holder", name(c.Holder)),
 		fact("Claimed", f.ago(c.ClaimedAt)),

@@ -17,13 +17,22 @@ func (p *screen) drains() []node {
 		Page: p.page(drainsPerPage), Group: p.group(), Q: p.get(paramQ), Leaving: true, Order: query.OrderUrgency,
 	})
 	p.failed(err)
-	t := table(p, "drains", "Draining", "Peer|Left:left|In flight:flight|Subscriptions:work+", list, p.drainRow).
+	t := table(p, "drains", "Draining", drainColumns(), list, p.drainRow).
 		or(p.unmatched("No draining peer matches.", "No peer is draining."))
 	if g, _ := p.counts(p.group()); g.Overdue > 0 && !p.has(paramQ) {
 		t.links(p.to(grouped(g.Overdue)+" overdue", p.beside("/peers", paramFlag, flagOverdue)))
 	}
 	return columns([]node{p.filter("Search peers"), t},
 		p.events(eventsOf{types: "peer.terminated peer.rejoined", title: "Deadlines and returns"}))
+}
+
+func drainColumns() []views.Column {
+	return []views.Column{
+		{Name: "Peer"},
+		{Name: "Left", Width: views.WidthLeft},
+		{Name: "In flight", Width: views.WidthInFlight},
+		{Name: "Subscriptions", Width: views.WidthWork, Wide: true},
+	}
 }
 
 func (p *screen) drainRow(x *query.Peer) views.Row {

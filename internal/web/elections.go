@@ -14,12 +14,13 @@ const electionsPerPage = 50
 // elections lists which worker leads what. It has no actions: only its holder ends a term.
 func (p *screen) elections() []node {
 	q := query.ElectionQuery{Page: p.page(electionsPerPage), Group: p.group(), ByState: true}
-	if q.State = []model.ElectionState{model.ElectionExpired, model.ElectionActive}; p.has(paramShow) {
+	q.State = []model.ElectionState{model.ElectionExpired, model.ElectionActive}
+	if p.has(paramShow) {
 		q.State = append(q.State, model.ElectionReleased)
 	}
 	list, err := p.Reader.Elections(q)
 	p.failed(err)
-	t := table(p, "elections", "Elections of workers", "Election|Status:state|Holder:owner+|Lease:when+", list,
+	t := table(p, "elections", "Elections of workers", electionColumns(), list,
 		func(e *query.Election) views.Row {
 			lease := say("ended {}", p.ago(e.EndedAt))
 			if e.State == model.ElectionActive { // rounded, so that an unchanged lease makes an unchanged page
@@ -33,4 +34,13 @@ func (p *screen) elections() []node {
 		})
 	return []node{t.links(p.toggle(paramShow, "with released", "without released")).
 		or(pick(p.has(paramShow), "No worker has stood for an election yet.", "No election has a leader."))}
+}
+
+func electionColumns() []views.Column {
+	return []views.Column{
+		{Name: "Election"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Holder", Width: views.WidthOwner, Wide: true},
+		{Name: "Lease", Width: views.WidthWhen, Wide: true},
+	}
 }

@@ -19,7 +19,7 @@ func (p *screen) journal() []node {
 		Types: strings.Fields(p.get(paramType)),
 	})
 	p.failed(err)
-	t := table(p, "events", "Events", "", list, p.eventRow)
+	t := table(p, "events", "Events", nil, list, p.eventRow)
 	return []node{p.filter(searchPeers, paramType), t.or(p.unmatched("No event matches.", "No events in the journal."))}
 }
 
@@ -49,8 +49,9 @@ func (p *screen) newestEvents(only eventsOf, most int) []query.JournalEntry {
 
 // eventPanel shows the first of the events.
 func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
-	t := extract(p, "events", cmp.Or(only.title, "Recent events"), "", listOf(events, eventsPerPage), p.eventRow)
-	if t.Count = ""; len(events) > 0 {
+	t := extract(p, "events", cmp.Or(only.title, "Recent events"), nil, listOf(events, eventsPerPage), p.eventRow)
+	t.Count = ""
+	if len(events) > 0 {
 		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance, paramQ, only.subscription)
 		t.links(p.to("journal", journal))
 	}
@@ -58,10 +59,13 @@ func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
 }
 
 func (p *screen) eventRow(entry *query.JournalEntry) views.Row {
-	e, d := &entry.Event, &entry.Event.Data
-	key, what := tone(e), p.eventText(e)
+	e := &entry.Event
+	d := &entry.Event.Data
+	key := tone(e)
+	what := p.eventText(e)
 	if e.Type == model.EventPeerTerminated && p.stillLeaving(e) {
-		key, what = amber, say("deadline passed, may still be working")
+		key = amber
+		what = say("deadline passed, may still be working")
 	}
 	ownPage := p.under("/peers") && d.InstanceID == p.id
 	return row(elementID("e", e.ID), all(span("at", p.clock(e.Timestamp)), span("event", mark(key, e.Type),
@@ -96,7 +100,8 @@ func tone(e *model.Event) string {
 
 // eventText shows the fields that an event has.
 func (p *screen) eventText(e *model.Event) node {
-	d, subs := &e.Data, e.Data.Subscriptions
+	d := &e.Data
+	subs := e.Data.Subscriptions
 	switch e.Type {
 	case model.EventOrphanDetected, model.EventOrphanEscalated:
 		subs = d.Uncovered

@@ -57,10 +57,12 @@ func (v view) control(name string) views.Field {
 
 // typeOptions are the families of events, each followed by its types.
 func typeOptions() []string {
-	list, family := []string{"", "All events"}, ""
+	list := []string{"", "All events"}
+	family := ""
 	for _, t := range model.EventTypes() {
 		if name, _, _ := strings.Cut(string(t), "."); name != family {
-			family, list = name, append(list, name+".*", capital(name)+": all")
+			family = name
+			list = append(list, name+".*", capital(name)+": all")
 		}
 		list = append(list, string(t), string(t))
 	}
@@ -77,7 +79,8 @@ func (v view) allowed(name string) []string {
 
 // chosenIn keeps a value that the select does not offer.
 func chosenIn(f views.Field, value string) views.Field {
-	if f.Value = value; !slices.ContainsFunc(f.Choices, func(c views.Choice) bool { return c.Value == value }) {
+	f.Value = value
+	if !slices.ContainsFunc(f.Choices, func(c views.Choice) bool { return c.Value == value }) {
 		f.Choices = append(f.Choices, views.Choice{Value: value, Label: value})
 	}
 	return f
@@ -90,11 +93,14 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 	f := views.Filter{Action: p.BasePath + p.route, Q: p.get(paramQ), Placeholder: placeholder}
 	keep := p.with(paramQ, "")
 	for _, name := range controls {
-		f.Selects, keep = append(f.Selects, chosenIn(p.control(name), p.get(name))), keep.set(name, "")
+		f.Selects = append(f.Selects, chosenIn(p.control(name), p.get(name)))
+		keep = keep.set(name, "")
 	}
-	f.Keep, f.Clear = keep.hidden(), pick(p.has(narrowing()...), p.url(p.at(p.route)), "")
+	f.Keep = keep.hidden()
+	f.Clear = pick(p.has(narrowing()...), p.url(p.at(p.route)), "")
 	chip := pick(p.has(paramLabel), paramLabel, paramInstance)
-	f.Chip, f.Without = say(pick(p.has(paramLabel), "Label {}", "Peer {}"), p.get(chip)), p.url(p.with(chip, ""))
+	f.Chip = say(pick(p.has(paramLabel), "Label {}", "Peer {}"), p.get(chip))
+	f.Without = p.url(p.with(chip, ""))
 	return views.FilterForm(f)
 }
 
@@ -116,7 +122,8 @@ func (v view) peerQuery() query.PeerQuery {
 		q.Labels = map[string]string{name: value}
 	}
 	if v.has(paramBy) || v.get(paramSort) == "version" {
-		q.Order, q.OrderLabel = query.OrderLabel, cmp.Or(v.get(paramBy), "version")
+		q.Order = query.OrderLabel
+		q.OrderLabel = cmp.Or(v.get(paramBy), "version")
 	}
 	return q
 }

@@ -126,7 +126,8 @@ func (h *hooks) RotateSecret(_ context.Context, id string, req webhook.RotateSec
 	if err != nil {
 		return w, err
 	}
-	if w.Secret = "whsec_c2hvd24gb25jZSBhbmQgbmV2ZXIgYWdhaW4h"; *req.Overlap > 0 {
+	w.Secret = "whsec_c2hvd24gb25jZSBhbmQgbmV2ZXIgYWdhaW4h"
+	if *req.Overlap > 0 {
 		w.OldSecretExpiresAt = now.Add(*req.Overlap)
 	}
 	return w, h.stage.deeds.do("rotate", id+" "+req.Overlap.String())

@@ -33,10 +33,8 @@ func (p *screen) groupFigures() []groupFigure {
 }
 
 func (p *screen) groupTable(groups []groupFigure) node {
-	const columns = "Group|Workers:count|Versions:events+|Standing still:share|Missing:count|Furthest behind:events+|" +
-		"Last drain ends:state"
 	list := listOf(groups, pick(p.has(paramShow), len(groups), groupsShown))
-	t := extract(p, "fleet", "Groups", columns, list, func(g *groupFigure) views.Row {
+	t := extract(p, "fleet", "Groups", groupColumns(), list, func(g *groupFigure) views.Row {
 		var behind node
 		if lags := p.Reader.Lags(g.Group, 1); len(lags) > 0 && lags[0].BehindSeconds > 0 {
 			behind = all(behindText(lags[0].BehindSeconds), dim(p.subscriptionLink(g.Group, lags[0].Subscription)))
@@ -47,7 +45,8 @@ func (p *screen) groupTable(groups []groupFigure) node {
 			p.linkTo(p.set(paramGroup, g.Group).stillList(g.Standing), tally(red, g.Still)),
 			tally(pick(g.Subscriptions.Unserved > 0, red, blue), g.Subscriptions.Missing), behind,
 			all(p.countdown(g.LastDeadline, false), below(mark(warning, plural(g.Overdue, "1 overdue", "{} overdue")))))
-		r.Key, r.Urgent = pick(g.Still > 0, red, ""), g.Still > 0
+		r.Key = pick(g.Still > 0, red, "")
+		r.Urgent = g.Still > 0
 		return r
 	})
 	if len(groups) > groupsShown {
@@ -56,17 +55,32 @@ func (p *screen) groupTable(groups []groupFigure) node {
 	return when(len(groups) > 0, t)
 }
 
+func groupColumns() []views.Column {
+	return []views.Column{
+		{Name: "Group"},
+		{Name: "Workers", Width: views.WidthCount},
+		{Name: "Versions", Width: views.WidthEvents, Wide: true},
+		{Name: "Standing still", Width: views.WidthShare},
+		{Name: "Missing", Width: views.WidthCount},
+		{Name: "Furthest behind", Width: views.WidthEvents, Wide: true},
+		{Name: "Last drain ends", Width: views.WidthState},
+	}
+}
+
 // rolloutStalls is how long a rollout may go without a drain or a new worker.
 const rolloutStalls = 2 * time.Minute
 
 // rollouts lists the groups that run several versions.
 func (p *screen) rollouts(groups []groupFigure) node {
 	groups = slices.DeleteFunc(slices.Clone(groups), func(g groupFigure) bool { return len(g.Versions) < 2 })
-	t := extract(p, "rollouts", "Rollouts", "Group|Progress:events+|Moved:events+|Waiting for:fate+",
+	t := extract(p, "rollouts", "Rollouts", rolloutColumns(),
 		listOf(groups, groupsShown), func(g *groupFigure) views.Row {
-			newest, workers, subs := g.Versions[len(g.Versions)-1], 0, 0
+			newest := g.Versions[len(g.Versions)-1]
+			workers := 0
+			subs := 0
 			for _, v := range g.Versions {
-				workers, subs = workers+v.Peers, subs+v.Subscriptions
+				workers += v.Peers
+				subs += v.Subscriptions
 			}
 			unlabelled := max(g.workers-g.Peers[model.StatusStale]-workers, 0)
 			older := each(g.Versions[:len(g.Versions)-1], func(v query.Version) string { return v.Name })
@@ -83,15 +97,25 @@ func (p *screen) rollouts(groups []groupFigure) node {
 	return when(len(groups) > 0, t)
 }
 
+func rolloutColumns() []views.Column {
+	return []views.Column{
+		{Name: "Group"},
+		{Name: "Progress", Width: views.WidthEvents, Wide: true},
+		{Name: "Moved", Width: views.WidthEvents, Wide: true},
+		{Name: "Waiting for", Width: views.WidthFate, Wide: true},
+	}
+}
+
 func (p *screen) rolloutWaits(g *groupFigure, newest query.Version) node {
 	late, err := p.Reader.Peers(
 		query.PeerQuery{Page: model.Page{Limit: namesShown}, Group: g.Group, Overdue: true},
 	)
 	p.failed(err)
-	ids, draining := each(
+	ids := each(
 		late.Items,
 		func(x query.Peer) string { return x.InstanceID },
-	), g.Peers[model.StatusDraining]
+	)
+	draining := g.Peers[model.StatusDraining]
 	return all(
 		block(
 			"",

@@ -131,7 +131,8 @@ var acceptsGzip = regexp.MustCompile(`\bgzip\s*(,|$|;\s*q=[0.]*[1-9])`)
 // serve answers 304 if the reader has the bytes.
 func (p picture) serve(w http.ResponseWriter, r *http.Request, status int) {
 	body := p.body
-	if w.Header().Add("Vary", "Accept-Encoding"); acceptsGzip.MatchString(r.Header.Get("Accept-Encoding")) {
+	w.Header().Add("Vary", "Accept-Encoding")
+	if acceptsGzip.MatchString(r.Header.Get("Accept-Encoding")) {
 		w.Header().Set("Content-Encoding", "gzip")
 		body = p.zipped()
 	}
@@ -153,14 +154,16 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 		return
 	}
 	p := s.screen(r, view{route: "/failure"})
-	p.title, p.fixed = title, true
+	p.title = title
+	p.fixed = true
 	// A page that is missing or unavailable may come back, so it keeps itself current.
 	if path := strings.TrimPrefix(r.URL.EscapedPath(), s.BasePath); r.Method == http.MethodGet &&
 		(status == http.StatusNotFound || status >= http.StatusInternalServerError) &&
 		!strings.HasPrefix(path, actionsPrefix) && localPath(path) == path {
 		v, _ := parseView(path, r.URL.Query()) // it keeps what is valid
 		p.look(v)
-		p.fixed, p.id = false, pick(strings.Count(path, "/") > 1, path, "")
+		p.fixed = false
+		p.id = pick(strings.Count(path, "/") > 1, path, "")
 	}
 	s.render(w, r, status, p.frame(block("empty", views.Detail("failure", say("{}", title), block("text", text),
 		block("text", p.linkTo(p.at("/"), "Go to the overview"))))))

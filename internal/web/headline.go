@@ -10,13 +10,16 @@ import (
 
 // headline says what stands still and what is being handed over. Below it are the oldest names, and other trouble.
 func (p *screen) headline() node {
-	s, key, still := p.standing, pick(p.standing.Moving > 0, blue, green), say("Nothing stands still.")
+	s := p.standing
+	key := pick(p.standing.Moving > 0, blue, green)
+	still := say("Nothing stands still.")
 	var oldest []node
 	for _, x := range s.Oldest {
 		oldest = append(oldest, p.subscriptionLink(x.Group, x.Subscription))
 	}
 	if oldest != nil {
-		key, still = red, plural(s.Still, "1 subscription stands still, for {}, in {}.",
+		key = red
+		still = plural(s.Still, "1 subscription stands still, for {}, in {}.",
 			"{} subscriptions stand still, the oldest for {}, in {}.", p.age(s.Oldest[0].Since), s.Oldest[0].Group)
 		oldest = append(oldest, p.linkTo(p.stillList(s), plural(s.Still-len(oldest), "1 more", "{} more")))
 	}
@@ -46,7 +49,8 @@ func (p *screen) troubles() node {
 	leaderless, _ := p.Reader.Elections(query.ElectionQuery{ // only a cursor can be refused
 		Page: model.Page{Limit: 1}, Group: p.group(), State: []model.ElectionState{model.ElectionExpired},
 	})
-	elsewhere, stalled := 0, 0
+	elsewhere := 0
+	stalled := 0
 	if p.has(paramGroup) {
 		elsewhere = max(p.Reader.Standing("").Still-p.standing.Still, 0)
 	}

@@ -16,7 +16,8 @@ func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, http.StatusNotFound, "There is no such picture", "The icon's number must be positive.")
 		return
 	}
-	text, size := strconv.Itoa(n), 13
+	text := strconv.Itoa(n)
+	size := 13
 	if n > mostInIcon {
 		text = strconv.Itoa(mostInIcon) + "+"
 	}

@@ -69,7 +69,8 @@ func say(sentence string, values ...any) node {
 			return nil
 		}
 		before, after, _ := strings.Cut(sentence, "{}")
-		parts, sentence = append(parts, before, value), after
+		parts = append(parts, before, value)
+		sentence = after
 	}
 	return join("", nodes(append(parts, sentence)...))
 }
@@ -157,7 +158,8 @@ func pairs(values map[string]string) node {
 // code shows JSON indented, and other text as it is.
 func code(raw []byte) node {
 	var b bytes.Buffer
-	if raw = bytes.TrimSpace(raw); json.Indent(&b, raw, "", "  ") == nil {
+	raw = bytes.TrimSpace(raw)
+	if json.Indent(&b, raw, "", "  ") == nil {
 		raw = b.Bytes()
 	}
 	return pick(len(raw) > 0 && string(raw) != "{}", views.Code(string(raw)), nil)
@@ -183,17 +185,20 @@ func timeOf(kind string, t time.Time, text string) node {
 	return pick(t.IsZero(), nil, views.Time(kind, t.UTC().Format("2006-01-02T15:04:05.000Z"), text))
 }
 
+// moment is the time at which a page was read. Its methods render the parts that depend only on a record and that time.
+type moment struct{ now time.Time }
+
 // age is so coarse without script that it seldom changes the page.
-func (p *screen) age(t time.Time) node   { return timeOf("age", t, coarseAge(p.sum.Now.Sub(t))) }
-func (p *screen) ago(t time.Time) node   { return say("{} ago", p.age(t)) }
-func (p *screen) clock(t time.Time) node { return timeOf("clock", t, clockText(p.sum.Now, t)) }
+func (m moment) age(t time.Time) node   { return timeOf("age", t, coarseAge(m.now.Sub(t))) }
+func (m moment) ago(t time.Time) node   { return say("{} ago", m.age(t)) }
+func (m moment) clock(t time.Time) node { return timeOf("clock", t, clockText(m.now, t)) }
 
 // countdown runs in the browser: down to a deadline, or up from a missed one.
-func (p *screen) countdown(t time.Time, overdue bool) node {
+func (m moment) countdown(t time.Time, overdue bool) node {
 	if overdue {
-		return span("late", timeOf("overdue", t, "since "+clockText(p.sum.Now, t)))
+		return span("late", timeOf("overdue", t, "since "+clockText(m.now, t)))
 	}
-	return timeOf("deadline", t, "until "+clockText(p.sum.Now, t))
+	return timeOf("deadline", t, "until "+clockText(m.now, t))
 }
 
 func pick[T any](first bool, a, b T) T {

@@ -76,7 +76,8 @@ func (s *site) live(w http.ResponseWriter, r *http.Request) {
 func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan<- string) error {
 	return s.Reader.Invalidations(ctx, func(i query.Invalidation) error {
 		var b strings.Builder
-		id, pause := s.boot+"-"+decimal(i.Revision), pace
+		id := s.boot + "-" + decimal(i.Revision)
+		pause := pace
 		if len(i.Scopes) == 0 { // the first one
 			missed := id != cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get(paramLastEventID))
 			fmt.Fprintf(&b, "id: %s\nevent: hello\ndata: {\"now\":%d,\"missed\":%t}\n\n", id, s.Now().UnixMilli(),

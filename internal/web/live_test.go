@@ -63,7 +63,8 @@ func (l *listener) next(t *testing.T) string {
 	for {
 		line, err := l.ReadString('\n')
 		require.NoError(t, err)
-		switch line = strings.TrimRight(line, "\n"); {
+		line = strings.TrimRight(line, "\n")
+		switch {
 		case line == "":
 			return name + " " + data
 		case strings.HasPrefix(line, "id: "):

@@ -11,13 +11,11 @@ import (
 
 const orphansListed = 50
 
-const orphanColumns = "Subscription|Status:state|Age:age|Left by:fate+|Claim or resolution:fate+"
-
 // orphanList lists unserved subscriptions, and the peers that take them over.
 func (p *screen) orphanList() []node {
 	list, err := p.Reader.Orphans(p.orphanQuery())
 	p.failed(err)
-	t := table(p, "orphans", "Orphans", orphanColumns, list, p.orphanRow).
+	t := table(p, "orphans", "Orphans", orphanColumns(), list, p.orphanRow).
 		or(p.unmatched("No orphan matches.", "No open orphans.")).note(p.dismissedNote(p.get(paramInstance))).
 		note(p.linkTo(p.beside("/subscriptions"), plural(
 			p.standing.Still-p.standing.Stopped,
@@ -29,6 +27,16 @@ func (p *screen) orphanList() []node {
 		t.links(p.action("Plan takeovers", "plan", paramGroup, cmp.Or(p.group(), firstGroup(list.Items)))...)
 	}
 	return []node{p.filter("Search subscriptions", paramWork, paramState, paramClaim, paramCause), t}
+}
+
+func orphanColumns() []views.Column {
+	return []views.Column{
+		{Name: "Subscription"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Age", Width: views.WidthAge},
+		{Name: "Left by", Width: views.WidthFate, Wide: true},
+		{Name: "Claim or resolution", Width: views.WidthFate, Wide: true},
+	}
 }
 
 func firstGroup(list []query.Orphan) string {
@@ -45,7 +53,7 @@ func (p *screen) orphans() node {
 		State: pick(p.has(paramOrphans), nil, unresolved()),
 	})
 	p.failed(err)
-	t := extract(p, "orphans", "Orphans", "", list, func(o *query.Orphan) views.Row {
+	t := extract(p, "orphans", "Orphans", nil, list, func(o *query.Orphan) views.Row {
 		return orphanLook(o, row(
 			elementID("o", o.ID),
 			all(
@@ -96,19 +104,22 @@ func orphanStatus(o *query.Orphan) views.Status {
 }
 
 func orphanLook(o *query.Orphan, r views.Row) views.Row {
-	r.Key, r.Done = orphanStatus(o).Key, o.State == model.OrphanResolved
-	r.Urgent, r.Pick, r.Name = !r.Done, pick(r.Done, "", o.ID), o.Subscription
+	r.Key = orphanStatus(o).Key
+	r.Done = o.State == model.OrphanResolved
+	r.Urgent = !r.Done
+	r.Pick = pick(r.Done, "", o.ID)
+	r.Name = o.Subscription
 	return r
 }
 
 // orphanAge counts from the stop of the work, like the headline.
-func (p *screen) orphanAge(o *query.Orphan) node {
-	return p.age(pick(o.State == model.OrphanResolved, o.OpenedAt, cmp.Or(o.StoppedAt, o.OpenedAt)))
+func (m moment) orphanAge(o *query.Orphan) node {
+	return m.age(pick(o.State == model.OrphanResolved, o.OpenedAt, cmp.Or(o.StoppedAt, o.OpenedAt)))
 }
 
-func (p *screen) orphanDeadline(o *query.Orphan) node {
+func (m moment) orphanDeadline(o *query.Orphan) node {
 	running := o.State != model.OrphanResolved && (o.Cause == model.StatusDraining || o.Overdue)
-	return when(running, p.countdown(o.Deadline, o.Overdue))
+	return when(running, m.countdown(o.Deadline, o.Overdue))
 }
 
 func (p *screen) orphanRow(o *query.Orphan) views.Row {
@@ -135,7 +146,9 @@ func (p *screen) orphanActions(o *query.Orphan) node {
 func (p *screen) fate(o *query.Orphan) node {
 	covered := p.peerLinks(o.Group, o.CoveredBy, len(o.CoveredBy))
 	var fate node
-	switch c, a := o.Claim, o.Assignment; {
+	c := o.Claim
+	a := o.Assignment
+	switch {
 	case o.State == model.OrphanResolved:
 		fate = all(mark(green, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("now served by {}", covered))
 	case o.State == model.OrphanDelayed:
@@ -156,16 +169,16 @@ func (p *screen) fate(o *query.Orphan) node {
 }
 
 // isIdle reports whether the holder of a claim is late to begin.
-func (p *screen) isIdle(c *query.Claim) bool {
-	return !c.IdleAt.IsZero() && !p.sum.Now.Before(c.IdleAt)
+func (m moment) isIdle(c *query.Claim) bool {
+	return !c.IdleAt.IsZero() && !m.now.Before(c.IdleAt)
 }
 
-func (p *screen) claimProgress(c *query.Claim) node {
+func (m moment) claimProgress(c *query.Claim) node {
 	switch {
-	case p.isIdle(c):
-		return mark(amber, say("has not started for {}", p.age(c.ReadyAt)))
+	case m.isIdle(c):
+		return mark(amber, say("has not started for {}", m.age(c.ReadyAt)))
 	case c.Ready:
 		return mark(green, "ready")
 	}
-	return dim(cmp.Or(say("not before {}", p.clock(c.NotBefore)), say("waits for the old owner")))
+	return dim(cmp.Or(say("not before {}", m.clock(c.NotBefore)), say("waits for the old owner")))
 }

@@ -41,9 +41,12 @@ func (p *screen) counts(group string) (g query.GroupSummary, total int) {
 	} else if i >= 0 {
 		g = p.sum.Groups[i]
 	}
-	peers := map[model.Status]int{model.StatusDraining: g.EndUncertain, model.StatusTerminated: -g.EndUncertain - g.Overdue}
+	peers := map[model.Status]int{
+		model.StatusDraining: g.EndUncertain, model.StatusTerminated: -g.EndUncertain - g.Overdue,
+	}
 	for status, n := range g.Peers {
-		peers[status], total = peers[status]+n, total+n
+		peers[status] += n
+		total += n
 	}
 	g.Peers = peers
 	return g, total

@@ -145,7 +145,8 @@ func TestServe_EqualPicturesAreNotSentTwice(t *testing.T) {
 	clock := now
 	s := hooked()
 	h, err := New(Options{
-		Service: s, Reader: s, Webhooks: s.hooks, Now: func() time.Time { clock = clock.Add(time.Second); return clock },
+		Service: s, Reader: s, Webhooks: s.hooks,
+		Now: func() time.Time { clock = clock.Add(time.Second); return clock },
 	})
 	require.NoError(t, err)
 	for _, path := range []string{
@@ -246,7 +247,7 @@ func TestDrain_ADrainReadsAsWhatItIs(t *testing.T) {
 	old.LastHeartbeat = &query.HeartbeatView{ReceivedAt: ago(time.Hour), InFlightCount: 99}
 
 	early.Shutdown.FinishedAt = ago(time.Second)
-	p := &screen{sum: query.Summary{Now: now}}
+	p := &screen{moment: moment{now}}
 	for x, want := range map[*query.Peer]string{
 		{}: "", &draining: "until 12:03:41 4 in flight", &old: "until 12:03:41 4 in flight", &over: "ended 12:03:10",
 		&early: "ended 12:03:10", &overdue: "since 12:02:11 0 in flight",

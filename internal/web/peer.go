@@ -23,7 +23,8 @@ func (p *screen) peer() []node {
 	} else if p.failed(err) {
 		return nil
 	}
-	n, spark := cmp.Or(x.Shutdown, &query.ShutdownView{}), sparkline(x.Intervals, x.HeartbeatTimeout)
+	n := cmp.Or(x.Shutdown, &query.ShutdownView{})
+	spark := sparkline(x.Intervals, x.HeartbeatTimeout)
 	var intervals node
 	if spark != nil {
 		intervals = section("Heartbeat intervals", block("wide", drawing(spark)),
@@ -40,11 +41,11 @@ func (p *screen) peer() []node {
 	return columns([]node{detail}, p.orphans(), p.events(eventsOf{instance: p.id}))
 }
 
-func (p *screen) peerFacts(x *query.Peer) []views.Fact {
+func (m moment) peerFacts(x *query.Peer) []views.Fact {
 	list := []views.Fact{
-		fact("Last heartbeat", cmp.Or(p.age(x.LastSeen), say("never"))), fact("First seen", p.clock(x.FirstSeen)),
-		fact("Incarnation", name(x.Incarnation)), fact("Last progress", p.age(x.ProgressAt)),
-		fact("Flapping until", when(x.Flapping, p.clock(x.FlappingUntil))),
+		fact("Last heartbeat", cmp.Or(m.age(x.LastSeen), say("never"))), fact("First seen", m.clock(x.FirstSeen)),
+		fact("Incarnation", name(x.Incarnation)), fact("Last progress", m.age(x.ProgressAt)),
+		fact("Flapping until", when(x.Flapping, m.clock(x.FlappingUntil))),
 	}
 	if hb := x.LastHeartbeat; hb != nil {
 		list = append(
@@ -58,7 +59,7 @@ func (p *screen) peerFacts(x *query.Peer) []views.Fact {
 		list = append(list, fact("Clock skew", signed(*x.ClockSkew)))
 	}
 	if n := x.Shutdown; n != nil {
-		list = append(list, fact("Shutdown announced", p.clock(n.ReceivedAt)), fact("Deadline", p.clock(n.Deadline)))
+		list = append(list, fact("Shutdown announced", m.clock(n.ReceivedAt)), fact("Deadline", m.clock(n.Deadline)))
 	}
 	return list
 }
@@ -108,7 +109,8 @@ func (p *screen) formerPeer(key model.PeerKey) []node {
 	var subs []string
 	last := map[model.EventType]time.Time{}
 	for _, entry := range slices.Backward(events) {
-		last[entry.Event.Type], subs = entry.Event.Timestamp, append(subs, entry.Event.Data.Subscriptions...)
+		last[entry.Event.Type] = entry.Event.Timestamp
+		subs = append(subs, entry.Event.Data.Subscriptions...)
 	}
 	slices.Sort(subs)
 	return columns([]node{

@@ -31,8 +31,7 @@ func (p *screen) peers() node {
 	q := p.peerQuery()
 	list, err := p.Reader.Peers(q)
 	p.failed(err)
-	t := table(p, "peers", "Peers", "Peer|Status:status|Heartbeat:seen|Drain:drain|Subscriptions:subs+|Load:load|"+
-		"Version:ver|Intervals:spark+", list, p.peerRow)
+	t := table(p, "peers", "Peers", peerColumns(), list, p.peerRow)
 	t.Bulk = p.bulk(paramPeer, list.Total, "drain", "Ask to drain", "forget", "Forget")
 	_, total := p.counts(p.group())
 	ended := pick(q.HideEnded, max(total-list.Total, 0), 0)
@@ -43,6 +42,19 @@ func (p *screen) peers() node {
 				plural(ended, "1 ended peer", "{} ended peers"),
 			),
 		)
+}
+
+func peerColumns() []views.Column {
+	return []views.Column{
+		{Name: "Peer"},
+		{Name: "Status", Width: views.WidthStatus},
+		{Name: "Heartbeat", Width: views.WidthSeen},
+		{Name: "Drain", Width: views.WidthDrain},
+		{Name: "Subscriptions", Width: views.WidthSubscriptions, Wide: true},
+		{Name: "Load", Width: views.WidthLoad},
+		{Name: "Version", Width: views.WidthVersion},
+		{Name: "Intervals", Width: views.WidthSparkline, Wide: true},
+	}
 }
 
 func (p *screen) peerRow(x *query.Peer) views.Row {
@@ -58,7 +70,9 @@ func (p *screen) peerRow(x *query.Peer) views.Row {
 		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), below(inFlightText(x))),
 		span("subs", cmp.Or(p.subscriptionLinks(x.Group, x.Subscriptions, 2), dim("none"))),
 		load, span("ver", name(x.Labels["version"])), drawing(sparkline(x.Intervals, x.HeartbeatTimeout)))
-	r.Key, r.Pick, r.Name = st.Key, pairValue(x.Group, x.InstanceID), x.InstanceID
+	r.Key = st.Key
+	r.Pick = pairValue(x.Group, x.InstanceID)
+	r.Name = x.InstanceID
 	if by := p.get(paramBy); by != "" {
 		value, found := x.Labels[by]
 		r.Section = pick(found, by+" "+value, "without "+by)
@@ -100,18 +114,18 @@ func flags(x *query.Peer) node {
 }
 
 // drainTime counts down, or says when the drain ended.
-func (p *screen) drainTime(x *query.Peer) node {
+func (m moment) drainTime(x *query.Peer) node {
 	switch n := x.Shutdown; {
 	case n == nil:
 		return nil
 	case !isLeaving(x): // a late worker worked until its last heartbeat
 		return dim(
-			say("ended {}", p.clock(cmp.Or(n.FinishedAt, pick(x.LastSeen.After(n.Deadline), x.LastSeen, n.Deadline)))),
+			say("ended {}", m.clock(cmp.Or(n.FinishedAt, pick(x.LastSeen.After(n.Deadline), x.LastSeen, n.Deadline)))),
 		)
 	case x.EndUncertain && !x.Overdue:
 		return say("due now")
 	}
-	return p.countdown(x.Shutdown.Deadline, x.Overdue)
+	return m.countdown(x.Shutdown.Deadline, x.Overdue)
 }
 
 // inFlight is the newest count of a leaving peer.
@@ -142,8 +156,7 @@ func (p *screen) labelTable() node {
 	by := p.get(paramBy)
 	counts, others := p.Reader.LabelCounts(p.group(), by, labelValuesShown)
 	_, total := p.counts(p.group())
-	t := extract(p, "labels", "", "Value|Peers:share|Healthy:count|Draining:count|Stale:count|Terminated:count|"+
-		"Overdue:count|With orphans:count", listOf(counts, len(counts)), func(c *query.LabelCount) views.Row {
+	t := extract(p, "labels", "", labelColumns(), listOf(counts, len(counts)), func(c *query.LabelCount) views.Row {
 		value := pick(c.Without, dim(say("without {}", by)),
 			p.linkTo(p.with(paramLabel, by+"="+c.Value), name(cmp.Or(c.Value, `""`))))
 		cells := []any{value, all(c.Total, bar(c.Total, total, false))}
@@ -153,7 +166,21 @@ func (p *screen) labelTable() node {
 		return row(elementID("l", c.Value, strconv.FormatBool(c.Without)),
 			append(cells, tally(warning, c.Overdue), tally(amber, c.Orphaned))...)
 	})
-	t.Title, t.Count = say("By {}", by), ""
+	t.Title = say("By {}", by)
+	t.Count = ""
 	return t.or("There are no peers to compare.").
 		note(plural(others, "1 peer has another value", "{} peers have other values"))
+}
+
+func labelColumns() []views.Column {
+	return []views.Column{
+		{Name: "Value"},
+		{Name: "Peers", Width: views.WidthShare},
+		{Name: "Healthy", Width: views.WidthCount},
+		{Name: "Draining", Width: views.WidthCount},
+		{Name: "Stale", Width: views.WidthCount},
+		{Name: "Terminated", Width: views.WidthCount},
+		{Name: "Overdue", Width: views.WidthCount},
+		{Name: "With orphans", Width: views.WidthCount},
+	}
 }

@@ -42,7 +42,7 @@ func (p *screen) plan() []node {
 			p,
 			"choices",
 			"Takeovers",
-			"Subscription|Goes to:owner+|Because+",
+			choiceColumns(),
 			listOf(plan.Choices, len(plan.Choices)),
 			func(c *model.Choice) views.Row {
 				return row(elementID("x", c.Subscription),
@@ -55,24 +55,32 @@ func (p *screen) plan() []node {
 	}
 }
 
-func (p *screen) isOpen(plan *state.Plan) bool {
-	return plan.AppliedAt.IsZero() && p.sum.Now.Before(plan.ExpiresAt)
+func choiceColumns() []views.Column {
+	return []views.Column{
+		{Name: "Subscription"},
+		{Name: "Goes to", Width: views.WidthOwner, Wide: true},
+		{Name: "Because", Wide: true},
+	}
 }
 
-func (p *screen) planBadge(plan *state.Plan) node {
+func (m moment) isOpen(plan *state.Plan) bool {
+	return plan.AppliedAt.IsZero() && m.now.Before(plan.ExpiresAt)
+}
+
+func (m moment) planBadge(plan *state.Plan) node {
 	over := pick(plan.AppliedAt.IsZero(), status(grey, "Expired"), status(green, "Applied"))
-	return views.Badge(pick(p.isOpen(plan), status(blue, "Proposed"), over))
+	return views.Badge(pick(m.isOpen(plan), status(blue, "Proposed"), over))
 }
 
-func (p *screen) planFacts(plan *state.Plan) []views.Fact {
+func (m moment) planFacts(plan *state.Plan) []views.Fact {
 	return []views.Fact{
 		fact(
 			"Strategy",
 			spaced(plan.Strategy),
 		),
-		fact("Made", p.clock(plan.CreatedAt)),
-		fact("Applied", p.clock(plan.AppliedAt)),
-		fact("Can be applied until", when(plan.AppliedAt.IsZero(), p.clock(plan.ExpiresAt))),
+		fact("Made", m.clock(plan.CreatedAt)),
+		fact("Applied", m.clock(plan.AppliedAt)),
+		fact("Can be applied until", when(plan.AppliedAt.IsZero(), m.clock(plan.ExpiresAt))),
 		fact("Left for another plan", plural(plan.Omitted, "1 subscription", "{} subscriptions")),
 	}
 }
@@ -82,7 +90,7 @@ func (p *screen) planTable() node {
 		p,
 		"plans",
 		"Plans",
-		"Plan|Status:state|Strategy:owner|Time:when",
+		planColumns(),
 		listOf(p.Reader.Plans(p.group()), plansShown),
 		func(plan *state.Plan) views.Row {
 			return row(
@@ -97,6 +105,15 @@ func (p *screen) planTable() node {
 		p.action("Plan takeovers", "plan", paramGroup, p.group())...).or(
 		"No plan was made in the last half hour.",
 	)
+}
+
+func planColumns() []views.Column {
+	return []views.Column{
+		{Name: "Plan"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Strategy", Width: views.WidthOwner},
+		{Name: "Time", Width: views.WidthWhen},
+	}
 }
 
 func planContent(plan *state.Plan) string {
@@ -119,7 +136,9 @@ func (f *form) askPlan() (*question, error) {
 	group := f.groupField(paramIn, "", func(g query.GroupSummary) string {
 		return " · " + counted(g.OpenOrphans, "open orphan", "open orphans")
 	})
-	group.Required, group.Value, q.once = true, f.values.Get(paramGroup), true
+	group.Required = true
+	group.Value = f.values.Get(paramGroup)
+	q.once = true
 	q.Effects = nodes("A plan is a proposal. Nothing is assigned until you apply it.",
 		"It gives a group's unclaimed, unassigned orphans to healthy peers that are neither stuck nor asked to drain.")
 	q.Fields = []views.Field{group, field(paramStrategy, "Strategy",
@@ -134,7 +153,8 @@ func (f *form) askPlan() (*question, error) {
 			Group: f.values.Get(paramIn), Strategy: model.Strategy(f.values.Get(paramStrategy)),
 		})
 		out := done("The plan is made")
-		out.to, out.Text = planRoute(plan.ID), pick(len(plan.Choices) > 0, "Nothing is assigned yet.", "")
+		out.to = planRoute(plan.ID)
+		out.Text = pick(len(plan.Choices) > 0, "Nothing is assigned yet.", "")
 		return out, err
 	}
 	return q, nil
@@ -144,7 +164,9 @@ func (f *form) askPlan() (*question, error) {
 func (f *form) askApply() (*question, error) {
 	plan, err := f.Reader.PlanByID(f.values.Get(paramPlan))
 	q := asking("Apply the plan", say("Assign {}?", planContent(&plan)), plan.ID)
-	q.Group, q.Facts, q.count = plan.Group, f.planFacts(&plan), len(plan.Choices)
+	q.Group = plan.Group
+	q.Facts = f.planFacts(&plan)
+	q.count = len(plan.Choices)
 	q.Effects = nodes("Each peer is asked in the answers to its heartbeats, and decides by itself.",
 		"If the orphans or the peers have changed since the plan was made, nothing is assigned.")
 	switch {
@@ -158,7 +180,8 @@ func (f *form) askApply() (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		applied, err := f.Service.ApplyPlan(ctx, plan.ID)
 		out := done("The plan is applied")
-		out.Text, out.objects = planContent(&applied), len(applied.Choices)
+		out.Text = planContent(&applied)
+		out.objects = len(applied.Choices)
 		return out, err
 	}
 	return q, missing(err, "plan")

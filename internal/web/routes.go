@@ -71,7 +71,8 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	}
 	render := func(ctx context.Context) picture {
 		p := s.screen(r, v)
-		p.id, p.title = id, pick(page.path == "/", "", page.label)
+		p.id = id
+		p.title = pick(page.path == "/", "", page.label)
 		parts := page.parts(p)
 		if p.err != nil {
 			return picture{err: p.err}

@@ -18,6 +18,7 @@ import (
 type screen struct {
 	*site
 	view
+	moment
 
 	r      *http.Request
 	reader reader
@@ -34,16 +35,21 @@ type screen struct {
 }
 
 func (s *site) screen(r *http.Request, v view) *screen {
-	return &screen{
-		site: s, view: v, r: r, reader: s.readerOf(r),
-		sum: s.Reader.Glance(v.group()), standing: s.Reader.Standing(v.group()),
-	}
+	p := &screen{site: s, view: v, r: r, reader: s.readerOf(r)}
+	p.readCounts(v.group())
+	return p
+}
+
+func (p *screen) readCounts(group string) {
+	p.sum = p.Reader.Glance(group)
+	p.standing = p.Reader.Standing(group)
+	p.now = p.sum.Now
 }
 
 // look changes the view, and reads the counts again only for another group.
 func (p *screen) look(v view) {
 	if v.group() != p.group() {
-		p.sum, p.standing = p.Reader.Glance(v.group()), p.Reader.Standing(v.group())
+		p.readCounts(v.group())
 	}
 	p.view = v
 }
@@ -56,7 +62,8 @@ func (p *screen) failed(err error) bool {
 
 // about makes this the page of one record.
 func (p *screen) about(title, list string, at view) {
-	p.title, p.crumb = title, views.Crumb(p.to(list, at))
+	p.title = title
+	p.crumb = views.Crumb(p.to(list, at))
 }
 
 func (p *screen) to(label string, v view) views.Link { return views.Link{Label: label, Href: p.url(v)} }
@@ -78,7 +85,8 @@ func (p *screen) choices(f views.Field, current string) []views.Link {
 
 // frame puts what every page has around its parts.
 func (p *screen) frame(parts ...node) node {
-	frozen, told := p.r.URL.Query().Get(paramRefresh) == "off" && !p.fixed, result(p.r)
+	frozen := p.r.URL.Query().Get(paramRefresh) == "off" && !p.fixed
+	told := result(p.r)
 	title := strings.TrimPrefix(p.title+" · coordsvc", " · ")
 	page := views.Page{
 		Title: pick(p.standing.Still > 0, fmt.Sprintf("(%d) %s", p.standing.Still, title), title),
@@ -115,7 +123,8 @@ func (p *screen) frame(parts ...node) node {
 		above = append(above, banner("frozen", views.ToneWarn, say("This page is frozen"),
 			say("It shows the state at {}. {}", p.clock(p.sum.Now), link(page.Pause.Href, "Resume"))))
 	} else {
-		page.Pause, page.Source = new(p.to("Freeze", p.set(paramRefresh, "off"))), p.url(p.view)
+		page.Pause = new(p.to("Freeze", p.set(paramRefresh, "off")))
+		page.Source = p.url(p.view)
 	}
 	return views.Layout(page, slices.Concat(above, p.banners(), parts)...)
 }
@@ -146,7 +155,8 @@ func (p *screen) groupSwitch() node {
 		to = p.at(p.route[:strings.LastIndex(p.route, "/")])
 	}
 	f := p.groupField(paramGroup, "All groups", func(query.GroupSummary) string { return "" })
-	if f.Value = p.group(); f.Choices != nil {
+	f.Value = p.group()
+	if f.Choices != nil {
 		f = chosenIn(f, f.Value)
 	}
 	return views.GroupSwitch(p.BasePath+to.route, to.hidden(), f)
@@ -203,17 +213,13 @@ func (t *panel) Render(ctx context.Context, w io.Writer) error {
 	return views.Draw(&t.Panel).Render(ctx, w)
 }
 
-// table shows a page of records. Its columns are separated by |. Each has a name, then optionally a colon and the class
-// of its width, then a + if it takes a whole line on a phone. Without columns it is a list.
-func table[R any](p *screen, id, title, columns string, list model.List[R], row func(*R) views.Row) *panel {
-	t := &panel{views.Panel{ID: id, Title: nodeOf(title), Count: grouped(list.Total)}}
+// table shows a page of records. Without columns it is a list.
+func table[R any](
+	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
+) *panel {
+	t := &panel{views.Panel{ID: id, Title: nodeOf(title), Count: grouped(list.Total), Columns: columns}}
 	if len(list.Items) != list.Total {
 		t.Count = grouped(len(list.Items)) + " of " + t.Count
-	}
-	for column := range strings.FieldsFuncSeq(columns, func(r rune) bool { return r == '|' }) {
-		column, wide := strings.CutSuffix(column, "+")
-		label, width, _ := strings.Cut(column, ":")
-		t.Columns = append(t.Columns, views.Column{Name: label, Class: "c-" + cmp.Or(width, "rest"), Wide: wide})
 	}
 	for i := range list.Items {
 		t.Rows = append(t.Rows, row(&list.Items[i]))
@@ -230,7 +236,9 @@ func table[R any](p *screen, id, title, columns string, list model.List[R], row 
 }
 
 // extract is a table without further pages.
-func extract[R any](p *screen, id, title, columns string, list model.List[R], row func(*R) views.Row) *panel {
+func extract[R any](
+	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
+) *panel {
 	t := table(p, id, title, columns, list, row)
 	t.Pages = nil
 	return t

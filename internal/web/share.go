@@ -84,7 +84,8 @@ func (s *sharing) begin(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.turns[key]
-	t.began, t.next = time.Now(), nil
+	t.began = time.Now()
+	t.next = nil
 }
 
 // sweep forgets pages whose turn is over.

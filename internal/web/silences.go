@@ -27,18 +27,28 @@ func silenceScope(one *state.Silence) string {
 
 func (p *screen) silences() node {
 	active := p.Webhooks.ActiveSilences()
-	return extract(p, "silences", "Silences", "Silenced|Reason+|Deliveries:when|Ends:when", listOf(active, len(active)),
+	return extract(p, "silences", "Silences", silenceColumns(), listOf(active, len(active)),
 		func(s *state.Silence) views.Row {
 			return row(elementID("si", s.ID), span("name", name(silenceScope(s))), name(s.Reason), s.Silenced,
 				all(p.clock(s.Until), rowActions(p.action("End", "end-silence", paramSilence, s.ID), silenceScope(s))))
 		}).links(p.action("Silence deliveries", "silence")...).or("Nothing is silenced.")
 }
 
+func silenceColumns() []views.Column {
+	return []views.Column{
+		{Name: "Silenced"},
+		{Name: "Reason", Wide: true},
+		{Name: "Deliveries", Width: views.WidthWhen},
+		{Name: "Ends", Width: views.WidthWhen},
+	}
+}
+
 const afterSilence = "When the silence ends, each silenced orphan that is still open is sent once. Nothing else is."
 
 func (f *form) askSilence() (*question, error) {
 	q := asking("Silence deliveries", say("Silence deliveries for maintenance?"))
-	q.once, q.Effects = true, nodes("Choose a group, peers or subscriptions. To silence everything, enter * for peers.",
+	q.once = true
+	q.Effects = nodes("Choose a group, peers or subscriptions. To silence everything, enter * for peers.",
 		"No webhook is called about them. Orphans are still detected, shown and claimed.", afterSilence)
 	q.Fields = []views.Field{
 		f.groupField(paramIn, "Any group", func(g query.GroupSummary) string {
@@ -88,7 +98,8 @@ func (f *form) askEndSilence() (*question, error) {
 		fact("Until", f.clock(s.Until)),
 		fact("Deliveries silenced", s.Silenced),
 	}
-	if q.Effects = nodes(afterSilence); !s.Active(f.Now()) {
+	q.Effects = nodes(afterSilence)
+	if !s.Active(f.Now()) {
 		q.already = "The silence has already ended"
 	}
 	q.do = func(ctx context.Context) (outcome, error) {

@@ -66,7 +66,8 @@ func (b *bars) add(x, h int) {
 		b.path.WriteString("m" + strconv.Itoa(x-b.x) + " " + strconv.Itoa(b.tall))
 	}
 	b.path.WriteString("v-" + strconv.Itoa(h))
-	b.x, b.tall = x, h
+	b.x = x
+	b.tall = h
 }
 
 func sparkText(intervals []time.Duration) string {
@@ -79,9 +80,11 @@ func curve(values []float32) *views.Spark {
 	if len(values) < 2 {
 		return nil
 	}
-	top, path := max(slices.Max(values), 0.001), make([]string, len(values))
+	top := max(slices.Max(values), 0.001)
+	path := make([]string, len(values))
 	for i, value := range values {
-		x, y := sparkWidth*i/(len(values)-1), sparkHeight-1-int(value/top*(sparkHeight-2))
+		x := sparkWidth * i / (len(values) - 1)
+		y := sparkHeight - 1 - int(value/top*(sparkHeight-2))
 		path[i] = strconv.Itoa(x) + " " + strconv.Itoa(y)
 	}
 	return &views.Spark{

@@ -33,7 +33,8 @@ func TestMain(m *testing.M) {
 func site1(t *testing.T, s *stage) http.Handler {
 	t.Helper()
 	h, err := New(Options{
-		Service: s, Reader: s, Webhooks: s.hooks, Now: func() time.Time { return now }, Version: "1.2.3", Identity: "coordsvc-0",
+		Service: s, Reader: s, Webhooks: s.hooks, Now: func() time.Time { return now },
+		Version: "1.2.3", Identity: "coordsvc-0",
 		Revision: "4f2a91c", GoVersion: "go1.26", Settings: s.settings,
 		ReadOnly: func(context.Context) bool { return s.readOnly },
 	})

@@ -28,7 +28,9 @@ func (p *screen) subscription() []node {
 		p.failed(missing(err, "subscription"))
 		return nil
 	}
-	s.Group, s.Name, s.Placement = key.Group, p.id, pick(unplaced == nil, &x.Placement, nil)
+	s.Group = key.Group
+	s.Name = p.id
+	s.Placement = pick(unplaced == nil, &x.Placement, nil)
 	st, since := p.subscriptionStatus(&s)
 	if st.Key == amber && len(former.Items) > 0 && former.Items[0].Resolution == model.ResolvedRetired {
 		st = status(grey, "Retired")
@@ -57,7 +59,7 @@ func (p *screen) subscription() []node {
 		section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner})),
 		section("Possible successors", p.standIns(&s, owner)),
 	)
-	owners := extract(p, "orphans", "Earlier owners", "Worker|Status:state|Left:when|What followed:owner+", former,
+	owners := extract(p, "orphans", "Earlier owners", formerOwnerColumns(), former,
 		func(o *query.Orphan) views.Row {
 			return orphanLook(
 				o,
@@ -69,6 +71,15 @@ func (p *screen) subscription() []node {
 		[]node{detail, owners.or("No worker has left it as an orphan. Its events show other changes.")},
 		p.eventPanel(only, events),
 	)
+}
+
+func formerOwnerColumns() []views.Column {
+	return []views.Column{
+		{Name: "Worker"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Left", Width: views.WidthWhen},
+		{Name: "What followed", Width: views.WidthOwner, Wide: true},
+	}
 }
 
 // ownerOf is the peer that runs a subscription, the first of several, or "".
@@ -159,7 +170,8 @@ func (f *form) chosenPlacement() (model.SubscriptionKey, query.Placement, error)
 func (f *form) askPause() (*question, error) {
 	key, x, err := f.chosenPlacement()
 	q := asking("Pause", say("Pause {}?", x.Subscription), x.Group, x.Subscription)
-	q.Group, q.Danger = x.Group, true
+	q.Group = x.Group
+	q.Danger = true
 	q.Effects = nodes("A worker that got it from coordsvc stops it. A worker that chose it itself keeps running it.",
 		"No alarm is raised for it until the pause ends.")
 	q.Fields = []views.Field{
@@ -182,8 +194,10 @@ func (f *form) askPause() (*question, error) {
 func (f *form) askResume() (*question, error) {
 	key, x, err := f.chosenPlacement()
 	q := asking("Resume", say("Resume {}?", x.Subscription), x.Group, x.Subscription)
-	q.Group, q.Effects = x.Group, nodes("It goes to a worker with room, and raises its alarm if none serves it.")
-	if q.Facts = []views.Fact{fact("Reason", f.obstacle(&x))}; x.Pause == nil && !x.Resting {
+	q.Group = x.Group
+	q.Effects = nodes("It goes to a worker with room, and raises its alarm if none serves it.")
+	q.Facts = []views.Fact{fact("Reason", f.obstacle(&x))}
+	if x.Pause == nil && !x.Resting {
 		q.already = sayOf("%s is not paused", x.Subscription)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {

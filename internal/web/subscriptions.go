@@ -29,9 +29,10 @@ func (p *screen) subscriptions() []node {
 				func(b query.Subscription) bool { return a.Group == b.Group && a.Name == b.Name },
 			)
 		}))
-		list.Total, parts = max(list.Total, len(list.Items)), append(parts, p.declared(), p.notRunning(), p.behind())
+		list.Total = max(list.Total, len(list.Items))
+		parts = append(parts, p.declared(), p.notRunning(), p.behind())
 	}
-	t := table(p, "subscriptions", "Subscriptions", "Subscription|Status:state|Served by:fate+|Left by:owner+", list,
+	t := table(p, "subscriptions", "Subscriptions", subscriptionColumns(), list,
 		func(s *query.Subscription) views.Row {
 			st, since := p.subscriptionStatus(s)
 			left := p.peerLinks(s.Group, s.OtherBy, s.Other)
@@ -40,10 +41,20 @@ func (p *screen) subscriptions() []node {
 			}
 			r := row(elementID("s", s.Group, s.Name), all(p.subscriptionLink(s.Group, s.Name), p.inGroup(s.Group)),
 				all(views.Badge(st), below(since)), p.servedBy(s), left)
-			r.Key, r.Urgent = st.Key, st.Key != green && st.Key != grey
+			r.Key = st.Key
+			r.Urgent = st.Key != green && st.Key != grey
 			return r
 		})
 	return append(parts, t.or(p.unmatched("No subscription matches.", "No peer reports a subscription.")))
+}
+
+func subscriptionColumns() []views.Column {
+	return []views.Column{
+		{Name: "Subscription"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Served by", Width: views.WidthFate, Wide: true},
+		{Name: "Left by", Width: views.WidthOwner, Wide: true},
+	}
 }
 
 // urgentSubscriptions have an unresolved orphan or a dismissed one, or are served twice.
@@ -52,11 +63,13 @@ func (p *screen) urgentSubscriptions() (list []query.Subscription) {
 	add := func(group, name string) {
 		key := model.SubscriptionKey{Group: group, Subscription: name}
 		if s, err := p.Reader.Subscription(key); err == nil && !seen[key] { // it may have gone meanwhile
-			list, seen[key] = append(list, s), true
+			list = append(list, s)
+			seen[key] = true
 		}
 	}
 	for _, q := range []query.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unattended: true}} {
-		q.Limit, q.Group = urgentShown, p.group()
+		q.Limit = urgentShown
+		q.Group = p.group()
 		orphans, err := p.Reader.Orphans(q)
 		p.failed(err)
 		for i := range orphans.Items {
@@ -93,18 +106,18 @@ func conditionOf(s *query.Subscription) int {
 
 func byUrgency(a, b query.Subscription) int { return conditionOf(&a) - conditionOf(&b) }
 
-func (p *screen) subscriptionStatus(s *query.Subscription) (st views.Status, since node) {
+func (m moment) subscriptionStatus(s *query.Subscription) (st views.Status, since node) {
 	if x := s.Placement; x != nil && s.Serving == 0 && (x.Pause != nil || conditionOf(s) == isUnserved) {
-		return p.placementStatus(x)
+		return m.placementStatus(x)
 	}
 	if s.Orphan != nil {
-		since = p.orphanAge(s.Orphan)
+		since = m.orphanAge(s.Orphan)
 	}
 	switch conditionOf(s) {
 	case isOrphaned:
 		return status(red, "Standing still"), since
 	case isContested:
-		return status("conflict", "Conflict"), p.age(s.ConflictSince)
+		return status("conflict", "Conflict"), m.age(s.ConflictSince)
 	case isUnserved:
 		return status(amber, "Unserved"), nil
 	case isHandedOver:

@@ -16,13 +16,14 @@ func (p *screen) system() []node {
 		p,
 		"leader",
 		"Leader",
-		"Replica|Status:state|Parts, as it sees them:parts+|Version:count|Time:when",
+		replicaColumns(),
 		listOf(p.sum.Replicas, len(p.sum.Replicas)),
 		p.replicaRow,
 	).or(
 		"No other replica is registered.",
 	)
-	leader.Title, leader.Count = cmp.Or(say("{} leads epoch {}", l.Identity, l.Epoch), say("No leader")), ""
+	leader.Title = cmp.Or(say("{} leads epoch {}", l.Identity, l.Epoch), say("No leader"))
+	leader.Count = ""
 	if l.IsLeader {
 		leader.links(p.action("Hand leadership over", "hand-over")...)
 	}
@@ -30,7 +31,7 @@ func (p *screen) system() []node {
 		p,
 		"parts",
 		"Parts",
-		"Part:part|Status:state|Reason+|Since:when",
+		partColumns(),
 		listOf(p.sum.Parts, len(p.sum.Parts)),
 		func(h *model.PartHealth) views.Row {
 			return row(
@@ -44,7 +45,7 @@ func (p *screen) system() []node {
 			)
 		},
 	)
-	settings := extract(p, "settings", "Settings of the leader", "Setting:parts|Value+|From:parts+",
+	settings := extract(p, "settings", "Settings of the leader", settingColumns(),
 		listOf(p.Settings, len(p.Settings)), func(s *model.Setting) views.Row {
 			r := row(elementID("t", s.Name), s.Name, name(s.Value), dim(name(s.Origin)))
 			r.Done = s.Origin == "default"
@@ -56,14 +57,41 @@ func (p *screen) system() []node {
 		p.events(eventsOf{types: "leader.* group.* store.*", allGroups: true}))
 }
 
-func (p *screen) replicaRow(r *model.ReplicaView) views.Row {
+func replicaColumns() []views.Column {
+	return []views.Column{
+		{Name: "Replica"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Parts, as it sees them", Width: views.WidthParts, Wide: true},
+		{Name: "Version", Width: views.WidthCount},
+		{Name: "Time", Width: views.WidthWhen},
+	}
+}
+
+func partColumns() []views.Column {
+	return []views.Column{
+		{Name: "Part", Width: views.WidthPart},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Reason", Wide: true},
+		{Name: "Since", Width: views.WidthWhen},
+	}
+}
+
+func settingColumns() []views.Column {
+	return []views.Column{
+		{Name: "Setting", Width: views.WidthParts},
+		{Name: "Value", Wide: true},
+		{Name: "From", Width: views.WidthParts, Wide: true},
+	}
+}
+
+func (m moment) replicaRow(r *model.ReplicaView) views.Row {
 	reasons := each(r.Parts, func(h model.PartHealth) node { return when(!h.Ready, below(name(h.Reason))) })
 	return row(elementID("r", r.Identity),
 		all(span("name", name(r.Identity)), span("flag", when(r.Self, "answered")),
 			below(pick(isWeb(r.URL), views.Away(r.URL), name(r.URL)))),
 		views.Badge(pick(r.Leading, status(green, "Leads"), status("follows", "Follows"))),
 		all(partsOf(r.Parts), join("", reasons)), span("ver", name(r.Version)),
-		all(say("last seen {}", p.ago(r.SeenAt)), below(say("started {}", p.clock(r.StartedAt)))))
+		all(say("last seen {}", m.ago(r.SeenAt)), below(say("started {}", m.clock(r.StartedAt)))))
 }
 
 // isWeb keeps every other scheme from becoming a link.

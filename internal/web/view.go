@@ -40,7 +40,8 @@ func narrowing() []string {
 
 // parseView drops refresh, because no link may lead to a frozen page.
 func parseView(route string, q url.Values) (view, error) {
-	v, wrong := view{route, url.Values{}}, &model.InvalidError{}
+	v := view{route, url.Values{}}
+	wrong := &model.InvalidError{}
 	check := func(name string, good bool, allowed string) {
 		if q.Get(name) != "" && !good {
 			wrong.Fields = append(wrong.Fields, model.FieldError{Pointer: "/" + name, Detail: "must be " + allowed})
@@ -80,7 +81,8 @@ func (v view) set(pairs ...string) view {
 	params := url.Values{}
 	maps.Copy(params, v.params)
 	for pair := range slices.Chunk(pairs, 2) {
-		if params.Set(pair[0], pair[1]); pair[1] == "" {
+		params.Set(pair[0], pair[1])
+		if pair[1] == "" {
 			params.Del(pair[0])
 		}
 	}
@@ -154,7 +156,8 @@ func (s *site) switchTheme(w http.ResponseWriter, r *http.Request, v view) bool 
 		SameSite: http.SameSiteLaxMode,
 	}
 	if want != "light" && want != "dark" {
-		c.Value, c.MaxAge = "", -1
+		c.Value = ""
+		c.MaxAge = -1
 	}
 	http.SetCookie(w, c)
 	w.Header().Set("Location", s.url(v))

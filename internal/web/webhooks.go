@@ -20,7 +20,7 @@ const endpointsPerPage, deliveriesPerPage = 50, 20
 func (p *screen) webhooks() []node {
 	list, err := p.Webhooks.List(p.page(endpointsPerPage))
 	p.failed(err)
-	t := table(p, "endpoints", "Endpoints", "Endpoint|Status:state|Events:events+|Deliveries:when+", list,
+	t := table(p, "endpoints", "Endpoints", endpointColumns(), list,
 		func(w *webhook.Webhook) views.Row {
 			c := w.Counts
 			return row(
@@ -47,16 +47,25 @@ func (p *screen) webhooks() []node {
 		p.events(eventsOf{types: "webhook.*", none: "No endpoint was disabled recently.", allGroups: true}))
 }
 
+func endpointColumns() []views.Column {
+	return []views.Column{
+		{Name: "Endpoint"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Events", Width: views.WidthEvents, Wide: true},
+		{Name: "Deliveries", Width: views.WidthWhen, Wide: true},
+	}
+}
+
 func (v view) endpointAt(id string) view { return v.at("/webhooks/" + url.PathEscape(id)) }
 
-func (p *screen) nextAttempt(at time.Time) node { return say("next attempt {}", p.clock(at)) }
+func (m moment) nextAttempt(at time.Time) node { return say("next attempt {}", m.clock(at)) }
 
-func (p *screen) endpointState(w *webhook.Webhook) node {
+func (m moment) endpointState(w *webhook.Webhook) node {
 	switch {
 	case !w.Enabled:
-		return all(views.Badge(status(grey, "Disabled")), below(name(w.DisabledReason)), below(p.ago(w.DisabledAt)))
+		return all(views.Badge(status(grey, "Disabled")), below(name(w.DisabledReason)), below(m.ago(w.DisabledAt)))
 	case !w.Counts.FailingSince.IsZero():
-		return all(views.Badge(status(warning, "Failing")), below(say("for {}", p.age(w.Counts.FailingSince))))
+		return all(views.Badge(status(warning, "Failing")), below(say("for {}", m.age(w.Counts.FailingSince))))
 	}
 	return views.Badge(status(green, "Enabled"))
 }
@@ -104,9 +113,18 @@ func (p *screen) endpoint() []node {
 			section("Groups", items("tags", each(w.Groups, name))),
 			section("Headers", pairs(w.Headers)),
 		),
-		table(p, "deliveries", "Deliveries", "Event|Status:state|Last attempt:owner+|Time:when+", list, p.deliveryRow).
+		table(p, "deliveries", "Deliveries", deliveryColumns(), list, p.deliveryRow).
 			links(p.choices(p.control(paramState), p.get(paramState))...).
 			or(pick(p.has(paramState), "No delivery is in this state.", "Nothing was sent yet.")),
+	}
+}
+
+func deliveryColumns() []views.Column {
+	return []views.Column{
+		{Name: "Event"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Last attempt", Width: views.WidthOwner, Wide: true},
+		{Name: "Time", Width: views.WidthWhen, Wide: true},
 	}
 }
 

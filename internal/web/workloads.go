@@ -19,12 +19,22 @@ func (p *screen) declared() node {
 		func(g query.GroupSummary) bool { return g.Subscriptions.Declared == 0 },
 	)
 	return when(len(groups) > 0, extract(p, "declared", "What should run",
-		"Group|Declared:count|Served:count|Missing:count|Paused:count", listOf(groups, len(groups)),
+		declaredColumns(), listOf(groups, len(groups)),
 		func(g *query.GroupSummary) views.Row {
 			c := g.Subscriptions
 			return row(elementID("w", g.Group), p.linkTo(p.at(p.route, paramGroup, g.Group), name(g.Group)), c.Declared,
 				c.Served, tally(pick(c.Unserved > 0, red, blue), c.Missing), tally(grey, c.Paused))
 		}))
+}
+
+func declaredColumns() []views.Column {
+	return []views.Column{
+		{Name: "Group"},
+		{Name: "Declared", Width: views.WidthCount},
+		{Name: "Served", Width: views.WidthCount},
+		{Name: "Missing", Width: views.WidthCount},
+		{Name: "Paused", Width: views.WidthCount},
+	}
 }
 
 // notRunning shows the first ones of each condition, so that many of one kind hide no other.
@@ -33,11 +43,12 @@ func (p *screen) notRunning() node {
 	for _, condition := range []state.Condition{state.Unserved, state.Missing, state.Paused} {
 		list, err := p.Reader.Placements(p.group(), model.Page{Limit: missingShown}, condition)
 		p.failed(err)
-		down.Items, down.Total = append(down.Items, list.Items...), down.Total+list.Total
+		down.Items = append(down.Items, list.Items...)
+		down.Total += list.Total
 	}
 	return when(
 		down.Total > 0,
-		extract(p, "missing", "Not running", "Subscription|Status:state|Why:owner+|Worker:fate+", down,
+		extract(p, "missing", "Not running", missingColumns(), down,
 			func(x *query.Placement) views.Row {
 				st, since := p.placementStatus(&x.Placement)
 				workers := pick(x.Owned(), []string{x.Owner.ID}, x.ServedBy)
@@ -55,17 +66,26 @@ func (p *screen) notRunning() node {
 	)
 }
 
-func (p *screen) placementStatus(x *state.Placement) (st views.Status, since node) {
-	if x.Pause != nil {
-		return status(grey, "Paused"), p.age(x.Pause.Since)
+func missingColumns() []views.Column {
+	return []views.Column{
+		{Name: "Subscription"},
+		{Name: "Status", Width: views.WidthState},
+		{Name: "Why", Width: views.WidthOwner, Wide: true},
+		{Name: "Worker", Width: views.WidthFate, Wide: true},
 	}
-	return pick(x.Unserved, status(red, "Unserved"), status(blue, "Missing")), p.age(x.DownSince)
+}
+
+func (m moment) placementStatus(x *state.Placement) (st views.Status, since node) {
+	if x.Pause != nil {
+		return status(grey, "Paused"), m.age(x.Pause.Since)
+	}
+	return pick(x.Unserved, status(red, "Unserved"), status(blue, "Missing")), m.age(x.DownSince)
 }
 
 // obstacle says why a subscription does not run.
-func (p *screen) obstacle(x *query.Placement) node {
+func (m moment) obstacle(x *query.Placement) node {
 	if x.Pause != nil {
-		return all(name(x.Pause.Reason), below(say("until {}", p.clock(x.Pause.Until))))
+		return all(name(x.Pause.Reason), below(say("until {}", m.clock(x.Pause.Until))))
 	}
 	return all(map[string]node{
 		"no_worker": say("No healthy worker serves or offers it."),
@@ -78,7 +98,7 @@ func (p *screen) obstacle(x *query.Placement) node {
 			say("Its owners crashed repeatedly.")),
 		"awaiting_return": say("It waits for {} to come back.", x.Last),
 		"claimed":         say("A worker has claimed it, and has not started."),
-	}[x.Obstacle], when(x.Obstacle != "", below(say("until {}", p.clock(x.NotBefore)))))
+	}[x.Obstacle], when(x.Obstacle != "", below(say("until {}", m.clock(x.NotBefore)))))
 }
 
 func (p *screen) behind() node {
@@ -87,7 +107,7 @@ func (p *screen) behind() node {
 		func(l query.Lag) bool { return l.BehindSeconds <= 0 },
 	)
 	return when(len(lags) > 0, extract(p, "behind", "Furthest behind",
-		"Subscription|Behind:status|Trend:spark+|Position:when|Worker:fate+", listOf(lags, lagsShown),
+		lagColumns(), listOf(lags, lagsShown),
 		func(l *query.Lag) views.Row {
 			return row(
 				elementID("g", l.Group, l.InstanceID, l.Subscription),
@@ -102,6 +122,16 @@ func (p *screen) behind() node {
 		}))
 }
 
-func (p *screen) stalled(l *query.Lag) node {
-	return when(l.Stalled, span("late", say("stalled for {}", p.age(l.AdvancedAt))))
+func lagColumns() []views.Column {
+	return []views.Column{
+		{Name: "Subscription"},
+		{Name: "Behind", Width: views.WidthStatus},
+		{Name: "Trend", Width: views.WidthSparkline, Wide: true},
+		{Name: "Position", Width: views.WidthWhen},
+		{Name: "Worker", Width: views.WidthFate, Wide: true},
+	}
+}
+
+func (m moment) stalled(l *query.Lag) node {
+	return when(l.Stalled, span("late", say("stalled for {}", m.age(l.AdvancedAt))))
 }

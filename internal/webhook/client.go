@@ -103,7 +103,8 @@ func (c *client) close() { c.http.CloseIdleConnections() }
 
 // send makes one attempt. It answers errCut when ctx was cut, and no other error: a failure is in the attempt.
 func (c *client) send(ctx context.Context, w *state.Webhook, d *state.Delivery) (state.Attempt, verdict, error) {
-	started, at := time.Now(), c.now()
+	started := time.Now()
+	at := c.now()
 	ctx, span := c.beginAttempt(ctx, w.URL, d)
 	defer span.End()
 	answer, v, err := c.exchange(ctx, w, d, at)

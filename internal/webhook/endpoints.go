@@ -76,7 +76,8 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	}
 	checkDescription(req.Description, &f)
 	if req.Disabled {
-		w.DisabledReason, w.DisabledAt = reasonRequest, now
+		w.DisabledReason = reasonRequest
+		w.DisabledAt = now
 	}
 	if err := f.err(); err != nil {
 		return Webhook{}, err
@@ -139,7 +140,8 @@ func (e *Webhooks) List(page model.Page) (model.List[Webhook], error) {
 		switch {
 		case id <= after:
 		case len(list.Items) < limit:
-			list.Items, last = append(list.Items, e.view(w)), id
+			list.Items = append(list.Items, e.view(w))
+			last = id
 		case list.NextCursor == "":
 			list.NextCursor = model.Cursor("webhooks", last)
 		}
@@ -221,10 +223,15 @@ func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
 	switch {
 	case req.Enabled == nil:
 	case *req.Enabled:
-		w.Enabled, w.DisabledReason, w.DisabledAt, w.FailingSince, w.LastFailureAt = true, "", time.Time{}, time.Time{},
-			time.Time{}
+		w.Enabled = true
+		w.DisabledReason = ""
+		w.DisabledAt = time.Time{}
+		w.FailingSince = time.Time{}
+		w.LastFailureAt = time.Time{}
 	case w.Enabled:
-		w.Enabled, w.DisabledReason, w.DisabledAt = false, reasonRequest, now
+		w.Enabled = false
+		w.DisabledReason = reasonRequest
+		w.DisabledAt = now
 	}
 }
 
@@ -240,7 +247,8 @@ func (e *Webhooks) Delete(ctx context.Context, id string) error {
 // RotateSecret replaces an endpoint's secret.
 func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret) (Webhook, error) {
 	var f fields
-	secret, overlap := checkSecret(req.Secret, &f), e.opts.SecretOverlap
+	secret := checkSecret(req.Secret, &f)
+	overlap := e.opts.SecretOverlap
 	if req.Overlap != nil {
 		overlap = *req.Overlap
 	}
@@ -251,9 +259,11 @@ func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret
 		return Webhook{}, err
 	}
 	w, err := e.change(ctx, id, func(w *state.Webhook, now time.Time) error {
-		w.OldSecret, w.OldSecretUntil = w.Secret, now.Add(overlap)
+		w.OldSecret = w.Secret
+		w.OldSecretUntil = now.Add(overlap)
 		if overlap == 0 {
-			w.OldSecret, w.OldSecretUntil = "", time.Time{}
+			w.OldSecret = ""
+			w.OldSecretUntil = time.Time{}
 		}
 		w.Secret = secret
 		return nil
@@ -313,7 +323,8 @@ func (e *Webhooks) Test(ctx context.Context, id string) (state.Delivery, error) 
 			return fmt.Errorf("encode test event: %w", err)
 		}
 		one := rules.NewDelivery(d.Now, id, &event, body, "")
-		one.Test, one.Manual = true, true
+		one.Test = true
+		one.Manual = true
 		d.PutDelivery(one)
 		queued = one
 		return nil
@@ -341,7 +352,11 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error)
 			return fmt.Errorf("webhook %s: %w", w.ID, ErrWebhookDisabled)
 		}
 		one := *old
-		one.Dead, one.FinishedAt, one.NextAttemptAt, one.Manual, one.Series = "", time.Time{}, d.Now.UTC(), true, 0
+		one.Dead = ""
+		one.FinishedAt = time.Time{}
+		one.NextAttemptAt = d.Now.UTC()
+		one.Manual = true
+		one.Series = 0
 		again = &one
 		if old.AttemptCount > 0 || old.Test || old.Dead != "" { // else its first attempt is due already
 			d.PutDelivery(again)

@@ -112,7 +112,8 @@ func TestListsArePaged(t *testing.T) {
 		for _, d := range list.Items {
 			seen = append(seen, d.EventID)
 		}
-		if page.Cursor = list.NextCursor; page.Cursor == "" {
+		page.Cursor = list.NextCursor
+		if page.Cursor == "" {
 			break
 		}
 	}

@@ -27,8 +27,11 @@ func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
 	x.Lock()
 	defer x.Unlock()
 	fence, _ := e.opts.Elector.Fence()
-	if s = e.ledger.View(); x.places == nil || fence.Epoch > x.epoch || len(x.places) > 2*s.Unsent.Count("")+1000 {
-		x.places, x.epoch, x.through = map[string]string{}, fence.Epoch, 0
+	s = e.ledger.View()
+	if x.places == nil || fence.Epoch > x.epoch || len(x.places) > 2*s.Unsent.Count("")+1000 {
+		x.places = map[string]string{}
+		x.epoch = fence.Epoch
+		x.through = 0
 	}
 	for number := range s.Unsent.From(state.EventName(x.through + 1)) {
 		for at := range s.Unsent.Of(number) {
@@ -94,7 +97,8 @@ func (e *Webhooks) Deliveries(
 			list.NextCursor = model.Cursor("deliveries", last)
 			break
 		}
-		list.Items, last = append(list.Items, *d), place
+		list.Items = append(list.Items, *d)
+		last = place
 	}
 	return list, nil
 }

@@ -64,7 +64,8 @@ func TestRun_WhatIsCutOffWasNotMadeAndWaitsForTheNextLeader(t *testing.T) {
 				assert.Zero(t, d.AttemptCount)
 				seen = append(seen, d.EventID)
 			}
-			if req.Cursor = list.NextCursor; req.Cursor == "" {
+			req.Cursor = list.NextCursor
+			if req.Cursor == "" {
 				break
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
 	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/rules"
@@ -195,7 +196,8 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 // record takes an attempt down. It goes on until that is done or another replica leads: an attempt that is made twice
 // because its record was given up early is a nuisance.
 func (e *Webhooks) record(ctx context.Context, s *rules.AttemptResult) {
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+	retry := backoff.ExponentialBackOff{InitialInterval: 10 * time.Millisecond, MaxInterval: time.Second, Multiplier: 2}
+	for {
 		d, err := e.ledger.RecordAttempt(context.WithoutCancel(ctx), s)
 		if err == nil {
 			e.report(ctx, d)
@@ -207,7 +209,7 @@ func (e *Webhooks) record(ctx context.Context, s *rules.AttemptResult) {
 		e.log.WarnContext(ctx, "attempt not recorded yet", "delivery_id", s.ID, "error", err)
 		select { // a busy ledger refuses at once
 		case <-ctx.Done():
-		case <-time.After(pause):
+		case <-time.After(retry.NextBackOff()):
 		}
 	}
 }

@@ -115,13 +115,15 @@ func (e *Webhooks) EndSilence(ctx context.Context, id string) error {
 
 // checkUntil tells when a silence is to end.
 func checkUntil(now time.Time, req *SilenceCreate, f *fields) time.Time {
-	pointer, until := "/until", req.Until
+	pointer := "/until"
+	until := req.Until
 	switch {
 	case req.Duration != nil && !req.Until.IsZero():
 		f.add("/duration_seconds", "cannot be combined with until; send one of them")
 		return until
 	case req.Duration != nil:
-		pointer, until = "/duration_seconds", now.Add(*req.Duration)
+		pointer = "/duration_seconds"
+		until = now.Add(*req.Duration)
 	case req.Until.IsZero():
 		f.add(pointer, "is required unless duration_seconds is set")
 		return until

@@ -89,7 +89,8 @@ func unmarshalFields(data []byte, into any) (wrong model.FieldErrors) {
 	_, _ = dec.ReadToken() // checkSyntax has read all of this
 	for seen := map[string]bool{}; dec.PeekKind() == '"'; {
 		key, _ := dec.ReadValue()
-		field, at := slices.Concat([]byte("{"), key, []byte(":")), string(dec.StackPointer())
+		field := slices.Concat([]byte("{"), key, []byte(":"))
+		at := string(dec.StackPointer())
 		value, _ := dec.ReadValue()
 		if seen[at] {
 			wrong.Add(at, errDuplicate.Error())

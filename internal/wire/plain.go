@@ -40,9 +40,11 @@ func (p *plain) field(key []byte, hb *model.Heartbeat) {
 	case "timestamp":
 		hb.Timestamp, err = ParseTimestamp(string(p.text()))
 	case "subscriptions":
-		hb.Subscriptions, hb.HasSubscriptions = p.names(), true
+		hb.Subscriptions = p.names()
+		hb.HasSubscriptions = true
 	case "pending":
-		hb.Pending, hb.HasPending = p.names(), true
+		hb.Pending = p.names()
+		hb.HasPending = true
 	case "labels":
 		hb.Labels = p.labels()
 	case "in_flight_count":
@@ -92,7 +94,8 @@ func (p *plain) key() []byte {
 }
 
 func (p *plain) while(fits func(byte) bool) []byte {
-	n, all := 0, p.rest
+	n := 0
+	all := p.rest
 	for n < len(all) && fits(all[n]) {
 		n++
 	}
@@ -124,7 +127,8 @@ func (p *plain) names() []string {
 }
 
 func (p *plain) labels() map[string]string {
-	labels, n := map[string]string{}, 0
+	labels := map[string]string{}
+	n := 0
 	for more := p.open("{", "}"); more; more = p.next("}") {
 		key := string(p.key())
 		labels[key] = string(p.text())

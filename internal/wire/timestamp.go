@@ -39,10 +39,12 @@ func hasSixtyInOffset(s string) bool {
 func parseLayouts(s string) (time.Time, error) {
 	var fraction time.Duration // of the offset's seconds, for which there is no layout
 	if i := strings.LastIndexAny(s, ".,"); i > len(time.DateTime) {
-		sign, digits := s[i-9:i-8], s[i+1:]
+		sign := s[i-9 : i-8]
+		digits := s[i+1:]
 		if (sign == "+" || sign == "-") && digits != "" && strings.Trim(digits, "0123456789") == "" {
 			d, _ := time.ParseDuration(sign + "0." + digits[:min(len(digits), 6)] + "s") // only digits
-			s, fraction = s[:i], d
+			s = s[:i]
+			fraction = d
 		}
 	}
 	for _, clock := range []string{"15:04:05", "15:04", "15"} {

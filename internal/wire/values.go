@@ -102,7 +102,8 @@ func readStringMap(dec *jsontext.Decoder) (map[string]string, error) {
 // readRaw copies a value without its white space.
 func readRaw(dec *jsontext.Decoder) (jsontext.Value, error) {
 	value, err := dec.ReadValue()
-	if value = value.Clone(); err == nil {
+	value = value.Clone()
+	if err == nil {
 		err = value.Compact()
 	}
 	return value, err

@@ -41,7 +41,8 @@ func judgeDrain(first *message, messages []message, signalled, ended time.Time) 
 			len(m.Subscriptions)+len(m.Pending) > 0:
 			return errors.New(`it reported work after "finished": true. Send that last`)
 		}
-		if last = m.at; m.shutdown {
+		last = m.at
+		if m.shutdown {
 			announced = m.at
 		}
 		if m.Finished {

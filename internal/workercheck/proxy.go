@@ -57,7 +57,8 @@ type proxy struct {
 func (p *proxy) set(f fault, repeated []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.fault, p.repeated = f, repeated
+	p.fault = f
+	p.repeated = repeated
 }
 
 // since copies the messages that arrived after an instant.
@@ -83,13 +84,15 @@ func (p *proxy) admit(r *http.Request) (m *message, repeated []byte) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if m.at = time.Now(); heartbeat || m.shutdown {
+	m.at = time.Now()
+	if heartbeat || m.shutdown {
 		p.messages = append(p.messages, m)
 	}
 	if p.fault == unavailable {
 		m.fault = unavailable
 	} else if heartbeat {
-		m.fault, p.fault = p.fault, noFault
+		m.fault = p.fault
+		p.fault = noFault
 	}
 	return m, p.repeated
 }
@@ -125,6 +128,7 @@ func (p *proxy) record(m *message, resp *http.Response) error {
 	resp.Body = io.NopCloser(bytes.NewReader(answer))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	m.status, m.answer = resp.StatusCode, answer
+	m.status = resp.StatusCode
+	m.answer = answer
 	return err
 }

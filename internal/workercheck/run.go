@@ -83,7 +83,8 @@ func Run(ctx context.Context, o Options) error {
 			_, _ = fmt.Fprintf(o.Report, "skip  %s: %v\n", step.name, err)
 		default:
 			_, _ = fmt.Fprintf(o.Report, "FAIL  %s: %v\n", step.name, err)
-			if result = ErrFailed; c.first.InstanceID == "" {
+			result = ErrFailed
+			if c.first.InstanceID == "" {
 				return result
 			}
 		}
@@ -98,16 +99,20 @@ func (c *check) launch(ctx context.Context) error {
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "{server}", c.url)
 	}
-	program, exited := exec.Command(args[0], args[1:]...), make(chan struct{}) //nolint:gosec,noctx // what it is for
+	exited := make(chan struct{})
+	program := exec.Command(args[0], args[1:]...) //nolint:gosec,noctx // what it is for
 	program.Env = append(slices.Clone(c.Environ), "COORDSVC_SERVER="+c.url)
-	program.Stdout, program.Stderr = c.Output, c.Output
-	program.SysProcAttr, program.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, time.Second
+	program.Stdout = c.Output
+	program.Stderr = c.Output
+	program.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	program.WaitDelay = time.Second
 	began := time.Now()
 	c.first = message{}
 	if err := program.Start(); err != nil {
 		return fmt.Errorf("start the program: %w", err)
 	}
-	c.program, c.exited = program, exited
+	c.program = program
+	c.exited = exited
 	go func() { _ = program.Wait(); close(exited) }()
 	m, err := c.awaitMessage(ctx, began, startWithin, answered)
 	switch {
@@ -116,7 +121,8 @@ func (c *check) launch(ctx context.Context) error {
 	case m.status/100 == 4:
 		return c.refusal(began)
 	}
-	c.first, c.first.Group = m, cmp.Or(m.Group, "default")
+	c.first = m
+	c.first.Group = cmp.Or(m.Group, "default")
 	return nil
 }
 

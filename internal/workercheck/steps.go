@@ -55,7 +55,8 @@ func (c *check) awaitPhase(ctx context.Context, sub, phase string, within time.D
 	path := "/v1/workloads/" + url.PathEscape(c.first.Group) + "/subscriptions?limit=1000"
 	err = c.await(ctx, within, func() bool {
 		for _, x := range c.call(ctx, http.MethodGet, path, nil).Items {
-			if name = x.Subscription; x.Phase == phase && (sub == "" || sub == name) {
+			name = x.Subscription
+			if x.Phase == phase && (sub == "" || sub == name) {
 				return true
 			}
 		}
@@ -124,7 +125,8 @@ func (c *check) loss(ctx context.Context) error {
 	if err != nil {
 		return skipError("it reports no subscription")
 	}
-	sub, group := m.Subscriptions[0], c.first.Group
+	sub := m.Subscriptions[0]
+	group := c.first.Group
 	rival := func(subs ...string) {
 		c.call(ctx, http.MethodPost, "/v1/heartbeats",
 			map[string]any{"group": group, "instance_id": "worker-check", "subscriptions": subs})

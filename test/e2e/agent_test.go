@@ -367,7 +367,8 @@ func TestNoSignalIsLostOverManyStartsAndStops(t *testing.T) {
 		wg.Go(func() { // a require in it ends its goroutine, and so the test with fewer cycles
 			for i := int(turn.Add(1)) - 1; i < cycles; i = int(turn.Add(1)) - 1 {
 				w := wrap(t, s.url, fmt.Sprintf("w%d", i), child, "--subscriptions", "a")
-				if ups[i] = i%2 == 0; ups[i] {
+				ups[i] = i%2 == 0
+				if ups[i] {
 					w.awaitLine("up")
 				} else {
 					<-time.After(time.Duration(rand.Int64N(int64(60 * time.Millisecond))))

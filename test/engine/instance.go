@@ -107,7 +107,8 @@ func call(script, dir string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, script, args...)
 	cmd.Env = append(os.Environ(), "SERVICES_DIR="+dir)
 	var stdout, stderr strings.Builder
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	// A server that kept an output open would hold the wait for ever.
 	cmd.WaitDelay = time.Second
 	if err := cmd.Run(); err != nil {

@@ -76,7 +76,8 @@ func (p *Proxy) Reset() {
 // Refuse ends all connections with RST and refuses new ones, as a machine without the server does.
 func (p *Proxy) Refuse() {
 	p.mu.Lock()
-	listener, accepting := p.listener, p.accepting
+	listener := p.listener
+	accepting := p.accepting
 	p.listener = nil
 	p.mu.Unlock()
 	if listener == nil {
@@ -127,7 +128,9 @@ func (p *Proxy) listen() error {
 		}
 		listener, err := config.Listen(context.Background(), "tcp", addr)
 		if err == nil {
-			p.addr, p.listener, p.accepting = addr, listener, make(chan struct{})
+			p.addr = addr
+			p.listener = listener
+			p.accepting = make(chan struct{})
 			go p.accept(listener, p.accepting)
 			return nil
 		}

@@ -38,7 +38,8 @@ func (a *Azure) Schedule(kind string, at time.Time, resources ...string) {
 		Status: "Started", Source: "Platform", Duration: -1,
 	}
 	if !at.IsZero() {
-		e.Status, e.NotBefore = "Scheduled", at.UTC().Format(http.TimeFormat)
+		e.Status = "Scheduled"
+		e.NotBefore = at.UTC().Format(http.TimeFormat)
 	}
 	a.incarnation++
 	a.events = append(a.events, e)

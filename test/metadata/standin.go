@@ -55,7 +55,8 @@ func (c *common) Asked() []Request {
 func (c *common) begins(w http.ResponseWriter, r *http.Request) bool {
 	c.mu.Lock()
 	c.asked = append(c.asked, Request{r.Method, r.URL.Path, time.Now()})
-	trouble, now := c.trouble, time.Now().Add(c.ahead)
+	trouble := c.trouble
+	now := time.Now().Add(c.ahead)
 	c.mu.Unlock()
 	w.Header().Set("Date", now.UTC().Format(http.TimeFormat))
 	return trouble == nil || !trouble(w, r)

@@ -10,7 +10,8 @@ import (
 // TypeScriptPackage compiles a version of clients/typescript into a temporary directory, and returns that.
 func TypeScriptPackage(tb testing.TB, source string) string {
 	tb.Helper()
-	tools, dir := Built(tb, "node/node_modules"), tb.TempDir()
+	tools := Built(tb, "node/node_modules")
+	dir := tb.TempDir()
 	compile := exec.CommandContext(tb.Context(), Need(tb, "node"), tools+"/typescript/bin/tsc", //nolint:gosec // the paths are the checkout's
 		"--project", source, "--rootDir", source, "--typeRoots", filepath.Join(tools, "@types"),
 		"--outDir", filepath.Join(dir, "built"))

@@ -48,7 +48,8 @@ func (w *world) begin(i int) {
 // finishes does not restart: its next process could finish before its first heartbeat, which hands nothing over.
 func (w *world) shorten(i int) {
 	if k := w.workers[i]; k.announced.IsZero() && len(k.hb.Subscriptions) > 0 {
-		if k.hb.Subscriptions = k.hb.Subscriptions[1:]; k.manner != finishes && w.chance(50) {
+		k.hb.Subscriptions = k.hb.Subscriptions[1:]
+		if k.manner != finishes && w.chance(50) {
 			k.hb.Incarnation += "+"
 		}
 	}

@@ -22,14 +22,14 @@ var mistakes = []mistake{
 	},
 	{
 		"a lost answer is taken for success", "ledger/ledger.go",
-		"	for pause := retryMin; errors.Is(err, ErrUnavailable);",
-		"	if errors.Is(err, ErrUnavailable) {\n		return true, nil\n	}\n	for pause := retryMin; errors.Is(err, ErrUnavailable);",
+		"	for errors.Is(err, ErrUnavailable) {",
+		"	if errors.Is(err, ErrUnavailable) {\n		return true, nil\n	}\n	for errors.Is(err, ErrUnavailable) {",
 	},
 	{"answers do not wait for the store", "ledger/ledger.go", "cmp.Or(err, refusals[i])", "cmp.Or(refusals[i])"},
 	{
 		"a term begins with what the last one knew", "ledger/ledger.go",
-		"l.session, l.draft = session, state.Draft{State: state.New(), Recipients: l.opts.Recipients}",
-		"l.session = session\n	if l.draft.Number == 0 {\n		l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}\n	}",
+		"l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}",
+		"if l.draft.Number == 0 {\n		l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}\n	}",
 	},
 	{"a healthy peer gets no timeout", "monitor/stored.go", "	m.track(name, p)\n", ""},
 	{"a new leader starts no timeouts", "monitor/monitor.go", "m.track(name, p)", "_, _ = name, p"},
@@ -70,7 +70,10 @@ var mistakes = []mistake{
 		"case old.Active() && old.Identity != identity:",
 		"case false:",
 	},
-	{"leases never run out", "monitor/reconcile.go", "m.rules.ExpireElection(d, name, m.Leases.RenewedAt(name))", "_ = name"},
+	{
+		"leases never run out", "monitor/reconcile.go",
+		"rules.ExpireElection(d, name, m.Leases.RenewedAt(name))", "_ = name",
+	},
 	{"drains never end", "rules/rules.go", "	r.expireDrains(d)\n", ""},
 	{"what is claimed is given to another one", "rules/claim.go", "case old.Active():", "case false:"},
 	{
@@ -93,12 +96,14 @@ var mistakes = []mistake{
 		"		putOrphan(p.Episode, &o)\n", "",
 	},
 	{
-		"a webhook that arrived stays due", "rules/webhook.go", "	d.RemoveUnsent(s.EventKey, s.Webhook)\n	return First",
+		"a webhook that arrived stays due", "rules/webhook.go",
+		"	d.RemoveUnsent(s.EventKey, s.Webhook)\n	return First",
 		"	return First",
 	},
 	{
 		"a webhook that failed is not sent again", "rules/webhook.go",
-		"		r.scheduleRetry(d, one, s)\n	}\n	d.Put", "		finish(d, one, DeadExhausted)\n	}\n	d.Put",
+		"		r.scheduleRetry(d, one, s)\n	}\n	d.Put",
+		"		finish(d, one, DeadExhausted)\n	}\n	d.Put",
 	},
 	{
 		"a webhook is tried again as if it were new", "rules/webhook.go",

@@ -235,20 +235,25 @@ func (f *fleet) write(sub string, h *handler) {
 func (f *fleet) work(p *process, chance int) {
 	for _, sub := range slices.Sorted(maps.Keys(p.running)) {
 		f.write(sub, p.running[sub])
-		if h := p.running[sub]; !f.chance(chance) {
+		if !f.chance(chance) {
 			continue
-		} else if h.started = true; h.stopping {
+		}
+		h := p.running[sub]
+		h.started = true
+		if h.stopping {
 			delete(p.running, sub)
 		}
 	}
-	if f.follow(p); p.leaving && len(p.running) == 0 && !p.dead {
+	f.follow(p)
+	if p.leaving && len(p.running) == 0 && !p.dead {
 		f.announce(p, true)
 		f.kill(p)
 	}
 }
 
 func (f *fleet) announce(p *process, finished bool) {
-	if p.leaving = true; p.cut {
+	p.leaving = true
+	if p.cut {
 		return
 	}
 	f.ask(&p.route, func(ctx context.Context, r *replica) error {
@@ -276,7 +281,8 @@ func (f *fleet) checkEntry(before, after *state.State) {
 		if !x.Owned() || old != nil && old.Owner == x.Owner && old.Token == x.Token {
 			continue
 		}
-		if f.grants[x.Subscription]++; old != nil && x.Token <= old.Token {
+		f.grants[x.Subscription]++
+		if old != nil && x.Token <= old.Token {
 			f.failf("%v got %s with the token %d, after %d", x.Owner, x.Subscription, x.Token, old.Token)
 		}
 	}
@@ -287,7 +293,8 @@ func (f *fleet) recover() {
 	f.heal()
 	ids := map[string]bool{}
 	for _, p := range slices.Backward(f.living()) {
-		if p.frozen, p.cut, p.version = false, false, "last"; ids[p.ID] || p.leaving {
+		p.frozen, p.cut, p.version = false, false, "last"
+		if ids[p.ID] || p.leaving {
 			f.kill(p)
 		}
 		ids[p.ID] = true

@@ -150,7 +150,8 @@ func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
 			f.failf("the loads are %v", loads)
 		}
 		newest := f.store.newest
-		if f.pass(2 * time.Second); f.store.newest != newest {
+		f.pass(2 * time.Second)
+		if f.store.newest != newest {
 			f.failf("a fleet at rest wrote %v", slices.Sorted(maps.Keys(f.store.last.Writes)))
 		}
 		return f.end()

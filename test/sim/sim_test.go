@@ -216,7 +216,8 @@ func (w *world) step() {
 	case n < 52:
 		w.leave(i)
 	case n < 57:
-		if w.workers[i].silent = w.faults.Load() && !w.workers[i].silent; !w.workers[i].silent && w.chance(50) {
+		w.workers[i].silent = w.faults.Load() && !w.workers[i].silent
+		if !w.workers[i].silent && w.chance(50) {
 			w.change(i)
 		}
 	case n < 62:

@@ -54,7 +54,8 @@ func (s *engine) Append(_ context.Context, term string, e ledger.Entry) error {
 	for _, key := range slices.Sorted(maps.Keys(e.Writes)) {
 		value := e.Writes[key]
 		size += len(key) + len(value)
-		if s.records[key] = value; value == nil {
+		s.records[key] = value
+		if value == nil {
 			delete(s.records, key)
 		}
 		s.w.trace.Write(fmt.Appendf(nil, "%d %s %s\n", e.Number, key, value))

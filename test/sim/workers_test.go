@@ -154,7 +154,8 @@ func (w *world) claim(i int) {
 // release gives back what a worker claimed last.
 func (w *world) release(i int) {
 	k, id, c := w.workers[i], w.workers[i].hb.InstanceID, w.workers[i].has
-	if k.has = (query.Claim{}); c.ID == "" {
+	k.has = (query.Claim{})
+	if c.ID == "" {
 		return
 	}
 	w.once("the release of "+c.Subscription, c.Token, id)
@@ -201,7 +202,8 @@ func (w *world) change(i int) {
 func (w *world) swap() {
 	for i, k := range w.workers {
 		if w.chance(40) {
-			if k.silent = !k.silent; w.chance(50) {
+			k.silent = !k.silent
+			if w.chance(50) {
 				w.change(i)
 			}
 		}

@@ -77,7 +77,8 @@ func (a *aws) pollRecommendation(ctx context.Context) (*Notice, error) {
 	}
 	// A recommendation may be renewed all the time.
 	if a.recommended != recommendation.NoticeTime && (a.logged.IsZero() || time.Since(a.logged) >= remind) {
-		a.recommended, a.logged = recommendation.NoticeTime, time.Now()
+		a.recommended = recommendation.NoticeTime
+		a.logged = time.Now()
 		a.logger.Warn("the spot instance is likely to be interrupted soon; with --drain-on-rebalance the program would be stopped now",
 			"cloud", AWS, "notice_time", recommendation.NoticeTime)
 	}
@@ -125,6 +126,7 @@ func (a *aws) newToken(ctx context.Context) error {
 	if seconds, err := strconv.Atoi(r.header.Get(awsTTLHeader)); err == nil {
 		life = time.Duration(seconds) * time.Second
 	}
-	a.token, a.renew = r.body, time.Now().Add(life*9/10)
+	a.token = r.body
+	a.renew = time.Now().Add(life * 9 / 10)
 	return nil
 }

@@ -88,7 +88,8 @@ func soonest(events []azureEvent, name string, now time.Time) (*Notice, error) {
 func (a *azure) get(ctx context.Context, path string) (*reply, error) {
 	within := answerTimeout
 	if !a.asked { // the first request switches scheduled events on, which may take two minutes
-		within, a.asked = 150*time.Second, true
+		within = 150 * time.Second
+		a.asked = true
 	}
 	r, err := a.ask.ask(ctx, within, http.MethodGet, path, header{"Metadata", "true"})
 	if err == nil && (r.status != http.StatusOK || r.body == "") {

@@ -28,12 +28,14 @@ type gcp struct {
 func (g *gcp) pause() time.Duration { return time.Second }
 
 func (g *gcp) poll(ctx context.Context) (*Notice, error) {
-	path, within := gcpPreempted, answerTimeout
+	path := gcpPreempted
+	within := answerTimeout
 	if g.seen != "" {
 		wait := url.Values{
 			"wait_for_change": {"true"}, "last_etag": {g.seen}, "timeout_sec": {strconv.Itoa(int(gcpPoll.Seconds()))},
 		}
-		path, within = path+"?"+wait.Encode(), gcpPoll+answerTimeout
+		path += "?" + wait.Encode()
+		within = gcpPoll + answerTimeout
 	}
 	r, err := g.ask.ask(ctx, within, http.MethodGet, path, header{"Metadata-Flavor", "Google"})
 	switch {

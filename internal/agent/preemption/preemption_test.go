@@ -45,7 +45,8 @@ func TestWatch_TheTokenIsRenewedBeforeItExpiresAndWhenItIsRefused(t *testing.T) 
 		w := watch(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 			answer := &noting{ResponseWriter: rw}
 			service.ServeHTTP(answer, r)
-			if mu.Lock(); answer.status == http.StatusUnauthorized {
+			mu.Lock()
+			if answer.status == http.StatusUnauthorized {
 				refused++
 			}
 			mu.Unlock()

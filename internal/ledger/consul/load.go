@@ -62,7 +62,8 @@ func (s *Store) list(ctx context.Context, session string) (stored uint64, keys [
 		return 0, nil, unavailable(err)
 	}
 	var newest head
-	if s.seen = 0; found != nil {
+	s.seen = 0
+	if found != nil {
 		if err := json.Unmarshal(found.Value, &newest); err != nil {
 			return 0, nil, fmt.Errorf("%w: %s: %w", ledger.ErrCorrupt, found.Key, err)
 		}

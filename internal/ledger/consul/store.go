@@ -131,7 +131,8 @@ func (s *Store) write(ctx context.Context, session string, next head, writes map
 		index, err = s.there(ctx, next, err)
 	}
 	if err == nil {
-		s.last, s.seen = next, index
+		s.last = next
+		s.seen = index
 	}
 	return err
 }
@@ -153,7 +154,8 @@ func (s *Store) commit(ctx context.Context, ops api.TxnOps) (uint64, error) {
 // transact runs a transaction. The client does not pass the status of a refusal on, so its text decides.
 func (s *Store) transact(ctx context.Context, ops api.TxnOps) (api.TxnResults, error) {
 	for _, op := range ops {
-		op.KV.Namespace, op.KV.Partition = s.opts.Namespace, s.opts.Partition
+		op.KV.Namespace = s.opts.Namespace
+		op.KV.Partition = s.opts.Partition
 	}
 	done, answer, _, err := s.opts.Client.Txn().Txn(ops, consistent(ctx))
 	switch {

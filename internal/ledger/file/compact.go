@@ -17,7 +17,8 @@ const (
 // a file, and writes the list of its free pages with every commit. After a failure, such as a full disk, the old file
 // stays in use until the next term.
 func (s *Store) compact(limit int64) {
-	free, size := int64(s.db.Stats().FreeAlloc), int64(0)
+	free := int64(s.db.Stats().FreeAlloc)
+	size := int64(0)
 	if s.cramped || free < worthCompacting ||
 		s.db.View(func(tx *bolt.Tx) error { size = tx.Size(); return nil }) != nil {
 		return
@@ -33,8 +34,11 @@ func (s *Store) compact(limit int64) {
 		return bolt.Compact(smaller, s.db, quickToCopy)
 	})
 	unused := smaller
-	if s.cramped = err != nil; err == nil {
-		s.db, unused, s.moved = smaller, s.db, true
+	s.cramped = err != nil
+	if err == nil {
+		unused = s.db
+		s.db = smaller
+		s.moved = true
 	}
 	if unused != nil {
 		_ = unused.Close() // its file is removed already

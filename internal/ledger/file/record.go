@@ -54,11 +54,13 @@ type head struct {
 }
 
 func (h *head) add(key []byte, number uint64) {
-	h.count, h.print = h.count+1, h.print^fingerprint(key, number)
+	h.count++
+	h.print ^= fingerprint(key, number)
 }
 
 func (h *head) remove(key []byte, number uint64) {
-	h.count, h.print = h.count-1, h.print^fingerprint(key, number)
+	h.count--
+	h.print ^= fingerprint(key, number)
 }
 
 // fingerprint names one version of a record; the record's own checksum ties its value to both.

@@ -125,7 +125,8 @@ func (s *Store) Load(_ context.Context, session string) (records map[string][]by
 	if err != nil {
 		return nil, 0, classify(err)
 	}
-	s.session, s.cramped = session, false
+	s.session = session
+	s.cramped = false
 	s.compact(math.MaxInt64)
 	return records, found.number, nil
 }

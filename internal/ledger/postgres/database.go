@@ -72,7 +72,8 @@ func Open(ctx context.Context, o Options) (*Database, error) {
 	params["application_name"] = cmp.Or(params["application_name"], "coordsvc "+o.Identity)
 	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
 		if now, err := o.config(); err == nil { // while a file is being replaced, the first credentials stay in use
-			c.User, c.Password = now.ConnConfig.User, now.ConnConfig.Password
+			c.User = now.ConnConfig.User
+			c.Password = now.ConnConfig.Password
 		}
 		return nil
 	}

@@ -13,8 +13,11 @@ import (
 
 // Elector returns an elector whose lock is the lease row. It sets the lock and the timing in o.
 func (d *Database) Elector(o elector.Options) *elector.Elector {
-	o.Lock, o.Kind = &lease{db: d, length: d.opts.Lease}, "postgres"
-	o.RenewEvery, o.TrustWindow, o.Abstain = d.opts.Lease/8, d.opts.trust(), elector.DefaultAbstain
+	o.Lock = &lease{db: d, length: d.opts.Lease}
+	o.Kind = "postgres"
+	o.RenewEvery = d.opts.Lease / 8
+	o.TrustWindow = d.opts.trust()
+	o.Abstain = elector.DefaultAbstain
 	return elector.New(o)
 }
 
@@ -45,7 +48,8 @@ func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.Si
 	defer l.mu.Unlock()
 	// After an outage, the holder gets a whole lease to renew.
 	if err != nil || r.renewal != l.renewal {
-		l.renewal, l.since = r.renewal, elector.Elapsed()
+		l.renewal = r.renewal
+		l.since = elector.Elapsed()
 	}
 	// The holder's length counts, so replicas may have different settings.
 	l.expired = err == nil && asked-l.since >= time.Duration(r.leaseMillis)*time.Millisecond
@@ -65,7 +69,8 @@ func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.Si
 // Take implements elector.Lock.
 func (l *lease) Take(ctx context.Context, h elector.Holder) (session string, taken bool, err error) {
 	l.mu.Lock()
-	expired, renewal := l.expired, l.renewal
+	expired := l.expired
+	renewal := l.renewal
 	l.mu.Unlock()
 	session = rand.Text()
 	taken, err = l.db.exec(ctx, `UPDATE {leases}

@@ -51,7 +51,10 @@ func (w *witness) with(do func()) {
 
 // TakeRollback implements ledger.Witness.
 func (w *witness) TakeRollback() (r *ledger.Rollback) {
-	w.with(func() { r, w.rollback = w.rollback, nil })
+	w.with(func() {
+		r = w.rollback
+		w.rollback = nil
+	})
 	return r
 }
 
@@ -71,7 +74,8 @@ func (d *Database) look(ctx context.Context) (r rows, err error) {
 	d.with(func() {
 		d.newest = max(d.newest, r.entry)
 		if r.headTerm == d.loaded && r.began != d.reported && r.resumed < r.witnessed && r.witnessed < r.began {
-			d.reported, d.rollback = r.began, &ledger.Rollback{Kept: r.resumed, Lost: r.witnessed, Since: r.resumedAt}
+			d.reported = r.began
+			d.rollback = &ledger.Rollback{Kept: r.resumed, Lost: r.witnessed, Since: r.resumedAt}
 		}
 	})
 	return r, nil

@@ -20,14 +20,18 @@ var _ interface {
 
 // Load implements ledger.Store. It reads in pages, so neither a statement_timeout nor vacuum meets a long transaction.
 func (d *Database) Load(ctx context.Context, session string) (map[string][]byte, uint64, error) {
-	d.with(func() { d.loaded, d.rollback = session, nil })
+	d.with(func() {
+		d.loaded = session
+		d.rollback = nil
+	})
 	number, err := d.fence(ctx, session)
 	if err != nil {
 		return nil, 0, err
 	}
 	d.warnOfFeeds(ctx)
 	records := map[string][]byte{}
-	for after, more := "", true; more; {
+	after := ""
+	for more := true; more; {
 		if after, more, err = d.page(ctx, after, records); err != nil {
 			return nil, 0, err
 		}
@@ -77,7 +81,8 @@ func (d *Database) page(
 		var key string
 		var value []byte
 		_, err := pgx.ForEachRow(found, []any{&key, &value}, func() error {
-			records[key], last = value, max(last, key)
+			records[key] = value
+			last = max(last, key)
 			return nil
 		})
 		return err
@@ -112,10 +117,12 @@ func (d *Database) Append(ctx context.Context, session string, e ledger.Entry) e
 		if value == nil {
 			deleted = append(deleted, key)
 		} else {
-			keys, values = append(keys, key), append(values, value)
+			keys = append(keys, key)
+			values = append(values, value)
 		}
 	}
-	hash, done := e.Hash(session), false
+	hash := e.Hash(session)
+	done := false
 	err := d.query(ctx, appendEntry, []any{d.opts.Cluster, session, e.Number, hash, keys, values, deleted}, &done, nil)
 	switch {
 	case code(err) == noTable:

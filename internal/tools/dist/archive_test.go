@@ -159,7 +159,8 @@ func TestChecksumsCoverAllThatIsPublished(t *testing.T) {
 		summed = append(summed, name)
 	}
 	slices.Sort(summed)
-	if want = slices.DeleteFunc(want, func(n string) bool { return n == "SHA256SUMS" }); !slices.Equal(summed, want) ||
+	want = slices.DeleteFunc(want, func(n string) bool { return n == "SHA256SUMS" })
+	if !slices.Equal(summed, want) ||
 		len(want) != 2*len(platforms()) {
 		t.Errorf("there are sums of %q, and there is %q", summed, want)
 	}

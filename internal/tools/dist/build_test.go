@@ -56,7 +56,8 @@ func release(t *testing.T) string {
 	t.Helper()
 	once.Do(func() {
 		var dir string
-		if dir, building = os.MkdirTemp("", "coordsvc-dist-"); building != nil { //nolint:usetesting // it outlives the test that is first
+		dir, building = os.MkdirTemp("", "coordsvc-dist-")
+		if building != nil { //nolint:usetesting // it outlives the test that is first
 			return
 		}
 		built = filepath.Join(dir, "out")

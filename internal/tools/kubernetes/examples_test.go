@@ -256,7 +256,8 @@ func TestThePreStopHookAnnouncesTheWorker(t *testing.T) {
 		t.Errorf("it has %v s left, want about %v", p.Remaining, window)
 	}
 	beat("restarted in its pod")
-	if get(t, url, &p); p.Status != "healthy" {
+	get(t, url, &p)
+	if p.Status != "healthy" {
 		t.Errorf("after a restart it is %s", p.Status)
 	}
 }

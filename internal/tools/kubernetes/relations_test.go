@@ -221,7 +221,8 @@ func TestThePolicyLetsThroughWhatIsNeededAndNoMore(t *testing.T) {
 					t.Errorf("webhooks do not reach the pods of all namespaces, only %+v", rule.To)
 				}
 				if p.Port.StrVal == "http" {
-					if to = 8080; len(rule.To) != 1 || !replicas(rule.To[0]) {
+					to = 8080
+					if len(rule.To) != 1 || !replicas(rule.To[0]) {
 						t.Errorf("it lets out to the API of %+v, want the other replicas alone", rule.To)
 					}
 				}
@@ -229,7 +230,8 @@ func TestThePolicyLetsThroughWhatIsNeededAndNoMore(t *testing.T) {
 			}
 		}
 		want := slices.Sorted(slices.Values(append(store, 53, 53, 80, 443, 5671, 5672, 8080, 8080, 8443)))
-		if slices.Sort(out); !slices.Equal(out, want) {
+		slices.Sort(out)
+		if !slices.Equal(out, want) {
 			t.Errorf("it lets out to %v", out)
 		}
 	})

@@ -82,7 +82,8 @@ func readResults(events []byte) results {
 		if e.Action == "start" || runs[e.Package] == nil {
 			runs[e.Package] = &packageRun{}
 		}
-		run, name := runs[e.Package], e.Package+" "+e.Test
+		run := runs[e.Package]
+		name := e.Package + " " + e.Test
 		switch {
 		case e.Test != "":
 			if tests[name] == nil {

@@ -88,9 +88,11 @@ func (r *runner) test(s stage, out io.Writer) (events []byte, err error) {
 	defer os.Remove(file.Name()) //nolint:errcheck // a temporary file
 	defer file.Close()           //nolint:errcheck // only read
 
-	priority, timeout := "0", "10m"
+	priority := "0"
+	timeout := "10m"
 	if s.background {
-		priority, timeout = "19", "30m"
+		priority = "19"
+		timeout = "30m"
 	}
 	args := []string{
 		"-n", priority, r.gotestsum, "--jsonfile", file.Name(), "--packages", strings.Join(packages, " "),
@@ -107,7 +109,8 @@ func (r *runner) test(s stage, out io.Writer) (events []byte, err error) {
 	}
 	cmd := exec.Command("nice", append(args, s.flags...)...) //nolint:gosec,noctx // the stages are ours; ends with this program
 	cmd.Dir = s.dir
-	cmd.Stdout, cmd.Stderr = out, out
+	cmd.Stdout = out
+	cmd.Stderr = out
 	failure := cmd.Run()
 	if events, err = io.ReadAll(file); err != nil {
 		return nil, err

@@ -80,12 +80,6 @@ type Panel struct {
 	Pages []Link
 }
 
-// Column is a table's. Class sets its width. A Wide one takes a whole line on a phone.
-type Column struct {
-	Name, Class string
-	Wide        bool
-}
-
 // Row is one record. Key colours it like a Status.
 type Row struct {
 	ID, Key string

@@ -61,7 +61,8 @@ func (f *fleet) start(id string, subscriptions ...string) {
 			s, millis := step{worker: id}, int64(0)
 			_, err := fmt.Sscan(lines.Text(), &s.what, &s.subscription, &millis)
 			assert.NoError(f.t, err, lines.Text())
-			if s.at = time.UnixMilli(millis); s.subscription != "unwanted" {
+			s.at = time.UnixMilli(millis)
+			if s.subscription != "unwanted" {
 				f.mu.Lock()
 				f.steps = append(f.steps, s)
 				f.mu.Unlock()
@@ -96,7 +97,8 @@ func (f *fleet) busiest() (id string, subscriptions []string) {
 		subscriptions = nil
 		for _, p := range peers.Items {
 			serves := slices.DeleteFunc(p.Subscriptions, func(s string) bool { return s == "unwanted" })
-			if total += len(serves); len(serves) > len(subscriptions) {
+			total += len(serves)
+			if len(serves) > len(subscriptions) {
 				id, subscriptions = p.ID, serves
 			}
 		}

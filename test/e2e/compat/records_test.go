@@ -52,7 +52,8 @@ func checkRecords(t *testing.T, store string) {
 	records, released := map[string][]byte{}, map[string]any{}
 	for key, value := range exported {
 		if key, is := strings.CutPrefix(key, "record/"); is {
-			if records[key] = value; value[0] != '{' {
+			records[key] = value
+			if value[0] != '{' {
 				value, err = unpacker.DecodeAll(value, nil)
 				require.NoError(t, err)
 			}

@@ -186,7 +186,8 @@ func skipAnswer(r *bufio.Reader) (status int, etag string, err error) {
 		if line, err = r.ReadSlice('\n'); err != nil {
 			return 0, "", err
 		}
-		if line = bytes.TrimSpace(line); len(line) == 0 {
+		line = bytes.TrimSpace(line)
+		if len(line) == 0 {
 			break
 		}
 		name, value, _ := bytes.Cut(line, []byte(": "))

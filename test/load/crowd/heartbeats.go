@@ -80,7 +80,8 @@ func readAnswer(r *bufio.Reader) error {
 		if err != nil {
 			return err
 		}
-		if line = bytes.TrimSpace(line); len(line) == 0 {
+		line = bytes.TrimSpace(line)
+		if len(line) == 0 {
 			break
 		}
 		if name, value, _ := bytes.Cut(line, []byte(": ")); bytes.EqualFold(name, []byte("Content-Length")) {
@@ -147,7 +148,8 @@ func Beat(ctx context.Context, address string, all [][]byte, perSecond int) erro
 	answers := bufio.NewReaderSize(conn, 64<<10)
 	tick := time.NewTicker(every)
 	defer tick.Stop()
-	began, sent := time.Now(), 0
+	began := time.Now()
+	sent := 0
 	for {
 		select {
 		case <-ctx.Done():
