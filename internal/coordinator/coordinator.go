@@ -47,7 +47,7 @@ func New(o Options) *Coordinator {
 	return c
 }
 
-// Reader returns the reads that belong to this coordinator: records, lists, summaries and streams.
+// Reader returns the object that answers reads: records, lists, summaries and streams.
 func (c *Coordinator) Reader() *query.Reader { return c.reader }
 
 // View returns a snapshot of the newest stored state.

@@ -4,6 +4,6 @@
 // Most heartbeats change nothing that is stored. The coordinator records those in package monitor, and answers them
 // from memory. Package query has the reads.
 //
-// Calls lead down from here and do not come back: the ledger's writer calls monitor, query and outbox directly.
+// A command leads down from here and does not come back: the ledger's writer calls monitor, query and outbox directly.
 // The package knows nothing about HTTP, brokers or how a store keeps entries.
 package coordinator

@@ -21,10 +21,11 @@ type Lease struct {
 	// TTL is for acquiring, Epoch for renewing and releasing.
 	TTL   time.Duration
 	Epoch uint64
-	// Starting is true if the candidate is not acting as the leader yet. A term that an earlier replica granted then
-	// gets a new epoch.
+	// Starting is true if the candidate has not begun its work as the leader yet. If its term dates from before the
+	// service's last failover, it gets a new epoch.
 	Starting bool
-	// GroupInBody is true if Group comes from the request's body and not from its query: see rules.ElectionOf.
+	// GroupInBody is true if the request named its group in the body, and not in the URL. Old versions ignored such a
+	// group.
 	GroupInBody bool
 }
 
@@ -81,8 +82,8 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 	k := c.ElectionOf(t)
 	name := state.Name(k.Group, k.Name)
 	current := c.View().Elections.Get(name)
-	holds := current.Active() && current.Identity == t.Identity && current.TTL == t.TTL
-	if holds && !t.Starting && c.renew(current) {
+	leads := current.Active() && current.Identity == t.Identity && current.TTL == t.TTL
+	if leads && !t.Starting && c.renew(current) {
 		c.opts.Metrics.Acquire("renewed")
 		return c.reader.DescribeElection(current), true, nil
 	}

@@ -55,7 +55,7 @@ func TestAcquireElection_LeaseExpiresExactlyAfterItsTTL(t *testing.T) {
 	})
 }
 
-func TestRenewElectionAndLostAttemptsStoreNothing(t *testing.T) {
+func TestElection_RenewalAndFailedAcquireWriteNothing(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	ask := Lease{Name: "e", Identity: "a", TTL: time.Hour}

@@ -22,8 +22,8 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (Heartb
 	return reply, err
 }
 
-// receiveOverHTTP handles a heartbeat, and mirrors it to the bus if that is configured. The caller must add the orders
-// to the reply.
+// receiveOverHTTP handles a heartbeat, and mirrors it to the bus if that is configured. The caller must then call
+// addOrders, which adds the claims, assignments, directives and serve list.
 func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat) (HeartbeatReply, error) {
 	reply, err := c.receive(ctx, *hb, model.EntranceHTTP)
 	if err == nil && c.opts.PublishHeartbeats {

@@ -31,7 +31,7 @@ type HeartbeatReply struct {
 	Lost []model.Loss
 	// List has all subscriptions that a placed worker must run. If it is nil, the worker continues unchanged.
 	List *model.ServeList
-	// ETag identifies the orders in this reply. It is set only for a held heartbeat.
+	// ETag is a hash of the parts of this reply that the worker must act on. It is set only for a held heartbeat.
 	ETag string
 	// term identifies the leader's term in which the heartbeat was received.
 	term uint64

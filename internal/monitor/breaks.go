@@ -15,7 +15,8 @@ const (
 	together = time.Second
 	// If more than one in massShare of the held connections break together, the usual heartbeat timeout applies.
 	massShare = 10
-	// Otherwise a break is a crash once half of the other peers have reconnected, and none has done so for backFor.
+	// Otherwise a break is a crash if half of the other disconnected peers have reconnected. The last of them must have
+	// done so at least backFor ago.
 	backFor = 2 * time.Second
 	// askAgain is how often an undecided break is judged again.
 	askAgain = 500 * time.Millisecond

@@ -49,7 +49,7 @@ func (m *Monitor) reconcileStalls(d *state.Draft) {
 	}
 	for name := range m.stalls.PopExpired() {
 		lag, known := m.Lags.Of(state.PeerKeyOf(name), state.LastPart(name))
-		// Otherwise the position advanced just after the timeout expired.
+		// Skip a position that advanced just after the timeout expired.
 		if known && d.Now.Sub(lag.AdvancedAt) >= m.rules.StuckAfter(lag.Group)/2 {
 			rules.MarkStalled(d, &state.Stall{
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,

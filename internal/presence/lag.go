@@ -136,7 +136,7 @@ func (l *Lag) snapshot() Lag {
 	return own
 }
 
-// Furthest returns the lags of a group ("" for all), the furthest behind first. most limits their number.
+// Furthest returns a limited number of a group's lags, the furthest behind first. An empty group selects all groups.
 func (l *Lags) Furthest(group string, most int) (lags []Lag) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

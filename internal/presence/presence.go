@@ -61,8 +61,9 @@ func (p *Presence) BusUp(backlogUntil time.Time) {
 	}
 }
 
-// RestartAfterPause gives the peers a full timeout after a pause of this process, and reports whether all got one.
-// A short pause does so only once between two heartbeats, so a process that stalls often still detects crashes.
+// RestartAfterPause restarts the peers' timeouts after a pause of this process, and reports whether it restarted all.
+// After short pauses, it restarts a peer's timeout only once per heartbeat. So a process that stalls often still
+// detects crashes.
 func (p *Presence) RestartAfterPause(pause time.Duration) (all bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

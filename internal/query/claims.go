@@ -78,7 +78,7 @@ func (rd *Reader) AwaitClaims(ctx context.Context, q ClaimQuery) (model.List[Cla
 	}
 	var waiting []*state.Claim
 	for ctx.Err() == nil {
-		changed := rd.signals.handovers.on(q.Group)
+		changed := rd.signals.takeovers.on(q.Group)
 		v := rd.view()
 		if slices.ContainsFunc(waiting, func(r *state.Claim) bool {
 			now := v.Claims.Get(r.Name())

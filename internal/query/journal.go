@@ -57,8 +57,8 @@ type EventQuery struct {
 	Types      []string
 	Group      string
 	InstanceID string
-	// Q matches a substring of the instance id, ignoring case. In Reader.Events, it also matches a subscription's whole
-	// name.
+	// Q matches a substring of the instance id, ignoring case. In Reader.Events, it also matches any whole value of the
+	// payload, and is ignored if Subscription is set.
 	Q string
 	// Subscription keeps only the events that name this subscription. Reader.Events applies it, and Matches does not.
 	Subscription string

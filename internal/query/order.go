@@ -34,7 +34,7 @@ func (rd *Reader) sorted(q *PeerQuery, peers state.List[*state.Peer]) state.List
 	return state.Sorted(byKey)
 }
 
-// OrderLabel lists the peers that have the label first.
+// In the order by label, peers with the label sort before those without it.
 const (
 	rankLabelled   = "0"
 	rankUnlabelled = "1"

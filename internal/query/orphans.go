@@ -70,7 +70,7 @@ type OrphanQuery struct {
 	Version string
 }
 
-// VersionOf returns a hash of a page's orphans. It changes when the page does.
+// VersionOf returns a hash of a page's total and of its orphans' ids.
 func VersionOf(list model.List[Orphan]) string {
 	h := fnv.New64a()
 	for i := range list.Items {
@@ -145,7 +145,7 @@ func (rd *Reader) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 	case q.InstanceID != "":
 		list.of = v.OrphansOfInstance(q.Group, q.InstanceID)
 	case q.Unattended:
-		list.kind = "o/unserved"
+		list.kind = "o/unattended"
 		list.of = v.UnattendedOrphans(q.Group)
 	case q.Subscription != "":
 		list.of = v.OrphansOfSubscription(q.Group, q.Subscription, inClass)
@@ -176,7 +176,7 @@ func mostUrgentOrphans(v *state.State, group string, keep func(state.OrphanRef) 
 		return func(o state.OrphanRef) bool { return keep(o) && orphanRank(o) == rank }
 	}
 	lists := []state.List[state.OrphanRef]{v.Orphans(group, ranked(rankResolved)).Ranked(rankResolved)}
-	for _, rank := range []string{rankStopped, rankOverdue, rankDraining} {
+	for _, rank := range []string{rankStopped, rankPastDeadline, rankDraining} {
 		lists = append(lists, v.OldestOrphans(group, ranked(rank)).Ranked(rank))
 	}
 	return state.Union(lists...)
@@ -184,10 +184,10 @@ func mostUrgentOrphans(v *state.State, group string, keep func(state.OrphanRef) 
 
 // The ranks of orphans in a list by urgency, the most urgent first.
 const (
-	rankStopped  = "0"
-	rankOverdue  = "1"
-	rankDraining = "2"
-	rankResolved = "3"
+	rankStopped      = "0"
+	rankPastDeadline = "1"
+	rankDraining     = "2"
+	rankResolved     = "3"
 )
 
 func orphanRank(o state.OrphanRef) string {
@@ -197,7 +197,7 @@ func orphanRank(o state.OrphanRef) string {
 	case !o.Running():
 		return rankStopped
 	case o.Episode.Cause == model.StatusTerminated:
-		return rankOverdue
+		return rankPastDeadline
 	}
 	return rankDraining
 }
@@ -238,7 +238,7 @@ func (rd *Reader) PeerOrphans(k model.PeerKey, limit int) model.List[Orphan] {
 // ends.
 func (rd *Reader) AwaitOrphans(ctx context.Context, q OrphanQuery) (model.List[Orphan], error) {
 	for {
-		changed := rd.signals.handovers.on(q.Group)
+		changed := rd.signals.takeovers.on(q.Group)
 		list, err := rd.Orphans(q)
 		if err != nil || list.Total > 0 && VersionOf(list) != q.Version || ctx.Err() != nil {
 			return list, err

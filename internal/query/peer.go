@@ -27,7 +27,7 @@ type ShutdownView struct {
 	Intent               model.Intent
 	InitiatedAt          time.Time
 	ExpectedCompletionAt time.Time
-	// Deadline is ExpectedCompletionAt converted to the service's clock.
+	// Deadline is ExpectedCompletionAt converted to the service's clock, and capped by --max-drain.
 	Deadline time.Time
 	// FinishedAt is when the peer reported that it had stopped; zero if it did not.
 	FinishedAt    time.Time
@@ -45,8 +45,7 @@ type Peer struct {
 	InstanceID string
 	Status     model.Status
 	Overdue    bool
-	// EndUncertain is true if the drain deadline has passed, and no heartbeat or timeout has shown yet whether the peer
-	// still works.
+	// EndUncertain is true if a terminated peer may still be working, although it is not known to be overdue.
 	EndUncertain bool
 	// OverdueSince is the drain deadline that has passed. It is zero unless Overdue is true.
 	OverdueSince time.Time

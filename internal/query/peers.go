@@ -19,8 +19,8 @@ type PeerQuery struct {
 	Labels map[string]string
 	// Overdue keeps only the peers that still have work in flight after their drain deadline.
 	Overdue bool
-	// Dashboard filters by the statuses that the dashboard shows: see shownStatus. Q then also matches a subscription's
-	// whole name.
+	// If Dashboard is true, the Status filter uses the statuses that the dashboard shows. The search text Q then also
+	// matches a subscription's whole name.
 	Dashboard bool
 	// Leaving keeps only the peers that announced their shutdown and may still be working.
 	Leaving bool

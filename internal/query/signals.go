@@ -26,7 +26,7 @@ type wakeup struct {
 	// fired is nil while no request waits.
 	fired chan struct{}
 	pace  *rate.Limiter
-	// quiet is set when the slot fires. No event up to that position concerned the slot.
+	// quiet is the journal's position just before these requests were woken. They may skip all events up to it.
 	quiet *Position
 }
 
@@ -113,7 +113,7 @@ func (s *signal) quietThrough(w wakeup) Position {
 // signals has one signal for each kind of waiting read. Their names are groups, except that elections uses election
 // names.
 type signals struct {
-	handovers, events, elections, expiries signal
+	takeovers, events, elections, expiries signal
 }
 
 // minWakeInterval limits how often a waiting request reads again, because a mass failure stores many entries in a row.
@@ -131,7 +131,7 @@ func awaitChange(ctx context.Context, changed wakeup) {
 // Wake wakes the waiting reads that a stored entry affects.
 func (rd *Reader) Wake(d *state.Draft) {
 	s := &rd.signals
-	s.handovers.fire(d.Handovers()...)
+	s.takeovers.fire(d.Takeovers()...)
 	s.elections.fire(d.WrittenElections()...)
 	for _, e := range d.Emitted() {
 		s.events.fire(e.Group)
@@ -144,7 +144,7 @@ func (rd *Reader) Wake(d *state.Draft) {
 
 // WakeAll wakes all waiting reads. Call it after the state was loaded from the store.
 func (rd *Reader) WakeAll() {
-	rd.signals.handovers.fireAll()
+	rd.signals.takeovers.fireAll()
 	rd.signals.events.fireAll()
 	rd.signals.events.advance(Position{})
 	rd.signals.elections.fireAll()

@@ -20,7 +20,7 @@ func TestWake_WakesOnlyTheChangedGroup(t *testing.T) {
 	rd := New(Options{View: d.View})
 	waiting := map[string]wakeup{"election": rd.signals.elections.on(state.Name("troubled", "e"))}
 	for _, group := range []string{"calm", "troubled", ""} {
-		waiting["handovers/"+group] = rd.signals.handovers.on(group)
+		waiting["takeovers/"+group] = rd.signals.takeovers.on(group)
 		waiting["events/"+group] = rd.signals.events.on(group)
 	}
 	d.Open(time.Time{})
@@ -39,7 +39,7 @@ func TestWake_WakesOnlyTheChangedGroup(t *testing.T) {
 		default:
 		}
 	}
-	assert.ElementsMatch(t, []string{"handovers/troubled", "events/troubled", "handovers/", "events/"}, woken)
+	assert.ElementsMatch(t, []string{"takeovers/troubled", "events/troubled", "takeovers/", "events/"}, woken)
 }
 
 func TestWakeup_RateLimitsEachSlotSeparately(t *testing.T) {

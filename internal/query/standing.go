@@ -11,8 +11,8 @@ import (
 
 // Standing summarises which subscriptions no peer works on, and which are being handed over.
 type Standing struct {
-	// Stopped counts the unresolved orphans whose former owners have stopped. Still counts those, plus the unserved
-	// subscriptions without such an orphan.
+	// The field Stopped counts the unresolved orphans whose former owners have stopped. The field Still adds the
+	// unserved subscriptions that have no such orphan.
 	Still, Stopped int
 	// Oldest are the few subscriptions that have been without a worker for longest.
 	Oldest []Standstill

@@ -81,8 +81,8 @@ func (rd *Reader) Placement(k model.SubscriptionKey) (Placement, error) {
 	return rd.DescribePlacement(v, x), nil
 }
 
-// Placements returns one page of a group's declared and offered subscriptions that are in one of the conditions. "" is
-// all groups, and no condition is any.
+// Placements returns one page of a group's declared and offered subscriptions in the given conditions. An empty group
+// selects all groups. If no condition is given, any matches.
 func (rd *Reader) Placements(group string, p model.Page, in ...state.Condition) (model.List[Placement], error) {
 	v := rd.view()
 	list := listing[*state.Placement, Placement]{

@@ -28,7 +28,8 @@ func (o *ownership) updateAlarm(events *batch) {
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
 		patience := o.workload.AlertAfter
-		// A start gets more time. It counts from DownSince, so that repeated starts cannot hide an outage.
+		// A starting subscription gets more time before the alarm. The time counts from DownSince, so repeated starts
+		// cannot hide an outage.
 		if starting {
 			patience = max(patience, o.workload.StartWithin)
 		}
@@ -91,8 +92,8 @@ func (b *batch) add(x *state.Placement, kind model.EventType, reason string) {
 	}})
 }
 
-// emit emits the batched events, oldest first. It holds back the last keep of them, to which more subscriptions may be
-// added.
+// emit emits the batched events, oldest first. The parameter keep is how many of the newest stay in the batch, so that
+// they can still grow.
 func (b *batch) emit(d *state.Draft, keep int) {
 	for len(*b) > keep {
 		oldest := (*b)[0]

@@ -8,11 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// balance starts one move in a settled fleet, from the most loaded worker to one with at least two subscriptions fewer.
-// The move queues the group for the next one. At most a tenth of the subscriptions move at a time.
+// balance moves one subscription from a group's most loaded worker to a worker with at least two fewer. It waits until
+// the fleet has settled, and while a tenth of the subscriptions are starting or stopping. Each move causes another
+// call.
 func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool) {
 	f := d.Fleets.Get(group)
-	if f == nil || d.Now.Before(settledAt(f)) || d.Placements.Moving(group) >= max(1, d.Placements.In(group, "")/10) {
+	if f == nil || d.Now.Before(settledAt(f)) || d.Placements.InTransition(group) >= max(1, d.Placements.In(group, "")/10) {
 		return
 	}
 	skipped := len(immovable) > 0

@@ -21,7 +21,7 @@ func numbered(prefix string, n int) (names []string) {
 	return names
 }
 
-func TestWithholdKeepsOneEventWhileItsOrphansAreOpen(t *testing.T) {
+func TestWithhold_StoresRepeatedOrphanEventOnce(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"orphan.*"}})
 	_ = w.entry(func(d *state.Draft) error {
@@ -59,7 +59,7 @@ func TestByteBudgetBoundsJournalQueueAndLog(t *testing.T) {
 	assert.InDelta(t, 8<<20, w.draft.Deliveries.Bytes("e", "pending"), 2*size, "with what was due when it filled up")
 }
 
-func TestForget_LimitsSubscriptionsInEndedRecords(t *testing.T) {
+func TestForget_BoundsTheSizeOfTheHistory(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	subs := numbered("s", 1000)

@@ -9,14 +9,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Placement chooses a worker greedily, for one subscription at a time. A worker fits if it offers the subscription, has
-// not refused it, and has room. Among those, the one with the best rank wins, and the instance id breaks a tie. The
-// rank prefers workers and versions on which the subscription has not failed, then the newest version, and then the
-// lowest load. The choice moves no other subscription: balance evens out the loads later, once the fleet has settled.
+// Placement chooses a worker greedily, for one subscription at a time. A worker fits if it is healthy and not stuck,
+// offers the subscription, has not refused it, and has room. Among those, the best rank wins, and the instance id
+// breaks a tie. Usually that is the worker with the lowest load. The type rank lists the exceptions: past failures,
+// rollouts, and subscriptions that may crash their owners. The choice moves no other subscription. The function balance
+// evens out the loads later, once the fleet has settled.
 //
-// The choice does not compare all workers. The state keeps them in runs with the same offer and version, each sorted by
-// load. Within a run, the least loaded worker wins unless the subscription has failed before. So it is enough to
-// compare the first few of each run, and the cost grows with the number of runs, not with the number of workers.
+// The choice does not rank all workers. The state keeps the workers with room in runs of the same offer and version,
+// each sorted by load. Within a run, the least loaded worker that fits wins, unless the subscription has failed before.
+// So it is enough to rank the first two of each run, or the first hundred after crashes.
 
 // rank says how well a worker suits a subscription. The fields are compared in order, and false or less is better.
 type rank struct {
@@ -24,11 +25,12 @@ type rank struct {
 	avoided bool
 	// crashedOnVersion is true if, during a rollout, an owner with this worker's version crashed recently.
 	crashedOnVersion bool
-	// passedOver is true if, during a rollout, the worker has an old version and will soon be replaced. It is also true
-	// from twice the fair share, so that the first new worker does not get every subscription.
+	// passedOver applies only during a rollout. It is true if the worker's version differs from that of the last worker
+	// to join, because it will probably be replaced. It is also true if the worker has twice its fair share, so that
+	// the first new worker does not get everything.
 	passedOver bool
-	// suspects counts the worker's subscriptions that may crash their owners, if this one may too. Keeping them apart
-	// shows which one is the cause.
+	// suspects is set only for a subscription whose owners have crashed repeatedly. It counts the other such
+	// subscriptions on this worker. Spreading them out shows which one causes the crashes.
 	suspects int
 	// load counts the worker's subscriptions.
 	load int
@@ -55,13 +57,16 @@ func falseFirst(a, b bool) int {
 }
 
 const (
-	// usualCandidates is how many workers of each run are compared. The subscription may have failed on one of them.
+	// usualCandidates is how many workers of each offer and version are ranked. One is not enough, because the
+	// subscription may have failed on it.
 	usualCandidates = 2
-	// suspectCandidates is that number for a subscription that may crash its owners, whose rank depends less on load.
+	// suspectCandidates is how many are ranked for a subscription whose owners have crashed repeatedly. Load matters
+	// less for it.
 	suspectCandidates = 100
 )
 
-// pick returns the best worker for a subscription. It returns nil if none fits, or while the fleet is gathering.
+// pick returns the best worker for a subscription. It returns nil if no worker fits, or while placement waits for a new
+// fleet's workers to join.
 func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
 	f := d.Fleets.Get(x.Group)
 	if f == nil || gathering(&d.State, x.Group) {
@@ -86,14 +91,15 @@ func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
 	})
 }
 
-// crashedOn reports whether a subscription recently lost an owner that ran a version.
+// crashedOn reports whether one of a subscription's owners with the given version has crashed recently.
 func crashedOn(x *state.Placement, version string, now time.Time) bool {
 	return slices.ContainsFunc(x.Losses, func(l state.OwnerLoss) bool {
 		return l.Version == version && now.Sub(l.At) <= restWindow
 	})
 }
 
-// best returns the fitting worker with the best rank, or nil. It compares only the first candidates of each run.
+// best returns the worker with the best rank among those that can take a subscription, or nil. It ranks only the least
+// loaded candidates of each offer and version.
 func (r *Rules) best(s *state.State, x *state.Placement, candidates int, rankOf func(*state.Peer) rank) *state.Peer {
 	var best *state.Peer
 	var bestRank rank
@@ -117,8 +123,8 @@ func (r *Rules) best(s *state.State, x *state.Placement, candidates int, rankOf 
 	return best
 }
 
-// fits reports whether a worker can take a subscription now. Besides its capacity, the size limit of its heartbeats
-// must allow one more name.
+// fits reports whether a worker can take a subscription now. The worker must offer it and have free capacity, and its
+// heartbeats must have room for one more name.
 func (r *Rules) fits(s *state.State, p *state.Peer, x *state.Placement) bool {
 	if !p.Eligible() || !s.Offers.Has(p.Group, p.Worker.Offer, x.Subscription) {
 		return false

@@ -204,8 +204,8 @@ func expireClaim(d *state.Draft, c *state.Claim) {
 	}
 }
 
-// expireClaims ends the claims whose holders sent no first heartbeat in time. If the subscription was no orphan before,
-// the holder is recorded as a stale peer, because every orphan needs a peer.
+// expireClaims ends the claims whose holders sent no first heartbeat in time. The subscription must then become an
+// orphan, and an orphan belongs to a peer. If it has none yet, the holder is recorded as a stale peer.
 func (r *Rules) expireClaims(d *state.Draft) {
 	for c := range state.WhileRoom(d, d.Claims.Expired(d.Now)) {
 		p := &state.Peer{Group: c.Group, ID: c.Holder, FirstSeen: c.ClaimedAt, Status: model.StatusUnknown}

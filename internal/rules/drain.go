@@ -20,6 +20,7 @@ import (
 //	stale        healthy      a heartbeat arrives                                          peer.recovered
 //	any          draining     a notification begins a new drain: see shutdown.go           peer.draining
 //	draining     (same)       another notification of the same process is merged           none
+//	terminated   (same)       a final or late notification of the same process is merged   none
 //	draining     healthy      an operator cancels the drain                                peer.recovered
 //	draining     terminated   the deadline passes, or the peer reports that no work is     peer.terminated
 //	                          left, or the heartbeats of a placed worker time out
@@ -29,9 +30,9 @@ import (
 //
 // A terminated peer may still work. The next owners of its subscriptions wait until WorkFinished is set:
 //
-//	end uncertain   the deadline has passed, and no heartbeat has arrived since
-//	overdue         a heartbeat after the deadline still reports work in flight
 //	work finished   the peer reported that no work is left, or its heartbeats timed out
+//	overdue         a heartbeat after the deadline reports work in flight or pending, or subscriptions without a count
+//	end uncertain   neither applies, as just after the deadline, or if a finished peer reports work again
 
 // shortenEndlessDrains repairs records from version e4b7771, which accepted any deadline. It shortens only drains that
 // no value of --max-drain allows, so lowering that setting affects no accepted drain.
@@ -103,7 +104,7 @@ func idle(hb *model.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptio
 // is probably from a new process. New claims then wait until the peer rejoins or times out.
 const inTransit = time.Second
 
-// heartbeatInDrain applies a heartbeat of a peer that is draining or terminated, and does not rejoin.
+// heartbeatInDrain applies a heartbeat from a peer that stays draining or terminated.
 func (r *Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) {
 	over := p.Status == model.StatusTerminated
 	if seen.Newest && idle(hb) && (over || seen.Worked) && p.Drain.FinishedAt.IsZero() {
@@ -130,7 +131,8 @@ func begunInDrain(old, p *state.Peer) []string {
 	if !p.Drain.FinishedAt.IsZero() {
 		return nil
 	}
-	room := roomIn(&state.Peer{Drops: p.Drops, Episode: p.Episode}) // without Serves, so that all its orphans count
+	// Serves is omitted here, so that roomIn counts every orphan.
+	room := roomIn(&state.Peer{Drops: p.Drops, Episode: p.Episode})
 	return slices.DeleteFunc(without(p.Reported, old.Reported, p.Serves),
 		func(sub string) bool { return !room.take(sub) })
 }
@@ -160,7 +162,7 @@ func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen
 		return false
 	}
 	third := r.Timeout(p.Group) / 3
-	// An idle worker reports no work, and gets none until it rejoins.
+	// An idle worker gets no work until it rejoins, so it must be able to rejoin without reporting any.
 	if !busy(hb) {
 		outlivedFinish := p.Drain.Final && d.Now.Sub(p.Drain.FinishedAt) >= r.Timeout(p.Group)
 		outlivedNotice := p.Drain.Unconfirmed && len(p.Serves) == 0 && d.Now.Sub(p.Drain.Deadline) >= third

@@ -24,7 +24,7 @@ func TestShutdown_UnknownPeerOrphansItsListedSubscriptions(t *testing.T) {
 	assert.Equal(t, []string{"peer.stale a", "orphan.detected a [s]"}, w.says())
 }
 
-func TestHeartbeat_IdleEndsADrainAndLateWorkIsOverdue(t *testing.T) {
+func TestHeartbeat_DecidesWhetherADrainIsFinishedOrOverdue(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 3, "s")

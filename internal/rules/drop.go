@@ -45,7 +45,7 @@ func without(names []string, others ...[]string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return in[name] })
 }
 
-// drop records subscriptions that the peer no longer serves. They become its orphans at the time due, unless a healthy
+// drop records subscriptions that the peer no longer serves. They become orphans at the given time, unless a healthy
 // peer reports them first.
 func drop(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 	if len(subs) == 0 {
@@ -61,8 +61,8 @@ func drop(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 	}
 }
 
-// dropUnreported drops the subscriptions that a healthy peer no longer reports. Its own ones become orphans after a
-// timeout. Those that it had already lost to another peer are due at once.
+// dropUnreported handles the subscriptions that a healthy peer has stopped reporting. They become orphans after one
+// timeout. For those that another peer had already taken over, there is no wait.
 func (r *Rules) dropUnreported(d *state.Draft, old, p *state.Peer) {
 	gone := without(old.Serves, p.Serves)
 	own := without(gone, slices.Collect(maps.Keys(old.Yields)))
@@ -127,8 +127,8 @@ func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 	d.Emit(model.EventOrphanDetected, orphanData(d, p, subs))
 }
 
-// keepDropped cleans up the episode of a healthy peer. Orphans that the peer serves again are resolved as recovered.
-// Resolved orphans go to the history, and the others stay as dropped. It reports whether any went to the history.
+// keepDropped cleans up the orphans of a healthy peer. It resolves those that the peer serves again, and moves all
+// resolved ones to the history. The others get the cause "dropped". It reports whether it moved any.
 func keepDropped(d *state.Draft, p *state.Peer) bool {
 	if p.Episode == nil {
 		return false

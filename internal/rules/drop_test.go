@@ -40,7 +40,7 @@ func TestOpenDrops_ADropBecomesAnOrphanAfterOneTimeout(t *testing.T) {
 	}
 }
 
-func TestOpenDrops_ADropIsNoOrphanIfAPeerReportsItInTime(t *testing.T) {
+func TestOpenDrops_NoOrphanIfAnotherPeerStartsInTime(t *testing.T) {
 	t.Parallel()
 	for _, id := range []string{"a", "b"} {
 		w := newWorld(t, start, timeout)

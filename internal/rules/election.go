@@ -40,16 +40,17 @@ func (r *Rules) Acquire(
 	return e, true, nil
 }
 
-// roomForElection enforces the limit on election names, which are never deleted. So that one group cannot block the
-// others, each group may have 1% of the limit in any case, up to twice the limit in total.
+// roomForElection reports whether a group may create another election. Below MaxElections in total, any group may.
+// Above it, only a group with under 1% of that limit may, so one group cannot block the others. Twice the limit is the
+// hard cap.
 func (r *Rules) roomForElection(d *state.Draft, group string) bool {
 	all := d.Elections.Len()
 	return all < r.MaxElections || all < 2*r.MaxElections && d.Elections.Select(group).Len < r.MaxElections/100
 }
 
-// ElectionOf returns the election that a request with a group in its body refers to. epoch is 0 if the request has
-// none. Version 4dae72d ignored that group. So a term that it granted stays in the default group until it ends, or
-// there would be two leaders.
+// ElectionOf returns the election that a request refers to if its body names a group. The old version 4dae72d ignored
+// the group in a body, and used the default group. A term from that version stays in the default group until it ends.
+// Otherwise there would be two leaders.
 func ElectionOf(s *state.State, k model.ElectionKey, identity string, epoch uint64) model.ElectionKey {
 	own := s.Elections.Get(state.Name(k.Group, k.Name))
 	old := s.Elections.Get(state.Name(model.DefaultGroup, k.Name))

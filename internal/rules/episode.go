@@ -28,7 +28,7 @@ import (
 //	dismissed    an operator dismisses it, or its peer has too many dropped subscriptions
 //	removed      its peer's record is removed
 //	paused       an operator has paused the subscription, and it has no owner
-//	retired      the subscription is no longer declared or offered
+//	retired      its placement is no longer needed: see ownership.retire
 
 // leave changes a peer's status to draining, terminated or stale. It emits the event, and opens an orphan for each of
 // the peer's subscriptions.
@@ -65,7 +65,7 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 	p.Episode = a
 	found := addOrphans(d, p, p.Serves)
 	dropClaimed(d, p, later(d.Now, a.DelayedUntil))
-	// A stale peer has announced its shutdown, so its delayed orphans open.
+	// If a stale peer has now announced its shutdown, its delayed orphans need not wait any longer.
 	if !isDelayed(d, p) {
 		for o := range a.Open() {
 			if o.State == model.OrphanDelayed {
@@ -84,7 +84,8 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 	}
 }
 
-// reviseEpisode updates a leaving peer's episode after a further notification or heartbeat. It adds orphans for subs.
+// reviseEpisode updates a leaving peer's episode after a further notification or heartbeat. It adds an orphan for each
+// new subscription.
 func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	p.Episode = clone(p.Episode)
 	p.Episode.Intent = p.Drain.Intent
@@ -96,8 +97,8 @@ func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	}
 }
 
-// addOrphans adds an orphan for each of subs that the peer's episode does not have yet. It reports whether any new
-// orphan is open.
+// addOrphans adds an orphan to the peer's episode for each subscription that has none yet. It reports whether any of
+// them needs orphan.detected.
 func addOrphans(d *state.Draft, p *state.Peer, subs []string) (found bool) {
 	for _, sub := range subs {
 		if o := p.Episode.Find(sub); o != nil && (!o.Dropped || o.State != model.OrphanResolved) {
@@ -137,8 +138,8 @@ func clone(a *state.Episode) *state.Episode {
 	return &c
 }
 
-// subscriptions returns the subscriptions of an episode's orphans in a state ("" for any). It omits orphans whose cause
-// differs from the episode's.
+// subscriptions returns the subscriptions of an episode's orphans that are in the given state. An empty state matches
+// any. It omits the orphans that the peer dropped before it left.
 func subscriptions(a *state.Episode, in model.OrphanState) (subs []string) {
 	for i := range a.Orphans {
 		if o := &a.Orphans[i]; a.CauseOf(o) == a.Cause && (in == "" || o.State == in) {
@@ -178,16 +179,16 @@ func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 	return data
 }
 
-// These limits keep covered_by in an event small: the peers for one subscription, the peers in all, and the bytes of
-// their ids. With many subscriptions, each gets fewer peers, but at least one while bytes are left.
+// These limits keep the field covered_by of an event small. They limit the peers for each subscription, the peers in
+// total, and the total bytes of their ids.
 const (
 	maxNamed      = 20
 	maxNamedInAll = 200
 	maxNamedBytes = 32 << 10
 )
 
-// servingIDs returns the instance ids of up to maxNamed healthy peers that serve a subscription. It ignores the peer
-// whose name is except.
+// servingIDs returns the instance ids of up to 20 healthy peers that serve a subscription. One peer can be excluded by
+// its name.
 func servingIDs(d *state.Draft, group, sub, except string) (ids []string) {
 	for name := range d.Peers.ServedBy(group, sub) {
 		if name != except {

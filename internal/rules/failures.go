@@ -18,10 +18,12 @@ const (
 	maxRetryWait = 5 * time.Minute
 	// steadyAfter is how long a subscription must have been served for its next failure to count as the first.
 	steadyAfter = time.Minute
-	// A subscription rests after restAfter of its owners crashed within restWindow.
+	// If restAfter owners of a subscription crash within restWindow, it rests: no worker gets it for a while. After the
+	// first rest, a single crash causes the next.
 	restAfter  = 3
 	restWindow = 10 * time.Minute
-	// maxRests is the number of rests that end by themselves. The next one lasts until an operator resumes it.
+	// maxRests is how many pauses after crashes end by themselves. The next one lasts until an operator resumes the
+	// subscription.
 	maxRests = 5
 )
 
@@ -46,7 +48,8 @@ func forgetFailures(x *state.Placement) {
 	x.Failure = ""
 }
 
-// countLoss records that the owner crashed, and begins a rest if that has happened too often.
+// countLoss records that the owner crashed. After repeated crashes, it keeps the subscription from all workers for a
+// while.
 func (o *ownership) countLoss(p *state.Peer) {
 	// A worker that was already dead when it got the subscription cannot have crashed because of it.
 	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {

@@ -63,7 +63,7 @@ func TestShutdown_FinishedHandsOverInAnyMessageOrder(t *testing.T) {
 	}
 }
 
-func TestShutdown_FinishedOfAnotherProcessHandsNothingOver(t *testing.T) {
+func TestShutdown_IgnoresFinishedFlagFromAnotherProcess(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beat(heartbeatOf(1, "s"))
@@ -72,7 +72,7 @@ func TestShutdown_FinishedOfAnotherProcessHandsNothingOver(t *testing.T) {
 	assert.Equal(t, model.OutcomeRejoined, w.beat(heartbeatOf(1, "s")))
 }
 
-func TestShutdown_AnEmptyHeartbeatAndNoWindowCountAsFinished(t *testing.T) {
+func TestShutdown_ZeroTimeoutAfterEmptyHeartbeatFinishesTheDrain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beat(heartbeatOf(1, "s"))

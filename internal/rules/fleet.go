@@ -17,8 +17,8 @@ const (
 	mixedFor         = time.Hour
 )
 
-// A new fleet gathers before the first grant, so that its first worker does not get every subscription. Gathering
-// ends gatherFor after the latest worker joined, and at most gatherAtMost after the first.
+// Placement waits for more workers after the first one joins, so that the first does not get every subscription. The
+// wait ends gatherFor after the latest worker joined, and at most gatherAtMost after the first.
 const (
 	gatherFor    = 3 * time.Second
 	gatherAtMost = 10 * time.Second
@@ -70,8 +70,8 @@ func changeFleet(d *state.Draft, c state.FleetChange) {
 	putFleet(d, f)
 }
 
-// putFleet stores a fleet with its next deadline. If the gathering has ended, it queues the subscriptions that waited
-// for that.
+// putFleet stores a fleet with its next deadline. If the wait for more workers has ended, it queues the waiting
+// subscriptions.
 func putFleet(d *state.Draft, f state.Fleet) {
 	f.Due = settledAt(&f)
 	if !f.GatheringSince.IsZero() {

@@ -143,8 +143,7 @@ func superseded(p *state.Peer, incarnation string, sent time.Time, alive bool) b
 	return alive && p.Status != model.StatusTerminated || !sent.IsZero() && !sent.After(p.Began)
 }
 
-// IsEarlierIncarnation reports whether a newer process has replaced an incarnation. A heartbeat from it does not prove
-// that the current process is alive.
+// IsEarlierIncarnation reports whether an incarnation belongs to a process that a newer one has replaced.
 func IsEarlierIncarnation(p *state.Peer, incarnation string) bool {
 	return p != nil && incarnation != "" && slices.Contains(p.Earlier, incarnation)
 }
@@ -185,8 +184,8 @@ func supersede(p *state.Peer, incarnation string, sent time.Time) {
 	p.IDConflict = nil
 }
 
-// ExpirePeer applies a heartbeat timeout. A healthy peer turns stale. A leaving peer counts as stopped, so the next
-// owners no longer wait for it. since is the arrival of its last heartbeat.
+// ExpirePeer applies a heartbeat timeout. A healthy peer turns stale. A terminated peer, or a draining one with
+// can_serve, counts as stopped, so its successors can start. The parameter since is the arrival of its last heartbeat.
 func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	old := d.Peers.Get(name)
 	switch {

@@ -5,9 +5,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// rankReplaced updates p.Yields before p is stored as healthy. A peer that starts to report a subscription which
-// another has taken over ranks behind that one. Two peers that simply both serve it keep equal ranks, which is a
-// conflict. before lists the subscriptions that p already served as a healthy peer.
+// rankReplaced updates p.Yields, which marks the subscriptions that p reports although another peer has taken them
+// over. If two peers simply both serve a subscription, neither yields, and they are in conflict. The parameter before
+// lists what p served until now.
 func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 	if r.Shared(p.Group) {
 		return
@@ -36,15 +36,15 @@ func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 	}
 }
 
-// replaced reports whether p must yield a subscription to the peer by. It must if p had left the subscription behind,
-// or if either of them has claimed it.
+// replaced reports whether p must give up a subscription that another peer serves too. It must if p had left the
+// subscription behind, or if one of the two has claimed it.
 func replaced(d *state.Draft, p, by *state.Peer, sub string) bool {
 	c := d.Claims.Get(state.Name(p.Group, sub))
 	return p.Episode.Find(sub) != nil || c != nil && (c.Holder == p.ID || c.Holder == by.ID)
 }
 
-// owner returns the healthy peer with the lowest rank among those that serve a subscription, or nil. It ignores the
-// instance id except.
+// owner returns the healthy peer that rightfully serves a subscription, or nil. That is the one with the lowest rank in
+// Yields. One instance id can be excluded.
 func owner(s *state.State, group, sub, except string) (best *state.Peer) {
 	for name := range s.Peers.ServedBy(group, sub) {
 		if p := s.Peers.Get(name); p.ID != except && (best == nil || p.Yields[sub] < best.Yields[sub]) {
@@ -75,7 +75,7 @@ func placedElsewhere(s *state.State, p *state.Peer, sub string) *state.Placement
 	return x
 }
 
-// tokenOf returns the fencing token of a claim if the peer id holds it and may work, and 0 otherwise.
+// tokenOf returns a claim's fencing token if the given peer holds the claim and may start. Otherwise it returns 0.
 func tokenOf(c *state.Claim, id string) uint64 {
 	if c == nil || c.Holder != id || !c.Ready && c.State != model.ClaimDone {
 		return 0

@@ -59,7 +59,7 @@ func TestLost_StopsAClaimantAfterTheOwnerRecovers(t *testing.T) {
 	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "a"}}, w.lost("b", "s"))
 }
 
-func TestLost_ReachesAReplacedProcess(t *testing.T) {
+func TestLost_IsReportedToAReplacedProcess(t *testing.T) {
 	t.Parallel()
 	w, next := paused(t), heartbeatOf(1, "s")
 	next.Incarnation = "two"

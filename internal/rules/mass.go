@@ -48,7 +48,7 @@ func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t model.EventType) {
 	})
 }
 
-// endMassStaleness deletes the expired windows of staleness. For a window with mass staleness, it emits that this has
+// endMassStaleness deletes the expired counts of stale peers. If a group was in mass staleness, it emits that this has
 // ended.
 func endMassStaleness(d *state.Draft) {
 	for w := range state.WhileRoom(d, d.StaleGroups.Over(d.Now)) {
@@ -62,13 +62,13 @@ func endMassStaleness(d *state.Draft) {
 // isDelayed reports whether the orphan events of a stale peer are still delayed.
 func isDelayed(d *state.Draft, p *state.Peer) bool { return d.Now.Before(p.Episode.DelayedUntil) }
 
-// openDelayed opens the delayed orphans whose delay has ended, and emits orphan.detected.
+// openDelayed announces the orphans whose delay has ended, with orphan.detected. They can be claimed from then on.
 func openDelayed(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Peers.DelayExpired(d.Now)) {
 		p := *old
 		p.Episode = clone(p.Episode)
 		for o := range p.Episode.Open() {
-			// The event names only orphans with the episode's cause, so this one gets that cause.
+			// Dropped must match the episode's cause. Otherwise the event would omit this orphan.
 			if o.State == model.OrphanDelayed {
 				o.State = model.OrphanOpen
 				o.Dropped = !p.Gone()

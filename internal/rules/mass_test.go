@@ -184,7 +184,7 @@ func TestForget_KeepsOnlyTheNewestEndedRecords(t *testing.T) {
 	assert.Greater(t, again.Token, uint64(keptEnded), "tokens grow, though nobody remembers the last one")
 }
 
-func TestOpenDelayed_OpensOrphanThatARecoveredPeerOmits(t *testing.T) {
+func TestOpenDelayed_AnnouncesOrphanIfPeerRecoversWithoutIt(t *testing.T) {
 	t.Parallel()
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")

@@ -19,15 +19,18 @@ import (
 //	serving    starting   the owner no longer reports it
 //	starting   stopping   the start takes longer than start_within
 //	owned*     starting   the owner gets a new fencing token after a failover or a restore: see restore.go
-//	owned*     stopping   the owner refuses it, is unfit, or drains; an operator pauses it; or balance moves it
-//	owned*     stopping   the owner is lost, and may need time to stop by itself (when_cut_off: stop)
-//	owned*     free       the owner is lost: it finished, turned stale, restarted or was removed
+//	owned*     stopping   it needs such a token, but its owner is leaving or another peer runs it too
+//	owned*     stopping   the owner refuses it or is unfit, an operator pauses it, or balance moves it
+//	owned*     stopping   the owner drains, unless it needs a successor and no worker fits
+//	any        stopping   the owner is lost**, and may need time to stop by itself (when_cut_off: stop)
+//	owned*     free       the owner is lost**
 //	stopping   free       the owner follows the list without it, and no longer runs it
-//	stopping   free       the owner is lost and StoppedBy has passed, or an operator forces the handover
+//	stopping   free       the owner is lost** and StoppedBy has passed, or an operator forces the handover
 //	any        free       the workload turns placement off
-//	free       (deleted)  it is no longer declared or offered, and its orphans need no record
+//	free       (deleted)  it is neither declared, offered nor paused, and its orphans need no record
 //
-//	* owned: starting or serving
+//	*  owned: starting or serving
+//	** lost: it finished, turned stale, restarted, was removed, or no longer sends can_serve
 //
 // A subscription passes through free between two owners. So two workers never have it in their lists at once.
 
@@ -103,13 +106,15 @@ func (o *ownership) waitsUntil(deadline time.Time) bool {
 	return future
 }
 
-// endWaits ends a pause, a rest or a wait before the next grant if it has expired.
+// endWaits ends the subscription's expired waits: an operator's pause, the wait after crashes, and the wait after a
+// failed start.
 func (o *ownership) endWaits(events *batch) {
 	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.waitsUntil(o.Pause.Until) {
 		o.Pause = nil
 		events.add(o.Placement, model.EventSubscriptionResumed, "expired")
 	}
-	// A lost owner that is back was only unreachable. So the subscription did not crash it, and need not rest.
+	// If an owner that seemed to have crashed is back, it was only unreachable. The wait after crashes is then
+	// unnecessary.
 	if o.Resting && slices.ContainsFunc(o.Losses, o.returned) {
 		o.Resting = false
 		o.Rests--
@@ -127,7 +132,8 @@ func (o *ownership) endWaits(events *batch) {
 // resolved before the record is deleted.
 func (o *ownership) retire(events *batch) {
 	o.Next = ""
-	// Peers that choose their own work may want the subscription. In a group with such peers, its orphans stay open.
+	// A peer without can_serve may still want to claim the subscription. If the group has such a peer, the
+	// subscription's orphans stay open.
 	if !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
 		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription)
 	}
@@ -151,7 +157,8 @@ func (o *ownership) checkOwner() {
 	reason, refuses := p.Worker.Cannot[o.Subscription]
 	switch {
 	case o.Phase == model.PhaseStopping:
-		// A heartbeat without the name is not enough: a worker with an older list may be about to start it.
+		// The stop counts only once the owner has seen the revocation. With an older list, it may be about to start the
+		// subscription.
 		if informed && !p.Runs(o.Subscription) {
 			if p.Gone() {
 				o.awaitReturn()
@@ -172,8 +179,9 @@ func (o *ownership) checkOwner() {
 	}
 }
 
-// followReport switches between starting and serving, by the owner's newest heartbeat. informed is true if the owner
-// has received the grant, and reported if it lists the subscription as running.
+// followReport switches between the phases starting and serving, according to the owner's newest heartbeat.
+// informed: the owner has received the grant.
+// reported: the owner lists the subscription as running.
 func (o *ownership) followReport(informed, reported bool) {
 	starting := o.Phase == model.PhaseStarting
 	serving := o.Phase == model.PhaseServing
@@ -236,7 +244,8 @@ func (o *ownership) loseOwner(p *state.Peer) {
 		}
 		if o.workload.StopWhenCutOff && !optedOut && !finished {
 			wait := cutOffMargin
-			if !same { // a stale process has used up its timeout, but a replaced one has not
+			// A stale process has already waited for one timeout. A replaced one has not, so that is added.
+			if !same {
 				wait += o.r.Timeout(o.Group)
 			}
 			o.revoke("")
@@ -318,7 +327,7 @@ func (o *ownership) place() {
 		// The end of an assignment does not queue the placement, so the rules poll.
 		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
 	case o.r.fits(s, o.peer(o.Next), o.Placement):
-		// Keep the successor from the revocation. A new choice could prefer the newest version, and undo a balancing
+		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
 		// move.
 		to = o.peer(o.Next)
 	default:

@@ -145,7 +145,7 @@ func TestPlace_SearchesImmovableSubscriptionsOnce(t *testing.T) {
 	settle()
 	c.wait(settleAfter - 1)
 	balancing := cost(func() { c.wait(1) })
-	require.Greater(t, c.draft.Placements.Moving(model.DefaultGroup), 50)
+	require.Greater(t, c.draft.Placements.InTransition(model.DefaultGroup), 50)
 	assert.Less(t, joining, 80_000.0, "a search for each worker needs 225,000")
 	assert.Less(t, balancing, 400_000.0, "a search for each move needs 2,100,000")
 }

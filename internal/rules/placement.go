@@ -29,7 +29,8 @@ func (r *Rules) Place(d *state.Draft) {
 	if !reconcileFleets(d) || !reconcile() {
 		return
 	}
-	// unneeded remembers the offers for which no subscription waits, so that equal workers do not repeat the search.
+	// unneeded remembers the can_serve lists that match no waiting subscription. Other workers with the same list skip
+	// the search.
 	unneeded := map[string]bool{}
 	for name := range d.DirtyWorkers() {
 		if !r.fill(d, d.Peers.Get(name), unneeded, reconcile) {
@@ -77,7 +78,7 @@ func (r *Rules) fill(d *state.Draft, p *state.Peer, unneeded map[string]bool, re
 	return true
 }
 
-// Move is a handover of one subscription, by the ids of two workers. From or To is "" if there is no such worker.
+// Move is a handover of one subscription between two workers. From and To are their instance ids, or "" for none.
 type Move struct{ Subscription, From, To string }
 
 // Successors predicts which worker would get each subscription of p if p drained now. It changes d, which must be a

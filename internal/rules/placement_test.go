@@ -111,7 +111,7 @@ func serving2(t testing.TB, change func(*model.Workload)) *crew {
 	return c
 }
 
-func TestPlace_Deadlines(t *testing.T) {
+func TestPlace_AppliesEachDeadlineOnTime(t *testing.T) {
 	t.Parallel()
 	unserved := func(c *crew) bool { return c.record("s").Unserved }
 	owner := func(id string) func(*crew) bool { return func(c *crew) bool { return c.record("s").Owner.ID == id } }
@@ -211,7 +211,7 @@ func TestPlace_AlarmWorksWithoutPlacedWorkers(t *testing.T) {
 	assert.Nil(t, c.record("u"))
 }
 
-func TestPlace_AStopNeedsTheRevisionAndBothLists(t *testing.T) {
+func TestPlace_StopCountsOnlyAfterTheWorkerConfirmsIt(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	first := c.record("s").Token
@@ -259,7 +259,7 @@ func TestPlace_SubscriptionWithoutRoomStaysUnserved(t *testing.T) {
 	assert.Len(t, c.list("b"), 2)
 }
 
-func TestPlace_UnofferedNameRetiresAfterDrainButNotAfterCrash(t *testing.T) {
+func TestPlace_UnwantedSubscriptionIsOrphanedOnlyByACrash(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.join("a", "old")

@@ -44,17 +44,17 @@ func (r *Rules) vacant(s *state.State, now time.Time, group string, v *model.Vac
 		!s.Claims.Get(state.Name(group, v.Subscription)).Active() && r.Awaited(s, now, group, v.Subscription) == nil
 }
 
-// vacancies returns a group's oldest assignable orphans that have been open for the duration after, up to maxPlanned.
-// omitted counts the others. Above maxPlanned, it is only an upper bound, which keeps the cost bounded.
+// vacancies returns up to maxPlanned of a group's oldest orphans that a plan may assign. It skips those younger than
+// minAge. omitted counts the rest, but is only an upper bound if there are very many.
 func (r *Rules) vacancies(
-	s *state.State, now time.Time, group string, after time.Duration,
+	s *state.State, now time.Time, group string, minAge time.Duration,
 ) (found []model.Vacancy, omitted int) {
 	open := s.OldestOrphans(group, func(o state.OrphanRef) bool {
 		return o.State == model.OrphanOpen && !s.IsClaimed(o) && !s.IsPlanned(o)
 	})
 	unseen := open.Len
 	for _, o := range open.From("") {
-		if after > 0 && now.Sub(o.OpenedAt) < after {
+		if minAge > 0 && now.Sub(o.OpenedAt) < minAge {
 			break
 		}
 		if omitted == maxPlanned {
@@ -222,15 +222,15 @@ func (r *Rules) obstacle(d *state.Draft, group string, c *model.Choice) string {
 	return ""
 }
 
-// ChooseVacant chooses a target for each orphan that has been open for the duration after. Like Propose, it reads a
-// snapshot.
+// ChooseVacant chooses a target peer for each unclaimed orphan that is older than minAge. It is too slow for the
+// writer, so it reads a snapshot.
 func (r *Rules) ChooseVacant(
-	s *state.State, now time.Time, group string, by model.Strategy, after time.Duration,
+	s *state.State, now time.Time, group string, by model.Strategy, minAge time.Duration,
 ) []model.Choice {
 	if s.Peers.CountIn(group, model.StatusHealthy) == 0 {
 		return nil
 	}
-	vacant, _ := r.vacancies(s, now, group, after)
+	vacant, _ := r.vacancies(s, now, group, minAge)
 	if len(vacant) == 0 {
 		return nil
 	}

@@ -20,13 +20,13 @@ func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported b
 	if f := s.Fleets.Get(x.Group); f != nil && x.Token <= f.VoidTokens {
 		return true
 	}
-	// A worker that follows an older list has an older token, and will restart the subscription. A worker that sends no
-	// revision cannot show this.
+	// If the worker has not applied this grant yet, it will restart the subscription with this token. Follows is 0 if
+	// the worker sends no revision.
 	if p.Worker.Follows != 0 && p.Worker.Follows < x.Listed {
 		return true
 	}
-	// With when_cut_off: stop, a pending subscription may be one that the worker is stopping. It would then start it
-	// again.
+	// With when_cut_off: stop, a pending subscription may be stopping after an outage. The worker would then start it
+	// again with this token.
 	return !reported && (s.Workloads.Of(x.Group).StopWhenCutOff || !slices.Contains(p.Pending, x.Subscription))
 }
 
@@ -51,8 +51,8 @@ func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, reveal
 	return gap, f != nil && f.VoidTokens < gap.Began
 }
 
-// EndInheritedTerm ends a candidate's own term if an earlier leader of the service granted it, so that Acquire grants a
-// new epoch.
+// EndInheritedTerm ends a candidate's term in an election if it dates from before the service's last failover. Acquire
+// then issues a new epoch.
 func EndInheritedTerm(d *state.Draft, k model.ElectionKey, identity string) {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
 	if e.Active() && e.Identity == identity && d.Terms.Inherited(e.Epoch) {

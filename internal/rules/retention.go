@@ -47,8 +47,8 @@ func (r *Rules) forget(d *state.Draft) {
 	}
 }
 
-// admit makes room for a new peer. At a limit, it removes the peer that left first and has no unresolved orphan, or
-// returns ErrLimit. It removes only one, even if the limit was lowered.
+// admit makes room for a new peer. If a limit of peers is reached, it removes one peer that has left and has no
+// unresolved orphan. If there is none, it returns ErrLimit.
 func (r *Rules) admit(d *state.Draft, group string) error {
 	of := ""
 	setting := "max-peers"

@@ -170,7 +170,7 @@ func TestMarkAllDirty_NewLeaderFinishesQueuedWork(t *testing.T) {
 }
 
 // A mass failure takes many entries, and each fits into a store.
-func TestOrphanData_LimitsCoveredBy(t *testing.T) {
+func TestOrphanData_EventStaysSmallWithManyPeers(t *testing.T) {
 	t.Parallel()
 	limits := model.DefaultLimits()
 	leave := func(idBytes, subscriptionBytes int) (w *world, emitted model.EventData) {

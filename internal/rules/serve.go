@@ -59,7 +59,7 @@ func newOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
 // Serve returns the complete list of subscriptions that a process must run. It returns nil, which tells the worker to
 // continue unchanged, in three cases:
 //
-//   - Placement is off for the group.
+//   - The peer is unknown, or placement is off for its group.
 //   - The process runs a subscription that it is about to adopt. A list without that name would stop it.
 //   - One of its fencing tokens is about to be replaced.
 func (r *Rules) Serve(s *state.State, now time.Time, who model.PeerKey, incarnation string) *model.ServeList {

@@ -44,8 +44,8 @@ func (r *Rules) Shutdown(
 	if r.isObsolete(&p, n, drain, alive, clock) {
 		return model.OutcomeIgnoredStale, nil
 	}
-	// Validation limits only the distance between initiated_at and the deadline, and initiated_at may be absent or far
-	// in the future.
+	// Validation cannot bound this deadline, because initiated_at may be absent or far in the future. So --max-drain
+	// caps it here.
 	drain.Deadline = model.Representable(earlier(deadline(d, n, drain, clock), r.latestDeadline(d))).UTC()
 	// Without an incarnation, a notification right after a start may be the previous process's.
 	drain.Unconfirmed = n.OnBehalf || n.Incarnation == "" && d.Now.Sub(p.StartedAt) < r.Timeout(p.Group)
@@ -62,7 +62,8 @@ func (r *Rules) Shutdown(
 	}
 	p.LastSeen = later(p.LastSeen, clock.LastSeen.UTC())
 	if n.HasSubscriptions && (len(n.Subscriptions) > 0 || !n.Finished) {
-		// It stays zero for an empty list, which retires the subscriptions.
+		// If the notification lists no subscriptions, due stays zero. The unlisted ones then become orphans only after
+		// "finished".
 		var due time.Time
 		p.Serves = n.Subscriptions
 		if len(p.Serves) > 0 {
@@ -79,10 +80,9 @@ func (r *Rules) Shutdown(
 	if finished {
 		markFinished(d, &p)
 	}
-	// The peer may have started subscriptions since its last heartbeat. So no subscription is handed over before the
-	// next one.
 	p.WorkFinished = !drain.FinishedAt.IsZero()
 	p.Overdue = false
+	// The peer's last heartbeat may be outdated. So other peers must wait for its next heartbeat before they take over.
 	p.HandsOver = false
 	if outcome == model.OutcomeMerged { // peer.draining was already emitted
 		reviseEpisode(d, &p, p.Serves)

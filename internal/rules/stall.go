@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// StandsStill reports whether a subscription's reported work is behind, and is still at position.
+// StandsStill reports whether a subscription is behind, and has not advanced from the given position.
 func StandsStill(w model.Work, position int64) bool {
 	return w.HasPosition && w.Position == position && w.BehindSeconds > 0
 }

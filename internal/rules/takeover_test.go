@@ -63,7 +63,7 @@ func TestClaim_OneWinsAndIsReadyAfterTheOwnerStops(t *testing.T) {
 	assert.Equal(t, "new", w.emitted[0].Data.Claimant)
 }
 
-func TestClaim_IsReadyAfterOwnerStopsWhateverItLastReported(t *testing.T) {
+func TestClaim_BecomesReadyWhenTheOldOwnerStops(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "old", 1, "s")
@@ -80,7 +80,7 @@ func TestClaim_IsReadyAfterOwnerStopsWhateverItLastReported(t *testing.T) {
 	assert.True(t, w.claimOn("s").Ready)
 }
 
-func TestClaim_DelayedOrphanWaitsForTheDelayOrAnOpenOrphan(t *testing.T) {
+func TestClaim_IsRefusedWhileTheOrphanIsDelayed(t *testing.T) {
 	t.Parallel()
 	w, at := flap(t)
 	w.status(at+timeout+time.Second, "a")

@@ -30,8 +30,8 @@ const (
 	DeadGone      = "gone"
 )
 
-// Recipients returns the ids of the webhooks that must receive an event, by the current filters and silences. For a
-// webhook whose queue is full, it records a dead delivery instead.
+// Recipients returns the ids of the webhooks that must receive an event, by the current filters and silences. It omits
+// a webhook whose queue is full, and records a dead delivery for it if the entry has room.
 func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
 		if wants(w, e) {
@@ -152,8 +152,8 @@ func (r *Rules) trimLog(d *state.Draft, id string) {
 // maxAttempts limits the attempts that one delivery's record keeps, because manual retries have no limit.
 const maxAttempts = 100
 
-// attempted returns a copy of the attempt's delivery. For a first attempt, it creates the delivery and removes the
-// event from the unsent ones.
+// attempted returns the delivery record that an attempt belongs to, as a copy. After a first attempt there is no record
+// yet, so it creates one and takes the event out of the webhook's queue.
 func attempted(d *state.Draft, s *AttemptResult) *state.Delivery {
 	if old := d.Deliveries.Get(s.ID); old != nil {
 		one := *old
@@ -255,13 +255,13 @@ func PublicURL(raw string) string {
 // forgetWebhooks removes the unsent events and the deliveries of each deleted webhook, and then its record.
 func forgetWebhooks(d *state.Draft) {
 	for _, id := range slices.Collect(d.Webhooks.Deleted()) {
-		firstDue := func() string {
+		firstUnsent := func() string {
 			for eventKey := range d.Unsent.For(id) {
 				return eventKey
 			}
 			return ""
 		}
-		for eventKey := range state.Consume(d, firstDue) {
+		for eventKey := range state.Consume(d, firstUnsent) {
 			d.RemoveUnsent(eventKey, id)
 		}
 		oldest := func() *state.Delivery {
@@ -277,8 +277,8 @@ func forgetWebhooks(d *state.Draft) {
 	}
 }
 
-// ForgetEvents trims the journal to the newest most events. An event that is still unsent is first copied into a
-// delivery.
+// ForgetEvents deletes the oldest events until the journal is within its limit. An event that a webhook still waits for
+// is first copied into a delivery.
 func ForgetEvents(d *state.Draft, most int) {
 	for number := range state.Consume(d, d.Events.Oldest) {
 		if d.Events.Count() <= most && d.Events.Bytes() <= byteBudget(most) {

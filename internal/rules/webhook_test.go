@@ -256,7 +256,7 @@ func TestUpdateEndpoint_EndpointIsDisabledAfterFiveDaysOfFailures(t *testing.T) 
 	}
 }
 
-func TestRecipientsKeepsTheLogsLimitWithoutAnyAttempt(t *testing.T) {
+func TestRecipients_RefusedDeliveriesRespectTheLogLimit(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"hangs": {"*"}})
 	for i := range 50 {

@@ -81,8 +81,8 @@ func Pause(d *state.Draft, k model.SubscriptionKey, reason string, until time.Ti
 	})
 }
 
-// Resume lets a subscription be placed again at once. It ends a pause, a rest after crashes, and a wait after a failed
-// start.
+// Resume lets a subscription be placed again at once. It ends an operator's pause, and any wait after crashes or failed
+// starts.
 func Resume(d *state.Draft, k model.SubscriptionKey) error {
 	return editPlacement(d, k, func(x *state.Placement) error {
 		if x.Pause != nil || x.Resting {
@@ -100,8 +100,8 @@ func Resume(d *state.Draft, k model.SubscriptionKey) error {
 	})
 }
 
-// maxAbandoned limits the abandoned processes in one placement. If an older one still hangs, it counts as running the
-// subscription again.
+// maxAbandoned limits how many hanging former owners a placement remembers after forced takeovers. An older one that
+// still hangs blocks the subscription again.
 const maxAbandoned = 10
 
 // ForceHandover frees a subscription whose owner does not stop. Only the fencing token then protects the data from that

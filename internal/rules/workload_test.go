@@ -67,7 +67,7 @@ func TestServe_WithPlacementOffThereIsNoList(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 
-func TestOfferUnchanged_IgnoresRevisionThatConfirmsNothing(t *testing.T) {
+func TestOfferUnchanged_NewRevisionAloneNeedsNoWrite(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	known := func(id string) bool {

@@ -87,12 +87,13 @@ func newAssignments() Assignments {
 	return t
 }
 
-// Newest lists the assignments of a scope in some states (none for all), newest first.
+// Newest lists assignments, newest first. The scope and the states filter them. If no state is given, any state
+// matches.
 func (t *Assignments) Newest(scope Scope, states ...model.AssignmentState) List[*Assignment] {
 	return inStates(t.span(t.byScope, string(scope)), states, t.readSortKey)
 }
 
-// Of yields the ids of the open and the acknowledged assignments that include a subscription.
+// Of yields the ids of a subscription's assignments that are open or acknowledged.
 func (t *Assignments) Of(group, subscription string) iter.Seq[string] {
 	return t.listed(t.bySubscription, group, subscription)
 }

@@ -23,8 +23,7 @@ type Claim struct {
 	ReadyAt time.Time `json:"ready_at,omitzero"`
 	// OrphanID is the id of the claimed orphan, or "" if the subscription was not an orphan.
 	OrphanID string `json:"orphan_id,omitempty"`
-	// Until is set if the holder was unknown when it claimed. The claim expires then, unless the holder has sent a
-	// heartbeat.
+	// Until is the deadline for the holder's first heartbeat. It is zero if the holder is a known peer.
 	Until time.Time `json:"until,omitzero"`
 }
 
@@ -80,7 +79,7 @@ func (t *Claims) OwnedBy(group, id string) iter.Seq[string] { return t.listed(t.
 // CountOwnedBy counts a peer's active claims.
 func (t *Claims) CountOwnedBy(group, id string) int { return t.span(t.byHolder, group, id).count() }
 
-// Newest lists the claims of a scope in some states (none for all), newest first.
+// Newest lists claims, newest first. The scope and the states filter them. If no state is given, any state matches.
 func (t *Claims) Newest(scope Scope, states ...model.ClaimState) List[*Claim] {
 	return inStates(t.span(t.byScope, string(scope)), states, t.readSortKey)
 }
@@ -117,7 +116,7 @@ func (t *Claims) Expired(now time.Time) iter.Seq[*Claim] { return due(&t.Table, 
 func (d *Draft) PutClaim(c *Claim) {
 	put(d, &d.Claims.Table, c.Name(), c)
 	d.dirtyClaims.Insert(c.Name())
-	d.handovers = append(d.handovers, c.Group)
+	d.takeovers = append(d.takeovers, c.Group)
 	d.changedReplies = append(d.changedReplies, Name(c.Group, c.Holder))
 	if d.Placements.Get(c.Name()) != nil {
 		d.dirtyPlacements.Insert(c.Name())

@@ -9,8 +9,9 @@ import (
 type Conflict struct {
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
-	// Since is when the conflict began. If it still exists at Until, the rules emit an event and set Announced.
-	Since     time.Time `json:"since"`
+	// Since is when the conflict began.
+	Since time.Time `json:"since"`
+	// Until is when the conflict is announced with an event, if it still exists then.
 	Until     time.Time `json:"until"`
 	Announced bool      `json:"announced,omitempty"`
 }
@@ -40,7 +41,7 @@ func newConflicts() Conflicts {
 	return t
 }
 
-// Unannounced yields the conflicts that have lasted for their timeout and were not announced.
+// Unannounced yields the conflicts that are old enough for an event, and have not had one.
 func (t *Conflicts) Unannounced(now time.Time) iter.Seq[*Conflict] {
 	return due(&t.Table, t.byDeadline, now)
 }
@@ -48,7 +49,7 @@ func (t *Conflicts) Unannounced(now time.Time) iter.Seq[*Conflict] {
 // In counts the announced conflicts of a group.
 func (t *Conflicts) In(group string) int { return t.Announced(group).Len }
 
-// Announced lists the announced conflicts of a group ("" for all).
+// Announced lists a group's conflicts for which an event was emitted. An empty group selects all groups.
 func (t *Conflicts) Announced(group string) List[*Conflict] {
 	return listOf(t.span(t.announced).inGroup(group), t.readName)
 }

@@ -17,8 +17,7 @@ const (
 	MostBytes   = 360 << 10
 )
 
-// The rules stop adding to an entry at this size. The rest, up to MostRecords and MostBytes, has room for the largest
-// single step of a rule.
+// An entry counts as full at this size. The margin below the store's limits is enough for one more step of any rule.
 const (
 	fullRecords = 100
 	fullBytes   = 110 << 10
@@ -67,22 +66,23 @@ type pending struct {
 // results holds the side effects of an entry, apart from its records. Try restores them if a change is refused.
 type results struct {
 	bytes int
-	// emitted are the entry's events. recipients has, at the same index, the webhooks that must receive each one.
-	emitted    []Event
+	// emitted are the entry's events.
+	emitted []Event
+	// recipients[i] has the ids of the webhooks that must receive emitted[i].
 	recipients [][]string
 	// writtenPeers and writtenElections name the records that the entry wrote or deleted.
 	writtenPeers, writtenElections []string
 	// assigned are the assignments that the entry created.
 	assigned []*Assignment
-	// handovers are the groups whose orphans or claims the entry changed.
-	handovers []string
+	// takeovers are the groups whose orphans or claims the entry changed.
+	takeovers []string
 	// changedReplies names the peers whose heartbeat replies the entry changed.
 	changedReplies []string
 	// redeclared are the groups whose workloads the entry changed.
 	redeclared []string
 	// granted are the placements that the entry gave to a worker.
 	granted []*Placement
-	// reduced names the Unsent records that RemoveUnsent changed in memory. Close encodes them.
+	// reduced names the Unsent records that changed in memory, and that Close must still encode.
 	reduced []string
 	// Silenced counts the webhook deliveries that a silence suppressed. Refused counts those that a full queue
 	// rejected.
@@ -93,10 +93,11 @@ type results struct {
 	ExpiredSilences []*Silence
 }
 
-// dirty queues the records that the rules must evaluate again after a change. The queues outlive an entry.
+// dirty has the queues of records that the rules must evaluate again. Records that do not fit into one entry stay
+// queued for the next.
 type dirty struct {
-	// dirtyOrphans has the names of peers whose orphans may have changed. A name that ends with a subscription limits
-	// the work to that orphan.
+	// dirtyOrphans queues the orphans to evaluate. A key is a peer's name, for all its orphans, or that name plus one
+	// subscription.
 	dirtyOrphans btree.Set[string]
 	// dirtyPeers has the changed peers, in the order of their changes.
 	dirtyPeers []DirtyPeer
@@ -126,8 +127,8 @@ func (d *Draft) DirtyPeers() iter.Seq[DirtyPeer] {
 	}
 }
 
-// maxChangedAtOnce bounds the subscriptions of one DirtyPeer. Each may cause a write, and all of those must fit into
-// one entry.
+// maxChangedAtOnce limits the subscriptions in one DirtyPeer. Each subscription may cause a write, and those writes
+// must fit into one entry.
 const maxChangedAtOnce = 20
 
 // MarkPeer queues a peer for the rules, with the subscriptions that it began or ceased to serve.
@@ -148,8 +149,8 @@ func (d *Draft) WrittenPeers() []string { return d.writtenPeers }
 // WrittenElections returns the names of the elections that the entry wrote.
 func (d *Draft) WrittenElections() []string { return d.writtenElections }
 
-// Handovers returns the groups whose orphans or claims the entry changed. It may have duplicates.
-func (d *Draft) Handovers() []string { return d.handovers }
+// Takeovers returns the groups whose orphans or claims the entry changed. It may have duplicates.
+func (d *Draft) Takeovers() []string { return d.takeovers }
 
 // ChangedReplies returns the names of the peers whose claims, assignments, directives or placements the entry changed.
 // It may have duplicates.
@@ -164,8 +165,8 @@ func (d *Draft) Granted() []*Placement { return d.granted }
 // Assigned returns the assignments that the entry created.
 func (d *Draft) Assigned() []*Assignment { return d.assigned }
 
-// DirtyOrphans pops and yields the peers whose orphans the rules must evaluate again, including peers that the caller
-// marks meanwhile. The function that comes with each peer reports which subscriptions are affected.
+// DirtyOrphans pops and yields the names of the peers whose orphans are queued. With each name comes a function that
+// reports whether a subscription's orphan is queued.
 func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool] {
 	return func(yield func(string, func(string) bool) bool) {
 		for first := range popAll(&d.dirtyOrphans) {
@@ -227,7 +228,8 @@ func (d *Draft) Open(now time.Time) {
 // Full reports whether the entry is full. The rules then leave their remaining work for the next entry.
 func (d *Draft) Full() bool { return d.reaches(fullRecords, fullBytes) }
 
-// HalfFull reports whether the entry takes no more commands. The remaining room is for the rules.
+// HalfFull reports whether the entry is too large for another command. The remaining room is reserved for timeouts and
+// other background work.
 func (d *Draft) HalfFull() bool { return d.reaches(commandRecords, commandBytes) }
 
 func (d *Draft) reaches(records, bytes int) bool {

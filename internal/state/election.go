@@ -18,7 +18,7 @@ type Election struct {
 	// RenewedAt is the last renewal of an ended term. Renewals of an active term are not stored.
 	RenewedAt time.Time `json:"renewed_at,omitzero"`
 	EndedAt   time.Time `json:"ended_at,omitzero"`
-	// Grouped is false if version 4dae72d granted the term. That version ignored a group in the request body.
+	// Grouped is false only for a term from the old version 4dae72d, which ignored the group in a request's body.
 	Grouped bool `json:"grouped,omitempty"`
 }
 
@@ -50,7 +50,8 @@ func newElections() Elections {
 // Count counts the elections in a state.
 func (t *Elections) Count(s model.ElectionState) int { return t.span(t.byState, "", string(s)).count() }
 
-// Select lists the elections of a group ("" for all) in some states (none for all), by name.
+// Select lists a group's elections in the given states, sorted by name. An empty group selects all groups. If no state
+// is given, any state matches.
 func (t *Elections) Select(group string, states ...model.ElectionState) List[*Election] {
 	return inStates(t.span(t.byState, group), states, t.readName)
 }

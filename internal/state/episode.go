@@ -18,10 +18,10 @@ type Episode struct {
 	// Intent and Deadline are copies from the peer's drain, so that they outlive it. They are zero without a drain.
 	Intent   model.Intent `json:"intent,omitempty"`
 	Deadline time.Time    `json:"deadline,omitzero"`
-	// LastSeen is the arrival of the peer's last heartbeat before it left.
+	// LastSeen is when the peer's last heartbeat had arrived, as of its latest change of status.
 	LastSeen time.Time `json:"heard,omitzero"`
-	// DelayedUntil is when the delayed orphans open, or zero. The rules delay the orphans of a stale peer if it flaps,
-	// or if half of its group turned stale at once.
+	// DelayedUntil is the time until which the episode's orphans are not announced, or zero. They are delayed if the
+	// peer is flapping, or if half of its group turned stale at once.
 	DelayedUntil time.Time `json:"held_until,omitzero"`
 	// Orphans has at most one orphan for each subscription, resolved ones included.
 	Orphans []Orphan `json:"orphans,omitempty"`
@@ -42,8 +42,8 @@ type Orphan struct {
 	State model.OrphanState `json:"state"`
 	// Reason explains why the orphan was dismissed. It is "" for every other resolution.
 	Reason string `json:"reason,omitempty"`
-	// Dropped is true if the peer stopped serving the subscription without leaving. The orphan's cause is then
-	// "dropped", whatever the episode's cause is.
+	// Dropped is true if the peer stopped serving the subscription while it was healthy, or recovered without it. The
+	// orphan's cause is then "dropped".
 	Dropped bool `json:"dropped,omitempty"`
 }
 
@@ -77,7 +77,8 @@ func (a *Episode) over() bool {
 	return a != nil
 }
 
-// The ranks of several orphans of one subscription. The lowest rank decides which peer is its OrphanOwner.
+// If several peers have an orphan of the same subscription, the orphan with the lowest of these ranks is the current
+// one.
 const (
 	rankOpen     = "0"
 	rankDelayed  = "1"

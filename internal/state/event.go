@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// EntryEvents are the events of one entry. They are stored atomically with its changes, so each event is true and
-// appears once.
+// EntryEvents holds the events of one ledger entry. They are stored in the same write as the changes that they report,
+// so none is lost or repeated.
 type EntryEvents struct {
 	Events []Event `json:"events"`
 }
@@ -20,7 +20,7 @@ type EntryEvents struct {
 type Event struct {
 	JSON json.RawMessage `json:"event"`
 
-	// These fields are copies from JSON, so that filters need not decode it.
+	// These fields repeat parts of the JSON, so that filters need not parse it.
 	ID         string          `json:"-"`
 	Type       model.EventType `json:"-"`
 	Group      string          `json:"-"`
@@ -105,7 +105,7 @@ func EventNumber(name string) uint64 {
 	return n
 }
 
-// EventKey returns a text that identifies an event and sorts oldest first: its entry's number, and its index there.
+// EventKey returns a sortable key for an event, from the number of its entry and its index in that entry.
 func EventKey(number uint64, i int) string { return padded(number, 20) + "-" + padded(uint64(i), 6) }
 
 // parseEventKey returns the name of the event's entry, and the event's index in it.
@@ -130,7 +130,7 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 	data.By = d.Actor
 	e := model.Event{
 		ID: fmt.Sprintf("evt_%d_%d", d.Number, len(d.emitted)), Type: t, Data: data, Traceparent: d.Cause,
-		// The JSON has microseconds, and the next leader reads the time from there.
+		// The stored JSON has only microseconds. Truncating here keeps the time the same after a reload.
 		Timestamp: d.Now.UTC().Truncate(time.Microsecond),
 	}
 	text, err := json.Marshal(e)

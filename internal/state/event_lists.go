@@ -29,7 +29,7 @@ type EventSelection struct {
 	types []span
 }
 
-// Select returns the events of a group and an instance id ("" for any) whose type keep accepts.
+// Select returns the events that match a group, an instance id and a type filter. An empty group or id matches any.
 func (e *Events) Select(group, id string, keep func(model.EventType) bool) EventSelection {
 	s := EventSelection{table: e}
 	for t, in := range e.span(e.byFilter, group, id).branches() {
@@ -41,8 +41,8 @@ func (e *Events) Select(group, id string, keep func(model.EventType) bool) Event
 	return s
 }
 
-// Entries yields the selected entries, starting at the number from. Each comes with all its events, so the caller must
-// filter again.
+// Entries yields the entries that have a selected event, starting at the given entry number. An entry may also have
+// other events, so the caller must filter again.
 func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64, []Event] {
 	seek := s.table.indexes[s.table.byFilter].set.Descend
 	nearest := slices.Max[[]string]

@@ -5,22 +5,22 @@ import (
 	"time"
 )
 
-// Fleet records when the placed workers of a group last changed. The rules rebalance only after a calm period. The
-// record exists while the group has such workers.
+// Fleet tracks how recently a group's workers joined or left, because the rules rebalance only after a calm period. It
+// exists while the group has workers that send can_serve.
 type Fleet struct {
 	Group string `json:"group"`
 	// ChangedAt is when a worker last joined, left or began to drain.
 	ChangedAt time.Time `json:"changed_at"`
-	// RestlessSince is the start of the current series of changes, which have been less than 30 s apart.
+	// RestlessSince is when the workers began to change without a calm period in between.
 	RestlessSince time.Time `json:"restless_since"`
 	// MixedSince is the time since which the workers run several versions, as in a rollout. It is zero otherwise.
 	MixedSince time.Time `json:"mixed_since,omitzero"`
-	// GatheringSince is when the first worker joined, while placement still waits for more workers. It is zero
-	// afterwards.
+	// GatheringSince is when the first worker joined. It is set only while placement waits for more workers to join.
 	GatheringSince time.Time `json:"gathering_since,omitzero"`
 	// Newest is the version of the worker that joined last.
 	Newest string `json:"newest,omitempty"`
-	// Due is the end of the wait for more workers, or else of the calm period. It is zero after both.
+	// Due is the fleet's next deadline: the end of the wait for more workers, or the end of the calm period. It may be
+	// zero.
 	Due time.Time `json:"due,omitzero"`
 	// VoidTokens is set after a restore of the store. The group's fencing tokens up to this value must be replaced,
 	// because a higher one may be in use.
@@ -53,7 +53,8 @@ func (d *Draft) PutFleet(group string, f *Fleet) {
 	d.dirtyBalance.Insert(group)
 }
 
-// VoidTokens makes the rules replace a group's fencing tokens up to upTo. The group must have a Fleet.
+// VoidTokens invalidates a group's fencing tokens up to a value, so that the rules replace them. The group must have a
+// Fleet.
 func (d *Draft) VoidTokens(group string, upTo uint64) {
 	f := *d.Fleets.Get(group)
 	f.VoidTokens = upTo

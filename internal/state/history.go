@@ -8,16 +8,17 @@ import (
 // StaleGroup counts the peers of a group that turn stale within one timeout, to detect mass staleness.
 type StaleGroup struct {
 	Group string `json:"group"`
-	// Until is the end of the window. A peer that turns stale later begins a new window.
+	// Until is when this count expires. A peer that turns stale after that starts a new count.
 	Until time.Time `json:"until"`
-	// Peers counts the group's peers that are healthy, or turned stale in this window. Stale counts the latter.
+	// Peers is the size of the group: its healthy peers plus Stale.
 	Peers int `json:"peers"`
+	// Stale counts the peers that have turned stale since the record was created.
 	Stale int `json:"stale"`
 	// DelayedUntil is set once half of the peers are stale. Their orphan events are delayed until then.
 	DelayedUntil time.Time `json:"held_until,omitzero"`
 }
 
-// StaleGroups is the table of the current windows of staleness, keyed by group.
+// StaleGroups is the table of the groups in which peers have recently turned stale, keyed by group.
 type StaleGroups struct {
 	Table[StaleGroup]
 
@@ -41,10 +42,10 @@ func (t *StaleGroups) Delayed() iter.Seq[string] { return t.listed(t.delayed) }
 // Over yields the records whose window has ended.
 func (t *StaleGroups) Over(now time.Time) iter.Seq[*StaleGroup] { return due(&t.Table, t.byEnd, now) }
 
-// PutStaleGroup writes a group's window of staleness.
+// PutStaleGroup writes a group's count of recently stale peers.
 func (d *Draft) PutStaleGroup(w *StaleGroup) { put(d, &d.StaleGroups.Table, w.Group, w) }
 
-// ForgetStaleGroup deletes a group's window of staleness.
+// ForgetStaleGroup deletes a group's count of recently stale peers.
 func (d *Draft) ForgetStaleGroup(group string) { put(d, &d.StaleGroups.Table, group, nil) }
 
 // Past is an ended episode of a peer. It is kept so that resolved orphans can still be listed.

@@ -43,7 +43,7 @@ func PeerName(k model.PeerKey) string { return Name(k.Group, k.InstanceID) }
 // LastPart returns the last part of a name.
 func LastPart(name string) string { return name[strings.LastIndex(name, sep)+1:] }
 
-// prefixOf returns the prefix of all names that begin with these parts and have more.
+// prefixOf joins parts and appends the separator. The result is a prefix of every longer name with these parts.
 func prefixOf(parts []string) string {
 	if len(parts) == 0 {
 		return ""
@@ -74,5 +74,5 @@ func parseKey(stored string) (family, name string, err error) {
 	return family, Name(parts...), nil
 }
 
-// after returns a key that sorts after all names whose first part is part, and before the next first part.
+// after returns the lowest key that sorts after all names that start with the given part.
 func after(part string) string { return part + "\x01" }

@@ -66,7 +66,8 @@ func (s *State) IsPlanned(o OrphanRef) bool {
 // takeoverFlags encodes whether an orphan is claimed and whether it is planned, as a part of its index key.
 func (s *State) takeoverFlags(o OrphanRef) string { return flags(s.IsClaimed(o), s.IsPlanned(o)) }
 
-// orphanClass has the properties by which the index groups orphans, apart from their takeoverFlags.
+// orphanClass has the properties of an orphan that are part of its index key. A list can filter by them without reading
+// records.
 type orphanClass struct {
 	state         model.OrphanState
 	cause         model.Status
@@ -79,8 +80,8 @@ func (o OrphanRef) class() orphanClass {
 	}
 }
 
-// keys calls list with the three index keys of an orphan: under its subscription, under its group, and among all. name
-// is the record that has the orphan, and i is its index there.
+// keys passes an orphan's three index keys to list: for lookups by subscription, by group, and over all groups. The
+// orphan is at index i of the named record.
 func (o OrphanRef) keys(name string, i int, taken string, list func(string)) {
 	c := o.class()
 	class := flags(c.past, c.running) + taken + string(c.state) + string(c.cause)
@@ -92,13 +93,13 @@ func (o OrphanRef) keys(name string, i int, taken string, list func(string)) {
 	list(anyGroup)
 }
 
-// orphansIn returns the index keys of a subscription's orphans in a group, with one branch for each class. A
-// subscription of "" selects all. Only then may the group be "" too.
+// orphansIn returns the range of index keys for the orphans of a subscription in a group. An empty subscription selects
+// the whole group. If both are empty, it selects all orphans.
 func (s *State) orphansIn(subscription, group string) span {
 	return span{keys: s.orphans}.under(subscription, group)
 }
 
-// readOrphan returns a function that converts an index key of the class into a sort key and an orphan.
+// readOrphan returns a function that looks up the orphan for an index key, and returns it with its sort key.
 func (s *State) readOrphan(class string) func(string) (string, OrphanRef) {
 	return func(key string) (string, OrphanRef) {
 		sortKey, rest, _ := strings.Cut(key, sep)
@@ -152,7 +153,7 @@ func (s *State) indexTakeover(group, sub string) {
 		if o.State == model.OrphanResolved { // resolved orphans sort last
 			return
 		}
-		// The index does not know the old flags, so this deletes the keys of each combination.
+		// The orphan's previous flags are unknown, so delete its keys for every possible value.
 		for _, before := range allTakeoverFlags {
 			o.keys(p.Name(), i, before, s.orphans.Delete)
 		}
@@ -160,9 +161,10 @@ func (s *State) indexTakeover(group, sub string) {
 	}
 }
 
-// Orphans lists the orphans of a group ("" for all) that keep accepts, newest first. keep is called with only one
-// orphan of each class. So it may test only the state, the cause, Running, IsClaimed, IsPlanned, and whether Peer is
-// nil.
+// Orphans lists a group's orphans that pass a filter, newest first. An empty group selects all groups.
+//
+// For speed, the filter is called with only one example of each orphanClass. So it may test only the state, the cause,
+// Running, IsClaimed, IsPlanned, and whether Peer is nil.
 func (s *State) Orphans(group string, keep func(OrphanRef) bool) List[OrphanRef] {
 	return s.selectOrphans(s.orphansIn("", group), keep, listOf)
 }

@@ -19,33 +19,34 @@ type Peer struct {
 	Status model.Status `json:"status"`
 	// Since is when the peer entered its Status.
 	Since time.Time `json:"since"`
-	// LastSeen is the arrival of the last heartbeat that changed the record. Package presence knows the later ones.
-	// It is zero if the peer has only sent a shutdown notification.
+	// LastSeen is the arrival of the peer's last heartbeat, as of the record's last change. Package presence has the
+	// current value. It is zero if the peer has never sent one.
 	LastSeen time.Time `json:"heard,omitzero"`
 
 	// Incarnation identifies the current process under this instance id. It is "" if the peer sends none.
 	Incarnation string `json:"incarnation,omitempty"`
 	// Earlier lists the incarnations that the current one replaced, the newest last.
 	Earlier []string `json:"earlier,omitempty"`
-	// Began is the timestamp, by the sender's clock, of the heartbeat with which Incarnation replaced an earlier one.
+	// Began is the sender's timestamp on the first heartbeat after a restart.
 	Began time.Time `json:"began,omitzero"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
 	StartedAt time.Time `json:"started_at,omitzero"`
-	// IDConflict is set if an earlier process still sends heartbeats under the same instance id.
+	// IDConflict is set once a replaced process has sent a heartbeat under this instance id. The next restart clears
+	// it.
 	IDConflict *IDConflict `json:"id_conflict,omitempty"`
 
 	// Reported lists the subscriptions of the newest heartbeat.
 	Reported []string `json:"reported,omitempty"`
-	// Serves lists the subscriptions that the peer is responsible for. For a healthy peer, these are the reported ones
-	// and those that it is still stopping. For any other peer, these are the ones that it had when it left.
+	// Serves lists the subscriptions that the peer is responsible for. A healthy peer serves those that it reports or
+	// is still stopping. A departed peer keeps its last list, or that of its shutdown notification.
 	Serves []string          `json:"serves,omitempty"`
 	Labels map[string]string `json:"labels,omitempty"`
 	// Pending lists the subscriptions that the peer is starting or stopping.
 	Pending []string `json:"pending,omitempty"`
 	// Drops lists the subscriptions that the peer no longer serves, and that are not orphans yet.
 	Drops []Drop `json:"drops,omitempty"`
-	// Yields has a rank above 0 for each subscription that the peer still reports after another peer took it over.
-	// If several peers report a subscription, the one with the lowest rank owns it.
+	// Yields marks the subscriptions that the peer still reports although another peer took them over. The values are
+	// ranks from 1. Of the peers that report a subscription, the one with the lowest rank owns it.
 	Yields map[string]int `json:"yields,omitempty"`
 	// Worker is nil unless the peer sends can_serve.
 	Worker *Worker `json:"worker,omitempty"`
@@ -59,8 +60,8 @@ type Peer struct {
 	Undone *Drain `json:"undone,omitempty"`
 	// Overdue is true if the peer still reports work after its drain deadline. The status is then terminated.
 	Overdue bool `json:"overdue,omitempty"`
-	// WorkFinished is true if a terminated peer has stopped working: it reported that, or its heartbeats timed out.
-	// The next owners of its subscriptions wait for this. It is false in every other status.
+	// WorkFinished is true if a terminated peer has reported that it stopped, or its heartbeats have timed out. The
+	// next owners of its subscriptions wait for that. A later heartbeat with work clears it again.
 	WorkFinished bool `json:"quiet,omitempty"`
 	// HandsOver is true if the newest heartbeat of the current drain listed all subscriptions that still run.
 	// Other peers may then take over the unlisted ones at once. It is false without a drain.
@@ -72,7 +73,7 @@ type Peer struct {
 	Flapping bool `json:"flapping,omitempty"`
 	// Delays counts how often the peer's orphan events were delayed since it began to flap.
 	Delays int `json:"holds,omitempty"`
-	// Stuck is set while the peer has work in flight and makes no progress.
+	// Stuck is set once the peer has had work in flight for the group's StuckAfter without progress.
 	Stuck *Stuck `json:"stuck,omitempty"`
 
 	// Episodes counts the episodes that the peer has had.
@@ -85,8 +86,8 @@ type Peer struct {
 // Drop is a subscription that a peer stopped serving while no other peer served it. It becomes an orphan after a delay.
 type Drop struct {
 	Subscription string `json:"subscription"`
-	// Due is when the drop becomes an orphan. It is zero if a shutdown notification with an empty list retired the
-	// subscription. The drop then waits until the peer reports "finished".
+	// Due is when the subscription becomes an orphan. It is zero if a shutdown notification listed no subscriptions.
+	// The subscription then becomes an orphan only when the peer reports "finished".
 	Due time.Time `json:"due,omitzero"`
 }
 
@@ -118,7 +119,7 @@ type Drain struct {
 	Incarnation string `json:"incarnation,omitempty"`
 	// FinishedAt is when the process reported that it has no work left, or zero. If set, the status is terminated.
 	FinishedAt time.Time `json:"finished_at,omitzero"`
-	// Final is true if a notification, and not only a heartbeat, reported the end. FinishedAt is then set.
+	// Final is true if the peer sent a shutdown notification with "finished". FinishedAt is then set.
 	Final bool `json:"final,omitempty"`
 	// Unconfirmed is true if the notification may not be from the current process, as with a node's termination notice.
 	// If that process keeps working after the deadline, the peer rejoins.
@@ -150,14 +151,14 @@ func (p *Peer) Leaving() bool {
 	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated && !p.WorkFinished
 }
 
-// HasTimeout reports whether the heartbeat timeout applies to the peer. A draining peer has its deadline instead. A
-// placed worker is the exception, because it sends heartbeats until it has finished.
+// HasTimeout reports whether missing heartbeats can change the peer's record. That is not so for a stale or stopped
+// peer. A draining peer times out only if it sends can_serve.
 func (p *Peer) HasTimeout() bool {
 	return p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished || p.Placed()
 }
 
-// EndUncertain reports whether the peer's drain deadline has passed, and no heartbeat or timeout has shown yet whether
-// it still works.
+// EndUncertain reports whether a terminated peer may still be working, although it is not known to be overdue. That is
+// usual just after the drain deadline.
 func (p *Peer) EndUncertain() bool {
 	return p.Status == model.StatusTerminated && !p.WorkFinished && !p.Overdue
 }

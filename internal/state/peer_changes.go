@@ -22,7 +22,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	d.markPlacements(name, old, p, changed)
 	group := cmp.Or(p, old).Group
 	if old.origin().Episode != nil || p.origin().Episode != nil {
-		d.handovers = append(d.handovers, group)
+		d.takeovers = append(d.takeovers, group)
 	}
 	for _, sub := range slices.Concat(changed, old.orphaned(), p.orphaned()) {
 		if by := d.Peers.OrphanOwner(group, sub); by != nil {
@@ -39,8 +39,8 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	}
 }
 
-// markClaims queues the active claims that a change of a peer may affect: its own, and those on subscriptions that it
-// serves or left behind.
+// markClaims queues the active claims that a change of a peer may affect. These are the peer's own claims, and the
+// claims on its subscriptions and orphans.
 func (d *Draft) markClaims(name string, old, p *Peer) {
 	if d.Claims.Active() == 0 {
 		return

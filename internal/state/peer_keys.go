@@ -10,7 +10,8 @@ import (
 
 // This file derives the keys of the indexes and tallies of Peers from a peer's record.
 
-// The index byServed has two branches for each subscription: the peers that serve it, and those that did.
+// Each key of the index byServed has one of these two marks. They separate a subscription's current peers from its
+// former ones.
 const (
 	serving = ""
 	served  = "-"
@@ -20,7 +21,8 @@ func (p *Peer) servedKeys(list func(key ...string)) {
 	p.eachListed(func(sub, as string) { list(sub, as) })
 }
 
-// eachListed calls list for each subscription that the peer serves or did serve, with its branch of byServed.
+// eachListed calls list for each subscription that the peer serves now or served before. The second argument says which
+// of the two applies.
 func (p *Peer) eachListed(list func(sub, as string)) {
 	as := serving
 	if p.Status != model.StatusHealthy {
@@ -165,7 +167,7 @@ func (p *Peer) countConditions(count func(n int, of ...string)) {
 	}
 }
 
-// The counters of conditionCounts.
+// These are the keys under which peers and their orphans are counted for each group.
 const (
 	overdue      = "overdue"
 	endUncertain = "end uncertain"
@@ -175,7 +177,7 @@ const (
 	dismissed    = "dismissed"
 )
 
-// The counters of workerCounts.
+// These are the keys under which the workers that send can_serve are counted for each group.
 const (
 	living   = "living"
 	healthy  = "healthy"
@@ -195,7 +197,7 @@ func (p *Peer) countWorkers(count func(n int, of ...string)) {
 	}
 }
 
-// indexPeer updates the indexes that combine peers with other tables, after a peer's record was replaced.
+// indexPeer updates the indexes of orphans, worker loads and groups after a peer's record has changed.
 func (s *State) indexPeer(name string, old, p *Peer) {
 	s.indexEpisode(name, old.origin(), p.origin())
 	s.indexUnattended(old, p)

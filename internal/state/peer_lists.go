@@ -7,14 +7,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// class encodes the peer's status and flags as one key. The indexes group peers by it, so that lists can filter without
-// reading them.
+// class encodes the peer's status and flags as one string. It is part of the index keys, so a list can filter by status
+// without reading records.
 func (p *Peer) class() string {
 	return string(p.Status) + flags(p.Leaving(), p.Overdue, p.Stuck != nil, p.Flapping, p.HasOrphans())
 }
 
-// classKeys indexes a peer by class under each of its labels, and under the empty label for lists without a label
-// filter.
+// classKeys indexes a peer once for each of its labels, and once more for lists without a label filter.
 func (p *Peer) classKeys(list func(key ...string)) {
 	class := p.class()
 	list("", "", class)
@@ -23,9 +22,9 @@ func (p *Peer) classKeys(list func(key ...string)) {
 	}
 }
 
-// Classes splits the peers of a group that have a label's value into lists, each sorted by name. "" matches any group,
-// and an empty label any peer. The peers of one list agree in Status, Leaving, Overdue, Stuck, Flapping and HasOrphans.
-// Each list comes with its first peer as an example.
+// Classes splits a group's peers with label=value into classes, and yields each as an example peer and a sorted list.
+// The peers of a class have the same status and the same flags, such as Overdue and Stuck. An empty group or label
+// matches all peers.
 func (t *Peers) Classes(group, label, value string) iter.Seq2[*Peer, List[*Peer]] {
 	return func(yield func(*Peer, List[*Peer]) bool) {
 		for _, in := range t.span(t.byClass, label, value).branches() {
@@ -37,8 +36,8 @@ func (t *Peers) Classes(group, label, value string) iter.Seq2[*Peer, List[*Peer]
 	}
 }
 
-// Select lists the peers of a group with a label's value that keep accepts, by name. keep is called with only one peer
-// of each class: see Classes.
+// Select lists a group's peers with label=value that pass a filter, sorted by name. The filter is called with only one
+// example of each class, so it may test only the status and the flags.
 func (t *Peers) Select(group, label, value string, keep func(*Peer) bool) List[*Peer] {
 	var lists []List[*Peer]
 	for p, list := range t.Classes(group, label, value) {
@@ -62,8 +61,7 @@ const (
 	rankTerminated = "5"
 )
 
-// Urgency returns the two keys by which peers are sorted for an operator: a rank, and within some ranks a time.
-// All peers of one class have the same rank.
+// Urgency returns the sort keys that put the peers which need attention first: a rank, and for some ranks also a time.
 func (p *Peer) Urgency() (rank, since string) {
 	switch {
 	case p.Leaving() && p.Drain != nil:
@@ -87,7 +85,7 @@ func (p *Peer) urgencyKeys(list func(key ...string)) {
 	}
 }
 
-// MostUrgent lists the peers of a group that keep accepts, in the order of Urgency.
+// MostUrgent lists a group's peers that pass a filter, the most urgent first.
 func (t *Peers) MostUrgent(group string, keep func(*Peer) bool) List[*Peer] {
 	var lists []List[*Peer]
 	for p, list := range t.Classes(group, "", "") {
@@ -106,7 +104,7 @@ func (t *Peers) MostUrgent(group string, keep func(*Peer) bool) List[*Peer] {
 	return Union(lists...)
 }
 
-// Serving lists the healthy peers that serve a subscription, in a group or, for "", in all.
+// Serving lists the healthy peers that serve a subscription. An empty group selects all groups.
 func (t *Peers) Serving(group, subscription string) List[*Peer] {
 	return listOf(t.span(t.byServed, subscription, serving).inGroup(group), t.readName)
 }

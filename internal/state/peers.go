@@ -75,7 +75,7 @@ func (t *Peers) ServedBy(group, subscription string) iter.Seq[string] {
 	return t.span(t.byServed, subscription, serving).inGroup(group).from("")
 }
 
-// Served reports whether a healthy peer serves a subscription. It ignores the peer whose name is except.
+// Served reports whether a healthy peer serves a subscription. One peer can be excluded by its name.
 func (t *Peers) Served(group, subscription, except string) bool {
 	for name := range t.ServedBy(group, subscription) {
 		if name != except {
@@ -85,8 +85,8 @@ func (t *Peers) Served(group, subscription, except string) bool {
 	return false
 }
 
-// OrphanOwner returns the peer that has an orphan of a subscription, or nil. If several have one, it prefers open
-// orphans to delayed ones, delayed to resolved ones, and then the newest.
+// OrphanOwner returns the peer that left a subscription behind, or nil. If several did, an open orphan wins over a
+// delayed one, and that over a resolved one. Among equals, the newest wins.
 func (t *Peers) OrphanOwner(group, subscription string) *Peer {
 	return first(&t.Table, t.byOrphan, subscription, group)
 }
@@ -112,8 +112,8 @@ func (t *Peers) withOrphanOf(group, subscription string) iter.Seq[*Peer] {
 	}
 }
 
-// LastToLeave returns the leaving peer in a status that may work on a subscription for longest, or nil. Among draining
-// peers, it has the latest deadline. Among terminated peers, it terminated last.
+// LastToLeave looks at the peers with the given status that may still run a subscription. It returns the one whose
+// drain ends last, or nil.
 func (t *Peers) LastToLeave(group, subscription string, as model.Status) *Peer {
 	return first(&t.Table, t.byLeaving, group, subscription, string(as))
 }
@@ -128,8 +128,8 @@ func (t *Peers) DrainingBeyond(at time.Time) iter.Seq[*Peer] {
 	return between(&t.Table, t.byDeadline, timeKey(at), EventName(math.MaxUint64))
 }
 
-// OldestRemovable returns the peer of a group ("" for all) that left first, among those that have stopped and have no
-// unresolved orphan. It returns nil if there is none.
+// OldestRemovable returns the peer that left longest ago and may be deleted, or nil. Such a peer has stopped, and has
+// no unresolved orphan. An empty group selects all groups.
 func (t *Peers) OldestRemovable(group string) *Peer {
 	return first(&t.Table, t.byRemovable, group)
 }

@@ -30,8 +30,8 @@ type Placement struct {
 	Last string `json:"last,omitempty"`
 	// Token is the fencing token of the most recent grant. It never decreases, and stays while the phase is free.
 	Token uint64 `json:"token,omitempty"`
-	// Listed is the revision of the owner's list that added the subscription (starting, serving) or removed it
-	// (stopping). A heartbeat confirms a start or a stop only if it follows this revision or a later one.
+	// Listed is the revision in which the subscription was added to or removed from the owner's list. Only a heartbeat
+	// that has seen this revision can confirm the start or the stop.
 	Listed uint64 `json:"listed,omitempty"`
 	// Next is the instance id of the worker that will get the subscription after the stop, or "" if none is chosen.
 	// The subscription already counts towards that worker's load. Next is always "" while starting and serving.
@@ -43,14 +43,14 @@ type Placement struct {
 	// The rules do not wait for these processes, even if they still report the subscription.
 	Abandoned []Process `json:"abandoned,omitempty"`
 
-	// NotBefore is the earliest time of the next grant, after a failed start, several crashes or the owner's departure.
-	// It is zero if there is no such wait, and always while starting and serving.
+	// NotBefore is the earliest time at which the subscription gets a new owner. It is set after a failed start, after
+	// repeated crashes, and by return_within. It is always zero while starting and serving.
 	NotBefore time.Time `json:"not_before,omitzero"`
 	// Returns is true while the subscription waits for its last owner to restart (return_within). That worker may get
 	// it before NotBefore. Returns is true only while the phase is free.
 	Returns bool `json:"returns,omitempty"`
-	// Waiting is true if the subscription needs a new owner and no worker fits. The rules try again when a worker gets
-	// room. Either the phase is free, or the owner is draining.
+	// Waiting is true if the subscription could not get a new owner yet, although a worker offers it. The rules try
+	// again when a worker joins or gets room. Either the phase is free, or the owner is draining.
 	Waiting bool `json:"waiting,omitempty"`
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
@@ -61,17 +61,18 @@ type Placement struct {
 	FailedOn string `json:"failed_on,omitempty"`
 	// Failure is the reason why the latest start failed. It is set together with FailedOn.
 	Failure string `json:"failure,omitempty"`
-	// Losses lists the owners that crashed recently while they ran the subscription: at most three, the newest last.
+	// Losses lists up to three owners that crashed while they ran the subscription, the newest last. Each grant and
+	// each crash removes those older than ten minutes.
 	Losses []OwnerLoss `json:"losses,omitempty"`
-	// Resting is true if the subscription may have crashed several owners, so no worker gets it for now.
-	// The rest ends at NotBefore. If NotBefore is zero, only an operator ends it.
+	// Resting is true while the subscription is kept from all workers, because it may have crashed several owners. That
+	// ends at NotBefore. If NotBefore is zero, only an operator can end it.
 	Resting bool `json:"resting,omitempty"`
-	// Rests counts the consecutive rests. Each rest lasts twice as long as the previous one.
+	// Rests counts how often in a row Resting was set. Each time, it lasts twice as long.
 	Rests int `json:"rests,omitempty"`
 	// Crashed is true if the most recent owner ended without a drain. The next grant clears it.
 	Crashed bool `json:"crashed,omitempty"`
-	// Retired is true if the subscription is no longer declared or offered. The record then stays, in the phase free,
-	// only until the subscription's orphans are resolved.
+	// Retired is true while a free subscription that is no longer needed waits for its orphans to be resolved. The
+	// rules then delete the record.
 	Retired bool `json:"retired,omitempty"`
 
 	// DownSince is the time since which no worker serves the subscription. It is zero while it is served or paused.
@@ -97,7 +98,7 @@ type OwnerLoss struct {
 	Version string    `json:"version,omitempty"`
 }
 
-// Suspect reports whether two or more recent owners crashed, so that the subscription itself may be the cause.
+// Suspect reports whether Losses has two or more crashed owners. The subscription itself may then be the cause.
 func (x *Placement) Suspect() bool { return len(x.Losses) >= 2 }
 
 // Name returns the key of the record in its table.
@@ -106,7 +107,8 @@ func (x *Placement) Name() string { return Name(x.Group, x.Subscription) }
 // Owned reports whether the subscription has an owner, including one that has yet to stop it.
 func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree }
 
-// Avoids reports whether other workers are preferred to p: the subscription failed to start on p, or still hangs there.
+// Avoids reports whether the subscription should rather not go to the worker p, because it failed to start there or
+// still hangs there.
 func (x *Placement) Avoids(p *Peer) bool {
 	return x.FailedOn == p.ID || slices.Contains(x.Abandoned, p.Process()) && p.Runs(x.Subscription)
 }

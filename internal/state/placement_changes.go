@@ -60,8 +60,8 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	}
 }
 
-// unsettled returns the subscriptions whose placement any change of this peer may affect: the pending, orphaned and
-// dropped ones. For a placed or departed peer, it adds the reported ones.
+// unsettled returns the subscriptions that must be evaluated again whenever this peer changes. These are its pending,
+// orphaned and dropped ones. For a worker with can_serve or a departed peer, they include the reported ones.
 func (p *Peer) unsettled() []string {
 	if p == nil {
 		return nil
@@ -164,8 +164,8 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 // MarkPlacement queues a subscription's placement for the rules.
 func (d *Draft) MarkPlacement(name string) { d.dirtyPlacements.Insert(name) }
 
-// DirtyPlacements pops and yields the names of the queued placements, and then yields those whose deadline has passed.
-// A write queues its placement again, so the caller must bound the loop.
+// DirtyPlacements yields the names of the placements to evaluate: first the queued ones, and then those whose deadline
+// has passed. Writing a placement queues it again, so the caller must limit the loop.
 func (d *Draft) DirtyPlacements() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		popAll := func() bool {

@@ -10,12 +10,12 @@ type Placements struct {
 	conditionCounts, loadCounts                         tallyID
 }
 
-// The counters of the tallies, apart from the conditions.
+// These are the keys under which placements are counted for each group and each worker.
 const (
-	moving      = "moving"
-	suspects    = "suspects"
-	listedNames = "names"
-	listedBytes = "bytes"
+	inTransition = "in transition"
+	suspects     = "suspects"
+	listedNames  = "names"
+	listedBytes  = "bytes"
 )
 
 func newPlacements() Placements {
@@ -49,7 +49,7 @@ func newPlacements() Placements {
 			count(1, group, string(x.Condition()))
 		}
 		if x.Owned() && x.Phase != model.PhaseServing {
-			count(1, x.Group, moving)
+			count(1, x.Group, inTransition)
 		}
 	})
 	t.loadCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
@@ -68,13 +68,16 @@ func newPlacements() Placements {
 	return t
 }
 
-// In counts a group's subscriptions that are in a condition. "" stands for all groups, and for any condition.
+// In counts a group's subscriptions in one condition. An empty group selects all groups, and an empty condition matches
+// any.
 func (t *Placements) In(group string, c Condition) int {
 	return t.counted(t.conditionCounts, group, string(c))
 }
 
-// Moving counts a group's subscriptions that are starting or stopping.
-func (t *Placements) Moving(group string) int { return t.counted(t.conditionCounts, group, moving) }
+// InTransition counts a group's subscriptions that are starting or stopping.
+func (t *Placements) InTransition(group string) int {
+	return t.counted(t.conditionCounts, group, inTransition)
+}
 
 // Load counts the subscriptions that a worker serves, is starting, or will get in a handover.
 func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id) }
@@ -90,7 +93,7 @@ func (t *Placements) ListSize(group, id string) (names, bytes int) {
 	return t.counted(t.loadCounts, group, id, listedNames), t.counted(t.loadCounts, group, id, listedBytes)
 }
 
-// OwnedBy returns the placements that any process with an instance id owns.
+// OwnedBy returns the placements of a worker, including those that an earlier process with its instance id still owns.
 func (t *Placements) OwnedBy(group, id string) (owned []*Placement) {
 	for name := range t.listed(t.byOwner, group, id) {
 		owned = append(owned, t.Get(name))
@@ -98,21 +101,21 @@ func (t *Placements) OwnedBy(group, id string) (owned []*Placement) {
 	return owned
 }
 
-// Confirms reports whether the revisions after from, up to to, tell a worker to start or stop a subscription that is
+// Confirms reports whether a worker's new revision includes a start or a stop that its old revision lacked, and that is
 // still pending.
 func (t *Placements) Confirms(group, id string, from, to uint64) bool {
 	key, found := t.span(t.byUnconfirmed, group, id).first(EventName(from + 1))
 	return found && key < EventName(to+1)
 }
 
-// NextWaiting returns a group's first placement after the name previous that waits for a worker, or nil.
+// NextWaiting returns a group's next placement that waits for a worker, or nil. It starts after the given name.
 func (t *Placements) NextWaiting(group, previous string) *Placement {
 	name, _ := t.span(t.waiting).inGroup(group).first(previous + sep)
 	return t.Get(name)
 }
 
-// Select lists a group's placements that are in one of the conditions, by name. "" is all groups, and no condition is
-// any.
+// Select lists a group's placements in the given conditions, sorted by name. An empty group selects all groups. If no
+// condition is given, any matches.
 func (t *Placements) Select(group string, conditions ...Condition) List[*Placement] {
 	if len(conditions) == 0 {
 		conditions = []Condition{Unserved, Missing, Paused, Served}

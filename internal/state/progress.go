@@ -23,8 +23,8 @@ func due[R any](t *Table[R], index indexID, now time.Time) iter.Seq[*R] {
 	return between(t, index, "", timeKey(now))
 }
 
-// between yields the records whose keys in an index are in the range from..to, inclusive. The caller may change the
-// table meanwhile. The iteration only moves forward, so it yields a record that keeps its key only once.
+// between yields the records whose index keys are within an inclusive range, in order. The caller may change the table
+// meanwhile. A record that keeps its key is yielded only once.
 func between[R any](t *Table[R], index indexID, from, to string) iter.Seq[*R] {
 	return func(yield func(*R) bool) {
 		for {
@@ -64,8 +64,8 @@ func Consume[R comparable](d *Draft, head func() R) iter.Seq[R] {
 	}
 }
 
-// maxRemarked bounds how many names one pass pops beyond those that were queued at its start. Without it, a rule that
-// always queues its own record again would loop for ever.
+// maxRemarked limits how many newly queued records one pass evaluates. Without it, a rule that always queues its own
+// record again would loop for ever.
 const maxRemarked = 10_000
 
 // popAll pops and yields the names of a set in order, including those that the caller adds meanwhile.

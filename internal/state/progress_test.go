@@ -43,7 +43,7 @@ func TestConsume_EndsAtAHeadThatIsNotRemoved(t *testing.T) {
 	assert.Empty(t, slices.Collect(Consume(openDraft(), func() string { return "" })))
 }
 
-func TestDirtyPeersAndClaims_EndIfEachStepMarksItsRecordAgain(t *testing.T) {
+func TestDirtyQueues_TerminateIfARuleRequeuesItsRecord(t *testing.T) {
 	t.Parallel()
 	d, steps := openDraft(), 0
 	d.MarkPeer("a", nil)

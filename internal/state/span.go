@@ -30,7 +30,8 @@ func (t tallyKeys) Ascend(from string, yield func(string) bool) {
 	t.Map.Ascend(from, func(key string, _ int) bool { return yield(key) })
 }
 
-// span is the range of keys that begin with prefix+kept. Its iterators strip prefix from each key, and leave kept.
+// span is a range of index keys with a common prefix.
+// Its iterators remove the field prefix from each key, but leave the field kept in it.
 type span struct {
 	keys         sortedKeys
 	prefix, kept string
@@ -44,7 +45,7 @@ func (t *Table[R]) countedKeys(tally tallyID) span {
 	return span{keys: tallyKeys{t.tallies[tally].counts}}
 }
 
-// under narrows a span to the keys that continue with the given parts.
+// under narrows a span to the keys whose next parts are the given ones.
 func (s span) under(parts ...string) span {
 	// Filters come from users and are not validated like names. One that contains the separator must match nothing.
 	if slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(part, sep) }) {
@@ -54,7 +55,7 @@ func (s span) under(parts ...string) span {
 	return s
 }
 
-// inGroup narrows a span to the keys that continue with a group, which stays in the yielded keys. "" is all groups.
+// inGroup narrows a span to the keys whose next part is the given group. An empty group selects all groups.
 func (s span) inGroup(group string) span {
 	if group != "" {
 		s.keys = s.under(group).keys
@@ -87,7 +88,7 @@ func (s span) first(from string) (string, bool) {
 	return "", false
 }
 
-// branches splits a span by the next part of its keys. It takes one lookup for each branch.
+// branches splits a span by the next part of its keys, like a directory into subdirectories. Each takes one lookup.
 func (s span) branches() iter.Seq2[string, span] {
 	return func(yield func(string, span) bool) {
 		for key, found := s.first(""); found; {
@@ -120,17 +121,17 @@ func listOf[T any](s span, read func(key string) (string, T)) List[T] {
 	}}
 }
 
-// readName is a read function for listOf, for keys that are only a record's name.
+// readName looks up the record for an index key that is only the record's name. That name is also its sort key.
 func (t *Table[R]) readName(name string) (string, *R) { return name, t.Get(name) }
 
-// readSortKey is a read function for listOf, for keys that are a unique sort key followed by a record's name.
+// readSortKey looks up the record for an index key that consists of a sort key and the record's name.
 func (t *Table[R]) readSortKey(key string) (string, *R) {
 	sortKey, name, _ := strings.Cut(key, sep)
 	return sortKey, t.Get(name)
 }
 
-// first returns the first record under the given parts of an index, or nil. The keys must have one more part before the
-// record's name.
+// first returns the record with the lowest index key under the given parts, or nil. The rest of that key must be a sort
+// key and a name.
 func first[R any](t *Table[R], index indexID, parts ...string) *R {
 	for entry := range t.listed(index, parts...) {
 		_, name, _ := strings.Cut(entry, sep)
@@ -139,7 +140,8 @@ func first[R any](t *Table[R], index indexID, parts ...string) *R {
 	return nil
 }
 
-// inStates lists the records of a span whose keys continue with one of the states. If states is empty, it lists all.
+// inStates lists the records of a span that are in the given states. The state must be the next part of the keys. If no
+// state is given, any state matches.
 func inStates[S ~string, T any](s span, states []S, read func(string) (string, T)) List[T] {
 	var lists []List[T]
 	for state, in := range s.branches() {

@@ -27,9 +27,9 @@ type State struct {
 	// orphans indexes the orphans in Peers and Past. Their keys also depend on Claims and Assignments, so no single
 	// table has this index.
 	orphans *btree.Set[string]
-	// unattended has the names of the subscriptions that UnattendedOrphans lists.
+	// unattended has the subscriptions that no peer works on after their orphan was dismissed.
 	unattended *btree.Set[string]
-	// workersByLoad indexes the workers that may get more subscriptions by their load: see loadKeys.
+	// workersByLoad indexes the workers that may get more subscriptions, sorted by their current load.
 	workersByLoad *btree.Set[string]
 	// groups has the groups with peers, or with subscriptions that should run.
 	groups *btree.Set[string]
@@ -130,7 +130,7 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 			return err
 		}
 		t := byFamily[family]
-		// A newer family is stored below an older one, as in "secret/placement/".
+		// Newer kinds of records have a key prefix of two parts, such as "secret/placement".
 		if below, rest, is := strings.Cut(name, sep); is && byFamily[family+"/"+below] != nil {
 			t = byFamily[family+"/"+below]
 			name = rest

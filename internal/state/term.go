@@ -11,12 +11,12 @@ type Gap struct {
 	Began uint64 `json:"began"`
 }
 
-// Terms lists the gaps of the most recent leaders, the current leader's last.
+// Terms lists the entry numbers that each recent leader skipped when it took over, oldest first.
 type Terms struct {
 	Gaps []Gap `json:"gaps"`
 }
 
-// TermLog is the table that holds the single Terms record.
+// TermLog is a table with a single record: the entry numbers that recent leaders skipped.
 type TermLog struct{ Table[Terms] }
 
 const (
@@ -46,7 +46,8 @@ func (t *TermLog) Began() uint64 {
 // restored since, and a higher token may be in use.
 func (t *TermLog) Inherited(token uint64) bool { return token <= t.Began() }
 
-// GapOf returns the gap that contains an entry number. found is false if no gap does.
+// GapOf returns the range of skipped entry numbers that contains a number. found is false if the number was not
+// skipped.
 func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
 	for _, g := range slices.Backward(t.gaps()) {
 		if number > g.After {
@@ -56,8 +57,8 @@ func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
 	return Gap{}, false
 }
 
-// NewestEntry returns the number of the newest entry that exists. It differs from Number only before a term's first
-// entry, when Number lies in a gap.
+// NewestEntry returns the number of the newest stored entry. That is Number, except before a new leader's first entry,
+// when Number is one that was skipped.
 func (s *State) NewestEntry() uint64 {
 	if gap, within := s.Terms.GapOf(s.Number); within {
 		return gap.After
@@ -65,15 +66,15 @@ func (s *State) NewestEntry() uint64 {
 	return s.Number
 }
 
-// BeginTerm adds a new leader's gap to the state in memory. RecordTerm stores it.
+// BeginTerm notes in memory which entry numbers a new leader skips. RecordTerm stores that later.
 func (d *Draft) BeginTerm(g Gap) {
 	earlier := d.Terms.gaps()
 	kept := earlier[max(0, len(earlier)-keptTerms+1):]
 	d.Terms.set(&d.State, termsName, &Terms{Gaps: append(slices.Clone(kept), g)})
 }
 
-// AddGap adds a gap to the encoded records of a store that is being copied. Otherwise the copy's own entries would hide
-// the source's last gap.
+// AddGap adds a range of skipped entry numbers to the records of a store that is being copied. Without it, the copy
+// would forget that the source never used those numbers.
 func AddGap(records map[string][]byte, g Gap) error {
 	d := Draft{State: New()}
 	stored := key(d.Terms.family, termsName)
@@ -87,5 +88,5 @@ func AddGap(records map[string][]byte, g Gap) error {
 	return nil
 }
 
-// RecordTerm adds the gap from BeginTerm to the entry's writes.
+// RecordTerm stores the skipped entry numbers that BeginTerm has noted.
 func (d *Draft) RecordTerm() { put(d, &d.Terms.Table, termsName, d.Terms.Get(termsName)) }

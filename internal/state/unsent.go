@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Unsent lists, for the events of one entry, the webhooks that have not had a first delivery attempt.
+// Unsent records which webhooks still wait for a first delivery attempt of the events in one ledger entry.
 type Unsent struct {
 	Number uint64 `json:"number"`
 	// To maps the index of an event in the entry to the ids of the webhooks.
@@ -94,8 +94,8 @@ func (t *UnsentEvents) Before(webhook, eventKey string) iter.Seq[string] {
 	}
 }
 
-// RemoveUnsent records that an event no longer waits for its first attempt to a webhook. One record can have thousands
-// of such pairs. So it updates only this pair's index keys, and Close encodes the record once.
+// RemoveUnsent notes that an event no longer waits for its first attempt to a webhook. It is called thousands of times
+// for one record. So it updates only the affected index keys, and leaves the encoding to Close.
 func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 	number, at := parseEventKey(eventKey)
 	t := &d.Unsent.Table
@@ -134,13 +134,13 @@ func (d *Draft) recordUnsent() {
 	for _, number := range d.reduced {
 		write(d, &d.Unsent.Table, number, d.Unsent.Get(number))
 	}
-	due := Unsent{Number: d.Number, To: map[int][]string{}}
+	unsent := Unsent{Number: d.Number, To: map[int][]string{}}
 	for i, to := range d.recipients {
 		if len(to) > 0 {
-			due.To[i] = to
+			unsent.To[i] = to
 		}
 	}
-	if len(due.To) > 0 {
-		put(d, &d.Unsent.Table, EventName(d.Number), &due)
+	if len(unsent.To) > 0 {
+		put(d, &d.Unsent.Table, EventName(d.Number), &unsent)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestRemoveUnsent_UpdatesOnlyOnePair(t *testing.T) {
+func TestRemoveUnsent_DoesNotReindexTheWholeRecord(t *testing.T) {
 	var endpoints []string
 	for i := range 100 {
 		endpoints = append(endpoints, fmt.Sprint("wh_", i))

@@ -56,7 +56,7 @@ func (t *Peers) Mixed(group string) bool {
 	return t.countedKeys(t.workerCounts).under(group, versions).count() > 1
 }
 
-// Runners returns peers that may be running a subscription, whether they own it or not. most bounds their number.
+// Runners returns a limited number of the peers that may be running a subscription, whether they own it or not.
 func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
 	add := func(p *Peer) bool {
 		if !slices.Contains(runners, p) {

@@ -107,7 +107,7 @@ func newOffers() Offers {
 	return Offers{newNamesTable("offer", func(o *Offer) (string, []string) { return o.Group, o.CanServe })}
 }
 
-// Has reports whether an offer names a subscription.
+// Has reports whether the offer with this id includes a subscription.
 func (t *Offers) Has(group, id, sub string) bool {
 	return t.indexes[t.bySubscription].set.Contains(Name(group, sub, group, id))
 }
@@ -117,7 +117,7 @@ func (t *Offers) With(group, sub string) iter.Seq[string] {
 	return t.listed(t.bySubscription, group, sub, group)
 }
 
-// Any reports whether an offer names a subscription.
+// Any reports whether any of a group's offers includes a subscription.
 func (t *Offers) Any(group, sub string) bool {
 	_, offered := t.span(t.bySubscription, group, sub).first("")
 	return offered

@@ -11,7 +11,7 @@ import (
 
 const orphansListed = 50
 
-// orphanList lists unserved subscriptions, and the peers that take them over.
+// orphanList lists the orphaned subscriptions, and the peers that take them over.
 func (p *screen) orphanList() []node {
 	list, err := p.Reader.Orphans(p.orphanQuery())
 	p.failed(err)

@@ -250,7 +250,7 @@ func TestScenarioBalanceWaitsAndMovesATenthAtATime(t *testing.T) {
 		assert.Zero(t, f.moves())
 		for range 40 {
 			f.pass(time.Millisecond)
-			assert.LessOrEqual(t, f.stored().Placements.Moving("g"), 4)
+			assert.LessOrEqual(t, f.stored().Placements.InTransition("g"), 4)
 		}
 		assert.Equal(t, 20, f.moves())
 		assert.Equal(t, []int{10, 10, 10, 10}, f.loads())
