@@ -35,11 +35,11 @@ func (c *Coordinator) Health() []model.PartHealth {
 	return append([]model.PartHealth{store}, parts...)
 }
 
-// stuckAfter is the longest that the writer may compute one entry. That usually takes less than a millisecond.
+// stuckAfter is the longest that the writer may compute one ledger entry. That usually takes less than a millisecond.
 const stuckAfter = 10 * time.Second
 
-// Stuck reports whether the writer has been computing one entry for too long, apart from waiting for the store. Only a
-// restart helps then.
+// Stuck reports whether the writer has been computing one ledger entry for too long, apart from waiting for the store.
+// Only a restart helps then.
 func (c *Coordinator) Stuck() bool { return c.ledger.Computing() > stuckAfter }
 
 const stepDownAfter = 10 * time.Second

@@ -65,7 +65,7 @@ func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat)
 	return items
 }
 
-// batchCommands is how many heartbeats of a batch are handled at once. Those that need a write share one entry.
+// batchCommands is how many heartbeats of a batch are handled at once. Those that need a write share one ledger entry.
 const batchCommands = 50
 
 // receive validates and applies a heartbeat from any entrance.

@@ -147,7 +147,7 @@ func (c *Coordinator) runClock(ctx context.Context) {
 // Tick advances the clocks of the timeouts. Lead calls it regularly. Tests that control time call it themselves.
 func (c *Coordinator) Tick() { c.monitor.Tick() }
 
-// Turn writes one entry with the waiting commands and the expired timeouts. Lead does that in a loop.
+// Turn writes one ledger entry with the waiting commands and the expired timeouts. Lead does that in a loop.
 func (c *Coordinator) Turn(ctx context.Context) error { return c.ledger.Turn(ctx, c.opts.Now()) }
 
 // Leader returns which replica leads, and its epoch.

@@ -56,7 +56,7 @@ func (e *Elector) campaign(ctx context.Context) {
 			break
 		}
 		e.setHealth(err)
-		retry.MaxInterval = maxWait // it limits only the later waits
+		retry.MaxInterval = min(2*maxWait, maxAttemptWait) // the next wait is at most twice this one
 		wait := min(retry.NextBackOff(), maxWait)
 		e.options.Logger.Debug("campaign failed", "error", err, "retry_in", wait)
 		Pause(ctx, wait)

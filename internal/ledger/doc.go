@@ -3,7 +3,7 @@
 //
 //	Do(command) ──▶ the writer: draft ──▶ Store.Append ──▶ a new view ──▶ the answer
 //	                   ▲
-//	                   └── Conclude: the effects of time and of the commands
+//	                   └── Reconcile: the effects of time and of the commands
 //
 // Invariants: the ledger exposes only stored changes. A refusal waits for the entry that it depends on. A command
 // that is refused or panics changes nothing. An answer that needs no entry is given only while no other replica can

@@ -47,7 +47,7 @@ func (m *Monitor) logEvent(stored *state.Event) {
 	m.opts.Logger.Info("event", attrs...)
 }
 
-// logEntry writes the log lines and metrics for a stored entry.
+// logEntry writes the log lines and metrics for a stored ledger entry.
 func (m *Monitor) logEntry(d *state.Draft) {
 	for _, e := range d.Emitted() {
 		m.logEvent(&e)

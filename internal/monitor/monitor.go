@@ -50,11 +50,11 @@ type Monitor struct {
 	disconnects *timers.Set
 	breaks      breaks
 
-	// delivered has the ids of the assignments that heartbeat replies have included, until an entry records that.
+	// delivered has the ids of the assignments that heartbeat replies have included, until a ledger entry records that.
 	delivered nameSet
-	// endedStalls has the names of the stalls that heartbeats have disproved, until an entry records that.
+	// endedStalls has the names of the stalls that heartbeats have disproved, until a ledger entry records that.
 	endedStalls nameSet
-	// timedOut has the peers that timed out but did not fit into an entry yet.
+	// timedOut has the peers that timed out but did not fit into a ledger entry yet.
 	timedOut []timedOut
 	// announced is the epoch for which leader.changed was last emitted.
 	announced uint64

@@ -74,5 +74,5 @@ func (m *Monitor) timeProgress(name string, hb *model.Heartbeat, progressed bool
 	}
 }
 
-// Delivered notes that a heartbeat reply included an assignment. A later entry records that.
+// Delivered notes that a heartbeat reply included an assignment. A later ledger entry records that.
 func (m *Monitor) Delivered(assignmentID string) { m.delivered.add(assignmentID) }

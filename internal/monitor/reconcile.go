@@ -26,7 +26,7 @@ func (m *Monitor) UntilDue(v *state.State) time.Duration {
 	return max(wait, time.Millisecond)
 }
 
-// Reconcile adds the effects of expired timeouts and of earlier changes to an entry, until the entry is full.
+// Reconcile adds the effects of expired timeouts and of earlier changes to a ledger entry, until the entry is full.
 func (m *Monitor) Reconcile(d *state.Draft) {
 	m.announceTerm(d)
 	m.reportRollback(d)
@@ -61,7 +61,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	rules.ForgetEvents(d, m.opts.JournalSize)
 }
 
-// announceTerm emits leader.changed in the first entry of a term.
+// announceTerm emits leader.changed in the first ledger entry of a term.
 func (m *Monitor) announceTerm(d *state.Draft) {
 	if m.announced >= d.Epoch {
 		return
@@ -85,7 +85,7 @@ func lastLeader(v *state.State) string {
 	return ""
 }
 
-// reportRollback emits store.rolled_back if the store has noticed that it lost acknowledged entries.
+// reportRollback emits store.rolled_back if the store has noticed that it lost acknowledged ledger entries.
 func (m *Monitor) reportRollback(d *state.Draft) {
 	witness, can := m.opts.Store.(ledger.Witness)
 	if !can {
@@ -106,7 +106,7 @@ type timedOut struct {
 	massChecked bool
 }
 
-// expirePeers applies the expired heartbeat timeouts, group by group, until the entry is full.
+// expirePeers applies the expired heartbeat timeouts, group by group, until the ledger entry is full.
 func (m *Monitor) expirePeers(d *state.Draft) {
 	byGroup := map[string][]string{}
 	for name := range m.Presence.PopExpired() {

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Stored updates the timeouts after an entry was stored, logs its events, and wakes the held heartbeats that it
+// Stored updates the timeouts after a ledger entry was stored, logs its events, and wakes the held heartbeats that it
 // affects.
 func (m *Monitor) Stored(d *state.Draft) {
 	for _, name := range d.WrittenPeers() {

@@ -5,6 +5,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"maps"
@@ -55,6 +56,8 @@ type process struct {
 	incarnation string
 }
 
+func (p process) name() string { return state.Name(p.peer.Group, p.peer.InstanceID, p.incarnation) }
+
 // New returns an Outbox that publishes nothing until Run.
 func New(o Options) *Outbox {
 	return &Outbox{opts: o, assignments: make(chan *state.Assignment, maxQueuedAssignments), owed: map[process]bool{}}
@@ -63,7 +66,7 @@ func New(o Options) *Outbox {
 // Reset drops the queued serve lists at the start of a term. They would answer heartbeats that a restored store lacks.
 func (o *Outbox) Reset() { o.takeOwed() }
 
-// Stored queues the assignments that an entry created, and the serve lists that it changed.
+// Stored queues the assignments that a ledger entry created, and the serve lists that it changed.
 func (o *Outbox) Stored(d *state.Draft) {
 	for _, a := range d.Assigned() {
 		select {
@@ -108,7 +111,7 @@ func (o *Outbox) owe(p process) {
 func (o *Outbox) takeOwed() []process {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	owed := slices.Collect(maps.Keys(o.owed))
+	owed := slices.SortedFunc(maps.Keys(o.owed), func(a, b process) int { return cmp.Compare(a.name(), b.name()) })
 	clear(o.owed)
 	return owed
 }

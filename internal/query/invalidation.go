@@ -32,7 +32,7 @@ type progress struct {
 	ready      []bool
 }
 
-// replicaStatus counts the changes of the leader and of the parts' readiness, which no stored entry records.
+// replicaStatus counts the changes of the leader and of the parts' readiness, which no stored ledger entry records.
 type replicaStatus struct {
 	mu      sync.Mutex
 	leader  Leader

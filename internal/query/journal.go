@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Position identifies an event in the journal: the number of its entry, and its index in that entry. The zero Position
-// precedes all events.
+// Position identifies an event in the journal: the number of its ledger entry, and its index in that entry. The zero
+// Position precedes all events.
 type Position struct {
 	Revision uint64
 	Index    int

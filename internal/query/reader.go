@@ -44,7 +44,7 @@ type Reader struct {
 	copying sync.Mutex
 }
 
-// New returns a Reader. Its waiting reads return early only if Wake is called for each stored entry.
+// New returns a Reader. Its waiting reads return early only if Wake is called for each stored ledger entry.
 func New(o Options) *Reader {
 	return &Reader{view: o.View, now: o.Now, rules: o.Rules, monitor: o.Monitor, replica: o.Replica}
 }

@@ -116,7 +116,8 @@ type signals struct {
 	takeovers, events, elections, expiries signal
 }
 
-// minWakeInterval limits how often a waiting request reads again, because a mass failure stores many entries in a row.
+// minWakeInterval limits how often a waiting request reads again, because a mass failure stores many ledger entries in
+// a row.
 const minWakeInterval = 100 * time.Millisecond
 
 // awaitChange waits for a wakeup, but for at least minWakeInterval. It returns early if ctx ends.
@@ -128,7 +129,7 @@ func awaitChange(ctx context.Context, changed wakeup) {
 	changed.wait(ctx)
 }
 
-// Wake wakes the waiting reads that a stored entry affects.
+// Wake wakes the waiting reads that a stored ledger entry affects.
 func (rd *Reader) Wake(d *state.Draft) {
 	s := &rd.signals
 	s.takeovers.fire(d.Takeovers()...)

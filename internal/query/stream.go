@@ -23,13 +23,13 @@ func eventsAfter(v *state.State, after Position) iter.Seq2[Position, *state.Even
 	}
 }
 
-// entry decodes a stored event for readers.
+// ledger entry decodes a stored event for readers.
 func entry(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: e.Decode()}
 }
 
-// undecoded is like entry, but sets only the fields that filters need. That avoids parsing JSON, which every open
-// stream would repeat.
+// undecoded is like ledger entry, but sets only the fields that filters need. That avoids parsing JSON, which every
+// open stream would repeat.
 func undecoded(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: model.Event{
 		Type: e.Type, Data: model.EventData{Group: e.Group, InstanceID: e.InstanceID},

@@ -43,7 +43,7 @@ func Acknowledge(d *state.Draft, id string) (*state.Assignment, error) {
 }
 
 // Deliver marks assignments as delivered after a heartbeat reply has included them. It returns the ids that did not fit
-// into this entry.
+// into the current ledger entry.
 func Deliver(d *state.Draft, ids []string) (rest []string) {
 	for i, id := range ids {
 		if d.Full() {

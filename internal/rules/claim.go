@@ -50,7 +50,7 @@ func (r *Rules) Claim(
 		ClaimedAt: d.Now.UTC(), Ready: ready(d, k),
 	}
 	if old != nil {
-		// One entry can have several claims on the same subscription.
+		// One ledger entry can have several claims on the same subscription.
 		c.Token = max(c.Token, old.Token+1)
 	}
 	if x := d.Placements.Get(on); x != nil {

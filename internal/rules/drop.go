@@ -10,7 +10,7 @@ import (
 )
 
 // dropRoom counts how many more dropped subscriptions and orphans fit into a peer's record. The record must fit into
-// one entry, so the limit is the default size of one heartbeat.
+// one ledger entry, so the limit is the default size of one heartbeat.
 type dropRoom struct{ names, bytes int }
 
 func roomIn(p *state.Peer) *dropRoom {

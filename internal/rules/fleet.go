@@ -24,7 +24,8 @@ const (
 	gatherAtMost = 10 * time.Second
 )
 
-// reconcileFleets applies the queued changes of fleets, and their deadlines. It returns false if the entry is full.
+// reconcileFleets applies the queued changes of fleets, and their deadlines. It returns false if the ledger entry is
+// full.
 func reconcileFleets(d *state.Draft) (done bool) {
 	for !d.Full() {
 		c, found := d.PopFleetChange()

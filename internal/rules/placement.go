@@ -5,11 +5,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// maxEvaluations bounds the subscriptions that one entry evaluates. An evaluation that changes nothing does not fill
-// the entry, so Draft.Full alone would not end the loop.
+// maxEvaluations bounds the subscriptions that one ledger entry evaluates. An evaluation that changes nothing does not
+// fill the entry, so Draft.Full alone would not end the loop.
 const maxEvaluations = 2000
 
-// Place does the queued placement work until the entry is full. It updates the fleets, advances the changed
+// Place does the queued placement work until the ledger entry is full. It updates the fleets, advances the changed
 // subscriptions, fills workers that have room, and then balances. A stage begins only when the previous ones are done.
 func (r *Rules) Place(d *state.Draft) {
 	var events batch
@@ -49,7 +49,7 @@ func (r *Rules) Place(d *state.Draft) {
 }
 
 // fill evaluates the waiting subscriptions that a worker could take, until the worker is full. It returns false if the
-// entry was full first.
+// ledger entry was full first.
 func (r *Rules) fill(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconcile func() bool) (done bool) {
 	if !p.Eligible() || gathering(&d.State, p.Group) || unneeded[state.Name(p.Group, p.Worker.Offer)] {
 		return true
@@ -64,7 +64,7 @@ func (r *Rules) fill(d *state.Draft, p *state.Peer, unneeded map[string]bool, re
 		}
 		needed = true
 		// Skip a subscription that this worker cannot get. Otherwise a long list of them would use up maxEvaluations in
-		// every entry.
+		// every ledger entry.
 		reserved := x.Returns && x.Last != p.ID
 		if reserved || !r.fits(&d.State, p, x) || (!x.Owned() && runsElsewhere(&d.State, x, p)) {
 			continue

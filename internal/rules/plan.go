@@ -135,7 +135,7 @@ func CurrentBasis(s *state.State, id string) string {
 }
 
 // Apply accepts a plan if its orphans and candidates are unchanged. assignPlanned then creates the assignments, over
-// several entries if necessary. Repeating the call changes nothing.
+// several ledger entries if necessary. Repeating the call changes nothing.
 func (r *Rules) Apply(d *state.Draft, id, currentBasis string) (*state.Plan, error) {
 	old := d.Plans.Get(id)
 	switch {
@@ -191,7 +191,7 @@ func targets(choices []model.Choice) (all []target) {
 	return all
 }
 
-// assignPlanned creates the assignments of applied plans until the entry is full.
+// assignPlanned creates the assignments of applied plans until the ledger entry is full.
 func (r *Rules) assignPlanned(d *state.Draft) {
 	for old := range state.WhileRoom(d, slices.Values(d.Plans.ToAssign())) {
 		p := *old
@@ -237,7 +237,7 @@ func (r *Rules) ChooseVacant(
 	return model.Distribute(by, vacant, Candidates(s, group))
 }
 
-// AssignVacant creates assignments for the choices that are still valid, until the entry is full.
+// AssignVacant creates assignments for the choices that are still valid, until the ledger entry is full.
 func (r *Rules) AssignVacant(d *state.Draft, group string, choices []model.Choice) {
 	choices = slices.DeleteFunc(choices, func(c model.Choice) bool { return r.obstacle(d, group, &c) != "" })
 	for _, to := range targets(choices) {

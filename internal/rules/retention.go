@@ -27,7 +27,8 @@ func (r *Rules) forget(d *state.Draft) {
 		Remove(d, p.Name(), "retention")
 	}
 	for c := range state.Consume(d, d.Claims.OldestEnded) {
-		// Keep a claim until the entry number has passed its token. Otherwise the next claim could get the same token.
+		// Keep a claim until the ledger entry number has passed its token. Otherwise the next claim could get the same
+		// token.
 		if d.Claims.Ended() <= keptEnded || c.Token >= d.Number {
 			break
 		}

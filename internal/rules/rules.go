@@ -43,7 +43,7 @@ func (r *Rules) DisconnectTimeout(group string) time.Duration {
 }
 
 // Reconcile updates the records that earlier changes marked as dirty, and those whose deadlines have passed. It stops
-// when the entry is full, and continues in the next entry.
+// when the ledger entry is full, and continues in the next entry.
 func (r *Rules) Reconcile(d *state.Draft) {
 	r.shortenEndlessDrains(d)
 	r.expireDrains(d)

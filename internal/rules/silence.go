@@ -103,8 +103,8 @@ func endSilences(d *state.Draft) {
 	}
 }
 
-// sendWithheld creates the deliveries of one withheld event. If the entry fills up, it stores the remaining webhooks
-// for the next entry.
+// sendWithheld creates the deliveries of one withheld event. If the ledger entry fills up, it stores the remaining
+// webhooks for the next entry.
 func sendWithheld(d *state.Draft, w *state.Withheld) {
 	d.ForgetWithheld(w)
 	var e model.Event

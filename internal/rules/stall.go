@@ -28,7 +28,7 @@ func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 	})
 }
 
-// EndStalls ends the named stalls. It returns the names that did not fit into this entry.
+// EndStalls ends the named stalls. It returns the names that did not fit into the current ledger entry.
 func EndStalls(d *state.Draft, names []string) (rest []string) {
 	for i, name := range names {
 		if d.Full() {

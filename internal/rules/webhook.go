@@ -31,7 +31,7 @@ const (
 )
 
 // Recipients returns the ids of the webhooks that must receive an event, by the current filters and silences. It omits
-// a webhook whose queue is full, and records a dead delivery for it if the entry has room.
+// a webhook whose queue is full, and records a dead delivery for it if the ledger entry has room.
 func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
 		if wants(w, e) {
@@ -140,7 +140,7 @@ func (r *Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery 
 	return one
 }
 
-// trimLog deletes a webhook's oldest finished deliveries beyond the limit, until the entry is full.
+// trimLog deletes a webhook's oldest finished deliveries beyond the limit, until the ledger entry is full.
 func (r *Rules) trimLog(d *state.Draft, id string) {
 	log := &d.Deliveries
 	for !d.Full() && (log.Count(id, state.DeliveryDelivered)+log.Count(id, state.DeliveryDead) > r.Sending.Log ||

@@ -11,20 +11,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Every store accepts an entry of MostRecords records and MostBytes bytes.
+// Every store accepts a ledger entry of MostRecords records and MostBytes bytes.
 const (
 	MostRecords = 126
 	MostBytes   = 360 << 10
 )
 
-// An entry counts as full at this size. The margin below the store's limits is enough for one more step of any rule.
+// A ledger entry counts as full at this size. The margin below the store's limits is enough for one more step of any
+// rule.
 const (
 	fullRecords = 100
 	fullBytes   = 110 << 10
 )
 
-// The writer stops taking commands for an entry at this size. That leaves room for the largest command, and keeps a
-// flood of commands from delaying timeouts.
+// The writer stops taking commands for a ledger entry at this size. That leaves room for the largest command, and keeps
+// a flood of commands from delaying timeouts.
 const (
 	commandRecords = 50
 	commandBytes   = 48 << 10
@@ -37,14 +38,15 @@ type Draft struct {
 	dirty
 	placing
 
-	// Now is the time of the entry. The rules read no other clock.
+	// Now is the time of the ledger entry. The rules read no other clock.
 	Now time.Time
 	// QuietUntil is the end of the grace period after a failover or a pause. The rules emit no subscription.unserved
 	// before it.
 	QuietUntil time.Time
-	// Epoch is the epoch of the leader that writes the entry.
+	// Epoch is the epoch of the leader that writes the ledger entry.
 	Epoch uint64
-	// Small limits entries to a quarter of the usual size, for a store with lower limits, such as Consul before 1.14.
+	// Small limits ledger entries to a quarter of the usual size, for a store with lower limits, such as Consul before
+	// 1.14.
 	Small bool
 	// Cause is the W3C traceparent of the request that is being applied, or "". Emit copies it into events.
 	Cause string
@@ -54,33 +56,33 @@ type Draft struct {
 	Recipients func(d *Draft, e *model.Event, text json.RawMessage, eventKey string) []string
 }
 
-// pending holds the changes of the entry that is being built. Open resets it.
+// pending holds the changes of the ledger entry that is being built. Open resets it.
 type pending struct {
-	// writes maps each stored key that the entry changes to its new value. A nil value deletes the key.
+	// writes maps each stored key that the ledger entry changes to its new value. A nil value deletes the key.
 	writes    map[string][]byte
 	undo      []func()
 	idsIssued int
 	results
 }
 
-// results holds the side effects of an entry, apart from its records. Try restores them if a change is refused.
+// results holds the side effects of a ledger entry, apart from its records. Try restores them if a change is refused.
 type results struct {
 	bytes int
-	// emitted are the entry's events.
+	// emitted are the ledger entry's events.
 	emitted []Event
 	// recipients[i] has the ids of the webhooks that must receive emitted[i].
 	recipients [][]string
-	// writtenPeers and writtenElections name the records that the entry wrote or deleted.
+	// writtenPeers and writtenElections name the records that the ledger entry wrote or deleted.
 	writtenPeers, writtenElections []string
-	// assigned are the assignments that the entry created.
+	// assigned are the assignments that the ledger entry created.
 	assigned []*Assignment
-	// takeovers are the groups whose orphans or claims the entry changed.
+	// takeovers are the groups whose orphans or claims the ledger entry changed.
 	takeovers []string
-	// changedReplies names the peers whose heartbeat replies the entry changed.
+	// changedReplies names the peers whose heartbeat replies the ledger entry changed.
 	changedReplies []string
-	// redeclared are the groups whose workloads the entry changed.
+	// redeclared are the groups whose workloads the ledger entry changed.
 	redeclared []string
-	// granted are the placements that the entry gave to a worker.
+	// granted are the placements that the ledger entry gave to a worker.
 	granted []*Placement
 	// reduced names the Unsent records that changed in memory, and that Close must still encode.
 	reduced []string
@@ -89,12 +91,12 @@ type results struct {
 	Silenced, Refused int
 	// Restored are the groups in which a worker's heartbeat proved that the store was restored from a backup.
 	Restored []string
-	// ExpiredSilences are the silences that expired in this entry.
+	// ExpiredSilences are the silences that expired in the current ledger entry.
 	ExpiredSilences []*Silence
 }
 
-// dirty has the queues of records that the rules must evaluate again. Records that do not fit into one entry stay
-// queued for the next.
+// dirty has the queues of records that the rules must evaluate again. Records that do not fit into one ledger entry
+// stay queued for the next.
 type dirty struct {
 	// dirtyOrphans queues the orphans to evaluate. A key is a peer's name, for all its orphans, or that name plus one
 	// subscription.
@@ -111,7 +113,8 @@ type DirtyPeer struct {
 	Changed []string
 }
 
-// DirtyPeers pops and yields the changed peers. If the caller stops early, the others stay queued for the next entry.
+// DirtyPeers pops and yields the changed peers. If the caller stops early, the others stay queued for the next ledger
+// entry.
 func (d *Draft) DirtyPeers() iter.Seq[DirtyPeer] {
 	return func(yield func(DirtyPeer) bool) {
 		for range len(d.dirtyPeers) + maxRemarked {
@@ -128,7 +131,7 @@ func (d *Draft) DirtyPeers() iter.Seq[DirtyPeer] {
 }
 
 // maxChangedAtOnce limits the subscriptions in one DirtyPeer. Each subscription may cause a write, and those writes
-// must fit into one entry.
+// must fit into one ledger entry.
 const maxChangedAtOnce = 20
 
 // MarkPeer queues a peer for the rules, with the subscriptions that it began or ceased to serve.
@@ -143,26 +146,26 @@ func (d *Draft) MarkPeer(name string, changed []string) {
 // DirtyClaims pops and yields the names of the claims that the rules must evaluate again.
 func (d *Draft) DirtyClaims() iter.Seq[string] { return popAll(&d.dirtyClaims) }
 
-// WrittenPeers returns the names of the peers that the entry wrote or deleted.
+// WrittenPeers returns the names of the peers that the ledger entry wrote or deleted.
 func (d *Draft) WrittenPeers() []string { return d.writtenPeers }
 
-// WrittenElections returns the names of the elections that the entry wrote.
+// WrittenElections returns the names of the elections that the ledger entry wrote.
 func (d *Draft) WrittenElections() []string { return d.writtenElections }
 
-// Takeovers returns the groups whose orphans or claims the entry changed. It may have duplicates.
+// Takeovers returns the groups whose orphans or claims the ledger entry changed. It may have duplicates.
 func (d *Draft) Takeovers() []string { return d.takeovers }
 
-// ChangedReplies returns the names of the peers whose claims, assignments, directives or placements the entry changed.
-// It may have duplicates.
+// ChangedReplies returns the names of the peers whose claims, assignments, directives or placements the ledger entry
+// changed. It may have duplicates.
 func (d *Draft) ChangedReplies() []string { return d.changedReplies }
 
-// Redeclared returns the groups whose workloads the entry changed.
+// Redeclared returns the groups whose workloads the ledger entry changed.
 func (d *Draft) Redeclared() []string { return d.redeclared }
 
-// Granted returns the placements that the entry gave to a worker.
+// Granted returns the placements that the ledger entry gave to a worker.
 func (d *Draft) Granted() []*Placement { return d.granted }
 
-// Assigned returns the assignments that the entry created.
+// Assigned returns the assignments that the ledger entry created.
 func (d *Draft) Assigned() []*Assignment { return d.assigned }
 
 // DirtyOrphans pops and yields the names of the peers whose orphans are queued. With each name comes a function that
@@ -218,18 +221,18 @@ func (d *Draft) MarkAllDirty() {
 	}
 }
 
-// Open begins the next entry.
+// Open begins the next ledger entry.
 func (d *Draft) Open(now time.Time) {
 	d.Number++
 	d.Now = now
 	d.pending = pending{writes: map[string][]byte{}}
 }
 
-// Full reports whether the entry is full. The rules then leave their remaining work for the next entry.
+// Full reports whether the ledger entry is full. The rules then leave their remaining work for the next entry.
 func (d *Draft) Full() bool { return d.reaches(fullRecords, fullBytes) }
 
-// HalfFull reports whether the entry is too large for another command. The remaining room is reserved for timeouts and
-// other background work.
+// HalfFull reports whether the ledger entry is too large for another command. The remaining room is reserved for
+// timeouts and other background work.
 func (d *Draft) HalfFull() bool { return d.reaches(commandRecords, commandBytes) }
 
 func (d *Draft) reaches(records, bytes int) bool {
@@ -240,7 +243,7 @@ func (d *Draft) reaches(records, bytes int) bool {
 	return len(d.writes) >= records || d.bytes >= bytes
 }
 
-// Close ends the entry and returns its writes. If there are none, the next entry reuses its number.
+// Close ends the ledger entry and returns its writes. If there are none, the next entry reuses its number.
 func (d *Draft) Close() map[string][]byte {
 	if len(d.emitted) > 0 {
 		d.record(d.emitted)
@@ -272,7 +275,7 @@ func (d *Draft) Try(change func(*Draft) error) (err error) {
 	return err
 }
 
-// put replaces a record in its table and in the entry. If r is nil, it deletes the record.
+// put replaces a record in its table and in the ledger entry. If r is nil, it deletes the record.
 func put[R any](d *Draft, t *Table[R], name string, r *R) {
 	old := t.Get(name)
 	if old == nil && r == nil {
@@ -283,7 +286,7 @@ func put[R any](d *Draft, t *Table[R], name string, r *R) {
 	d.undo = append(d.undo, func() { t.set(&d.State, name, old) })
 }
 
-// write adds a record to the entry's writes. The caller must update the table.
+// write adds a record to the ledger entry's writes. The caller must update the table.
 func write[R any](d *Draft, t *Table[R], name string, r *R) {
 	stored := key(t.family, name)
 	written, was := d.writes[stored]
@@ -303,5 +306,5 @@ func write[R any](d *Draft, t *Table[R], name string, r *R) {
 	})
 }
 
-// Emitted returns the events of the entry.
+// Emitted returns the events of the ledger entry.
 func (d *Draft) Emitted() []Event { return d.emitted }

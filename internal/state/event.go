@@ -65,7 +65,7 @@ func (e *Event) Decode() model.Event {
 	return decoded
 }
 
-// Events is the journal: the table of events, keyed by entry number.
+// Events is the journal: the table of events, keyed by ledger entry number.
 type Events struct {
 	Table[EntryEvents]
 
@@ -96,7 +96,8 @@ func (e *Events) Count() int { return e.counted(e.totals) }
 // Bytes returns the size of the journal's events as JSON.
 func (e *Events) Bytes() int { return e.counted(e.totals, "bytes") }
 
-// EventName formats a number with 20 digits, so that numbers sort as text. It names the record of an entry's events.
+// EventName formats a number with 20 digits, so that numbers sort as text. It names the record of a ledger entry's
+// events.
 func EventName(number uint64) string { return padded(number, 20) }
 
 // EventNumber parses a name that EventName returned.
@@ -105,10 +106,10 @@ func EventNumber(name string) uint64 {
 	return n
 }
 
-// EventKey returns a sortable key for an event, from the number of its entry and its index in that entry.
+// EventKey returns a sortable key for an event, from the number of its ledger entry and its index in that entry.
 func EventKey(number uint64, i int) string { return padded(number, 20) + "-" + padded(uint64(i), 6) }
 
-// parseEventKey returns the name of the event's entry, and the event's index in it.
+// parseEventKey returns the name of the event's ledger entry, and the event's index in it.
 func parseEventKey(eventKey string) (entry string, i int) {
 	entry, index, _ := strings.Cut(eventKey, "-")
 	i, _ = strconv.Atoi(index) // EventKey wrote a valid number
@@ -124,7 +125,7 @@ func (s *State) Event(eventKey string) *Event {
 	return nil
 }
 
-// Emit adds an event to the entry. The event's id has the entry's number and the event's index in the entry.
+// Emit adds an event to the ledger entry. The event's id has the entry's number and the event's index in the entry.
 func (d *Draft) Emit(t model.EventType, data model.EventData) {
 	data.Epoch = d.Epoch
 	data.By = d.Actor
@@ -149,12 +150,12 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 	d.bytes += len(text) + 32*len(to)
 }
 
-// record writes the entry's events.
+// record writes the ledger entry's events.
 func (d *Draft) record(events []Event) {
 	put(d, &d.Events.Table, EventName(d.Number), &EntryEvents{events})
 }
 
-// Oldest returns the name of the oldest entry with events, or "".
+// Oldest returns the name of the oldest ledger entry with events, or "".
 func (e *Events) Oldest() string {
 	for name := range e.All() {
 		return name
@@ -162,5 +163,5 @@ func (e *Events) Oldest() string {
 	return ""
 }
 
-// ForgetOldestEvents deletes the events of the oldest entry in the journal.
+// ForgetOldestEvents deletes the events of the oldest ledger entry in the journal.
 func (d *Draft) ForgetOldestEvents() { put(d, &d.Events.Table, d.Events.Oldest(), nil) }

@@ -21,7 +21,8 @@ func (r *EntryEvents) filterKeys(list func(key ...string)) {
 	}
 }
 
-// EventSelection iterates over the entries that have events matching a filter, without reading the other entries.
+// EventSelection iterates over the ledger entries that have events matching a filter, without reading the other
+// entries.
 type EventSelection struct {
 	// Len is the number of matching events.
 	Len   int
@@ -41,8 +42,8 @@ func (e *Events) Select(group, id string, keep func(model.EventType) bool) Event
 	return s
 }
 
-// Entries yields the entries that have a selected event, starting at the given entry number. An entry may also have
-// other events, so the caller must filter again.
+// Entries yields the ledger entries that have a selected event, starting at the given entry number. An entry may also
+// have other events, so the caller must filter again.
 func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64, []Event] {
 	seek := s.table.indexes[s.table.byFilter].set.Descend
 	nearest := slices.Max[[]string]

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// ID returns a new id such as "orp_12_3", from the entry's number and a counter. Later ids have higher numbers.
+// ID returns a new id such as "orp_12_3", from the ledger entry's number and a counter. Later ids have higher numbers.
 func (d *Draft) ID(kind string) string {
 	d.idsIssued++
 	return fmt.Sprintf("%s_%d_%d", kind, d.Number, d.idsIssued)
 }
 
-// SortKey converts an id into a key that sorts the ids of newer entries first. It returns "" if id is malformed.
+// SortKey converts an id into a key that sorts the ids of newer ledger entries first. It returns "" if id is malformed.
 func SortKey(id string) string {
 	_, rest, _ := strings.Cut(id, "_")
 	entry, within, _ := strings.Cut(rest, "_")

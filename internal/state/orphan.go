@@ -188,7 +188,7 @@ func (s *State) selectOrphans(
 	return Union(lists...)
 }
 
-// oldestFirst reverses a newest-first list. Orphans that one entry created keep their order.
+// oldestFirst reverses a newest-first list. Orphans that one ledger entry created keep their order.
 func (s *State) oldestFirst(in span, read func(string) (string, OrphanRef)) List[OrphanRef] {
 	const digits = 20
 	flip := func(sortKey string) string {

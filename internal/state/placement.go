@@ -64,11 +64,11 @@ type Placement struct {
 	// Losses lists up to three owners that crashed while they ran the subscription, the newest last. Each grant and
 	// each crash removes those older than ten minutes.
 	Losses []OwnerLoss `json:"losses,omitempty"`
+	// Rests counts how often in a row Resting was set. Each time, it lasts twice as long.
+	Rests int `json:"rests,omitempty"`
 	// Resting is true while the subscription is kept from all workers, because it may have crashed several owners. That
 	// ends at NotBefore. If NotBefore is zero, only an operator can end it.
 	Resting bool `json:"resting,omitempty"`
-	// Rests counts how often in a row Resting was set. Each time, it lasts twice as long.
-	Rests int `json:"rests,omitempty"`
 	// Crashed is true if the most recent owner ended without a drain. The next grant clears it.
 	Crashed bool `json:"crashed,omitempty"`
 	// Retired is true while a free subscription that is no longer needed waits for its orphans to be resolved. The

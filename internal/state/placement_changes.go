@@ -128,7 +128,7 @@ func (d *Draft) UnusedOffers() iter.Seq[*Offer] {
 // DirtyWorkers pops and yields the names of the workers that may have room for more subscriptions now.
 func (d *Draft) DirtyWorkers() iter.Seq[string] { return popAll(&d.dirtyWorkers) }
 
-// MarkWorker queues a worker again, so that the next entry continues to fill it.
+// MarkWorker queues a worker again, so that the next ledger entry continues to fill it.
 func (d *Draft) MarkWorker(name string) { d.dirtyWorkers.Insert(name) }
 
 // DirtyBalance pops and yields the groups whose loads may be uneven. Every change of a placement queues its group

@@ -24,7 +24,7 @@ type Plan struct {
 
 	AppliedAt time.Time `json:"applied_at,omitzero"`
 	// AssignmentIDs are the ids of the applied plan's assignments, one for each target peer. Assigned counts those that
-	// exist so far, because a large plan takes several entries.
+	// exist so far, because a large plan takes several ledger entries.
 	AssignmentIDs []string `json:"assignment_ids,omitempty"`
 	Assigned      int      `json:"assigned,omitempty"`
 }

@@ -38,7 +38,7 @@ func between[R any](t *Table[R], index indexID, from, to string) iter.Seq[*R] {
 	}
 }
 
-// WhileRoom yields records until the entry is full.
+// WhileRoom yields records until the ledger entry is full.
 func WhileRoom[R any](d *Draft, records iter.Seq[R]) iter.Seq[R] {
 	return func(yield func(R) bool) {
 		for r := range records {
@@ -49,8 +49,8 @@ func WhileRoom[R any](d *Draft, records iter.Seq[R]) iter.Seq[R] {
 	}
 }
 
-// Consume yields the head of a queue until the entry is full. The caller must remove each one. It also stops if head
-// returns the zero value, or the same value twice in a row.
+// Consume yields the head of a queue until the ledger entry is full. The caller must remove each one. It also stops if
+// head returns the zero value, or the same value twice in a row.
 func Consume[R comparable](d *Draft, head func() R) iter.Seq[R] {
 	return func(yield func(R) bool) {
 		var none, previous R

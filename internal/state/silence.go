@@ -77,7 +77,7 @@ type Withheld struct {
 	Silence string          `json:"silence"`
 	At      string          `json:"at"`
 	Event   json.RawMessage `json:"event"`
-	// To lists the webhooks that have yet to get the event. It is set only if sending it takes several entries.
+	// To lists the webhooks that have yet to get the event. It is set only if sending it takes several ledger entries.
 	To []string `json:"to,omitempty"`
 
 	// Peer and Orphans are derived from Event: the name of the peer, and the ids of its orphans.

@@ -11,8 +11,8 @@ import (
 
 // State is all stored data as of one ledger entry. A State that readers have received never changes.
 type State struct {
-	// Number is the number of the newest entry. It only grows. Fencing tokens, epochs and event positions are derived
-	// from it.
+	// Number is the number of the newest ledger entry. It only grows. Fencing tokens, epochs and event positions are
+	// derived from it.
 	Number      uint64
 	Peers       Peers
 	Past        PastEpisodes

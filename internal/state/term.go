@@ -2,21 +2,21 @@ package state
 
 import "slices"
 
-// Gap is a range of entry numbers that a new leader skipped: above After, up to Began. No entry in this store has such
-// a number. If a worker reports one, the store was restored from a backup that lacks that entry.
+// Gap is a range of ledger entry numbers that a new leader skipped: above After, up to Began. No entry in this store
+// has such a number. If a worker reports one, the store was restored from a backup that lacks that entry.
 type Gap struct {
-	// After is the number of the newest entry that the leader found in the store.
+	// After is the number of the newest ledger entry that the leader found in the store.
 	After uint64 `json:"after"`
-	// Began is the highest skipped number. The leader's first entry has the next one.
+	// Began is the highest skipped number. The leader's first ledger entry has the next one.
 	Began uint64 `json:"began"`
 }
 
-// Terms lists the entry numbers that each recent leader skipped when it took over, oldest first.
+// Terms lists the ledger entry numbers that each recent leader skipped when it took over, oldest first.
 type Terms struct {
 	Gaps []Gap `json:"gaps"`
 }
 
-// TermLog is a table with a single record: the entry numbers that recent leaders skipped.
+// TermLog is a table with a single record: the ledger entry numbers that recent leaders skipped.
 type TermLog struct{ Table[Terms] }
 
 const (
@@ -33,7 +33,7 @@ func (t *TermLog) gaps() []Gap {
 	return nil
 }
 
-// Began returns the number that precedes the current leader's first entry.
+// Began returns the number that precedes the current leader's first ledger entry.
 func (t *TermLog) Began() uint64 {
 	gaps := t.gaps()
 	if len(gaps) == 0 {
@@ -46,7 +46,7 @@ func (t *TermLog) Began() uint64 {
 // restored since, and a higher token may be in use.
 func (t *TermLog) Inherited(token uint64) bool { return token <= t.Began() }
 
-// GapOf returns the range of skipped entry numbers that contains a number. found is false if the number was not
+// GapOf returns the range of skipped ledger entry numbers that contains a number. found is false if the number was not
 // skipped.
 func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
 	for _, g := range slices.Backward(t.gaps()) {
@@ -57,8 +57,8 @@ func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
 	return Gap{}, false
 }
 
-// NewestEntry returns the number of the newest stored entry. That is Number, except before a new leader's first entry,
-// when Number is one that was skipped.
+// NewestEntry returns the number of the newest stored ledger entry. That is Number, except before a new leader's first
+// entry, when Number is one that was skipped.
 func (s *State) NewestEntry() uint64 {
 	if gap, within := s.Terms.GapOf(s.Number); within {
 		return gap.After
@@ -66,15 +66,15 @@ func (s *State) NewestEntry() uint64 {
 	return s.Number
 }
 
-// BeginTerm notes in memory which entry numbers a new leader skips. RecordTerm stores that later.
+// BeginTerm notes in memory which ledger entry numbers a new leader skips. RecordTerm stores that later.
 func (d *Draft) BeginTerm(g Gap) {
 	earlier := d.Terms.gaps()
 	kept := earlier[max(0, len(earlier)-keptTerms+1):]
 	d.Terms.set(&d.State, termsName, &Terms{Gaps: append(slices.Clone(kept), g)})
 }
 
-// AddGap adds a range of skipped entry numbers to the records of a store that is being copied. Without it, the copy
-// would forget that the source never used those numbers.
+// AddGap adds a range of skipped ledger entry numbers to the records of a store that is being copied. Without it, the
+// copy would forget that the source never used those numbers.
 func AddGap(records map[string][]byte, g Gap) error {
 	d := Draft{State: New()}
 	stored := key(d.Terms.family, termsName)
@@ -88,5 +88,5 @@ func AddGap(records map[string][]byte, g Gap) error {
 	return nil
 }
 
-// RecordTerm stores the skipped entry numbers that BeginTerm has noted.
+// RecordTerm stores the skipped ledger entry numbers that BeginTerm has noted.
 func (d *Draft) RecordTerm() { put(d, &d.Terms.Table, termsName, d.Terms.Get(termsName)) }

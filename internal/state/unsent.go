@@ -11,11 +11,11 @@ import (
 // Unsent records which webhooks still wait for a first delivery attempt of the events in one ledger entry.
 type Unsent struct {
 	Number uint64 `json:"number"`
-	// To maps the index of an event in the entry to the ids of the webhooks.
+	// To maps the index of an event in the ledger entry to the ids of the webhooks.
 	To map[int][]string `json:"to"`
 }
 
-// UnsentEvents is the table of events that wait for a first delivery attempt, keyed by entry number.
+// UnsentEvents is the table of events that wait for a first delivery attempt, keyed by ledger entry number.
 type UnsentEvents struct {
 	Table[Unsent]
 
@@ -54,7 +54,7 @@ func (t *UnsentEvents) For(webhook string) iter.Seq[string] {
 	}
 }
 
-// Of yields the keys of an entry's events that still wait for a first attempt.
+// Of yields the keys of a ledger entry's events that still wait for a first attempt.
 func (t *UnsentEvents) Of(number string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		r := t.Get(number)
@@ -129,7 +129,7 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 	})
 }
 
-// recordUnsent writes the recipients of the entry's events, and the records that RemoveUnsent changed.
+// recordUnsent writes the recipients of the ledger entry's events, and the records that RemoveUnsent changed.
 func (d *Draft) recordUnsent() {
 	for _, number := range d.reduced {
 		write(d, &d.Unsent.Table, number, d.Unsent.Get(number))

@@ -7,7 +7,7 @@
 // To whom an event goes is decided, and stored, with the event itself (rules.Recipients), so that none is lost and none
 // is sent to somebody who asked for it later. An event becomes a delivery, with its own copy of the body, once it was
 // attempted. This package keeps endpoints and silences, makes the attempts that are due, and has them recorded
-// (rules.Record); everything else follows from what is stored.
+// (Rules.RecordAttempt); everything else follows from what is stored.
 //
 // # Invariants
 //
