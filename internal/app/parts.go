@@ -199,7 +199,7 @@ func autoAssign(o *Options) map[string]coordinator.AutoAssign {
 	for name, g := range o.Groups {
 		if g.AutoAssign != "" && g.AutoAssign != "off" {
 			groups[name] = coordinator.AutoAssign{
-				Strategy: model.Strategy(g.AutoAssign), After: cmp.Or(g.AutoAssignAfter, defaultAutoAssignAfter),
+				Strategy: model.Strategy(g.AutoAssign), Delay: cmp.Or(g.AutoAssignAfter, defaultAutoAssignAfter),
 			}
 		}
 	}

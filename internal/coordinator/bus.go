@@ -37,13 +37,15 @@ func (c *Coordinator) ReceiveAssignment(_ context.Context, a model.Assignment) e
 	return nil
 }
 
-// BusUp reports that the bus has begun to deliver messages. After an outage, the peers on the bus get a full timeout.
+// BusUp reports that the message bus is connected. After an outage, workers that send their heartbeats over it get a
+// full timeout.
 func (c *Coordinator) BusUp() {
 	c.monitor.BusUp()
 	c.opts.Logger.Info("bus consuming")
 }
 
-// BusDown reports that the bus has stopped delivering messages. Its peers do not turn stale until BusUp.
+// BusDown reports that the message bus is disconnected. Workers that send their heartbeats over it do not turn stale
+// until it is back.
 func (c *Coordinator) BusDown(reason error) {
 	c.monitor.BusDown()
 	c.opts.Logger.Warn("message bus disconnected; stale detection paused for its peers", "error", reason)

@@ -15,8 +15,8 @@ type ClaimRequest struct {
 	Group        string
 	Subscription string
 	InstanceID   string
-	// Starting is true if the caller is not running the subscription yet. A token from an earlier leader is then
-	// replaced.
+	// Starting is true if the caller is about to start the subscription. A claim from before the last failover then
+	// gets a new fencing token.
 	Starting bool
 }
 
@@ -29,16 +29,16 @@ func (c *Coordinator) Claim(
 		id{"/group", r.Group}); err != nil {
 		return claim, false, err
 	}
-	done, err := do(ctx, c, r.Group, func(d *state.Draft) (made[query.Claim], error) {
+	done, err := do(ctx, c, r.Group, func(d *state.Draft) (createResult[query.Claim], error) {
 		given, is, refused := c.rules.Claim(d,
 			model.SubscriptionKey{Group: r.Group, Subscription: r.Subscription}, r.InstanceID)
 		if refused != nil {
-			return made[query.Claim]{}, refused
+			return createResult[query.Claim]{}, refused
 		}
 		if r.Starting {
 			given = rules.ReplaceInheritedToken(d, given)
 		}
-		return made[query.Claim]{c.reader.DescribeClaim(&d.State, given), is}, nil
+		return createResult[query.Claim]{c.reader.DescribeClaim(&d.State, given), is}, nil
 	})
 	claim = done.record
 	if done.created {

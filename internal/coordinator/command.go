@@ -13,8 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Commands wait in one lane for each group. These lanes are for the commands without a group. No group can have these
-// names.
+// Each group has its own queue of commands, called a lane. Commands that belong to no group use these two lanes.
 const (
 	operatorLane = "\x00operator"
 	deliveryLane = "\x00delivery"
@@ -68,8 +67,8 @@ func (c *Coordinator) changeIn(ctx context.Context, lane string, change func(*st
 	return err
 }
 
-// made is the result of an idempotent command: the record, and whether this request created it.
-type made[T any] struct {
+// createResult is the result of an idempotent command: the record, and whether this request created it.
+type createResult[T any] struct {
 	record  T
 	created bool
 }

@@ -41,7 +41,8 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownR
 	if err != nil || reply.Outcome == model.OutcomeIgnoredStale {
 		return reply, err
 	}
-	// Readers on the bus need the fields that the service has filled in.
+	// Publish the notification with the values that the service filled in, because other workers on the bus cannot
+	// derive them.
 	known := &reply.Notification
 	n.InitiatedAt = known.InitiatedAt
 	n.ExpectedCompletionAt = known.ExpectedCompletionAt
@@ -51,7 +52,7 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownR
 	n.HasInFlight = true
 	n.DrainTimeout = 0
 	n.HasDrainTimeout = false
-	// Older readers do not know "finished", but understand a deadline that has passed.
+	// Older workers do not know the flag "finished". For them, also set a deadline that has already passed.
 	if n.Finished {
 		n.ExpectedCompletionAt = n.InitiatedAt
 	}
@@ -62,7 +63,7 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownR
 	return reply, nil
 }
 
-// announce stores a shutdown notification from any entrance, and builds the reply.
+// announce stores a shutdown notification that came over HTTP or the bus, and builds the reply.
 func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply ShutdownReply, err error) {
 	type result struct {
 		outcome model.Outcome
@@ -74,7 +75,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 		if !notice.HasInFlight {
 			notice.InFlightCount = c.monitor.Presence.Newest(name).InFlightCount
 		}
-		alive, clock := c.monitor.Presence.Clock(name, c.rules.Timeout(n.Group))
+		alive, clock := c.monitor.Presence.SenderClock(name, c.rules.Timeout(n.Group))
 		outcome, refused := c.rules.Shutdown(d, &notice, alive, clock)
 		return result{outcome, d.Peers.Get(name)}, refused
 	})
@@ -153,10 +154,10 @@ func (c *Coordinator) RequestDrain(
 	if err := checkReason(reason); err != nil {
 		return asked, false, err
 	}
-	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Directive], error) {
+	done, err := do(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Directive], error) {
 		ask, is, refused := c.rules.RequestDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain},
 			reason)
-		return made[*state.Directive]{ask, is}, refused
+		return createResult[*state.Directive]{ask, is}, refused
 	})
 	if err != nil {
 		return asked, false, err
@@ -168,7 +169,7 @@ func (c *Coordinator) RequestDrain(
 	return *done.record, done.created, nil
 }
 
-// WithdrawDrain cancels an open request that a peer drain.
+// WithdrawDrain cancels an operator's open request for a peer to drain.
 func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error {
 	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		return rules.WithdrawDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})

@@ -18,11 +18,11 @@ type Lease struct {
 	Group    string
 	Name     string
 	Identity string
-	// TTL is for acquiring, Epoch for renewing and releasing.
+	// TTL is the lease's duration, and is used only to acquire. Epoch is used only to renew and to release.
 	TTL   time.Duration
 	Epoch uint64
-	// Starting is true if the candidate has not begun its work as the leader yet. If its term dates from before the
-	// service's last failover, it gets a new epoch.
+	// Starting is true if the worker is about to begin its work as the election's leader. An epoch from before
+	// coordsvc's last failover is then replaced by a new one.
 	Starting bool
 	// GroupInBody is true if the request named its group in the body, and not in the URL. Old versions ignored such a
 	// group.
@@ -87,12 +87,12 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 		c.opts.Metrics.Acquire("renewed")
 		return c.reader.DescribeElection(current), true, nil
 	}
-	done, err := do(ctx, c, k.Group, func(d *state.Draft) (made[*state.Election], error) {
+	done, err := do(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Election], error) {
 		if t.Starting {
 			rules.EndInheritedTerm(d, electionOf(&d.State, &t), t.Identity)
 		}
 		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
-		return made[*state.Election]{is, leads}, refused
+		return createResult[*state.Election]{is, leads}, refused
 	})
 	switch {
 	case err != nil:
@@ -102,7 +102,8 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 		c.opts.Metrics.Acquire("lost")
 	default:
 		k = done.record.Key()
-		// The lease starts only now, so it outlasts the candidate's own timer, which started with the request.
+		// Count the lease from now, when the win is stored. The worker counts from its request, so it gives up
+		// leadership before the lease expires here.
 		c.renew(done.record)
 		c.opts.Metrics.Acquire("won")
 		c.opts.Logger.Info("election won", "group", k.Group, "election", k.Name, "identity", t.Identity,
@@ -124,7 +125,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 	}
 	k := c.ElectionOf(t)
 	current, err := rules.CheckHolder(c.View(), k, t.Identity, t.Epoch)
-	// The term has ended, or is about to. Only the writer knows which.
+	// The lease may have just expired. Check again inside a ledger entry, which gives a definite answer.
 	if err != nil || !c.renew(current) {
 		current, err = do(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
 			return rules.CheckHolder(&d.State, k, t.Identity, t.Epoch)
@@ -136,11 +137,12 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 	return c.reader.DescribeElection(current), nil
 }
 
-// renew restarts a term's lease in memory. It returns false if the lease has expired, the term has ended, or this
-// replica no longer leads.
+// renew restarts an election's lease in memory, without a write. It returns false if the lease has expired or ended, or
+// if this replica is a standby by now.
 func (c *Coordinator) renew(current *state.Election) bool {
 	name := state.Name(current.Group, current.Name)
-	// The lease may belong to the next term by now, so the record is compared after the renewal.
+	// Renew first, and then check that the election still has the same holder. In the other order, a new holder's lease
+	// could be renewed.
 	if !c.monitor.Leases.Renew(name) || !c.opts.Elector.IsLeader() || c.View().Elections.Get(name) != current {
 		return false
 	}

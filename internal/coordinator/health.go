@@ -10,7 +10,7 @@ import (
 // Health returns the readiness of the store, followed by that of the elector and the bus.
 func (c *Coordinator) Health() []model.PartHealth {
 	store := model.PartHealth{Name: "store", Kind: c.opts.StoreKind, Ready: true, Since: c.createdAt}
-	// A standby does not write, so it would never learn that an old write error has gone away.
+	// Ignore an old write error while another replica leads. A standby does not write, so that error would never clear.
 	l := c.Leader()
 	if t := c.ledger.Trouble(); t != nil && (l.Identity == "" || l.Identity == l.Replica) {
 		store.Ready = false
@@ -24,7 +24,8 @@ func (c *Coordinator) Health() []model.PartHealth {
 		store.Reason = "it is being loaded"
 	}
 	parts := c.opts.Parts()
-	// Without a leader, only the elector still contacts the database, so its error stands for the store too.
+	// Without a leader, nothing writes to the store. So if the elector uses the same database and reports an error,
+	// copy that error.
 	for _, p := range parts {
 		if store.Ready && l.Identity == "" && p.Kind == store.Kind && !p.Ready {
 			store.Ready = false
@@ -44,8 +45,8 @@ func (c *Coordinator) Stuck() bool { return c.ledger.Computing() > stuckAfter }
 
 const stepDownAfter = 10 * time.Second
 
-// stepDownOnFailingWrites releases leadership if the elector works but writes keep failing, as after a token lost a
-// permission. Another replica may be able to write. It returns after releasing, or when ctx ends.
+// stepDownOnFailingWrites releases leadership if writes to the store keep failing, as after a permission was revoked.
+// Another replica may be able to write. It returns after releasing, or when ctx ends.
 func (c *Coordinator) stepDownOnFailingWrites(ctx context.Context) {
 	for failing := time.Duration(0); failing < stepDownAfter; {
 		select {

@@ -68,7 +68,7 @@ func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat)
 // batchCommands is how many heartbeats of a batch are handled at once. Those that need a write share one ledger entry.
 const batchCommands = 50
 
-// receive validates and applies a heartbeat from any entrance.
+// receive validates and applies a heartbeat that came over HTTP or the bus.
 func (c *Coordinator) receive(
 	ctx context.Context, hb model.Heartbeat, from model.Entrance,
 ) (reply HeartbeatReply, err error) {
@@ -79,7 +79,7 @@ func (c *Coordinator) receive(
 		return reply, err
 	}
 	if hb.CanServe != nil {
-		// A placed worker always lists everything that it runs, so an absent list is an empty one.
+		// A worker that sends can_serve always lists everything that it runs. So an absent list counts as an empty one.
 		hb.HasSubscriptions = true
 		hb.HasPending = true
 		if uint64(hb.Follows) > c.View().Number { // this revision is from another cluster, and must confirm nothing
@@ -90,13 +90,13 @@ func (c *Coordinator) receive(
 	timeout := c.rules.Timeout(hb.Group)
 	reply = HeartbeatReply{
 		ReceivedAt: now, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(timeout),
-		Leader: c.opts.Elector.CurrentLeader(), term: c.View().Terms.Began(),
+		Leader: c.opts.Elector.CurrentLeader(), term: c.View().Terms.LastSkipped(),
 	}
 	name := state.Name(hb.Group, hb.InstanceID)
 	p := c.monitor.Peer(name)
 	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {
-		// The rules must accept the heartbeat before the monitor records it. A peer that the limit rejects must not use
-		// memory, and a replaced process must not keep the current one alive.
+		// Store this heartbeat before recording it in memory, because the rules may reject it. A rejected new peer must
+		// not use memory, and a replaced process must not restart the peer's timeout.
 		err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, &reply)
 		if err == nil && reply.Outcome != model.OutcomeIgnoredStale {
 			c.monitor.Record(c.View(), now, name, &hb, from)
@@ -108,7 +108,7 @@ func (c *Coordinator) receive(
 		switch {
 		case arrival.TooOld:
 			reply.Outcome = model.OutcomeIgnoredStale
-		case c.needsWriter(p, &hb, arrival.Expected):
+		case c.needsWriter(p, &hb, arrival.TimeoutRunning):
 			err = c.storeHeartbeat(ctx, hb, arrival.Seen, &reply)
 			p = c.monitor.Peer(name)
 		case !arrival.Newest:
@@ -117,7 +117,7 @@ func (c *Coordinator) receive(
 			reply.Outcome = model.OutcomeAccepted
 		}
 	}
-	reply.Lost = c.rules.Lost(c.View(), p, &hb)
+	reply.Lost = c.rules.LostSubscriptions(c.View(), p, &hb)
 	if err != nil {
 		reply.Outcome = model.OutcomeRejected
 	}
@@ -129,12 +129,13 @@ func (c *Coordinator) receive(
 	return reply, err
 }
 
-// needsWriter reports whether a known peer's heartbeat cannot be answered from memory. expected is true if the peer's
-// timeout was running.
+// needsWriter reports whether a known peer's heartbeat must go through the ledger, instead of being answered from
+// memory.
 func (c *Coordinator) needsWriter(p *state.Peer, hb *model.Heartbeat, expected bool) bool {
 	changes := !rules.Unchanged(p, hb) || !c.rules.OfferUnchanged(c.View(), p, hb)
 	timedOut := !expected && p.Status != model.StatusDraining // a draining peer may have no timeout
-	// A replica that has lost its leadership must not confirm anything. The writer rejects the heartbeat then.
+	// A replica that has lost its leadership must not answer from memory. Sending the heartbeat to the ledger makes it
+	// fail.
 	return changes || timedOut || !c.opts.Elector.IsLeader()
 }
 
@@ -150,8 +151,9 @@ func (c *Coordinator) storeHeartbeat(
 	name := state.Name(hb.Group, hb.InstanceID)
 	timeout := reply.HeartbeatTimeout
 	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
-		// This must be read in the writer. While a term is beginning, the peers' timeouts may not be running yet.
-		alive, _ := c.monitor.Presence.Clock(name, timeout)
+		// Read the peer's liveness here, inside the command. Right after a failover, the heartbeat timeouts start only
+		// just before commands run.
+		alive, _ := c.monitor.Presence.SenderClock(name, timeout)
 		outcome, refused := c.rules.Heartbeat(d, &hb, alive, seen)
 		if refused != nil {
 			return result{}, refused

@@ -12,8 +12,9 @@ import (
 // maxHold limits the wait of a held heartbeat. Many proxies close a request after a minute.
 const maxHold = 50 * time.Second
 
-// HeldHeartbeat is like Heartbeat, but delays the reply until its ETag differs from seen. It also replies when the next
-// heartbeat is due, or when release is closed. ctx must end when the sender's connection closes.
+// HeldHeartbeat handles a heartbeat as a long poll. It replies once the reply's ETag differs from the one that the
+// worker last saw, or when the next heartbeat is due. Closing the release channel also ends the wait. ctx must end when
+// the sender's connection closes.
 func (c *Coordinator) HeldHeartbeat(
 	ctx context.Context, release <-chan struct{}, hb model.Heartbeat, seen string,
 ) (HeartbeatReply, error) {
@@ -37,7 +38,7 @@ func (c *Coordinator) HeldHeartbeat(
 		v := c.View()
 		if p := v.Peers.Get(name); p != nil {
 			reply.Status = p.Status
-			reply.Lost = c.rules.Lost(v, p, &hb)
+			reply.Lost = c.rules.LostSubscriptions(v, p, &hb)
 		}
 		c.addOrders(&reply, &hb)
 		reply.ETag = etag(&reply)

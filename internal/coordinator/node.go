@@ -16,7 +16,7 @@ import (
 type NodeNotice struct {
 	// Node is the node's name. Group limits the notice to one group's peers, and "" means all groups.
 	Node, Group string
-	// Intent is the reason for the peers' shutdown. If it is "", the notice drains no peer.
+	// Intent is the reason for the shutdown of the node's peers. It is "" for a warning that needs no shutdown.
 	Intent model.Intent
 	// Window is the time until the termination. It is capped at --max-drain.
 	Window time.Duration
@@ -24,7 +24,7 @@ type NodeNotice struct {
 	Kind, EventID, InstanceID string
 }
 
-// NodeDrain lists the peers that a notice has drained.
+// NodeDrain lists the peers that were drained because their node is being terminated.
 type NodeDrain struct {
 	Drained []query.ShutdownView
 	// Total counts the node's peers. More is true if there were too many to drain with one notice.
@@ -54,7 +54,7 @@ func (c *Coordinator) DrainNode(ctx context.Context, n NodeNotice) (NodeDrain, e
 		Status: []model.Status{model.StatusHealthy, model.StatusUnknown},
 	}
 	found, err := c.reader.Peers(q)
-	// In its queue mode, the AWS termination handler may not know the node's name.
+	// The warning may name the node only by its EC2 instance id. So also search for peers with that label.
 	if err == nil && found.Total == 0 && n.InstanceID != "" {
 		q.Labels = map[string]string{"ec2_instance_id": n.InstanceID}
 		found, err = c.reader.Peers(q)

@@ -18,11 +18,12 @@ type PlanRequest struct {
 	Strategy model.Strategy
 }
 
-// AutoAssign is a group's setting by which unclaimed orphans are assigned automatically. Like plans, it is frozen.
+// AutoAssign configures the automatic assignment of a group's unclaimed orphans. It is a legacy feature that is no
+// longer extended.
 type AutoAssign struct {
 	Strategy model.Strategy
-	// After is how long an orphan may be claimed before it is assigned.
-	After time.Duration
+	// Delay is how long the service waits for a peer to claim an orphan before it assigns the orphan.
+	Delay time.Duration
 }
 
 // MakePlan proposes a peer for each of a group's orphans, and stores the proposal. It assigns nothing.
@@ -69,7 +70,7 @@ func (c *Coordinator) autoAssign(ctx context.Context) {
 	for len(c.opts.AutoAssign) > 0 && ctx.Err() == nil {
 		awaitExpiry := c.reader.NextExpiry()
 		for group, auto := range c.opts.AutoAssign {
-			choices := c.rules.ChooseVacant(c.View(), c.opts.Now(), group, auto.Strategy, auto.After)
+			choices := c.rules.ChooseVacant(c.View(), c.opts.Now(), group, auto.Strategy, auto.Delay)
 			if len(choices) == 0 {
 				continue
 			}

@@ -29,7 +29,8 @@ type HeartbeatReply struct {
 	Directives  []state.Directive
 	// Lost lists the subscriptions that the heartbeat reported although another process has taken them over.
 	Lost []model.Loss
-	// List has all subscriptions that a placed worker must run. If it is nil, the worker continues unchanged.
+	// The field List has all subscriptions that the service has given to the worker. If it is nil, the worker continues
+	// unchanged.
 	List *model.ServeList
 	// ETag is a hash of the parts of this reply that the worker must act on. It is set only for a held heartbeat.
 	ETag string
@@ -37,18 +38,19 @@ type HeartbeatReply struct {
 	term uint64
 }
 
-// addOrders adds the sender's claims, assignments, directives and serve list to a reply.
+// addOrders adds everything to a heartbeat's reply that tells the sender what to do, such as which subscriptions to
+// run.
 func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 	group := groupOf(hb)
 	reply.Claims = c.activeClaimsOf(group, hb.InstanceID)
 	reply.Assignments = c.handOut(group, hb.InstanceID)
 	reply.Directives = c.reader.Directives(c.View(), group, hb.InstanceID)
 	reply.List = nil
-	// A held heartbeat can outlast a reload of the store. After a restore, the peer's record may not reflect this
-	// heartbeat, so it gets no list.
-	if v := c.View(); hb.CanServe != nil && v.Terms.Began() == reply.term {
+	// If the store was reloaded while this request waited, the peer's record may be outdated. Send no subscription list
+	// then.
+	if v := c.View(); hb.CanServe != nil && v.Terms.LastSkipped() == reply.term {
 		who := model.PeerKey{Group: group, InstanceID: hb.InstanceID}
-		reply.List = c.rules.Serve(v, c.opts.Now(), who, hb.Incarnation)
+		reply.List = c.rules.ServeList(v, c.opts.Now(), who, hb.Incarnation)
 	}
 }
 

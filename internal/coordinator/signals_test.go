@@ -42,7 +42,7 @@ func TestAfterKeepsAQuietGroupsStreamInsideTheJournal(t *testing.T) {
 func TestAutoAssignWaitsAndChoosesAgainWhenTheTargetLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{AutoAssign: map[string]AutoAssign{
-			"g": {Strategy: model.StrategyLeastLoaded, After: 2 * time.Second},
+			"g": {Strategy: model.StrategyLeastLoaded, Delay: 2 * time.Second},
 		}})
 		c.HeartbeatBatch(t.Context(), []model.Heartbeat{
 			{Group: "g", InstanceID: "b"}, {Group: "g", InstanceID: "c"},

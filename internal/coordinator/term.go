@@ -19,9 +19,10 @@ import (
 type term struct {
 	// writing is locked by the goroutine that loads the store or runs the ledger's writer.
 	writing sync.Mutex
-	// begun is the session for which Begin has loaded the store, until Lead starts. writing guards it.
-	begun string
-	epoch atomic.Uint64
+	// loadedSession is the elector's session if the store was just loaded for it, and "" otherwise. It avoids loading
+	// the store twice.
+	loadedSession string
+	epoch         atomic.Uint64
 	// loading is when the current load of the store began, or nil.
 	loading atomic.Pointer[time.Time]
 	// serving is true while Lead runs.
@@ -29,11 +30,12 @@ type term struct {
 	started ports.Broadcast
 }
 
-// Begin loads the store for a new term, and gives every known peer one full timeout. It is the elector's EpochSource.
+// Begin loads the store when this replica is elected, and returns the new epoch. It restarts the heartbeat timeout of
+// every known peer.
 func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, err error) {
 	c.term.writing.Lock()
 	defer c.term.writing.Unlock()
-	c.term.begun = ""
+	c.term.loadedSession = ""
 	c.term.loading.Store(new(c.opts.Now()))
 	defer c.term.loading.Store(nil)
 	c.monitor.Reset()
@@ -48,7 +50,7 @@ func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, 
 		return 0, err
 	}
 	c.term.epoch.Store(epoch)
-	c.term.begun = session
+	c.term.loadedSession = session
 	c.monitor.Begin(c.View())
 	c.reader.WakeAll()
 	return epoch, nil
@@ -82,7 +84,7 @@ const beginAgain = 100 * time.Millisecond
 
 func (c *Coordinator) serve(ctx context.Context, session string) error {
 	c.term.writing.Lock()
-	begun := c.term.begun == session
+	begun := c.term.loadedSession == session
 	c.term.writing.Unlock()
 	// A term that ended with a failed write must load the store again.
 	if !begun {
@@ -94,8 +96,8 @@ func (c *Coordinator) serve(ctx context.Context, session string) error {
 	return c.Lead(ctx)
 }
 
-// Loading reports whether this replica has been loading the store for a second or more. During a shorter load, requests
-// wait instead of failing.
+// Loading reports whether this replica has been loading the store for a second or more. A shorter load is not reported,
+// so that requests wait for it instead of failing.
 func (c *Coordinator) Loading() bool {
 	began := c.term.loading.Load()
 	return began != nil && c.opts.Now().Sub(*began) >= time.Second
@@ -104,7 +106,7 @@ func (c *Coordinator) Loading() bool {
 // Serves reports whether this replica leads and has loaded the store.
 func (c *Coordinator) Serves() bool { return c.term.serving.Load() && c.opts.Elector.IsLeader() }
 
-// Started returns a channel that is closed when this replica next begins to serve.
+// Started returns a channel that is closed when this replica next becomes ready to handle requests as the leader.
 func (c *Coordinator) Started() <-chan struct{} { return c.term.started.Changed() }
 
 // Lead runs the ledger's writer and the background work of the term that Begin has loaded. It returns when ctx ends or
@@ -124,7 +126,7 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 
 	c.term.writing.Lock()
 	defer c.term.writing.Unlock()
-	c.term.begun = ""
+	c.term.loadedSession = ""
 	c.term.serving.Store(true)
 	defer c.term.serving.Store(false)
 	c.term.started.Notify()
@@ -144,10 +146,11 @@ func (c *Coordinator) runClock(ctx context.Context) {
 	}
 }
 
-// Tick advances the clocks of the timeouts. Lead calls it regularly. Tests that control time call it themselves.
+// Tick lets the timeouts advance. A leading replica calls it every 100 ms. Tests that control time call it themselves.
 func (c *Coordinator) Tick() { c.monitor.Tick() }
 
-// Turn writes one ledger entry with the waiting commands and the expired timeouts. Lead does that in a loop.
+// Turn applies the waiting commands and the expired timeouts, and stores them as one ledger entry. It is for tests that
+// control time.
 func (c *Coordinator) Turn(ctx context.Context) error { return c.ledger.Turn(ctx, c.opts.Now()) }
 
 // Leader returns which replica leads, and its epoch.
@@ -171,5 +174,5 @@ func (c *Coordinator) Handoff(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// Replicas returns the registered replicas, including this one. It returns none if the store allows only one.
+// Replicas returns all registered replicas of a cluster. A standalone service has no cluster, so it returns nil.
 func (c *Coordinator) Replicas() []model.ReplicaView { return c.opts.Replicas() }

@@ -64,7 +64,8 @@ const (
 	maxPauseReason = 255
 )
 
-// Pause stops a subscription and turns its alarm off for the given length. A length of 0 lasts until Resume.
+// Pause stops a subscription for a duration, without causing subscription.unserved. A duration of 0 means until an
+// operator resumes it.
 func (c *Coordinator) Pause(
 	ctx context.Context, k model.SubscriptionKey, reason string, length time.Duration,
 ) (query.Placement, error) {
@@ -112,7 +113,8 @@ func (c *Coordinator) editPlacement(
 	if err != nil {
 		return query.Placement{}, err
 	}
-	// The view also has the rules' reaction to the edit, unless they deleted the placement.
+	// Return the placement as it is now, after the rules have reacted to the edit. If they have deleted it, return the
+	// edited record.
 	v := c.View()
 	return c.reader.DescribePlacement(v, cmp.Or(v.Placements.Get(name), edited)), nil
 }

@@ -48,7 +48,7 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 			time.Duration(last-number)*numberEvery)
 	}
 	if source, skips := from.Store.(Resumer); skips { // the source may be a backup
-		if err := state.AddGap(records, state.Gap{After: source.Resumed(), Began: number}); err != nil {
+		if err := state.AddGap(records, state.Gap{LastStored: source.Resumed(), LastSkipped: number}); err != nil {
 			return 0, fmt.Errorf("read the source: %w", err)
 		}
 	}

@@ -183,9 +183,9 @@ func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err e
 	l.draft.Number = newest
 	l.draft.Small = small
 	l.draft.Epoch = newest + 1
-	gap := state.Gap{After: newest, Began: newest}
+	gap := state.Gap{LastStored: newest, LastSkipped: newest}
 	if store, skips := l.opts.Store.(Resumer); skips {
-		gap.After = store.Resumed()
+		gap.LastStored = store.Resumed()
 	}
 	l.draft.BeginTerm(gap)
 	l.draft.MarkAllDirty()

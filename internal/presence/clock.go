@@ -8,12 +8,12 @@ type clock struct {
 	offsets [keptOffsets]time.Duration
 	n       uint64
 	// step is set while the timestamps suggest that the peer's clock was set back.
-	step *step
+	step *clockStep
 }
 
-// step collects evidence that a clock was set back: the first and the latest heartbeat with the new offset, and their
-// number.
-type step struct {
+// clockStep collects the heartbeats which suggest that a peer's clock was set back: the first, the latest, and how many
+// there were.
+type clockStep struct {
 	first, last stampedBeat
 	beats       int
 }
@@ -45,12 +45,12 @@ func (k *clock) smallest() (time.Duration, bool) {
 	return least, true
 }
 
-// confirmStep records a heartbeat whose timestamp is too old for the known offset. It reports whether the clock has now
-// proved to be set back, and then adopts the new offset. The proof is three such heartbeats over at least half a
-// timeout, which arrive at the same pace as they were stamped.
+// confirmStep handles a heartbeat whose timestamp is suspiciously old. It reports whether the peer's clock has proved
+// to be set back, and then accepts the new offset. The proof is three such heartbeats, over at least half a timeout,
+// with a constant offset.
 func (k *clock) confirmStep(b stampedBeat, timeout time.Duration) bool {
 	if k.step == nil || !spacedAlike(k.step.last, b) {
-		k.step = &step{first: b}
+		k.step = &clockStep{first: b}
 	}
 	k.step.last = b
 	k.step.beats++

@@ -17,14 +17,15 @@ type Lag struct {
 	model.Work
 
 	Subscription string
-	// AdvancedAt is when the position last changed, or when the peer fell behind or caught up.
+	// AdvancedAt is when the subscription's position last changed. Falling behind and catching up also count as
+	// changes.
 	AdvancedAt time.Time
 	// Curve has recent samples of BehindSeconds, oldest first.
 	Curve     []float32
 	sampledAt time.Time
 }
 
-// A Curve has up to curvePoints samples, at least curveStep apart.
+// The history of each lag has up to curvePoints samples, at least curveStep apart.
 const (
 	curvePoints = 32
 	curveStep   = 4 * time.Second
@@ -34,8 +35,8 @@ const (
 type Lags struct {
 	mu     sync.Mutex
 	byPeer map[model.PeerKey]map[string]*Lag
-	// all sorts the lags with the furthest behind first. byGroup does the same within each group.
-	all, byGroup *btree.BTreeG[*Lag]
+	// Both trees sort the lags with the furthest behind first. byGroup sorts by group before that.
+	byLag, byGroup *btree.BTreeG[*Lag]
 }
 
 // NewLags returns an empty Lags.
@@ -47,7 +48,7 @@ func NewLags() *Lags {
 	unlocked := btree.Options{NoLocks: true}
 	return &Lags{
 		byPeer: map[model.PeerKey]map[string]*Lag{},
-		all:    btree.NewBTreeGOptions(func(a, b *Lag) bool { return order(a, b) < 0 }, unlocked),
+		byLag:  btree.NewBTreeGOptions(func(a, b *Lag) bool { return order(a, b) < 0 }, unlocked),
 		byGroup: btree.NewBTreeGOptions(func(a, b *Lag) bool {
 			return cmp.Or(cmp.Compare(a.Group, b.Group), order(a, b)) < 0
 		}, unlocked),
@@ -59,7 +60,7 @@ func (l *Lags) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.byPeer)
-	l.all.Clear()
+	l.byLag.Clear()
 	l.byGroup.Clear()
 }
 
@@ -106,7 +107,7 @@ func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.W
 func (l *Lags) update(now time.Time, lag *Lag, w model.Work) {
 	l.unlist(lag)
 	lag.Work = w
-	l.all.Set(lag)
+	l.byLag.Set(lag)
 	l.byGroup.Set(lag)
 	if now.Sub(lag.sampledAt) >= curveStep {
 		kept := lag.Curve[max(0, len(lag.Curve)-curvePoints+1):]
@@ -116,7 +117,7 @@ func (l *Lags) update(now time.Time, lag *Lag, w model.Work) {
 }
 
 func (l *Lags) unlist(lag *Lag) {
-	l.all.Delete(lag)
+	l.byLag.Delete(lag)
 	l.byGroup.Delete(lag)
 }
 
@@ -148,7 +149,7 @@ func (l *Lags) Furthest(group string, most int) (lags []Lag) {
 		return more
 	}
 	if group == "" {
-		l.all.Scan(take)
+		l.byLag.Scan(take)
 	} else {
 		l.byGroup.Ascend(&Lag{PeerKey: model.PeerKey{Group: group}, Work: model.Work{BehindSeconds: 1e300}}, take)
 	}

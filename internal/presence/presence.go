@@ -27,7 +27,8 @@ func New(now func() time.Time) *Presence {
 	return p
 }
 
-// Reset drops all peers at the start of a term. The gap since the last tick does not count as a pause.
+// Reset forgets all peers when this replica becomes the leader. Its time as a standby is not mistaken for a suspension
+// of the process.
 func (p *Presence) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -35,7 +36,8 @@ func (p *Presence) Reset() {
 	p.timeouts.Reset()
 }
 
-// Tick advances the clock of the timeouts. It returns the length of this process's pause since the last call, or 0.
+// Tick lets the heartbeat timeouts advance. If the service's process was suspended since the last call, it returns for
+// how long.
 func (p *Presence) Tick(now time.Time) (pause time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -49,8 +51,8 @@ func (p *Presence) BusDown() {
 	p.busDown = true
 }
 
-// BusUp gives the peers on the bus a full timeout after an outage. Until backlogUntil, Record ignores heartbeats that
-// waited for longer than a timeout.
+// BusUp restarts the timeouts of the peers that send over the bus, after an outage. The parameter says until when the
+// broker may still deliver old heartbeats from its backlog.
 func (p *Presence) BusUp(backlogUntil time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,9 +63,9 @@ func (p *Presence) BusUp(backlogUntil time.Time) {
 	}
 }
 
-// RestartAfterPause restarts the peers' timeouts after a pause of this process, and reports whether it restarted all.
-// After short pauses, it restarts a peer's timeout only once per heartbeat. So a process that stalls often still
-// detects crashes.
+// RestartAfterPause restarts the heartbeat timeouts after the service's process was suspended. Repeated short
+// suspensions restart a peer's timeout only once, so that crashes are still detected. The result is true if every
+// timeout was restarted.
 func (p *Presence) RestartAfterPause(pause time.Duration) (all bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -94,7 +96,8 @@ func (p *Presence) ensure(name string) *sighting {
 	return s
 }
 
-// Resume runs an expired timeout again if a heartbeat has arrived since it expired, and reports whether one has.
+// Resume checks whether a heartbeat has arrived since a peer timed out. If so, it restarts the timeout and returns
+// true.
 func (p *Presence) Resume(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -106,9 +109,9 @@ func (p *Presence) Resume(name string) bool {
 type Arrival struct {
 	model.Seen
 
-	// Expected is true if the peer's timeout was running. Otherwise the rules must decide what the heartbeat means.
-	Expected bool
-	// TooOld is true if the heartbeat waited in a queue for longer than a timeout. Record has then ignored it.
+	// TimeoutRunning is true if the peer's heartbeat timeout was still running when this heartbeat arrived.
+	TimeoutRunning bool
+	// TooOld is true if the heartbeat was ignored because it waited in a queue for longer than the heartbeat timeout.
 	TooOld bool
 }
 
@@ -120,9 +123,9 @@ func (p *Presence) Record(
 	defer p.mu.Unlock()
 	s := p.ensure(name)
 	a := Arrival{
-		Seen:     model.Seen{Worked: s.work.ever, IdleSince: s.work.idleSince, BusyAt: s.work.busyAt},
-		Expected: s.timer.Running(),
-		TooOld:   now.Before(p.backlogUntil) && s.clock.late(now, hb.Timestamp, timeout),
+		Seen:           model.Seen{Worked: s.work.everWorked, IdleSince: s.work.idleSince, BusyAt: s.work.busyAt},
+		TimeoutRunning: s.timer.Running(),
+		TooOld:         now.Before(p.backlogUntil) && s.clock.late(now, hb.Timestamp, timeout),
 	}
 	if a.TooOld {
 		return a
@@ -131,7 +134,7 @@ func (p *Presence) Record(
 	s.arrive(now, overBus)
 	a.Newest = s.isNewest(now, hb.Timestamp, timeout)
 	if a.Newest {
-		a.Progressed = s.keep(now, hb)
+		a.Progressed = s.storeBeat(now, hb)
 	}
 	return a
 }
@@ -166,7 +169,7 @@ func (p *Presence) Remove(name string) {
 	}
 }
 
-// PopExpired yields the name of each peer that has timed out once, oldest first.
+// PopExpired yields the names of the peers that have timed out, oldest first. It yields each timeout only once.
 func (p *Presence) PopExpired() iter.Seq[string] {
 	return timers.PopAll(func() (string, bool) {
 		p.mu.Lock()
@@ -210,8 +213,9 @@ func (p *Presence) Newest(name string) Beat {
 	return Beat{}
 }
 
-// Clock reports whether a peer has sent a heartbeat within the timeout, and returns what is known about its clock.
-func (p *Presence) Clock(name string, timeout time.Duration) (alive bool, c model.Clock) {
+// SenderClock returns the estimated offset of a peer's clock. It also reports whether the peer has sent a heartbeat
+// within the timeout.
+func (p *Presence) SenderClock(name string, timeout time.Duration) (alive bool, c model.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.peers[name]

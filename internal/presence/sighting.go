@@ -18,10 +18,11 @@ type sighting struct {
 	overBus bool
 	// stamped is true if the sender gave the newest heartbeat a timestamp.
 	stamped bool
-	// restartedForPause is true if a pause of this process has occurred since the peer's last heartbeat.
+	// restartedForPause is true if a suspension of the service has restarted this timeout. The peer's next heartbeat
+	// clears it.
 	restartedForPause bool
 	clock             clock
-	work              work
+	work              workHistory
 	intervals         intervals
 }
 
@@ -32,7 +33,7 @@ type Beat struct {
 	InFlightCount int64
 	LoadFactor    float64
 	Progress      int64
-	// ProgressAt is when Progress last changed, or when the peer began to have work in flight.
+	// ProgressAt is when the peer last made progress. Beginning to work after being idle counts as progress.
 	ProgressAt  time.Time
 	HasProgress bool
 	IsLeader    bool
@@ -57,8 +58,9 @@ func (s *sighting) isNewest(now, stamp time.Time, timeout time.Duration) bool {
 	return s.beat.Timestamp.Sub(stamp) > timeout && s.clock.confirmStep(stampedBeat{now, stamp}, timeout)
 }
 
-// keep makes a heartbeat the newest one. progressed is true if its progress count changed, or its work began.
-func (s *sighting) keep(now time.Time, hb *model.Heartbeat) (progressed bool) {
+// storeBeat keeps a heartbeat's content as the newest. It reports whether the peer has made progress since the previous
+// one.
+func (s *sighting) storeBeat(now time.Time, hb *model.Heartbeat) (progressed bool) {
 	progressed = !s.beat.HasProgress || s.beat.InFlightCount == 0 || s.beat.Progress != hb.Progress
 	s.beat = Beat{
 		Timestamp: hb.Timestamp, ReceivedAt: now, InFlightCount: hb.InFlightCount, IsLeader: hb.IsLeader,
@@ -82,18 +84,18 @@ func (s *sighting) senderClock() model.Clock {
 	return model.Clock{Offset: offset, Known: known, Newest: s.beat.Timestamp, LastSeen: s.lastSeen}
 }
 
-// work tracks when a peer reported work. The rules use it to decide whether a terminated peer rejoins.
-type work struct {
-	// ever is true if any heartbeat has listed a subscription or work in flight.
-	ever bool
-	// idleSince is the time since which the peer lists subscriptions, but no work in flight or pending.
+// workHistory tracks when a peer was busy and idle. The rules use it to decide whether a terminated peer has restarted.
+type workHistory struct {
+	// everWorked is true if any heartbeat has listed a subscription or work in flight.
+	everWorked bool
+	// idleSince is the time since which the peer has had subscriptions, but nothing to do for them.
 	idleSince time.Time
 	// busyAt is when the peer last reported work in flight or a pending subscription.
 	busyAt time.Time
 }
 
-func (w *work) record(now time.Time, hb *model.Heartbeat) {
-	w.ever = w.ever || hb.InFlightCount > 0 || len(hb.Subscriptions) > 0
+func (w *workHistory) record(now time.Time, hb *model.Heartbeat) {
+	w.everWorked = w.everWorked || hb.InFlightCount > 0 || len(hb.Subscriptions) > 0
 	switch {
 	case hb.InFlightCount > 0, len(hb.Pending) > 0:
 		w.busyAt = now

@@ -114,7 +114,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		p.ClockSkew = &skew
 	}
 	if r.Flapping {
-		p.FlappingUntil = r.Swings[len(r.Swings)-1].Add(model.FlappingWindow)
+		p.FlappingUntil = r.RecoveryTimes[len(r.RecoveryTimes)-1].Add(model.FlappingWindow)
 	}
 	for range r.Episode.Open() {
 		p.OpenOrphans++

@@ -132,7 +132,7 @@ func awaitChange(ctx context.Context, changed wakeup) {
 // Wake wakes the waiting reads that a stored ledger entry affects.
 func (rd *Reader) Wake(d *state.Draft) {
 	s := &rd.signals
-	s.takeovers.fire(d.Takeovers()...)
+	s.takeovers.fire(d.TakeoverGroups()...)
 	s.elections.fire(d.WrittenElections()...)
 	for _, e := range d.Emitted() {
 		s.events.fire(e.Group)

@@ -86,7 +86,7 @@ const troubledGroups = 20
 func (rd *Reader) Glance(group string) Summary {
 	v := rd.view()
 	groups := slices.Concat(take(groupNames(v), MaxGroups+1), []string{group},
-		take(v.Conflicts.Groups(), troubledGroups), take(v.StaleGroups.Delayed(), troubledGroups))
+		take(v.Conflicts.Groups(), troubledGroups), take(v.StaleGroups.InMassStaleness(), troubledGroups))
 	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
 	slices.Sort(groups)
 	return rd.summary(v, slices.Compact(groups))

@@ -28,8 +28,8 @@ func (o *ownership) updateAlarm(events *batch) {
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
 		patience := o.workload.AlertAfter
-		// A starting subscription gets more time before the alarm. The time counts from DownSince, so repeated starts
-		// cannot hide an outage.
+		// Give a starting subscription more time before subscription.unserved is emitted. Measure from the start of the
+		// outage, because a subscription that keeps restarting must still cause the event.
 		if starting {
 			patience = max(patience, o.workload.StartWithin)
 		}
@@ -57,7 +57,7 @@ func Obstacle(s *state.State, x *state.Placement) string {
 		return string(x.Phase)
 	case x.Resting:
 		return "resting"
-	case x.Returns:
+	case x.AwaitsReturn:
 		return "awaiting_return"
 	case !x.NotBefore.IsZero():
 		return "failed"
@@ -92,8 +92,8 @@ func (b *batch) add(x *state.Placement, kind model.EventType, reason string) {
 	}})
 }
 
-// emit emits the batched events, oldest first. The parameter keep is how many of the newest stay in the batch, so that
-// they can still grow.
+// This method emits the batched events, oldest first. It leaves the newest keep events in the batch, so that more
+// subscriptions can be added to them.
 func (b *batch) emit(d *state.Draft, keep int) {
 	for len(*b) > keep {
 		oldest := (*b)[0]

@@ -8,20 +8,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// balance moves one subscription from a group's most loaded worker to a worker with at least two fewer. It waits until
-// the fleet has settled, and while a tenth of the subscriptions are starting or stopping. Each move causes another
-// call.
+// balance moves one subscription from a group's most loaded worker to a worker with at least two fewer. It does nothing
+// if workers have recently joined or left, or if a tenth of the subscriptions are already starting or stopping.
 func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool) {
 	f := d.Fleets.Get(group)
-	if f == nil || d.Now.Before(settledAt(f)) || d.Placements.InTransition(group) >= max(1, d.Placements.In(group, "")/10) {
+	if f == nil || d.Now.Before(settledAt(f)) {
+		return
+	}
+	if d.Placements.InTransition(group) >= max(1, d.Placements.In(group, "")/10) {
 		return
 	}
 	skipped := len(immovable) > 0
-	x, to := r.surplus(&d.State, group, immovable)
+	x, to := r.findMove(&d.State, group, immovable)
 	if x == nil {
 		clear(immovable)
 		if skipped { // the moves since then may have made room for their subscriptions
-			x, to = r.surplus(&d.State, group, immovable)
+			x, to = r.findMove(&d.State, group, immovable)
 		}
 	}
 	if x != nil {
@@ -31,9 +33,9 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 	}
 }
 
-// surplus returns a subscription to move and its new worker, or nil. An overloaded worker gives up the subscription
+// findMove returns a subscription to move and its new worker, or nil. An overloaded worker gives up the subscription
 // that it has owned longest.
-func (r *Rules) surplus(s *state.State, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
+func (r *Rules) findMove(s *state.State, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
 	for from := range s.Overloaded(group) {
 		if immovable[from.Name()] {
 			continue
@@ -44,7 +46,7 @@ func (r *Rules) surplus(s *state.State, group string, immovable map[string]bool)
 			if x.Phase != model.PhaseServing {
 				continue
 			}
-			to := r.best(s, x, usualCandidates, func(p *state.Peer) rank {
+			to := r.bestWorker(s, x, usualCandidates, func(p *state.Peer) rank {
 				return rank{avoided: x.Avoids(p), load: s.Placements.Load(group, p.ID)}
 			})
 			if to != nil && !x.Avoids(to) &&

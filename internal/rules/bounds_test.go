@@ -65,7 +65,7 @@ func TestForget_BoundsTheSizeOfTheHistory(t *testing.T) {
 	subs := numbered("s", 1000)
 	for range 52 {
 		_ = w.entry(func(d *state.Draft) error {
-			past := &state.Past{Group: "g", ID: "a"}
+			past := &state.PastEpisode{Group: "g", ID: "a"}
 			for _, sub := range subs {
 				past.Episode.Orphans = append(past.Episode.Orphans, state.Orphan{ID: d.ID("orp"), Subscription: sub})
 			}

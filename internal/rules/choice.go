@@ -9,28 +9,28 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Placement chooses a worker greedily, for one subscription at a time. A worker fits if it is healthy and not stuck,
-// offers the subscription, has not refused it, and has room. Among those, the best rank wins, and the instance id
-// breaks a tie. Usually that is the worker with the lowest load. The type rank lists the exceptions: past failures,
-// rollouts, and subscriptions that may crash their owners. The choice moves no other subscription. The function balance
-// evens out the loads later, once the fleet has settled.
+// The service chooses a worker greedily, for one subscription at a time. A worker qualifies if it is healthy and not
+// stuck, can serve the subscription, has not refused it, and has free capacity. Among those, the best rank wins, and
+// the instance id breaks a tie. Usually that is the worker with the lowest load. The exceptions are past failures,
+// rollouts, and subscriptions that may crash their owners: see the fields of rank. The choice moves no other
+// subscription. Rebalancing evens out the loads later: see balance.go.
 //
-// The choice does not rank all workers. The state keeps the workers with room in runs of the same offer and version,
-// each sorted by load. Within a run, the least loaded worker that fits wins, unless the subscription has failed before.
-// So it is enough to rank the first two of each run, or the first hundred after crashes.
+// The choice does not rank all workers. Workers with the same version and the same can_serve list are equivalent, and
+// an index sorts them by load. Among equivalent workers, the least loaded one wins, unless the subscription has failed
+// before. So it is enough to rank the first two of them, or the first hundred after crashes.
 
 // rank says how well a worker suits a subscription. The fields are compared in order, and false or less is better.
 type rank struct {
-	// avoided is true if the subscription failed to start on this worker, or still hangs there.
+	// avoided is true if the subscription has failed to start or to stop on this worker.
 	avoided bool
-	// crashedOnVersion is true if, during a rollout, an owner with this worker's version crashed recently.
+	// crashedOnVersion is true if, during a rollout, the subscription has recently crashed on a worker with this
+	// worker's software version.
 	crashedOnVersion bool
-	// passedOver applies only during a rollout. It is true if the worker's version differs from that of the last worker
-	// to join, because it will probably be replaced. It is also true if the worker has twice its fair share, so that
-	// the first new worker does not get everything.
+	// passedOver is true if, during a rollout, the worker runs an outgoing software version, or already has twice its
+	// fair share of subscriptions. The version of the last worker to join counts as the incoming one.
 	passedOver bool
-	// suspects is set only for a subscription whose owners have crashed repeatedly. It counts the other such
-	// subscriptions on this worker. Spreading them out shows which one causes the crashes.
+	// The field suspects is 0 unless the subscription has had several owners crash. It then counts the other such
+	// subscriptions on this worker. Keeping them apart shows which one causes the crashes.
 	suspects int
 	// load counts the worker's subscriptions.
 	load int
@@ -57,16 +57,15 @@ func falseFirst(a, b bool) int {
 }
 
 const (
-	// usualCandidates is how many workers of each offer and version are ranked. One is not enough, because the
-	// subscription may have failed on it.
+	// usualCandidates is how many of the least loaded workers are compared. One would not be enough, because the
+	// subscription may have failed on that worker.
 	usualCandidates = 2
-	// suspectCandidates is how many are ranked for a subscription whose owners have crashed repeatedly. Load matters
-	// less for it.
+	// suspectCandidates is how many equivalent workers are ranked if the subscription has crashed several owners.
 	suspectCandidates = 100
 )
 
-// pick returns the best worker for a subscription. It returns nil if no worker fits, or while placement waits for a new
-// fleet's workers to join.
+// pick returns the best worker for a subscription, or nil if none can take it. It also returns nil for the first
+// seconds of a new group, while more workers are joining.
 func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
 	f := d.Fleets.Get(x.Group)
 	if f == nil || gathering(&d.State, x.Group) {
@@ -78,11 +77,11 @@ func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
 	if x.Suspect() {
 		candidates = suspectCandidates
 	}
-	return r.best(&d.State, x, candidates, func(p *state.Peer) rank {
+	return r.bestWorker(&d.State, x, candidates, func(p *state.Peer) rank {
 		own := rank{avoided: x.Avoids(p), load: d.Placements.Load(p.Group, p.ID)}
 		if inRollout {
 			own.crashedOnVersion = crashedOn(x, p.Version(), d.Now)
-			own.passedOver = p.Version() != f.Newest || own.load >= 2*fairShare
+			own.passedOver = p.Version() != f.NewestVersion || own.load >= 2*fairShare
 		}
 		if x.Suspect() {
 			own.suspects = d.Placements.Suspects(p.Group, p.ID)
@@ -93,14 +92,16 @@ func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
 
 // crashedOn reports whether one of a subscription's owners with the given version has crashed recently.
 func crashedOn(x *state.Placement, version string, now time.Time) bool {
-	return slices.ContainsFunc(x.Losses, func(l state.OwnerLoss) bool {
+	return slices.ContainsFunc(x.CrashedOwners, func(l state.OwnerLoss) bool {
 		return l.Version == version && now.Sub(l.At) <= restWindow
 	})
 }
 
-// best returns the worker with the best rank among those that can take a subscription, or nil. It ranks only the least
-// loaded candidates of each offer and version.
-func (r *Rules) best(s *state.State, x *state.Placement, candidates int, rankOf func(*state.Peer) rank) *state.Peer {
+// bestWorker returns the worker with the best rank among those that can take a subscription, or nil. Among equivalent
+// workers, it ranks only the least loaded few.
+func (r *Rules) bestWorker(
+	s *state.State, x *state.Placement, candidates int, rankOf func(*state.Peer) rank,
+) *state.Peer {
 	var best *state.Peer
 	var bestRank rank
 	for run := range s.Candidates(x.Group, x.Subscription) {
@@ -123,13 +124,13 @@ func (r *Rules) best(s *state.State, x *state.Placement, candidates int, rankOf 
 	return best
 }
 
-// fits reports whether a worker can take a subscription now. The worker must offer it and have free capacity, and its
-// heartbeats must have room for one more name.
+// fits reports whether a worker can take a subscription now. The worker must be able to serve it and have free
+// capacity. The additional name must also fit into the worker's heartbeats.
 func (r *Rules) fits(s *state.State, p *state.Peer, x *state.Placement) bool {
-	if !p.Eligible() || !s.Offers.Has(p.Group, p.Worker.Offer, x.Subscription) {
+	if !p.Eligible() || !s.Offers.Has(p.Group, p.Worker.OfferID, x.Subscription) {
 		return false
 	}
-	_, refuses := p.Worker.Cannot[x.Subscription]
+	_, refuses := p.Worker.Refusals[x.Subscription]
 	load := s.Placements.Load(p.Group, p.ID)
 	if x.Next == p.ID {
 		load-- // the load already includes this subscription

@@ -58,7 +58,7 @@ func (r *Rules) Claim(
 	}
 	c.ID = d.ID("clm")
 	if claimant == nil {
-		c.Until = d.Now.Add(r.Timeout(k.Group)).UTC()
+		c.HeartbeatDeadline = d.Now.Add(r.Timeout(k.Group)).UTC()
 	}
 	data := model.EventData{
 		Group: k.Group, Claimant: id, Subscriptions: []string{k.Subscription}, Uncovered: []string{k.Subscription},
@@ -125,7 +125,7 @@ func (r *Rules) Release(d *state.Draft, name, id string) (*state.Claim, error) {
 	}
 	if holder := d.Peers.Get(state.Name(c.Group, c.Holder)); holder != nil && c.OrphanID == "" {
 		p := *holder
-		drop(d, &p, []string{c.Subscription}, d.Now.Add(r.Timeout(c.Group)))
+		addDrops(d, &p, []string{c.Subscription}, d.Now.Add(r.Timeout(c.Group)))
 		d.PutPeer(&p)
 	}
 	return endClaim(d, c, model.ClaimReleased), nil
@@ -136,12 +136,13 @@ func endClaim(d *state.Draft, c *state.Claim, how model.ClaimState) *state.Claim
 	ended.State = how
 	ended.EndedAt = d.Now.UTC()
 	ended.Ready = false
-	ended.Until = time.Time{}
+	ended.HeartbeatDeadline = time.Time{}
 	d.PutClaim(&ended)
 	return &ended
 }
 
-// reconcileClaims ends the queued claims that no longer apply, and marks those ready whose previous owner has stopped.
+// reconcileClaims evaluates the claims whose circumstances have changed. It ends those that no longer apply. If a
+// claim's previous owner has stopped, it marks the claim as ready.
 func reconcileClaims(d *state.Draft) {
 	for name := range d.DirtyClaims() {
 		if c := d.Claims.Get(name); c.Active() {
@@ -157,20 +158,20 @@ func reconcileClaim(d *state.Draft, c *state.Claim) {
 	k := model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription}
 	holder := d.Peers.Get(state.Name(c.Group, c.Holder))
 	switch {
-	case holder != nil && holder.Gone(), holder == nil && c.Until.IsZero(): // the holder left, or was removed
+	case holder != nil && holder.Gone(), holder == nil && c.HeartbeatDeadline.IsZero(): // it left, or was removed
 		expireClaim(d, c)
 	case serves(holder, c.Subscription):
 		endClaim(d, c, model.ClaimDone)
 	case d.Peers.Served(c.Group, c.Subscription, ""), c.OrphanID != "" && unresolvedOwner(d, k) == nil:
 		endClaim(d, c, model.ClaimRevoked)
-	case holder != nil && !c.Until.IsZero(), !c.Ready && ready(d, k):
+	case holder != nil && !c.HeartbeatDeadline.IsZero(), !c.Ready && ready(d, k):
 		next := *c
 		next.Ready = c.Ready || ready(d, k)
 		if next.Ready != c.Ready {
 			next.ReadyAt = d.Now.UTC()
 		}
 		if holder != nil {
-			next.Until = time.Time{}
+			next.HeartbeatDeadline = time.Time{}
 		}
 		d.PutClaim(&next)
 	}
@@ -204,13 +205,13 @@ func expireClaim(d *state.Draft, c *state.Claim) {
 	}
 }
 
-// expireClaims ends the claims whose holders sent no first heartbeat in time. The subscription must then become an
-// orphan, and an orphan belongs to a peer. If it has none yet, the holder is recorded as a stale peer.
+// expireClaims ends the claims of peers that never sent a heartbeat. To announce the unserved subscription as an
+// orphan, it may first record the claimant as a stale peer.
 func (r *Rules) expireClaims(d *state.Draft) {
 	for c := range state.WhileRoom(d, d.Claims.Expired(d.Now)) {
 		p := &state.Peer{Group: c.Group, ID: c.Holder, FirstSeen: c.ClaimedAt, Status: model.StatusUnknown}
 		if c.OrphanID == "" && d.Peers.Get(p.Name()) == nil && r.admit(d, c.Group) == nil {
-			r.leave(d, p, model.StatusStale, model.EventPeerStale)
+			r.markDeparted(d, p, model.StatusStale, model.EventPeerStale)
 		}
 		expireClaim(d, c)
 	}

@@ -5,8 +5,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// updateConflicts begins or ends a conflict for each of the subscriptions, by whether several healthy peers serve it. A
-// group with shared subscriptions has no conflicts.
+// updateConflicts records a conflict for each subscription that several healthy peers serve, and ends it once only one
+// does. A group with shared subscriptions has no conflicts.
 func (r *Rules) updateConflicts(d *state.Draft, group string, subs []string) {
 	shared := r.settings(group).Shared
 	for _, sub := range subs {
@@ -19,7 +19,7 @@ func (r *Rules) updateConflicts(d *state.Draft, group string, subs []string) {
 		switch {
 		case c == nil && len(by) > 1:
 			d.PutConflict(&state.Conflict{
-				Group: group, Subscription: sub, Since: d.Now.UTC(), Until: d.Now.Add(r.Timeout(group) + 1).UTC(),
+				Group: group, Subscription: sub, Since: d.Now.UTC(), AnnounceAt: d.Now.Add(r.Timeout(group) + 1).UTC(),
 			})
 		case c != nil && len(by) < 2:
 			d.EndConflict(name)

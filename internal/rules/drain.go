@@ -26,7 +26,7 @@ import (
 //	draining     terminated   the deadline passes, or the peer reports that no work is     peer.terminated
 //	                          left, or the heartbeats of a placed worker time out
 //	draining     healthy      another process sends a heartbeat under the same id          peer.rejoined
-//	terminated   healthy      the same, or the process keeps running: see rejoins          peer.rejoined
+//	terminated   healthy      a new process appears, or the old one keeps running          peer.rejoined
 //	any          (no record)  an operator, the retention time or a limit removes the peer  peer.removed
 //
 // A terminated peer may still work. The next owners of its subscriptions wait until WorkFinished is set:
@@ -35,8 +35,8 @@ import (
 //	overdue         a heartbeat after the deadline reports work in flight or pending, or subscriptions without a count
 //	end uncertain   neither applies, as just after the deadline, or if a finished peer reports work again
 
-// shortenEndlessDrains repairs records from version e4b7771, which accepted any deadline. It shortens only drains that
-// no value of --max-drain allows, so lowering that setting affects no accepted drain.
+// shortenEndlessDrains repairs records from an old release, which accepted any deadline. It shortens only drains that
+// end more than a year from now.
 func (r *Rules) shortenEndlessDrains(d *state.Draft) {
 	beyondAnySetting := d.Now.Add(model.MaxDrainSetting + 24*time.Hour)
 	for old := range state.WhileRoom(d, d.Peers.DrainingBeyond(beyondAnySetting)) {
@@ -59,7 +59,7 @@ func (r *Rules) Cancel(d *state.Draft, name string) error {
 		return model.ErrNotDraining
 	}
 	p := *old
-	p.Undone = p.Drain
+	p.UndoneDrain = p.Drain
 	p.Drain = nil
 	r.makeHealthy(d, &p, model.EventPeerRecovered)
 	return nil
@@ -90,7 +90,7 @@ func (r *Rules) endDrain(d *state.Draft, name string) {
 	}
 	p := *old
 	p.WorkFinished = !p.Drain.FinishedAt.IsZero()
-	r.leave(d, &p, model.StatusTerminated, model.EventPeerTerminated)
+	r.markDeparted(d, &p, model.StatusTerminated, model.EventPeerTerminated)
 }
 
 func busy(hb *model.Heartbeat) bool { return finishing(hb) || len(hb.Subscriptions) > 0 }
@@ -101,8 +101,8 @@ func finishing(hb *model.Heartbeat) bool { return hb.InFlightCount > 0 || len(hb
 // count as zero.
 func idle(hb *model.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptions && !busy(hb) }
 
-// inTransit is how long after "finished" the process's earlier heartbeats may still arrive. A later heartbeat with work
-// is probably from a new process. New claims then wait until the peer rejoins or times out.
+// inTransit is how long a process's heartbeats may still arrive after it has reported that it finished. A heartbeat
+// with work that arrives later is probably from a new process.
 const inTransit = time.Second
 
 // heartbeatInDrain applies a heartbeat from a peer that stays draining or terminated.
@@ -126,13 +126,13 @@ func (r *Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.H
 	r.endDrain(d, p.Name())
 }
 
-// begunInDrain returns the subscriptions that a leaving peer reports for the first time. It may have started a claimed
-// one just as it began to shut down, and the next owner must wait for that too.
+// begunInDrain returns the subscriptions that a draining peer reports for the first time. The peer may have started
+// them just as its shutdown began, so their next owners must wait for it too.
 func begunInDrain(old, p *state.Peer) []string {
 	if !p.Drain.FinishedAt.IsZero() {
 		return nil
 	}
-	// Serves is omitted here, so that roomIn counts every orphan.
+	// Compute how many more orphans fit into the peer's record.
 	room := roomIn(&state.Peer{Drops: p.Drops, Episode: p.Episode})
 	return slices.DeleteFunc(without(p.Reported, old.Reported, p.Serves),
 		func(sub string) bool { return !room.take(sub) })
@@ -152,10 +152,10 @@ func isAnother(drain *state.Drain, hb *model.Heartbeat) bool {
 	return hb.Incarnation != "" && hb.Incarnation != drain.Incarnation
 }
 
-// rejoins reports whether a heartbeat makes a leaving peer healthy again. It does if a new process sends it, or if the
-// peer is still active some time after its drain ended. The second case is needed because an incarnation may survive a
-// restart, as a pod's UID does.
-func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) bool {
+// shouldRejoin reports whether a heartbeat makes a draining or terminated peer healthy again. That is so if a new
+// process sends it, or if the peer is still active some time after its drain ended. The second case covers a restart
+// that keeps its incarnation, such as a pod's UID.
+func (r *Rules) shouldRejoin(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) bool {
 	if isAnother(p.Drain, hb) {
 		return true
 	}
@@ -163,7 +163,7 @@ func (r *Rules) rejoins(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen
 		return false
 	}
 	third := r.Timeout(p.Group) / 3
-	// An idle worker gets no work until it rejoins, so it must be able to rejoin without reporting any.
+	// A spare worker never reports work. It rejoins if it is still sending heartbeats some time after its drain ended.
 	if !busy(hb) {
 		outlivedFinish := p.Drain.Final && d.Now.Sub(p.Drain.FinishedAt) >= r.Timeout(p.Group)
 		outlivedNotice := p.Drain.Unconfirmed && len(p.Serves) == 0 && d.Now.Sub(p.Drain.Deadline) >= third

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// dropRoom counts how many more dropped subscriptions and orphans fit into a peer's record. The record must fit into
-// one ledger entry, so the limit is the default size of one heartbeat.
+// dropRoom limits how many orphans and dropped subscriptions one peer's record can have, so that it fits into one
+// ledger entry.
 type dropRoom struct{ names, bytes int }
 
 func roomIn(p *state.Peer) *dropRoom {
@@ -45,9 +45,9 @@ func without(names []string, others ...[]string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return in[name] })
 }
 
-// drop records subscriptions that the peer no longer serves. They become orphans at the given time, unless a healthy
-// peer reports them first.
-func drop(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
+// addDrops records subscriptions that the peer no longer serves. They become orphans at the given time, unless a
+// healthy peer reports them first.
+func addDrops(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 	if len(subs) == 0 {
 		return
 	}
@@ -61,16 +61,17 @@ func drop(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 	}
 }
 
-// dropUnreported handles the subscriptions that a healthy peer has stopped reporting. They become orphans after one
-// timeout. For those that another peer had already taken over, there is no wait.
+// dropUnreported handles the subscriptions that a healthy peer has stopped reporting. Unless another peer reports them,
+// they become orphans after one timeout. There is no wait for those that had already been taken over from this peer.
 func (r *Rules) dropUnreported(d *state.Draft, old, p *state.Peer) {
 	gone := without(old.Serves, p.Serves)
-	own := without(gone, slices.Collect(maps.Keys(old.Yields)))
-	drop(d, p, own, d.Now.Add(r.Timeout(p.Group)))
-	drop(d, p, without(gone, own), d.Now)
+	own := without(gone, slices.Collect(maps.Keys(old.YieldRanks)))
+	addDrops(d, p, own, d.Now.Add(r.Timeout(p.Group)))
+	addDrops(d, p, without(gone, own), d.Now)
 }
 
-// dropClaimed drops the subscriptions that a leaving peer claimed but never reported, unless they are already orphans.
+// dropClaimed handles the subscriptions that a departing peer had claimed, but never started. It schedules them to
+// become orphans at the given time.
 func dropClaimed(d *state.Draft, p *state.Peer, due time.Time) {
 	var subs []string
 	for name := range d.Claims.OwnedBy(p.Group, p.ID) {
@@ -78,10 +79,10 @@ func dropClaimed(d *state.Draft, p *state.Peer, due time.Time) {
 			subs = append(subs, c.Subscription)
 		}
 	}
-	drop(d, p, without(subs, p.Serves), due)
+	addDrops(d, p, without(subs, p.Serves), due)
 }
 
-// forgetDrops removes the peer's drops that match, and returns their subscriptions.
+// forgetDrops removes the elements of p.Drops for which a function returns true, and returns their subscriptions.
 func forgetDrops(p *state.Peer, which func(state.Drop) bool) (subs []string) {
 	var kept []state.Drop
 	for _, drop := range p.Drops {
@@ -113,9 +114,9 @@ func openDrops(d *state.Draft) {
 
 func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 	if p.Episode == nil {
-		p.Episodes++
+		p.EpisodeCount++
 		p.Episode = &state.Episode{
-			Number: p.Episodes, Cause: model.CauseDropped, OpenedAt: d.Now.UTC(), LastSeen: p.LastSeen,
+			Number: p.EpisodeCount, Cause: model.CauseDropped, OpenedAt: d.Now.UTC(), LastSeen: p.LastSeen,
 		}
 	}
 	p.Episode = clone(p.Episode)
@@ -127,9 +128,9 @@ func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 	d.Emit(model.EventOrphanDetected, orphanData(d, p, subs))
 }
 
-// keepDropped cleans up the orphans of a healthy peer. It resolves those that the peer serves again, and moves all
-// resolved ones to the history. The others get the cause "dropped". It reports whether it moved any.
-func keepDropped(d *state.Draft, p *state.Peer) bool {
+// tidyOrphans updates the orphans of a healthy peer. It resolves each orphan that the peer serves again, and moves all
+// resolved orphans to the history. It reports whether it moved any.
+func tidyOrphans(d *state.Draft, p *state.Peer) bool {
 	if p.Episode == nil {
 		return false
 	}
@@ -161,7 +162,7 @@ func keepDropped(d *state.Draft, p *state.Peer) bool {
 		p.Episode = kept
 	}
 	if len(past.Orphans) > 0 {
-		d.PutPast(&state.Past{Group: p.Group, ID: p.ID, ClosedAt: d.Now.UTC(), Episode: past})
+		d.PutPast(&state.PastEpisode{Group: p.Group, ID: p.ID, ClosedAt: d.Now.UTC(), Episode: past})
 	}
 	return len(past.Orphans) > 0
 }

@@ -40,17 +40,16 @@ func (r *Rules) Acquire(
 	return e, true, nil
 }
 
-// roomForElection reports whether a group may create another election. Below MaxElections in total, any group may.
-// Above it, only a group with under 1% of that limit may, so one group cannot block the others. Twice the limit is the
-// hard cap.
+// roomForElection reports whether a group may create another election. All groups together may have MaxElections.
+// Beyond that, a group with very few elections may still add some, so that one group cannot block the others.
 func (r *Rules) roomForElection(d *state.Draft, group string) bool {
 	all := d.Elections.Len()
 	return all < r.MaxElections || all < 2*r.MaxElections && d.Elections.Select(group).Len < r.MaxElections/100
 }
 
-// ElectionOf returns the election that a request refers to if its body names a group. The old version 4dae72d ignored
-// the group in a body, and used the default group. A term from that version stays in the default group until it ends.
-// Otherwise there would be two leaders.
+// ElectionOf returns the key of the election that a request refers to. That is the request's own key, with one
+// exception. The first release stored some elections in the default group, and those keep that key until their leader
+// resigns or expires.
 func ElectionOf(s *state.State, k model.ElectionKey, identity string, epoch uint64) model.ElectionKey {
 	own := s.Elections.Get(state.Name(k.Group, k.Name))
 	old := s.Elections.Get(state.Name(model.DefaultGroup, k.Name))

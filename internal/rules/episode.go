@@ -13,7 +13,7 @@ import (
 //
 //	from         to        when                                                        event
 //	-----------  --------  ----------------------------------------------------------  ----------------
-//	(none)       open      its peer drains or turns stale, or a drop is due (drop.go)  orphan.detected
+//	(none)       open      its peer drains, turns stale, or has stopped reporting it   orphan.detected
 //	(none)       delayed   its peer turns stale while it flaps, or in mass staleness   none
 //	(none)       resolved  its peer leaves, but another healthy peer serves it         none
 //	delayed      open      the delay ends, or its peer announces a shutdown            orphan.detected
@@ -21,7 +21,7 @@ import (
 //	open         (same)    the claim expires                                           orphan.detected
 //	open         (same)    its draining peer terminates                                orphan.escalated
 //	open         resolved  one of the resolutions below applies                        orphan.resolved
-//	delayed      resolved  the same                                                    none
+//	delayed      resolved  one of the resolutions below applies                        none
 //
 //	taken_over   another healthy peer reports the subscription
 //	recovered    its own peer is healthy again, and reports the subscription
@@ -30,9 +30,9 @@ import (
 //	paused       an operator has paused the subscription, and it has no owner
 //	retired      its placement is no longer needed: see ownership.retire
 
-// leave changes a peer's status to draining, terminated or stale. It emits the event, and opens an orphan for each of
-// the peer's subscriptions.
-func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event model.EventType) {
+// markDeparted changes a peer's status to draining, terminated or stale. It emits the event, and creates an orphan for
+// each of the peer's subscriptions.
+func (r *Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, event model.EventType) {
 	from := p.Status
 	p.Status = as
 	p.Since = d.Now.UTC()
@@ -40,13 +40,14 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 	if as != model.StatusDraining {
 		endStuck(d, p, nil)
 	}
-	a := &state.Episode{Number: p.Episodes + 1, OpenedAt: p.Since}
+	a := &state.Episode{Number: p.EpisodeCount + 1, OpenedAt: p.Since}
 	if p.Episode != nil {
 		a = clone(p.Episode)
 	}
-	// The peer's dropped orphans become part of the new episode.
+	// The peer's current Episode has only subscriptions that it dropped while healthy. Start a new one that includes
+	// them.
 	if a.Cause == model.CauseDropped {
-		a.Number = p.Episodes + 1
+		a.Number = p.EpisodeCount + 1
 		a.Cause = ""
 		a.OpenedAt = p.Since
 	}
@@ -61,7 +62,7 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 		a.Intent = p.Drain.Intent
 		a.Deadline = p.Drain.Deadline
 	}
-	p.Episodes = a.Number
+	p.EpisodeCount = a.Number
 	p.Episode = a
 	found := addOrphans(d, p, p.Serves)
 	dropClaimed(d, p, later(d.Now, a.DelayedUntil))
@@ -76,16 +77,16 @@ func (r *Rules) leave(d *state.Draft, p *state.Peer, as model.Status, event mode
 		}
 	}
 	d.PutPeer(p)
-	open := subscriptions(a, model.OrphanOpen)
+	open := orphanedSubscriptions(a, model.OrphanOpen)
 	if found {
-		d.Emit(model.EventOrphanDetected, orphanData(d, p, subscriptions(a, "")))
+		d.Emit(model.EventOrphanDetected, orphanData(d, p, orphanedSubscriptions(a, "")))
 	} else if escalates && len(open) > 0 {
 		d.Emit(model.EventOrphanEscalated, orphanData(d, p, open))
 	}
 }
 
-// reviseEpisode updates a leaving peer's episode after a further notification or heartbeat. It adds an orphan for each
-// new subscription.
+// reviseEpisode updates the record of the subscriptions that a draining peer is leaving behind. It copies the drain's
+// current deadline, and adds the given subscriptions.
 func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	p.Episode = clone(p.Episode)
 	p.Episode.Intent = p.Drain.Intent
@@ -93,12 +94,12 @@ func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	found := addOrphans(d, p, subs)
 	d.PutPeer(p)
 	if found {
-		d.Emit(model.EventOrphanDetected, orphanData(d, p, subscriptions(p.Episode, "")))
+		d.Emit(model.EventOrphanDetected, orphanData(d, p, orphanedSubscriptions(p.Episode, "")))
 	}
 }
 
-// addOrphans adds an orphan to the peer's episode for each subscription that has none yet. It reports whether any of
-// them needs orphan.detected.
+// addOrphans creates an orphan for each given subscription, unless the peer already has one. It reports whether the
+// caller must emit orphan.detected.
 func addOrphans(d *state.Draft, p *state.Peer, subs []string) (found bool) {
 	for _, sub := range subs {
 		if o := p.Episode.Find(sub); o != nil && (!o.Dropped || o.State != model.OrphanResolved) {
@@ -138,9 +139,9 @@ func clone(a *state.Episode) *state.Episode {
 	return &c
 }
 
-// subscriptions returns the subscriptions of an episode's orphans that are in the given state. An empty state matches
-// any. It omits the orphans that the peer dropped before it left.
-func subscriptions(a *state.Episode, in model.OrphanState) (subs []string) {
+// orphanedSubscriptions returns the subscriptions that a peer left behind when it departed. If a state is given, it
+// returns only those whose orphans are in that state.
+func orphanedSubscriptions(a *state.Episode, in model.OrphanState) (subs []string) {
 	for i := range a.Orphans {
 		if o := &a.Orphans[i]; a.CauseOf(o) == a.Cause && (in == "" || o.State == in) {
 			subs = append(subs, a.Orphans[i].Subscription)
@@ -179,8 +180,8 @@ func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 	return data
 }
 
-// These limits keep the field covered_by of an event small. They limit the peers for each subscription, the peers in
-// total, and the total bytes of their ids.
+// An orphan event lists the peers that already serve each subscription. These constants limit that list: for one
+// subscription, for all of them, and in bytes.
 const (
 	maxNamed      = 20
 	maxNamedInAll = 200
@@ -207,14 +208,14 @@ func (r *Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType
 	from := p.Status
 	p.Status = model.StatusHealthy
 	p.Since = d.Now.UTC()
-	p.Serves = serving(p)
+	p.Serves = servedSubscriptions(p)
 	p.WorkFinished = false
 	p.Overdue = false
 	p.HandsOver = false
 	emitStatus(d, event, p, from)
 	r.rankReplaced(d, p, nil)
 	forgetDrops(p, func(drop state.Drop) bool { return drop.Due.IsZero() })
-	keepDropped(d, p)
+	tidyOrphans(d, p)
 	if from == model.StatusStale {
 		countReturn(d, p)
 	}

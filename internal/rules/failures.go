@@ -10,26 +10,27 @@ import (
 // A subscription can fail in two ways, and each has its own wait before the next grant:
 //
 //   - A worker refuses it, or does not start it in time. The wait doubles from one second.
-//   - Its owners crash. It may be the cause, so it rests. Rests double from one minute.
+//   - Its owners crash. The subscription may be the cause, so no worker gets it for a while. This wait is called
+//     a rest, and doubles from one minute.
 //
 // The waits are computed from stored counters, so that they survive a failover.
 const (
 	// maxRetryWait caps the wait after a failed start.
 	maxRetryWait = 5 * time.Minute
-	// steadyAfter is how long a subscription must have been served for its next failure to count as the first.
+	// steadyAfter is how long a subscription must run without failing before its backoff is reset.
 	steadyAfter = time.Minute
-	// If restAfter owners of a subscription crash within restWindow, it rests: no worker gets it for a while. After the
-	// first rest, a single crash causes the next.
+	// If restAfter owners of a subscription crash within restWindow, no worker gets the subscription for a while. After
+	// that, each further crash causes another wait.
 	restAfter  = 3
 	restWindow = 10 * time.Minute
-	// maxRests is how many pauses after crashes end by themselves. The next one lasts until an operator resumes the
-	// subscription.
+	// maxRests is how many times a subscription that crashes its owners is retried automatically. After that, an
+	// operator must resume it.
 	maxRests = 5
 )
 
-// fail records a refusal or a timed-out start. It revokes the subscription instead of freeing it, because a late
-// start may still succeed.
-func (o *ownership) fail(reason string) {
+// failStart records that the owner refused the subscription, or did not start it in time. It tells the owner to stop,
+// because a late start could still succeed.
+func (o *ownership) failStart(reason string) {
 	if o.Phase == model.PhaseServing && o.d.Now.Sub(o.Since) >= steadyAfter {
 		o.Failures = 0
 	}
@@ -40,9 +41,10 @@ func (o *ownership) fail(reason string) {
 	o.revoke("")
 }
 
-// forgetFailures resets the counters from which the waits double.
+// forgetFailures clears a subscription's history of failed starts and crashes, so that its backoff starts from the
+// beginning.
 func forgetFailures(x *state.Placement) {
-	x.Rests = 0
+	x.RestCount = 0
 	x.Failures = 0
 	x.FailedOn = ""
 	x.Failure = ""
@@ -55,28 +57,29 @@ func (o *ownership) countLoss(p *state.Peer) {
 	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
 		return
 	}
-	o.Losses = append(o.recentLosses(), state.OwnerLoss{Process: o.Owner, At: o.d.Now.UTC(), Version: p.Version()})
-	o.Losses = o.Losses[max(0, len(o.Losses)-restAfter):]
-	if o.Rests == 0 && len(o.Losses) < restAfter {
+	loss := state.OwnerLoss{Process: o.Owner, At: o.d.Now.UTC(), Version: p.Version()}
+	o.CrashedOwners = append(o.recentLosses(), loss)
+	o.CrashedOwners = o.CrashedOwners[max(0, len(o.CrashedOwners)-restAfter):]
+	if o.RestCount == 0 && len(o.CrashedOwners) < restAfter {
 		return
 	}
 	o.Resting = true
 	o.NotBefore = time.Time{}
-	if o.Rests < maxRests {
-		o.NotBefore = o.d.Now.Add(time.Minute << o.Rests).UTC()
+	if o.RestCount < maxRests {
+		o.NotBefore = o.d.Now.Add(time.Minute << o.RestCount).UTC()
 	}
-	o.Rests++
+	o.RestCount++
 }
 
-// returned reports whether a lost owner sends heartbeats again, which proves that it did not crash.
-func (o *ownership) returned(l state.OwnerLoss) bool {
+// ownerReturned reports whether a process that seemed to have crashed is sending heartbeats again.
+func (o *ownership) ownerReturned(l state.OwnerLoss) bool {
 	p := o.peer(l.ID)
 	return p.Placed() && p.Process() == l.Process
 }
 
 func (o *ownership) recentLosses() (recent []state.OwnerLoss) {
-	for _, l := range o.Losses {
-		if o.d.Now.Sub(l.At) <= restWindow && !o.returned(l) {
+	for _, l := range o.CrashedOwners {
+		if o.d.Now.Sub(l.At) <= restWindow && !o.ownerReturned(l) {
 			recent = append(recent, l)
 		}
 	}

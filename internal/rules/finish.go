@@ -7,42 +7,42 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// finishes reports whether a notification proves that the peer has stopped all its work.
-func finishes(p *state.Peer, n *model.Shutdown, drain *state.Drain) bool {
+// provesFinished reports whether a shutdown notification proves that the peer has stopped all its work.
+func provesFinished(p *state.Peer, n *model.Shutdown, drain *state.Drain) bool {
 	if !p.WorkFinished && p.Status != model.StatusStale && p.Incarnation != "" && drain.Incarnation != p.Incarnation {
 		return false // the notification is from a different process than the heartbeats
 	}
 	if drain.Unconfirmed && !p.Gone() && len(p.Earlier) > 0 {
 		return false // the notification may be from the previous process
 	}
-	// A worker without support for "finished" sends an empty heartbeat instead, and then a notification with a drain
-	// timeout of 0.
+	// Older workers cannot set the flag "finished". They send a heartbeat without subscriptions, and then a
+	// notification with a drain timeout of 0.
 	emptied := !p.Gone() && len(p.Serves) == 0 && len(p.Drops) > 0 && n.InFlightCount == 0
 	return n.Finished || emptied && n.HasDrainTimeout && n.DrainTimeout == 0
 }
 
-// markFinished records that the process has stopped, so its dropped subscriptions become orphans now. It modifies
-// p.Drain, which must not be a stored value.
+// markFinished records that the process has stopped all its work, so other peers need not wait any longer. It modifies
+// p.Drain in place, so that must be the caller's own copy.
 func markFinished(d *state.Draft, p *state.Peer) {
 	p.Drain.FinishedAt = d.Now.UTC()
 	p.Drain.InFlightCount = 0
 	p.Drain.Final = true
 	p.Reported = nil
 	p.Pending = nil
-	drop(d, p, forgetDrops(p, func(state.Drop) bool { return true }), d.Now)
+	addDrops(d, p, forgetDrops(p, func(state.Drop) bool { return true }), d.Now)
 }
 
-// followsFinished reports whether a notification arrives after its process reported that it had finished. It must not
-// begin a second drain, because the next owner would wait for that.
+// followsFinished reports whether a shutdown notification comes from a process that has already finished. Such a
+// notification must not start a second drain, which would delay the next owner.
 func (r *Rules) followsFinished(d *state.Draft, p *state.Peer, n *model.Shutdown) bool {
 	done := p.Drain.FinishedAt
 	return !done.IsZero() && len(p.Reported) == 0 && (n.Incarnation != "" || d.Now.Sub(done) < r.Timeout(p.Group))
 }
 
-// closing merges a process's final notification into its drain. The deadline stays as it was announced.
-func closing(live, last *state.Drain) *state.Drain {
+// mergeFinal merges a process's last shutdown notification into its drain. The deadline stays as it was announced.
+func mergeFinal(live, last *state.Drain) *state.Drain {
 	drain := *live
-	drain.Intent = merged(live, last).Intent
+	drain.Intent = mergeDrains(live, last).Intent
 	if last.Metadata != nil {
 		drain.Metadata = last.Metadata
 	}

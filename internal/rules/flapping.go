@@ -11,23 +11,23 @@ import (
 // countReturn records that a stale peer has recovered. After three recoveries within ten minutes, it marks the peer as
 // flapping.
 func countReturn(d *state.Draft, p *state.Peer) {
-	p.Swings = append(slices.Clone(p.Swings), d.Now.UTC())
-	if n := len(p.Swings); n > model.FlappingSwings {
-		p.Swings = p.Swings[n-model.FlappingSwings:]
+	p.RecoveryTimes = append(slices.Clone(p.RecoveryTimes), d.Now.UTC())
+	if n := len(p.RecoveryTimes); n > model.FlappingSwings {
+		p.RecoveryTimes = p.RecoveryTimes[n-model.FlappingSwings:]
 	}
-	if p.Flapping || len(p.Swings) < model.FlappingSwings ||
-		d.Now.Sub(p.Swings[0]) > model.FlappingWindow {
+	if p.Flapping || len(p.RecoveryTimes) < model.FlappingSwings ||
+		d.Now.Sub(p.RecoveryTimes[0]) > model.FlappingWindow {
 		return
 	}
 	p.Flapping = true
-	p.Delays = 0
+	p.DelayCount = 0
 	d.Emit(model.EventPeerFlapping, model.EventData{
-		Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation, Swings: len(p.Swings),
+		Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation, Swings: len(p.RecoveryTimes),
 	})
 }
 
-// orphanDelay returns until when the orphan events of a newly stale peer are delayed, or the zero time. A flapping peer
-// will probably be back soon, so a takeover would be wasted. Its delay doubles each time.
+// orphanDelay returns the time until which orphan.detected is postponed for a newly stale peer, or zero. A flapping
+// peer will probably be back soon, so the delay doubles every time that it turns stale.
 func (r *Rules) orphanDelay(d *state.Draft, p *state.Peer) (until time.Time) {
 	if w := d.StaleGroups.Get(p.Group); w != nil {
 		until = w.DelayedUntil
@@ -35,8 +35,8 @@ func (r *Rules) orphanDelay(d *state.Draft, p *state.Peer) (until time.Time) {
 	if !p.Flapping {
 		return until
 	}
-	times := min(model.MaxFlappingDelay, 1<<min(p.Delays, 8))
-	p.Delays++
+	times := min(model.MaxFlappingDelay, 1<<min(p.DelayCount, 8))
+	p.DelayCount++
 	return later(until, d.Now.Add(time.Duration(times)*r.Timeout(p.Group)).UTC())
 }
 
@@ -45,8 +45,8 @@ func endFlapping(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Peers.NoLongerFlapping(d.Now)) {
 		p := *old
 		p.Flapping = false
-		p.Swings = nil
-		p.Delays = 0
+		p.RecoveryTimes = nil
+		p.DelayCount = 0
 		d.PutPeer(&p)
 		d.Emit(model.EventPeerFlappingEnded, model.EventData{
 			Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation,

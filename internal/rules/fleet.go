@@ -9,10 +9,11 @@ import (
 
 // Balancing waits until a fleet has settled, so that a rollout does not move each subscription several times.
 const (
-	// A fleet with one version settles after settleAfter without a change, or after restlessFor of constant changes.
+	// Rebalancing starts once no worker has joined or left for settleAfter. If workers keep changing, it starts after
+	// restlessFor anyway.
 	settleAfter = 30 * time.Second
 	restlessFor = 10 * time.Minute
-	// A fleet with several versions is probably in a rollout, so it uses these longer times.
+	// Workers with different versions suggest a rollout. Rebalancing then uses these longer waits.
 	mixedSettleAfter = 10 * time.Minute
 	mixedFor         = time.Hour
 )
@@ -66,7 +67,7 @@ func changeFleet(d *state.Draft, c state.FleetChange) {
 	}
 	f.ChangedAt = now
 	if c.Joined != nil {
-		f.Newest = c.Joined.Version()
+		f.NewestVersion = c.Joined.Version()
 	}
 	putFleet(d, f)
 }
@@ -91,7 +92,7 @@ func putFleet(d *state.Draft, f state.Fleet) {
 	d.PutFleet(f.Group, &f)
 }
 
-// settledAt returns the time from which the fleet may be balanced.
+// settledAt returns the time from which a group's subscriptions may be rebalanced.
 func settledAt(f *state.Fleet) time.Time {
 	if !f.MixedSince.IsZero() {
 		return earlier(f.ChangedAt.Add(mixedSettleAfter), f.MixedSince.Add(mixedFor))

@@ -27,9 +27,9 @@ func handsOver(p *state.Peer, hb *model.Heartbeat) bool {
 	return p.Drain != nil && hb.HasPending && hb.HasSubscriptions
 }
 
-// serving returns the subscriptions that a healthy peer is responsible for: those that it reports, and those that it
-// served before and is still stopping.
-func serving(p *state.Peer) []string {
+// servedSubscriptions returns the subscriptions that a healthy peer is responsible for: the running ones, and the ones
+// that it is still stopping.
+func servedSubscriptions(p *state.Peer) []string {
 	if len(p.Pending) == 0 {
 		return p.Reported
 	}
@@ -47,11 +47,11 @@ func (r *Rules) Heartbeat(
 		return "", err
 	}
 	if gap, revealed := revealedRestore(&d.State, hb); revealed {
-		d.VoidTokens(hb.Group, gap.Began)
+		d.VoidTokens(hb.Group, gap.LastSkipped)
 	}
 	outcome, err := r.heartbeat(d, hb, alive, seen)
 	if p := d.Peers.Get(state.Name(hb.Group, hb.InstanceID)); offer != nil && p.Placed() && !p.Gone() &&
-		p.Worker.Offer == offer.ID {
+		p.Worker.OfferID == offer.ID {
 		d.PutOffer(offer)
 	}
 	return outcome, err
@@ -68,7 +68,7 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 		r.makeHealthy(d, p, model.EventPeerJoined)
 		return model.OutcomeAccepted, nil
 	}
-	if superseded(old, hb.Incarnation, hb.Timestamp, alive) {
+	if isSuperseded(old, hb.Incarnation, hb.Timestamp, alive) {
 		if alive {
 			r.noteIDConflict(d, old, hb)
 		}
@@ -81,8 +81,9 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 		supersede(&p, hb.Incarnation, hb.Timestamp)
 		p.StartedAt = d.Now.UTC()
 		seen = model.Seen{Newest: true}
-	} else if hb.CanServe != nil && p.Worker != nil && uint64(hb.Follows) < p.Worker.Follows {
-		// An older revision proves that a newer heartbeat overtook this one, whatever the timestamps say.
+	} else if hb.CanServe != nil && p.Worker != nil && uint64(hb.Follows) < p.Worker.SeenRevision {
+		// The worker has already reported a newer version of its list. So this heartbeat is out of order, whatever its
+		// timestamp says.
 		seen.Newest = false
 	}
 	r.applyReport(d, &p, hb, seen.Newest)
@@ -95,14 +96,14 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 	}
 	switch {
 	case p.Drain == nil && p.Status == model.StatusHealthy:
-		p.Serves = serving(&p)
+		p.Serves = servedSubscriptions(&p)
 		r.rankReplaced(d, &p, old.Serves)
 		r.dropUnreported(d, old, &p)
 		d.PutPeer(&p)
 	case p.Drain == nil:
 		r.makeHealthy(d, &p, model.EventPeerRecovered)
-	case seen.Newest && r.rejoins(d, &p, hb, &seen):
-		p.Undone = p.Drain
+	case seen.Newest && r.shouldRejoin(d, &p, hb, &seen):
+		p.UndoneDrain = p.Drain
 		p.Drain = nil
 		p.Overdue = false
 		r.makeHealthy(d, &p, model.EventPeerRejoined)
@@ -133,14 +134,13 @@ func (r *Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, 
 // maxEarlier is how many earlier incarnations are remembered.
 const maxEarlier = 8
 
-// superseded reports whether a message from a replaced process must be ignored. It is ignored while the current process
-// is alive, or if it was sent before that one began. Otherwise the old incarnation is accepted again, because process
-// ids repeat and versions are rolled back.
-func superseded(p *state.Peer, incarnation string, sent time.Time, alive bool) bool {
+// isSuperseded reports whether a message comes from a process that a newer one has replaced, and must be ignored. Once
+// the newer process is dead, new messages with the old incarnation are accepted again, because process ids can repeat.
+func isSuperseded(p *state.Peer, incarnation string, sent time.Time, alive bool) bool {
 	if !IsEarlierIncarnation(p, incarnation) {
 		return false
 	}
-	return alive && p.Status != model.StatusTerminated || !sent.IsZero() && !sent.After(p.Began)
+	return alive && p.Status != model.StatusTerminated || !sent.IsZero() && !sent.After(p.RestartStamp)
 }
 
 // IsEarlierIncarnation reports whether an incarnation belongs to a process that a newer one has replaced.
@@ -155,7 +155,7 @@ func (r *Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartb
 	p := *old
 	now := d.Now.UTC()
 	again := HasIDConflict(old, now, r.Timeout(p.Group))
-	late := hb.Timestamp.IsZero() || !p.Began.IsZero() && hb.Timestamp.After(p.Began)
+	late := hb.Timestamp.IsZero() || !p.RestartStamp.IsZero() && hb.Timestamp.After(p.RestartStamp)
 	confirmed := again && old.IDConflict.Confirmed
 	p.IDConflict = &state.IDConflict{Incarnation: hb.Incarnation, LastSeen: now, Confirmed: confirmed || late || again}
 	d.PutPeer(&p)
@@ -180,12 +180,12 @@ func supersede(p *state.Peer, incarnation string, sent time.Time) {
 	}
 	p.Earlier = earlier[max(0, len(earlier)-maxEarlier):]
 	p.Incarnation = incarnation
-	p.Began = sent
+	p.RestartStamp = sent
 	p.IDConflict = nil
 }
 
-// ExpirePeer applies a heartbeat timeout. A healthy peer turns stale. A terminated peer, or a draining one with
-// can_serve, counts as stopped, so its successors can start. The parameter since is the arrival of its last heartbeat.
+// ExpirePeer handles a peer whose heartbeats have timed out. A healthy peer turns stale. A peer that was shutting down
+// is assumed to have stopped. The last parameter is the arrival of its last heartbeat.
 func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	old := d.Peers.Get(name)
 	switch {
@@ -193,12 +193,12 @@ func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	case old.Status == model.StatusHealthy:
 		p := *old
 		p.LastSeen = later(p.LastSeen, since.UTC())
-		r.leave(d, &p, model.StatusStale, model.EventPeerStale)
+		r.markDeparted(d, &p, model.StatusStale, model.EventPeerStale)
 	case old.Status == model.StatusDraining && old.Placed():
 		p := *old
 		p.LastSeen = later(p.LastSeen, since.UTC())
 		p.WorkFinished = true
-		r.leave(d, &p, model.StatusTerminated, model.EventPeerTerminated)
+		r.markDeparted(d, &p, model.StatusTerminated, model.EventPeerTerminated)
 	case old.Status == model.StatusTerminated && !old.WorkFinished:
 		p := *old
 		p.WorkFinished = true

@@ -39,8 +39,8 @@ func placementInvariants(x *state.Placement) map[string]bool {
 		"no successor while it runs":          x.Next == "" || free || stopping,
 		"no wait for a grant while it runs":   x.NotBefore.IsZero() || free || stopping,
 		"StoppedBy only while stopping":       x.StoppedBy.IsZero() || stopping,
-		"Returns and Retired only while free": (!x.Returns && !x.Retired) || free,
-		"at most three losses":                len(x.Losses) <= restAfter,
+		"Returns and Retired only while free": (!x.AwaitsReturn && !x.Retired) || free,
+		"at most three losses":                len(x.CrashedOwners) <= restAfter,
 		"an alarm only while it is down":      !x.Unserved || !x.DownSince.IsZero(),
 	}
 }

@@ -5,9 +5,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// rankReplaced updates p.Yields, which marks the subscriptions that p reports although another peer has taken them
-// over. If two peers simply both serve a subscription, neither yields, and they are in conflict. The parameter before
-// lists what p served until now.
+// rankReplaced finds the subscriptions that p reports although another peer has taken them over, and records them in
+// p.YieldRanks. The last parameter lists the subscriptions that p served before this heartbeat.
 func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 	if r.Shared(p.Group) {
 		return
@@ -17,9 +16,9 @@ func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 	for _, sub := range p.Serves {
 		rank := 0
 		if served[sub] {
-			rank = p.Yields[sub]
-		} else if by := owner(&d.State, p.Group, sub, p.ID); by != nil && replaced(d, p, by, sub) {
-			rank = by.Yields[sub] + 1
+			rank = p.YieldRanks[sub]
+		} else if by := rightfulOwner(&d.State, p.Group, sub, p.ID); by != nil && mustYield(d, p, by, sub) {
+			rank = by.YieldRanks[sub] + 1
 		} else if o := p.Episode.Find(sub); o != nil && o.Resolution == model.ResolvedTakenOver &&
 			stillDraining(&d.State, p, sub) != "" {
 			rank = 1
@@ -30,26 +29,26 @@ func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 			ranks[sub] = rank
 		}
 	}
-	p.Yields = nil
+	p.YieldRanks = nil
 	if len(ranks) > 0 {
-		p.Yields = ranks
+		p.YieldRanks = ranks
 	}
 }
 
-// replaced reports whether p must give up a subscription that another peer serves too. It must if p had left the
-// subscription behind, or if one of the two has claimed it.
-func replaced(d *state.Draft, p, by *state.Peer, sub string) bool {
+// mustYield reports whether p must give up a subscription that another peer serves too. That is so if the other peer
+// took it over from p, if the other peer claimed it, or if p's own claim has ended.
+func mustYield(d *state.Draft, p, by *state.Peer, sub string) bool {
 	c := d.Claims.Get(state.Name(p.Group, sub))
 	return p.Episode.Find(sub) != nil || c != nil && (c.Holder == p.ID || c.Holder == by.ID)
 }
 
-// owner returns the healthy peer that rightfully serves a subscription, or nil. That is the one with the lowest rank in
-// Yields. One instance id can be excluded.
-func owner(s *state.State, group, sub, except string) (best *state.Peer) {
+// rightfulOwner returns the healthy peer that should keep a subscription if several report it, or nil if none does. One
+// instance id can be excluded.
+func rightfulOwner(s *state.State, group, sub, except string) (best *state.Peer) {
 	for name := range s.Peers.ServedBy(group, sub) {
-		if p := s.Peers.Get(name); p.ID != except && (best == nil || p.Yields[sub] < best.Yields[sub]) {
+		if p := s.Peers.Get(name); p.ID != except && (best == nil || p.YieldRanks[sub] < best.YieldRanks[sub]) {
 			best = p
-			if p.Yields[sub] == 0 {
+			if p.YieldRanks[sub] == 0 {
 				break
 			}
 		}
@@ -83,17 +82,17 @@ func tokenOf(c *state.Claim, id string) uint64 {
 	return c.Token
 }
 
-// Lost returns the subscriptions that a heartbeat reports although another process has taken them over. For a healthy
-// peer that was never replaced, it takes constant time.
-func (r *Rules) Lost(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost []model.Loss) {
+// LostSubscriptions returns the subscriptions that a heartbeat reports although another process has taken them over. In
+// the usual case, where there are none, it takes constant time.
+func (r *Rules) LostSubscriptions(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost []model.Loss) {
 	earlier := IsEarlierIncarnation(p, hb.Incarnation)
-	if p == nil || !earlier && !p.Gone() && len(p.Yields) == 0 || r.Shared(p.Group) {
+	if p == nil || !earlier && !p.Gone() && len(p.YieldRanks) == 0 || r.Shared(p.Group) {
 		return nil
 	}
 	for _, sub := range hb.Subscriptions {
 		c := s.Claims.Get(state.Name(p.Group, sub))
 		holder := ""
-		if by := owner(s, p.Group, sub, ""); by != nil {
+		if by := rightfulOwner(s, p.Group, sub, ""); by != nil {
 			holder = by.ID
 		} else if c.Active() && c.Ready {
 			holder = c.Holder
@@ -108,7 +107,7 @@ func (r *Rules) Lost(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost [
 		}
 		switch {
 		case holder == "":
-		case earlier, p.Yields[sub] > 0, p.Status == model.StatusTerminated, p.Gone() && token > 0:
+		case earlier, p.YieldRanks[sub] > 0, p.Status == model.StatusTerminated, p.Gone() && token > 0:
 			lost = append(lost, model.Loss{Subscription: sub, Holder: holder, FencingToken: token})
 		}
 	}

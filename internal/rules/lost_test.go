@@ -14,7 +14,7 @@ func (w *world) lost(id string, subs ...string) []model.Loss {
 	hb := heartbeatOf(1, subs...)
 	hb.InstanceID = id
 	w.beat(hb)
-	return w.rules.Lost(&w.draft.State, w.peer(id), hb)
+	return w.rules.LostSubscriptions(&w.draft.State, w.peer(id), hb)
 }
 
 // paused returns a world in which the peer "a" is stale, and has left s and u behind.
@@ -36,7 +36,7 @@ func TestLost_ListsTakenSubscriptionsWhileReported(t *testing.T) {
 		assert.Equal(t, want, w.lost("a", "s", "u"))
 	}
 	assert.Empty(t, w.lost("a", "u"))
-	assert.Empty(t, w.peer("a").Yields)
+	assert.Empty(t, w.peer("a").YieldRanks)
 	assert.Empty(t, w.peer("a").Drops)
 }
 

@@ -5,12 +5,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// minMass is the smallest group in which mass staleness is detected.
+// minMass is the smallest group in which many simultaneous timeouts are treated as a network fault.
 const minMass = 4
 
-// DetectMassStaleness checks whether half of a group has timed out within one timeout. That suggests a network fault,
-// so the orphan events are delayed by another timeout. Call it with the names of the timed-out peers, before marking
-// them stale.
+// DetectMassStaleness checks whether half of a group's peers have timed out at about the same time. That suggests a
+// network fault, so their orphan events are postponed. Call it before marking the given peers stale.
 func (r *Rules) DetectMassStaleness(d *state.Draft, group string, names []string) {
 	silent := 0
 	for _, name := range names {
@@ -30,28 +29,28 @@ func (r *Rules) DetectMassStaleness(d *state.Draft, group string, names []string
 	if old != nil {
 		w = *old
 	}
-	w.Peers = d.Peers.CountIn(group, model.StatusHealthy) + w.Stale
-	w.Stale += silent
-	if w.Peers >= minMass && 2*w.Stale >= w.Peers {
+	w.GroupSize = d.Peers.CountIn(group, model.StatusHealthy) + w.StaleCount
+	w.StaleCount += silent
+	if w.GroupSize >= minMass && 2*w.StaleCount >= w.GroupSize {
 		w.Until = end
 		w.DelayedUntil = end
 		emitMassStaleness(d, &w, model.EventGroupMassStaleness)
 	}
-	if w.Peers >= minMass {
+	if w.GroupSize >= minMass {
 		d.PutStaleGroup(&w)
 	}
 }
 
 func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t model.EventType) {
 	d.Emit(t, model.EventData{
-		Group: w.Group, StaleCount: w.Stale, PeerCount: w.Peers, DelayedUntil: optional(w.DelayedUntil),
+		Group: w.Group, StaleCount: w.StaleCount, PeerCount: w.GroupSize, DelayedUntil: optional(w.DelayedUntil),
 	})
 }
 
-// endMassStaleness deletes the expired counts of stale peers. If a group was in mass staleness, it emits that this has
-// ended.
+// endMassStaleness deletes the expired StaleGroup records. For each group in which half of the peers had turned stale,
+// it emits group.mass_staleness_ended.
 func endMassStaleness(d *state.Draft) {
-	for w := range state.WhileRoom(d, d.StaleGroups.Over(d.Now)) {
+	for w := range state.WhileRoom(d, d.StaleGroups.Expired(d.Now)) {
 		if !w.DelayedUntil.IsZero() {
 			emitMassStaleness(d, w, model.EventGroupMassStalenessEnded)
 		}
@@ -59,22 +58,23 @@ func endMassStaleness(d *state.Draft) {
 	}
 }
 
-// isDelayed reports whether the orphan events of a stale peer are still delayed.
+// isDelayed reports whether orphan.detected is still being postponed for a stale peer.
 func isDelayed(d *state.Draft, p *state.Peer) bool { return d.Now.Before(p.Episode.DelayedUntil) }
 
-// openDelayed announces the orphans whose delay has ended, with orphan.detected. They can be claimed from then on.
+// openDelayed emits the postponed orphan.detected events whose time has come. Their orphans can be claimed from then
+// on.
 func openDelayed(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Peers.DelayExpired(d.Now)) {
 		p := *old
 		p.Episode = clone(p.Episode)
 		for o := range p.Episode.Open() {
-			// Dropped must match the episode's cause. Otherwise the event would omit this orphan.
+			// If the peer has recovered meanwhile, mark the orphan as dropped. Otherwise the event below would omit it.
 			if o.State == model.OrphanDelayed {
 				o.State = model.OrphanOpen
 				o.Dropped = !p.Gone()
 			}
 		}
 		d.PutPeer(&p)
-		d.Emit(model.EventOrphanDetected, orphanData(d, &p, subscriptions(p.Episode, "")))
+		d.Emit(model.EventOrphanDetected, orphanData(d, &p, orphanedSubscriptions(p.Episode, "")))
 	}
 }

@@ -15,7 +15,7 @@ import (
 //	from       to         when
 //	---------  ---------  ------------------------------------------------------------------------------------
 //	free       starting   a worker is chosen, or the only worker that already runs it adopts it: see place
-//	starting   serving    the owner follows the list with the grant, and reports the subscription
+//	starting   serving    the owner has seen the grant, and reports the subscription as running
 //	serving    starting   the owner no longer reports it
 //	starting   stopping   the start takes longer than start_within
 //	owned*     starting   the owner gets a new fencing token after a failover or a restore: see restore.go
@@ -24,7 +24,7 @@ import (
 //	owned*     stopping   the owner drains, unless it needs a successor and no worker fits
 //	any        stopping   the owner is lost**, and may need time to stop by itself (when_cut_off: stop)
 //	owned*     free       the owner is lost**
-//	stopping   free       the owner follows the list without it, and no longer runs it
+//	stopping   free       the owner has seen the revocation, and no longer reports the subscription
 //	stopping   free       the owner is lost** and StoppedBy has passed, or an operator forces the handover
 //	any        free       the workload turns placement off
 //	free       (deleted)  it is neither declared, offered nor paused, and its orphans need no record
@@ -37,7 +37,8 @@ import (
 // cutOffMargin is how much longer than its heartbeat timeout an unreachable worker may need to stop by itself.
 const cutOffMargin = 2 * time.Second
 
-// ownership evaluates one subscription once. Its methods change a copy of the record, which the caller then stores.
+// The type ownership applies the phase transitions to one subscription. Its methods change a copy of the record, which
+// the caller then stores.
 type ownership struct {
 	*state.Placement
 
@@ -57,7 +58,8 @@ func placementOf(d *state.Draft, group, sub string) *state.Placement {
 	return &state.Placement{Group: group, Subscription: sub, Phase: model.PhaseFree, Since: d.Now.UTC()}
 }
 
-// reconcilePlacement advances a subscription by at most one phase. Storing the record queues it for the next step.
+// reconcilePlacement advances a subscription by at most one phase. If the record changes, it is queued to be evaluated
+// again.
 func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
 	group, sub := state.SplitName(name)
 	old := placementOf(d, group, sub)
@@ -65,7 +67,7 @@ func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
 		return
 	}
 	o := ownership{Placement: new(*old), r: r, d: d, workload: d.Workloads.Of(group), wanted: d.Wanted(group, sub)}
-	// Every evaluation derives these three fields again.
+	// Clear the fields that the steps below compute from scratch.
 	o.Waiting = false
 	o.Retired = false
 	o.Due = time.Time{}
@@ -115,25 +117,25 @@ func (o *ownership) endWaits(events *batch) {
 	}
 	// If an owner that seemed to have crashed is back, it was only unreachable. The wait after crashes is then
 	// unnecessary.
-	if o.Resting && slices.ContainsFunc(o.Losses, o.returned) {
+	if o.Resting && slices.ContainsFunc(o.CrashedOwners, o.ownerReturned) {
 		o.Resting = false
-		o.Rests--
+		o.RestCount--
 		o.NotBefore = time.Time{}
-		o.Losses = o.recentLosses()
+		o.CrashedOwners = o.recentLosses()
 	}
 	if !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {
 		o.NotBefore = time.Time{}
-		o.Returns = false
+		o.AwaitsReturn = false
 		o.Resting = false
 	}
 }
 
-// retire handles a free subscription that is no longer declared or offered. It sets Retired if orphans must be
-// resolved before the record is deleted.
+// retire handles a subscription that has no owner and should no longer run. If the subscription still has orphans to
+// resolve, it sets the field Retired, which keeps the record for now.
 func (o *ownership) retire(events *batch) {
 	o.Next = ""
-	// A peer without can_serve may still want to claim the subscription. If the group has such a peer, the
-	// subscription's orphans stay open.
+	// If the group has peers that pick their own subscriptions, one of them may still claim this one. Its orphans must
+	// then stay unresolved.
 	if !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
 		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription)
 	}
@@ -145,29 +147,29 @@ func (o *ownership) checkOwner() {
 	p := o.peer(o.Owner.ID)
 	switch {
 	case o.workload.WatchOnly:
-		o.free()
+		o.makeFree()
 		return
 	case !p.Placed() || p.Process() != o.Owner:
 		o.loseOwner(p)
 		return
 	}
 	o.StoppedBy = time.Time{} // the owner is reachable, so it will report its stop
-	informed := p.Worker.Follows >= o.Listed
+	informed := p.Worker.SeenRevision >= o.ListRevision
 	reported := slices.Contains(p.Reported, o.Subscription)
-	reason, refuses := p.Worker.Cannot[o.Subscription]
+	reason, refuses := p.Worker.Refusals[o.Subscription]
 	switch {
 	case o.Phase == model.PhaseStopping:
-		// The stop counts only once the owner has seen the revocation. With an older list, it may be about to start the
-		// subscription.
+		// Trust the missing subscription only if the owner has seen the revocation. Before that, it might not even have
+		// seen the grant, and could still start.
 		if informed && !p.Runs(o.Subscription) {
 			if p.Gone() {
 				o.awaitReturn()
 			}
-			o.free()
+			o.makeFree()
 		}
 	case refuses && informed:
-		o.fail(reason)
-	case o.Pause != nil, o.unfit(p), p.Gone() && o.Phase == model.PhaseServing && !reported:
+		o.failStart(reason)
+	case o.Pause != nil, o.ownerUnfit(p), p.Gone() && o.Phase == model.PhaseServing && !reported:
 		o.revoke("")
 	case needsNewToken(&o.d.State, o.Placement, p, reported):
 		o.replaceToken(p)
@@ -179,9 +181,8 @@ func (o *ownership) checkOwner() {
 	}
 }
 
-// followReport switches between the phases starting and serving, according to the owner's newest heartbeat.
-// informed: the owner has received the grant.
-// reported: the owner lists the subscription as running.
+// followReport switches a subscription between starting and serving, according to its owner's newest heartbeat. The
+// first flag says that the owner has received the grant. The second says that it reports the subscription as running.
 func (o *ownership) followReport(informed, reported bool) {
 	starting := o.Phase == model.PhaseStarting
 	serving := o.Phase == model.PhaseServing
@@ -189,32 +190,32 @@ func (o *ownership) followReport(informed, reported bool) {
 	case starting && informed && reported:
 		o.enter(model.PhaseServing)
 	case starting && !o.waitsUntil(o.Since.Add(o.workload.StartWithin)):
-		o.fail("the start took longer than start_within")
+		o.failStart("the start took longer than start_within")
 	case serving && !reported:
 		o.enter(model.PhaseStarting)
-	case serving && (o.Rests > 0 || o.FailedOn != "") && !o.waitsUntil(o.Since.Add(restWindow)):
+	case serving && (o.RestCount > 0 || o.FailedOn != "") && !o.waitsUntil(o.Since.Add(restWindow)):
 		forgetFailures(o.Placement)
 	}
 }
 
-// unfit reports whether the owner must give up the subscription: it no longer offers it, it is over its capacity, or a
-// peer that chooses its own work rightfully serves it.
-func (o *ownership) unfit(p *state.Peer) bool {
+// ownerUnfit reports whether the owner must give up the subscription. That is so if the owner can no longer serve it,
+// if the owner is over capacity, or if another peer has taken it by itself.
+func (o *ownership) ownerUnfit(p *state.Peer) bool {
 	offers := &o.d.Offers
-	offerKnown := !p.Gone() && offers.Get(state.Name(o.Group, p.Worker.Offer)) != nil
-	if offerKnown && !offers.Has(o.Group, p.Worker.Offer, o.Subscription) {
+	offerKnown := !p.Gone() && offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
+	if offerKnown && !offers.Has(o.Group, p.Worker.OfferID, o.Subscription) {
 		return true
 	}
 	if o.d.Placements.Load(o.Group, p.ID) > p.Worker.Capacity {
 		return true
 	}
 	servesByRight := func(by *state.Peer) bool {
-		return by.Worker == nil && serves(by, o.Subscription) && by.Yields[o.Subscription] == 0
+		return by.Worker == nil && serves(by, o.Subscription) && by.YieldRanks[o.Subscription] == 0
 	}
 	return o.d.Peers.Choosers(o.Group) > 0 && slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight)
 }
 
-// handOver revokes a subscription from a draining owner. If it needs a successor and no worker fits, the owner keeps
+// handOver tells a draining owner to stop a subscription. If no other worker can take the subscription, the owner keeps
 // serving it for now.
 func (o *ownership) handOver() {
 	if o.workload.ReturnWithin > 0 || !o.wanted || o.d.Claims.Get(o.Name()).Active() {
@@ -232,7 +233,7 @@ func (o *ownership) loseOwner(p *state.Peer) {
 	same := p != nil && p.Process() == o.Owner
 	var drain *state.Drain
 	if p != nil {
-		drain = cmp.Or(p.Drain, p.Undone)
+		drain = cmp.Or(p.Drain, p.UndoneDrain)
 	}
 	drained := drain != nil && drain.Incarnation == o.Owner.Incarnation && (!same || p.Drain != nil)
 	finished := drained && !drain.FinishedAt.IsZero()
@@ -244,7 +245,8 @@ func (o *ownership) loseOwner(p *state.Peer) {
 		}
 		if o.workload.StopWhenCutOff && !optedOut && !finished {
 			wait := cutOffMargin
-			// A stale process has already waited for one timeout. A replaced one has not, so that is added.
+			// After a restart, the old process may still be running. Wait for one heartbeat timeout more, by which it
+			// stops.
 			if !same {
 				wait += o.r.Timeout(o.Group)
 			}
@@ -258,14 +260,14 @@ func (o *ownership) loseOwner(p *state.Peer) {
 	if !optedOut {
 		o.awaitReturn()
 	}
-	o.free()
+	o.makeFree()
 }
 
 // awaitReturn reserves the subscription for the restart of its departed owner, if the workload sets return_within.
 func (o *ownership) awaitReturn() {
 	if o.workload.ReturnWithin > 0 && !o.Resting && o.NotBefore.IsZero() {
 		o.NotBefore = o.d.Now.Add(o.workload.ReturnWithin).UTC()
-		o.Returns = true
+		o.AwaitsReturn = true
 	}
 }
 
@@ -279,28 +281,28 @@ func (o *ownership) grant(to *state.Peer) {
 	o.enter(model.PhaseStarting)
 	o.Owner = to.Process()
 	o.Last = to.ID
-	o.Listed = o.d.Number
+	o.ListRevision = o.d.Number
 	o.Token = o.d.Number
 	if c := o.d.Claims.Get(o.Name()); c != nil {
 		o.Token = max(o.Token, c.Token+1)
 	}
 	o.Abandoned = slices.DeleteFunc(slices.Clone(o.Abandoned), func(a state.Process) bool { return a == o.Owner })
 	o.NotBefore = time.Time{}
-	o.Returns = false
+	o.AwaitsReturn = false
 	o.Next = ""
 	o.Crashed = false
-	o.Losses = o.recentLosses()
+	o.CrashedOwners = o.recentLosses()
 }
 
 // revoke removes the subscription from its owner's list. next is the id of the chosen successor, or "".
 func (o *ownership) revoke(next string) {
 	o.enter(model.PhaseStopping)
-	o.Listed = o.d.Number
+	o.ListRevision = o.d.Number
 	o.Next = next
 }
 
-// free ends the ownership. The former owner has stopped, or the rules no longer wait for it.
-func (o *ownership) free() {
+// makeFree removes the subscription's owner. The owner has stopped, or the rules no longer wait for it.
+func (o *ownership) makeFree() {
 	o.enter(model.PhaseFree)
 	o.Owner = state.Process{}
 	o.StoppedBy = time.Time{}
@@ -314,17 +316,18 @@ func (o *ownership) place() {
 	switch {
 	case o.workload.WatchOnly:
 	case len(runners) > 0:
-		// A peer already runs it, as after a migration to placement. No other worker may start it.
+		// A peer is already running the subscription without a grant. It may keep it, and no other worker may start it.
 		to = o.r.adopter(s, o.d.Now, o.Placement, runners)
 		o.Waiting = runners[0].Worker != nil
-	case o.Returns:
+	case o.AwaitsReturn:
 		o.Waiting = true
 		if o.r.fits(s, o.peer(o.Last), o.Placement) {
 			to = o.peer(o.Last)
 		}
 	case o.Resting, !o.NotBefore.IsZero(), s.Claims.Get(o.Name()).Active():
-	case o.r.Awaited(s, o.d.Now, o.Group, o.Subscription) != nil:
-		// The end of an assignment does not queue the placement, so the rules poll.
+	case o.r.AwaitedAssignment(s, o.d.Now, o.Group, o.Subscription) != nil:
+		// An assignment has asked a peer to start the subscription. Check again later, because nothing signals when the
+		// assignment ends.
 		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
 	case o.r.fits(s, o.peer(o.Next), o.Placement):
 		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
@@ -341,5 +344,5 @@ func (o *ownership) place() {
 	}
 }
 
-// assignmentPoll is how often a free subscription is evaluated while it waits for the target of an assignment.
+// assignmentPoll is how often the rules check whether an assignment still keeps a subscription from being placed.
 const assignmentPoll = 5 * time.Second

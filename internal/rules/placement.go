@@ -5,12 +5,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// maxEvaluations bounds the subscriptions that one ledger entry evaluates. An evaluation that changes nothing does not
-// fill the entry, so Draft.Full alone would not end the loop.
+// maxEvaluations limits how many subscriptions are evaluated in one turn of the ledger's writer. Most evaluations write
+// nothing, so the limit on writes alone would not end the turn.
 const maxEvaluations = 2000
 
-// Place does the queued placement work until the ledger entry is full. It updates the fleets, advances the changed
-// subscriptions, fills workers that have room, and then balances. A stage begins only when the previous ones are done.
+// Place gives subscriptions to workers, until the ledger entry is full. It first handles the subscriptions that
+// changed, then the workers that have free capacity, and last it rebalances.
 func (r *Rules) Place(d *state.Draft) {
 	var events batch
 	defer events.emit(d, 0)
@@ -29,16 +29,16 @@ func (r *Rules) Place(d *state.Draft) {
 	if !reconcileFleets(d) || !reconcile() {
 		return
 	}
-	// unneeded remembers the can_serve lists that match no waiting subscription. Other workers with the same list skip
-	// the search.
+	// This map remembers the can_serve lists for which no subscription is waiting, so that the search is not repeated
+	// for each worker.
 	unneeded := map[string]bool{}
 	for name := range d.DirtyWorkers() {
-		if !r.fill(d, d.Peers.Get(name), unneeded, reconcile) {
+		if !r.fillWorker(d, d.Peers.Get(name), unneeded, reconcile) {
 			d.MarkWorker(name)
 			return
 		}
 	}
-	// immovable remembers the overloaded workers whose subscriptions fit nowhere else.
+	// This map remembers the overloaded workers whose subscriptions no other worker can take.
 	immovable := map[string]bool{}
 	for group := range d.DirtyBalance() {
 		r.balance(d, group, immovable)
@@ -48,10 +48,10 @@ func (r *Rules) Place(d *state.Draft) {
 	}
 }
 
-// fill evaluates the waiting subscriptions that a worker could take, until the worker is full. It returns false if the
-// ledger entry was full first.
-func (r *Rules) fill(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconcile func() bool) (done bool) {
-	if !p.Eligible() || gathering(&d.State, p.Group) || unneeded[state.Name(p.Group, p.Worker.Offer)] {
+// fillWorker gives waiting subscriptions to a worker until it has no capacity left. It returns false if the work must
+// continue in the next ledger entry.
+func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconcile func() bool) (done bool) {
+	if !p.Eligible() || gathering(&d.State, p.Group) || unneeded[state.Name(p.Group, p.Worker.OfferID)] {
 		return true
 	}
 	needed := false
@@ -59,13 +59,13 @@ func (r *Rules) fill(d *state.Draft, p *state.Peer, unneeded map[string]bool, re
 		if d.Placements.Load(p.Group, p.ID) >= p.Worker.Capacity {
 			return true
 		}
-		if !d.Offers.Has(p.Group, p.Worker.Offer, x.Subscription) {
+		if !d.Offers.Has(p.Group, p.Worker.OfferID, x.Subscription) {
 			continue
 		}
 		needed = true
-		// Skip a subscription that this worker cannot get. Otherwise a long list of them would use up maxEvaluations in
-		// every ledger entry.
-		reserved := x.Returns && x.Last != p.ID
+		// Skip the subscriptions that p cannot get. Evaluating them again and again would starve the other placement
+		// work.
+		reserved := x.AwaitsReturn && x.Last != p.ID
 		if reserved || !r.fits(&d.State, p, x) || (!x.Owned() && runsElsewhere(&d.State, x, p)) {
 			continue
 		}
@@ -74,7 +74,7 @@ func (r *Rules) fill(d *state.Draft, p *state.Peer, unneeded map[string]bool, re
 			return false
 		}
 	}
-	unneeded[state.Name(p.Group, p.Worker.Offer)] = !needed
+	unneeded[state.Name(p.Group, p.Worker.OfferID)] = !needed
 	return true
 }
 

@@ -55,7 +55,7 @@ func (c *crew) send(id string, change func(*model.Heartbeat)) {
 }
 
 func (c *crew) list(id string) (subs []string) {
-	for _, g := range c.rules.Serve(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation).Grants {
+	for _, g := range c.rules.ServeList(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation).Grants {
 		subs = append(subs, g.Subscription)
 	}
 	return subs
@@ -235,12 +235,12 @@ func TestPlace_AdoptsRunningSubscriptionsInTheFirstList(t *testing.T) {
 	}
 	c.beating["a"] = hb
 	c.beat(hb)
-	assert.Nil(t, c.rules.Serve(&c.draft.State, c.now, hb.Key(), "1"), "one entry does not hold them all")
+	assert.Nil(t, c.rules.ServeList(&c.draft.State, c.now, hb.Key(), "1"), "one entry does not hold them all")
 	for range 3 {
 		c.tick()
 	}
 	assert.Equal(t, subs, c.list("a"))
-	assert.Empty(t, c.rules.Serve(&c.draft.State, c.now, hb.Key(), "0").Grants, "another process under the id")
+	assert.Empty(t, c.rules.ServeList(&c.draft.State, c.now, hb.Key(), "0").Grants, "another process under the id")
 }
 
 func TestPlace_SubscriptionWithoutRoomStaysUnserved(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Plans and auto_assign are frozen: they keep working, and get no new features. Placement (ownership.go) replaces them.
+// Plans and auto_assign are legacy features: they keep working, and are no longer extended. New workers let the service
+// place their subscriptions: see ownership.go.
 
 const (
 	// planTTL is how long a plan can be applied.
@@ -20,9 +21,9 @@ const (
 	maxPlanned = 500
 )
 
-// Awaited returns an assignment of a subscription whose target may still start it, or nil. After acknowledging, the
-// target has one timeout to claim or report the subscription.
-func (r *Rules) Awaited(s *state.State, now time.Time, group, subscription string) *state.Assignment {
+// AwaitedAssignment returns an assignment whose target peer may still start the given subscription, or nil. After
+// acknowledging an assignment, the target has one timeout to do so.
+func (r *Rules) AwaitedAssignment(s *state.State, now time.Time, group, subscription string) *state.Assignment {
 	for id := range s.Assignments.Of(group, subscription) {
 		a := s.Assignments.Get(id)
 		if !a.Open() && now.Sub(a.EndedAt) >= r.Timeout(group) {
@@ -36,17 +37,18 @@ func (r *Rules) Awaited(s *state.State, now time.Time, group, subscription strin
 	return nil
 }
 
-// vacant reports whether a plan may assign a subscription. The orphan must be its newest open one, and must be neither
-// claimed nor assigned.
+// vacant reports whether a plan may assign an orphaned subscription. It may not if the subscription is claimed or
+// assigned, or has been orphaned again since.
 func (r *Rules) vacant(s *state.State, now time.Time, group string, v *model.Vacancy) bool {
 	return s.Peers.OpenOrphan(group, v.Subscription, v.OrphanID) &&
 		claimObstacle(s, model.SubscriptionKey{Group: group, Subscription: v.Subscription}) == nil &&
-		!s.Claims.Get(state.Name(group, v.Subscription)).Active() && r.Awaited(s, now, group, v.Subscription) == nil
+		!s.Claims.Get(state.Name(group, v.Subscription)).Active() &&
+		r.AwaitedAssignment(s, now, group, v.Subscription) == nil
 }
 
-// vacancies returns up to maxPlanned of a group's oldest orphans that a plan may assign. It skips those younger than
-// minAge. omitted counts the rest, but is only an upper bound if there are very many.
-func (r *Rules) vacancies(
+// findVacancies returns the oldest orphans of a group that a plan may assign, up to maxPlanned. It skips orphans that
+// are younger than minAge. The second result estimates how many more there are.
+func (r *Rules) findVacancies(
 	s *state.State, now time.Time, group string, minAge time.Duration,
 ) (found []model.Vacancy, omitted int) {
 	open := s.OldestOrphans(group, func(o state.OrphanRef) bool {
@@ -84,8 +86,8 @@ func canTakeOver(s *state.State, p *state.Peer) bool {
 		s.Directives.Get(state.Name(p.Group, p.ID, string(model.DirectiveDrain))) == nil
 }
 
-// Candidates lists the peers of a group that may take work over, by id. They are healthy, not stuck or asked to
-// drain, and send no can_serve.
+// Candidates lists the peers of a group to which a plan may assign subscriptions. They must be healthy, not stuck, not
+// asked to drain, and pick their subscriptions themselves.
 func Candidates(s *state.State, group string) (able []model.Candidate) {
 	for _, p := range s.Peers.All(group) {
 		if !canTakeOver(s, p) {
@@ -107,7 +109,7 @@ func Candidates(s *state.State, group string) (able []model.Candidate) {
 // Propose builds a plan that distributes a group's orphans over its healthy peers. It compares every candidate, which
 // is too slow for the writer, so it reads a snapshot.
 func (r *Rules) Propose(s *state.State, now time.Time, group string, by model.Strategy) *state.Plan {
-	vacant, omitted := r.vacancies(s, now, group, 0)
+	vacant, omitted := r.findVacancies(s, now, group, 0)
 	able := Candidates(s, group)
 	return &state.Plan{
 		Group: group, Strategy: by, Basis: model.Basis(by, able), Omitted: omitted,
@@ -125,7 +127,8 @@ func Plan(d *state.Draft, proposal *state.Plan) *state.Plan {
 	return &p
 }
 
-// CurrentBasis returns the hash of the candidates that a plan would have now, or "" for an unknown plan.
+// CurrentBasis hashes the peers that a plan could choose now. If the result differs from the plan's Basis, the plan is
+// outdated.
 func CurrentBasis(s *state.State, id string) string {
 	p := s.Plans.Get(id)
 	if p == nil {
@@ -149,7 +152,7 @@ func (r *Rules) Apply(d *state.Draft, id, currentBasis string) (*state.Plan, err
 	}
 	p := *old
 	p.AppliedAt = d.Now.UTC()
-	for range targets(p.Choices) {
+	for range groupByTarget(p.Choices) {
 		p.AssignmentIDs = append(p.AssignmentIDs, d.ID("asg"))
 	}
 	d.PutPlan(&p)
@@ -178,8 +181,8 @@ type target struct {
 	subs []string
 }
 
-// targets groups choices by their target peer, in the order of first appearance.
-func targets(choices []model.Choice) (all []target) {
+// groupByTarget groups a plan's choices by their target peer, in the order of first appearance.
+func groupByTarget(choices []model.Choice) (all []target) {
 	for _, c := range choices {
 		i := slices.IndexFunc(all, func(t target) bool { return t.id == c.TargetInstanceID })
 		if i < 0 {
@@ -195,7 +198,7 @@ func targets(choices []model.Choice) (all []target) {
 func (r *Rules) assignPlanned(d *state.Draft) {
 	for old := range state.WhileRoom(d, slices.Values(d.Plans.ToAssign())) {
 		p := *old
-		for _, to := range targets(p.Choices)[p.Assigned:] {
+		for _, to := range groupByTarget(p.Choices)[p.Assigned:] {
 			r.assign(d, p.AssignmentIDs[p.Assigned], &model.Assignment{
 				Group: p.Group, TargetInstanceID: to.id, Subscriptions: to.subs,
 				SourceInstanceID: model.PlanSource,
@@ -211,7 +214,7 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 	}
 }
 
-// obstacle returns the reason why a choice can no longer be assigned, or "".
+// obstacle checks one proposed assignment of a plan. It returns the reason why that is no longer possible, or "".
 func (r *Rules) obstacle(d *state.Draft, group string, c *model.Choice) string {
 	switch {
 	case !r.vacant(&d.State, d.Now, group, &c.Vacancy):
@@ -230,7 +233,7 @@ func (r *Rules) ChooseVacant(
 	if s.Peers.CountIn(group, model.StatusHealthy) == 0 {
 		return nil
 	}
-	vacant, _ := r.vacancies(s, now, group, minAge)
+	vacant, _ := r.findVacancies(s, now, group, minAge)
 	if len(vacant) == 0 {
 		return nil
 	}
@@ -240,7 +243,7 @@ func (r *Rules) ChooseVacant(
 // AssignVacant creates assignments for the choices that are still valid, until the ledger entry is full.
 func (r *Rules) AssignVacant(d *state.Draft, group string, choices []model.Choice) {
 	choices = slices.DeleteFunc(choices, func(c model.Choice) bool { return r.obstacle(d, group, &c) != "" })
-	for _, to := range targets(choices) {
+	for _, to := range groupByTarget(choices) {
 		if d.Full() {
 			return
 		}

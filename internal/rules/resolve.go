@@ -8,20 +8,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// closeEpisode resolves all of a peer's unresolved orphans, and moves the episode to the history.
+// closeEpisode resolves all of a peer's unresolved orphans, and moves them to the history.
 func closeEpisode(d *state.Draft, p *state.Peer, how model.Resolution) {
 	if p.Episode == nil {
 		return
 	}
 	resolve(d, p, how, "", func(*state.Orphan) bool { return true })
 	if len(p.Episode.Orphans) > 0 {
-		d.PutPast(&state.Past{Group: p.Group, ID: p.ID, ClosedAt: d.Now.UTC(), Episode: *p.Episode})
+		d.PutPast(&state.PastEpisode{Group: p.Group, ID: p.ID, ClosedAt: d.Now.UTC(), Episode: *p.Episode})
 	}
 	p.Episode = nil
 }
 
-// resolve resolves the peer's unresolved orphans that match, and emits one event for all of them. It reports whether
-// any matched.
+// The function resolve ends the peer's orphans that a filter selects, and emits one event for all of them. It reports
+// whether there were any.
 func resolve(
 	d *state.Draft, p *state.Peer, how model.Resolution, claimant string, which func(*state.Orphan) bool,
 ) bool {
@@ -74,8 +74,8 @@ func Dismiss(d *state.Draft, name, id, reason string) error {
 	return nil
 }
 
-// reconcileOrphans resolves the queued orphans and drops that a healthy peer now serves, or that are paused or retired.
-// If several peers left the same subscription behind, writing one record queues the next.
+// reconcileOrphans resolves the orphans that have found a new owner, and those that should no longer run. It looks only
+// at orphans that were marked as dirty.
 func reconcileOrphans(d *state.Draft) {
 	for name, dirty := range d.DirtyOrphans() {
 		if old := d.Peers.Get(name); old != nil {
@@ -84,10 +84,10 @@ func reconcileOrphans(d *state.Draft) {
 				return d.Peers.Served(p.Group, drop.Subscription, "") || withdrawal(d, p.Group, drop.Subscription) != ""
 			})
 			taken := takeOver(d, &p, dirty)
-			withdrawn := withdraw(d, &p, dirty)
+			withdrawn := resolveWithdrawn(d, &p, dirty)
 			reduced := false
 			if !p.Gone() {
-				reduced = keepDropped(d, &p)
+				reduced = tidyOrphans(d, &p)
 			}
 			if len(served) > 0 || taken || withdrawn || reduced {
 				d.PutPeer(&p)
@@ -99,8 +99,7 @@ func reconcileOrphans(d *state.Draft) {
 	}
 }
 
-// takeOver resolves the orphans that another peer now serves. It emits one event for each claimant, and one for the
-// unclaimed orphans.
+// takeOver resolves a peer's orphans that another peer now serves. Orphans with the same claimant share one event.
 func takeOver(d *state.Draft, p *state.Peer, dirty func(string) bool) (taken bool) {
 	by := map[string]string{}
 	for o := range p.Episode.Open() {

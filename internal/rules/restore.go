@@ -8,11 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A new leader cannot tell whether its store was restored from a backup. If it was, a stored fencing token may be lower
-// than one that is in use. So running work may keep a token from an earlier leader, but work never starts with one.
+// A new leader cannot tell whether its store was restored from a backup. If it was, its fencing tokens may be lower
+// than ones that workers have used. So a subscription gets a new token before every start after a failover. One that
+// keeps running may keep its token.
 
-// needsNewToken reports whether the owner p would start a subscription with an earlier leader's token, or runs it with
-// a token that a restore has invalidated. reported is true if p lists it as running.
+// needsNewToken reports whether a subscription's fencing token must be replaced. A token from before the last failover
+// is unsafe if the owner is about to start with it, or if a restore of the store has been detected.
 func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported bool) bool {
 	if x.Phase == model.PhaseStopping || !s.Terms.Inherited(x.Token) {
 		return false
@@ -20,18 +21,18 @@ func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported b
 	if f := s.Fleets.Get(x.Group); f != nil && x.Token <= f.VoidTokens {
 		return true
 	}
-	// If the worker has not applied this grant yet, it will restart the subscription with this token. Follows is 0 if
-	// the worker sends no revision.
-	if p.Worker.Follows != 0 && p.Worker.Follows < x.Listed {
+	// The worker has not seen this grant yet, so it is about to start the subscription. This check needs the worker to
+	// report its list version.
+	if p.Worker.SeenRevision != 0 && p.Worker.SeenRevision < x.ListRevision {
 		return true
 	}
-	// With when_cut_off: stop, a pending subscription may be stopping after an outage. The worker would then start it
-	// again with this token.
+	// A subscription that is not running yet needs a new token, unless the worker is already starting it. Workers that
+	// stop during an outage always need one.
 	return !reported && (s.Workloads.Of(x.Group).StopWhenCutOff || !slices.Contains(p.Pending, x.Subscription))
 }
 
-// replaceToken grants a subscription to its owner again, with a new token. If the owner is leaving, or another worker
-// also runs it, replaceToken revokes it instead.
+// replaceToken gives the owner a new fencing token for the subscription. If the owner is leaving, or is not the only
+// one running it, the owner is told to stop instead.
 func (o *ownership) replaceToken(owner *state.Peer) {
 	if owner.Gone() || runsElsewhere(&o.d.State, o.Placement, owner) {
 		o.revoke("")
@@ -40,19 +41,19 @@ func (o *ownership) replaceToken(owner *state.Peer) {
 	o.grant(owner)
 }
 
-// revealedRestore reports whether a heartbeat proves a restore that its group has not handled yet. The proof is a
-// revision that this store never had.
+// revealedRestore reports whether a heartbeat proves that the store was restored from a backup. The proof is a list
+// version that this store never issued. It returns false once the group has handled that restore.
 func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, revealed bool) {
 	gap, lost := s.Terms.GapOf(uint64(hb.Follows))
 	if !lost || hb.CanServe == nil {
 		return gap, false
 	}
 	f := s.Fleets.Get(hb.Group)
-	return gap, f != nil && f.VoidTokens < gap.Began
+	return gap, f != nil && f.VoidTokens < gap.LastSkipped
 }
 
-// EndInheritedTerm ends a candidate's term in an election if it dates from before the service's last failover. Acquire
-// then issues a new epoch.
+// EndInheritedTerm ends a worker's leadership of an election if it began before coordsvc's own last failover. The
+// worker then acquires a new, higher epoch.
 func EndInheritedTerm(d *state.Draft, k model.ElectionKey, identity string) {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
 	if e.Active() && e.Identity == identity && d.Terms.Inherited(e.Epoch) {
@@ -60,7 +61,7 @@ func EndInheritedTerm(d *state.Draft, k model.ElectionKey, identity string) {
 	}
 }
 
-// ReplaceInheritedToken gives an active claim a new token if an earlier leader granted it.
+// ReplaceInheritedToken gives a claim a new fencing token if its current token is from before the last failover.
 func ReplaceInheritedToken(d *state.Draft, c *state.Claim) *state.Claim {
 	if !d.Terms.Inherited(c.Token) {
 		return c

@@ -10,7 +10,8 @@ import (
 // keptEnded is how many records are kept of each kind: ended claims, ended assignments and past episodes.
 const keptEnded = 1000
 
-// keptNames limits the total number of subscriptions in ended assignments, and separately in past episodes.
+// keptNames limits the total number of subscription names in the history of assignments, and also in the history of
+// orphans.
 const keptNames = 50_000
 
 // byteBudget returns the size limit in bytes for a list that is limited to a number of events. One event can name a
@@ -27,8 +28,8 @@ func (r *Rules) forget(d *state.Draft) {
 		Remove(d, p.Name(), "retention")
 	}
 	for c := range state.Consume(d, d.Claims.OldestEnded) {
-		// Keep a claim until the ledger entry number has passed its token. Otherwise the next claim could get the same
-		// token.
+		// A new claim's token is the current ledger entry number. Keep an ended claim while its token is not below that
+		// number, so that tokens always grow.
 		if d.Claims.Ended() <= keptEnded || c.Token >= d.Number {
 			break
 		}

@@ -13,7 +13,7 @@ type Rules struct {
 
 	// AssignmentTTL and DirectiveTTL are how long an assignment and a directive stay open if their peer does not react.
 	AssignmentTTL, DirectiveTTL time.Duration
-	Sending                     Sending
+	Sending                     DeliverySettings
 	// MaxSubscriptions is the most subscriptions that one peer may serve.
 	MaxSubscriptions int
 	// MaxDrain is the longest drain; 0 stands for the default.
@@ -36,7 +36,7 @@ func (r *Rules) Shared(group string) bool { return r.settings(group).Shared }
 // StuckAfter returns the time without progress after which a peer of the group is stuck. 0 turns the check off.
 func (r *Rules) StuckAfter(group string) time.Duration { return r.settings(group).StuckAfter }
 
-// DisconnectTimeout returns how long a peer of the group has to reconnect after its held heartbeat's connection closed.
+// DisconnectTimeout returns how long a peer of the group has to reconnect after its long-polling heartbeat was cut off.
 // 0 turns the check off.
 func (r *Rules) DisconnectTimeout(group string) time.Duration {
 	return r.settings(group).DisconnectTimeout

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// runnersOf returns the peers that may be running a subscription, except those that an operator has given up waiting
-// for. The list may be incomplete, because callers only need to know whether there are 0, 1 or more.
+// runnersOf returns a few of the peers that may be running a subscription: enough to know whether there are 0, 1 or
+// more. It ignores former owners that were bypassed by a forced handover.
 func runnersOf(s *state.State, x *state.Placement) []*state.Peer {
 	return slices.DeleteFunc(s.Peers.Runners(x.Group, x.Subscription, 3+len(x.Abandoned)),
 		func(p *state.Peer) bool { return slices.Contains(x.Abandoned, p.Process()) })
@@ -19,10 +19,10 @@ func runsElsewhere(s *state.State, x *state.Placement, p *state.Peer) bool {
 	return slices.ContainsFunc(runnersOf(s, x), func(by *state.Peer) bool { return by != p })
 }
 
-// adopter returns the worker that already runs a subscription without an owner, and may become its owner. It returns
-// nil if there is none.
+// adopter handles a subscription that has no owner, but that a single worker is already running. It returns that worker
+// if it may become the owner, and nil otherwise.
 func (r *Rules) adopter(s *state.State, now time.Time, x *state.Placement, runners []*state.Peer) *state.Peer {
-	mustWait := x.Pause != nil || x.Resting || (now.Before(x.NotBefore) && !x.Returns)
+	mustWait := x.Pause != nil || x.Resting || (now.Before(x.NotBefore) && !x.AwaitsReturn)
 	if len(runners) != 1 || mustWait || s.Claims.Get(x.Name()).Active() || !r.fits(s, runners[0], x) {
 		return nil
 	}

@@ -8,13 +8,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// workerOf returns the placement fields of a heartbeat, or nil if it has no can_serve.
+// workerOf extracts the subscriptions that a worker can serve, and its capacity, from a heartbeat. It returns nil if
+// the sender picks its subscriptions itself.
 func (r *Rules) workerOf(hb *model.Heartbeat) *state.Worker {
 	if hb.CanServe == nil {
 		return nil
 	}
 	w := &state.Worker{
-		Offer: state.OfferID(hb.CanServe), Capacity: r.maxServed(), Cannot: hb.Cannot, Follows: uint64(hb.Follows),
+		OfferID: state.OfferID(hb.CanServe), Capacity: r.maxServed(), Refusals: hb.Cannot,
+		SeenRevision: uint64(hb.Follows),
 	}
 	if hb.Capacity > 0 {
 		w.Capacity = int(min(hb.Capacity, int64(w.Capacity)))
@@ -30,18 +32,18 @@ func (r *Rules) maxServed() int {
 	return model.DefaultLimits().Subscriptions
 }
 
-// OfferUnchanged reports whether a heartbeat's placement fields would change nothing that is stored. A newer revision
-// matters only if it confirms a start or a stop, or proves a restore.
+// OfferUnchanged reports whether a heartbeat leaves the stored Worker record as it is. A newer version of the
+// subscription list counts as a change only if it confirms a start or a stop.
 func (r *Rules) OfferUnchanged(s *state.State, p *state.Peer, hb *model.Heartbeat) bool {
 	w := r.workerOf(hb)
-	if w == nil || !w.Same(p.Worker) {
+	if w == nil || !w.SameOffer(p.Worker) {
 		return w == p.Worker
 	}
 	if _, revealed := revealedRestore(s, hb); revealed {
 		return false
 	}
-	return (p.Gone() || s.Offers.Get(state.Name(p.Group, w.Offer)) != nil) &&
-		!s.Placements.Confirms(p.Group, p.ID, p.Worker.Follows, w.Follows)
+	return (p.Gone() || s.Offers.Get(state.Name(p.Group, w.OfferID)) != nil) &&
+		!s.Placements.ConfirmsChange(p.Group, p.ID, p.Worker.SeenRevision, w.SeenRevision)
 }
 
 // newOffer returns the record for a heartbeat's can_serve list, or nil if that record already exists.
@@ -56,13 +58,11 @@ func newOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
 	return o, roomForNames(d, o.Group, ranges.Count(o.CanServe))
 }
 
-// Serve returns the complete list of subscriptions that a process must run. It returns nil, which tells the worker to
-// continue unchanged, in three cases:
+// ServeList returns the complete list of subscriptions that a worker must run.
 //
-//   - The peer is unknown, or placement is off for its group.
-//   - The process runs a subscription that it is about to adopt. A list without that name would stop it.
-//   - One of its fencing tokens is about to be replaced.
-func (r *Rules) Serve(s *state.State, now time.Time, who model.PeerKey, incarnation string) *model.ServeList {
+// A nil result tells the worker to continue unchanged. It is returned for an unknown peer, and if the group's placement
+// is off. It is also returned if the list is about to change, and the current one would stop a subscription needlessly.
+func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incarnation string) *model.ServeList {
 	w := s.Workloads.Of(who.Group)
 	p := s.Peers.Get(state.Name(who.Group, who.InstanceID))
 	if w.WatchOnly || p == nil {
@@ -82,7 +82,7 @@ func (r *Rules) Serve(s *state.State, now time.Time, who model.PeerKey, incarnat
 		if needsNewToken(s, x, p, reported) {
 			return nil
 		}
-		list.Changed = max(list.Changed, x.Listed)
+		list.Changed = max(list.Changed, x.ListRevision)
 		if x.Phase != model.PhaseStopping {
 			list.Grants = append(list.Grants, model.Grant{Subscription: x.Subscription, Token: x.Token})
 		}
@@ -98,7 +98,7 @@ func (r *Rules) Serve(s *state.State, now time.Time, who model.PeerKey, incarnat
 func (r *Rules) willAdopt(s *state.State, now time.Time, p *state.Peer, sub string) bool {
 	x := s.Placements.Get(state.Name(p.Group, sub))
 	if x == nil {
-		return s.Offers.Has(p.Group, p.Worker.Offer, sub)
+		return s.Offers.Has(p.Group, p.Worker.OfferID, sub)
 	}
 	return !x.Owned() && r.adopter(s, now, x, runnersOf(s, x)) == p
 }

@@ -21,8 +21,8 @@ func skewOf(c *model.Clock) time.Duration {
 	return c.Offset
 }
 
-// Shutdown applies a shutdown notification. alive is true if the peer sent a heartbeat within its timeout. Obsolete
-// notifications are recognised by the sender's own timestamps, before any correction for skew.
+// Shutdown applies a shutdown notification, unless it is obsolete. The flag alive is true if the peer has sent a
+// heartbeat within its timeout.
 func (r *Rules) Shutdown(
 	d *state.Draft, n *model.Shutdown, alive bool, clock model.Clock,
 ) (model.Outcome, error) {
@@ -44,33 +44,33 @@ func (r *Rules) Shutdown(
 	if r.isObsolete(&p, n, drain, alive, clock) {
 		return model.OutcomeIgnoredStale, nil
 	}
-	// Validation cannot bound this deadline, because initiated_at may be absent or far in the future. So --max-drain
-	// caps it here.
+	// Cap the deadline at --max-drain from now. The request's validation checks only the drain's length, not when it
+	// starts.
 	drain.Deadline = model.Representable(earlier(deadline(d, n, drain, clock), r.latestDeadline(d))).UTC()
-	// Without an incarnation, a notification right after a start may be the previous process's.
+	// If the peer has just restarted, a notification without an incarnation may come from its previous process.
 	drain.Unconfirmed = n.OnBehalf || n.Incarnation == "" && d.Now.Sub(p.StartedAt) < r.Timeout(p.Group)
-	finished := finishes(&p, n, drain)
+	finished := provesFinished(&p, n, drain)
 	outcome := model.OutcomeMerged
 	switch live := p.Drain; {
 	case live != nil && sameProcess(live, drain) && (n.Finished || r.followsFinished(d, &p, n)):
-		drain = closing(live, drain)
+		drain = mergeFinal(live, drain)
 	case live != nil && sameProcess(live, drain) && p.Status == model.StatusDraining:
-		drain = merged(live, drain)
+		drain = mergeDrains(live, drain)
 	default:
 		outcome = model.OutcomeAccepted
 		p.Drains++
 	}
 	p.LastSeen = later(p.LastSeen, clock.LastSeen.UTC())
 	if n.HasSubscriptions && (len(n.Subscriptions) > 0 || !n.Finished) {
-		// If the notification lists no subscriptions, due stays zero. The unlisted ones then become orphans only after
-		// "finished".
+		// The peer drops the subscriptions that it served, but does not list here. They become orphans after one
+		// timeout. With an empty list, they become orphans when the peer has finished.
 		var due time.Time
 		p.Serves = n.Subscriptions
 		if len(p.Serves) > 0 {
 			due = d.Now.Add(r.Timeout(p.Group))
 		}
 		if !old.Gone() {
-			drop(d, &p, without(old.Serves, p.Serves), due)
+			addDrops(d, &p, without(old.Serves, p.Serves), due)
 		}
 	}
 	if p.Incarnation == "" {
@@ -82,12 +82,13 @@ func (r *Rules) Shutdown(
 	}
 	p.WorkFinished = !drain.FinishedAt.IsZero()
 	p.Overdue = false
-	// The peer's last heartbeat may be outdated. So other peers must wait for its next heartbeat before they take over.
+	// Wait for a heartbeat from during the drain before handing over subscriptions early. An earlier heartbeat may lack
+	// ones that the peer has started since.
 	p.HandsOver = false
 	if outcome == model.OutcomeMerged { // peer.draining was already emitted
 		reviseEpisode(d, &p, p.Serves)
 	} else {
-		r.leave(d, &p, model.StatusDraining, model.EventPeerDraining)
+		r.markDeparted(d, &p, model.StatusDraining, model.EventPeerDraining)
 	}
 	r.endDrain(d, p.Name())
 	return outcome, nil
@@ -96,7 +97,7 @@ func (r *Rules) Shutdown(
 // isRepeat reports whether the notification is a retry of one that was already applied.
 func isRepeat(p *state.Peer, n *model.Shutdown) bool {
 	return !n.ReceivedAt.IsZero() &&
-		slices.ContainsFunc([]*state.Drain{p.Drain, p.Undone}, func(known *state.Drain) bool {
+		slices.ContainsFunc([]*state.Drain{p.Drain, p.UndoneDrain}, func(known *state.Drain) bool {
 			return known != nil && known.ReceivedAt.Equal(n.ReceivedAt)
 		})
 }
@@ -121,14 +122,15 @@ func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock model.Cloc
 	return drain
 }
 
-// isObsolete reports whether a notification must be ignored. That is so for a duplicate, for one from a replaced
-// process, and for one whose deadline was over a timeout before the peer's newest heartbeat.
+// isObsolete reports whether a shutdown notification must be ignored. That applies to a duplicate, to one from a
+// replaced process, and to one whose drain window ended long before the peer's latest heartbeat.
 func (r *Rules) isObsolete(p *state.Peer, n *model.Shutdown, drain *state.Drain, alive bool, clock model.Clock) bool {
-	if superseded(p, n.Incarnation, n.InitiatedAt, alive) || predates(p, n, clock) {
+	if isSuperseded(p, n.Incarnation, n.InitiatedAt, alive) || predates(p, n, clock) {
 		return true
 	}
-	// The final notification of a drain may repeat initiated_at, and may arrive long after the deadline.
-	latest := cmp.Or(p.Drain, p.Undone)
+	// A notification with "finished" is neither a duplicate nor too late, even if it has the same initiated_at as the
+	// drain that it ends.
+	latest := cmp.Or(p.Drain, p.UndoneDrain)
 	open := latest != nil && (latest == p.Drain || latest.FinishedAt.IsZero())
 	if n.Finished && open && latest.Incarnation == p.Incarnation && latest.InitiatedAt.Equal(n.InitiatedAt) {
 		return false
@@ -137,7 +139,7 @@ func (r *Rules) isObsolete(p *state.Peer, n *model.Shutdown, drain *state.Drain,
 		sameProcess(live, drain) {
 		return true
 	}
-	if undone := p.Undone; undone != nil && !n.InitiatedAt.IsZero() && !n.InitiatedAt.After(undone.InitiatedAt) &&
+	if undone := p.UndoneDrain; undone != nil && !n.InitiatedAt.IsZero() && !n.InitiatedAt.After(undone.InitiatedAt) &&
 		(n.Incarnation == "" || n.Incarnation == undone.Incarnation) {
 		return true
 	}
@@ -169,9 +171,9 @@ func (r *Rules) latestDeadline(d *state.Draft) time.Time {
 	return d.Now.Add(cmp.Or(r.MaxDrain, model.DefaultLimits().MaxDrain)).UTC()
 }
 
-// merged combines the current drain with a further notification. The newer of the two sets the deadline and the counts,
-// and the more urgent intent wins.
-func merged(live, drain *state.Drain) *state.Drain {
+// mergeDrains combines two shutdown notifications of one process. The newer one's values win, except that the more
+// urgent reason is kept.
+func mergeDrains(live, drain *state.Drain) *state.Drain {
 	newest := *drain
 	if drain.InitiatedAt.Before(live.InitiatedAt) {
 		newest = *live

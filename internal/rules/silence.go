@@ -13,16 +13,16 @@ import (
 // silencing returns the first active silence that matches an event, or nil.
 func silencing(d *state.Draft, e *model.Event) *state.Silence {
 	for _, s := range d.Silences.All() {
-		if d.Now.Before(s.End()) && silences(s, e) {
+		if d.Now.Before(s.End()) && silenceMatches(s, e) {
 			return s
 		}
 	}
 	return nil
 }
 
-// silences reports whether a silence matches an event. An event without a group, such as leader.changed, never matches.
-// If the event lacks an instance id or a subscription, the pattern is compared with "".
-func silences(s *state.Silence, e *model.Event) bool {
+// silenceMatches reports whether an event passes all of a silence's filters. An event without a group, such as
+// leader.changed, never does.
+func silenceMatches(s *state.Silence, e *model.Event) bool {
 	if e.Data.Group == "" || s.Group != "" && s.Group != e.Data.Group ||
 		s.InstanceID != "" && !glob.MatchPlain(s.InstanceID, e.Data.InstanceID) {
 		return false
@@ -35,8 +35,8 @@ func silences(s *state.Silence, e *model.Event) bool {
 		!slices.ContainsFunc(about, func(name string) bool { return !glob.MatchPlain(s.Subscription, name) })
 }
 
-// withhold counts an event that a silence suppresses. It stores an orphan.detected, which must be sent later if an
-// orphan outlasts the silence.
+// withhold records that a silence has suppressed an event. If the event is orphan.detected, it is kept, so that it can
+// be sent when the silence ends.
 func withhold(
 	d *state.Draft, s *state.Silence, e *model.Event, text json.RawMessage, eventKey string, endpoints int,
 ) {
@@ -51,7 +51,7 @@ func withhold(
 		Silence: s.ID, At: eventKey, Event: text, Peer: state.Name(e.Data.Group, e.Data.InstanceID),
 		Orphans: e.Data.OrphanIDs,
 	}
-	for _, earlier := range d.Withheld.About(w.Peer) {
+	for _, earlier := range d.Withheld.AboutPeer(w.Peer) {
 		if slices.Equal(earlier.Orphans, w.Orphans) { // every claim that expires repeats the event
 			d.ForgetWithheld(earlier)
 			break
@@ -60,9 +60,9 @@ func withhold(
 	d.PutWithheld(w)
 }
 
-// forgetWithheld deletes each withheld event about a peer once all orphans in that event are resolved.
+// forgetWithheld deletes a peer's suppressed orphan.detected events if all their orphans have been resolved.
 func forgetWithheld(d *state.Draft, name string) {
-	withheld := d.Withheld.About(name)
+	withheld := d.Withheld.AboutPeer(name)
 	if len(withheld) == 0 {
 		return
 	}
@@ -81,8 +81,8 @@ func forgetWithheld(d *state.Draft, name string) {
 // silenceRetention is how long an ended silence is kept.
 const silenceRetention = 24 * time.Hour
 
-// endSilences sends the events that ended silences withheld, if an orphan in them is still open. It also deletes old
-// silences.
+// endSilences handles the silences that have ended. It sends each event that they suppressed if one of its orphans is
+// still unresolved. It also deletes old silences.
 func endSilences(d *state.Draft) {
 	for s := range state.WhileRoom(d, d.Silences.Ended(d.Now)) {
 		for w := range state.Consume(d, func() *state.Withheld { return d.Withheld.First(s.ID) }) {
@@ -111,7 +111,7 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 	if err := json.Unmarshal(w.Event, &e); err != nil {
 		panic(err) // Emit wrote it
 	}
-	to := w.To
+	to := w.PendingWebhooks
 	rest := *w
 	if len(to) == 0 {
 		if !slices.ContainsFunc(w.Orphans, isOpen(d, w.Peer)) {
@@ -131,7 +131,7 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 	for i, id := range to {
 		d.PutDelivery(NewDelivery(d.Now, id, &e, w.Event, w.At))
 		if d.Full() && i+1 < len(to) {
-			rest.To = to[i+1:]
+			rest.PendingWebhooks = to[i+1:]
 			d.PutWithheld(&rest)
 			return
 		}

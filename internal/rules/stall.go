@@ -16,7 +16,7 @@ func mayStall(p *state.Peer, sub string) bool {
 	return p != nil && (!p.Gone() || p.Leaving()) && slices.Contains(p.Reported, sub)
 }
 
-// MarkStalled records and emits that a subscription has been behind at the same position for the group's StuckAfter.
+// MarkStalled records that a lagging subscription has not advanced for too long, and emits subscription.stalled.
 func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 	if d.Stalls.Get(s.Name()) != nil || !mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
 		return

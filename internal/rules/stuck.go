@@ -23,8 +23,8 @@ func MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time
 	})
 }
 
-// endStuck clears a peer's stuck mark, unless hb shows work in flight with the same progress count. With a nil hb, as
-// after a timeout or a restart, it always clears the mark.
+// endStuck clears p.Stuck, unless the heartbeat shows that the peer still makes no progress. The heartbeat is nil after
+// a timeout or a restart.
 func endStuck(d *state.Draft, p *state.Peer, hb *model.Heartbeat) {
 	if p.Stuck == nil || hb != nil && hb.HasProgress && hb.InFlightCount > 0 && hb.Progress == p.Stuck.Progress {
 		return

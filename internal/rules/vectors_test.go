@@ -90,7 +90,7 @@ func (w *world) tick() { _ = w.entry(func(*state.Draft) error { return nil }) }
 func (w *world) beat(hb *model.Heartbeat) model.Outcome {
 	w.t.Helper()
 	name, timeout := state.Name(hb.Group, hb.InstanceID), w.rules.Timeout(hb.Group)
-	lives, _ := w.presence.Clock(name, timeout)
+	lives, _ := w.presence.SenderClock(name, timeout)
 	arrival := w.presence.Record(w.now, name, hb, timeout, false)
 	if arrival.TooOld {
 		return model.OutcomeIgnoredStale
@@ -106,7 +106,7 @@ func (w *world) beat(hb *model.Heartbeat) model.Outcome {
 func (w *world) announce(n *model.Shutdown) model.Outcome {
 	w.t.Helper()
 	var outcome model.Outcome
-	lives, clock := w.presence.Clock(state.Name(n.Group, n.InstanceID), w.rules.Timeout(n.Group))
+	lives, clock := w.presence.SenderClock(state.Name(n.Group, n.InstanceID), w.rules.Timeout(n.Group))
 	require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
 		outcome, err = w.rules.Shutdown(d, n, lives, clock)
 		return err

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Sending has the settings for webhook deliveries.
-type Sending struct {
+// DeliverySettings control the retries and the queues of webhooks.
+type DeliverySettings struct {
 	// Schedule lists the waits between attempts. If the attempt after the last wait fails, the delivery is given up.
 	Schedule []time.Duration
 	// DisableAfter is how long an endpoint may fail before it is disabled.
@@ -101,9 +101,11 @@ func finish(d *state.Draft, r *state.Delivery, dead string) {
 // AttemptResult is the outcome of one attempt to deliver an event.
 type AttemptResult struct {
 	Webhook string
-	// ID is the delivery's id. EventKey locates the event for a first attempt, which has no Delivery record yet.
+	// ID identifies the delivery. EventKey identifies its event in the journal, and is needed only for the first
+	// attempt.
 	ID, EventKey string
-	// Due is when the attempt was due. If the delivery has a different time now, an operator has retried it meanwhile.
+	// Due is the scheduled time of this attempt. It is used to notice whether an operator has rescheduled the delivery
+	// meanwhile.
 	Due     time.Time
 	Attempt state.Attempt
 	// Success is true for a 2xx response. Gone is true for 410, which disables the webhook.
@@ -116,7 +118,7 @@ type AttemptResult struct {
 // nil if that or the webhook no longer exists.
 func (r *Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	w := d.Webhooks.Get(s.Webhook)
-	one := attempted(d, s)
+	one := deliveryOf(d, s)
 	if w == nil || one == nil {
 		return nil
 	}
@@ -129,7 +131,7 @@ func (r *Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery 
 		finish(d, one, "")
 	case superseded: // keep the retry that the operator asked for
 	case s.Gone:
-		one.Series++
+		one.FailuresInARow++
 		finish(d, one, DeadGone)
 	default:
 		r.scheduleRetry(d, one, s)
@@ -152,14 +154,14 @@ func (r *Rules) trimLog(d *state.Draft, id string) {
 // maxAttempts limits the attempts that one delivery's record keeps, because manual retries have no limit.
 const maxAttempts = 100
 
-// attempted returns the delivery record that an attempt belongs to, as a copy. After a first attempt there is no record
-// yet, so it creates one and takes the event out of the webhook's queue.
-func attempted(d *state.Draft, s *AttemptResult) *state.Delivery {
+// deliveryOf returns a copy of the delivery record for an attempt. If this was the first attempt, it creates the
+// record, and takes the event out of the webhook's queue.
+func deliveryOf(d *state.Draft, s *AttemptResult) *state.Delivery {
 	if old := d.Deliveries.Get(s.ID); old != nil {
 		one := *old
 		return &one
 	}
-	if !slices.Contains(slices.Collect(d.Unsent.To(s.EventKey)), s.Webhook) {
+	if !slices.Contains(slices.Collect(d.Unsent.WebhooksOf(s.EventKey)), s.Webhook) {
 		return nil
 	}
 	d.RemoveUnsent(s.EventKey, s.Webhook)
@@ -180,13 +182,13 @@ const jitterShare = 0.1
 // scheduleRetry sets the time of a delivery's next attempt, or gives the delivery up. A Retry-After header can only
 // lengthen the wait.
 func (r *Rules) scheduleRetry(d *state.Draft, one *state.Delivery, s *AttemptResult) {
-	one.Series++
+	one.FailuresInARow++
 	one.Manual = false
-	if one.Test || one.Series > len(r.Sending.Schedule) {
+	if one.Test || one.FailuresInARow > len(r.Sending.Schedule) {
 		finish(d, one, DeadExhausted)
 		return
 	}
-	wait := max(r.Sending.Schedule[one.Series-1], s.Attempt.RetryAfter)
+	wait := max(r.Sending.Schedule[one.FailuresInARow-1], s.Attempt.RetryAfter)
 	one.NextAttemptAt = d.Now.Add(wait + time.Duration(s.Jitter*jitterShare*float64(wait))).UTC()
 }
 
@@ -223,7 +225,7 @@ func (r *Rules) updateEndpoint(d *state.Draft, old *state.Webhook, one *state.De
 
 // maxFailureGap returns the longest gap between two failures that still belong to one outage: twice the longest wait
 // between attempts, and at least two days.
-func (s *Sending) maxFailureGap() time.Duration {
+func (s *DeliverySettings) maxFailureGap() time.Duration {
 	longest := 24 * time.Hour
 	for _, wait := range s.Schedule {
 		longest = max(longest, wait)
@@ -256,7 +258,7 @@ func PublicURL(raw string) string {
 func forgetWebhooks(d *state.Draft) {
 	for _, id := range slices.Collect(d.Webhooks.Deleted()) {
 		firstUnsent := func() string {
-			for eventKey := range d.Unsent.For(id) {
+			for eventKey := range d.Unsent.ForWebhook(id) {
 				return eventKey
 			}
 			return ""
@@ -284,8 +286,8 @@ func ForgetEvents(d *state.Draft, most int) {
 		if d.Events.Count() <= most && d.Events.Bytes() <= byteBudget(most) {
 			return
 		}
-		for eventKey := range d.Unsent.Of(number) {
-			for webhook := range d.Unsent.To(eventKey) {
+		for eventKey := range d.Unsent.OfEntry(number) {
+			for webhook := range d.Unsent.WebhooksOf(eventKey) {
 				d.RemoveUnsent(eventKey, webhook)
 				d.PutDelivery(FirstDelivery(&d.State, webhook, eventKey))
 				if d.Full() {

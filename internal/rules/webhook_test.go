@@ -16,7 +16,7 @@ import (
 func sending(t *testing.T, types map[string][]string) *world {
 	t.Helper()
 	w := newWorld(t, start, timeout)
-	w.rules.Sending = Sending{
+	w.rules.Sending = DeliverySettings{
 		Schedule: []time.Duration{time.Second, time.Minute}, DisableAfter: time.Hour, Queue: 3, Log: 2,
 	}
 	w.draft.Recipients = w.rules.Recipients
@@ -32,7 +32,7 @@ func sending(t *testing.T, types map[string][]string) *world {
 
 // due returns the types of the events that wait for a first attempt to a webhook.
 func (w *world) due(webhook string) (types []model.EventType) {
-	for place := range w.draft.Unsent.For(webhook) {
+	for place := range w.draft.Unsent.ForWebhook(webhook) {
 		types = append(types, w.draft.Event(place).Type)
 	}
 	return types
@@ -42,7 +42,7 @@ func (w *world) due(webhook string) (types []model.EventType) {
 func (w *world) tries(webhook string, success, gone bool) *state.Delivery {
 	w.t.Helper()
 	s := &AttemptResult{Webhook: webhook, Success: success, Gone: gone, Attempt: state.Attempt{At: w.now}}
-	for place := range w.draft.Unsent.For(webhook) {
+	for place := range w.draft.Unsent.ForWebhook(webhook) {
 		s.EventKey, s.ID = place, FirstDelivery(&w.draft.State, webhook, place).ID
 		break
 	}
@@ -189,7 +189,7 @@ func TestSilences_AllFiltersMustMatch(t *testing.T) {
 		{"what is about a group as a whole", state.Silence{Group: "orders"}, event("orders", ""), true},
 		{"a group as a whole, by a pattern of peers", state.Silence{InstanceID: "w*"}, event("orders", ""), false},
 	} {
-		assert.Equal(t, c.matches, silences(&c.unheard, c.event), c.what)
+		assert.Equal(t, c.matches, silenceMatches(&c.unheard, c.event), c.what)
 	}
 }
 
@@ -244,7 +244,7 @@ func TestUpdateEndpoint_EndpointIsDisabledAfterFiveDaysOfFailures(t *testing.T) 
 		"two failures long apart": {{0, false, true}, {10 * fiveDays, false, true}},
 	} {
 		w := newWorld(t, start, timeout)
-		w.rules.Sending = Sending{DisableAfter: fiveDays}
+		w.rules.Sending = DeliverySettings{DisableAfter: fiveDays}
 		w.draft.Open(w.now)
 		w.draft.PutWebhook(&state.Webhook{ID: "e", Enabled: true})
 		for i, s := range steps {

@@ -66,7 +66,8 @@ func editPlacement(d *state.Draft, k model.SubscriptionKey, change func(*state.P
 	return nil
 }
 
-// Pause makes the owner stop a subscription, and turns its alarm off. If until is zero, the pause lasts until Resume.
+// Pause makes the owner stop a subscription, without causing subscription.unserved. If the end time is zero, the pause
+// lasts until an operator resumes the subscription.
 func Pause(d *state.Draft, k model.SubscriptionKey, reason string, until time.Time) error {
 	return editPlacement(d, k, func(x *state.Placement) error {
 		since := d.Now.UTC()
@@ -93,15 +94,14 @@ func Resume(d *state.Draft, k model.SubscriptionKey) error {
 		forgetFailures(x)
 		x.Pause = nil
 		x.Resting = false
-		x.Losses = nil
+		x.CrashedOwners = nil
 		x.NotBefore = time.Time{}
-		x.Returns = false
+		x.AwaitsReturn = false
 		return nil
 	})
 }
 
-// maxAbandoned limits how many hanging former owners a placement remembers after forced takeovers. An older one that
-// still hangs blocks the subscription again.
+// maxAbandoned limits the length of Placement.Abandoned. Each forced handover adds one process to that list.
 const maxAbandoned = 10
 
 // ForceHandover frees a subscription whose owner does not stop. Only the fencing token then protects the data from that
@@ -114,13 +114,13 @@ func ForceHandover(d *state.Draft, k model.SubscriptionKey) error {
 		earlier := x.Abandoned[max(0, len(x.Abandoned)-maxAbandoned+1):]
 		x.Abandoned = append(slices.Clone(earlier), x.Owner)
 		o := ownership{Placement: x, d: d}
-		o.free()
+		o.makeFree()
 		return nil
 	})
 }
 
-// claimObstacle returns an error if placement rules out a claim: the subscription is paused or resting, has a healthy
-// owner, or is promised to a worker.
+// claimObstacle returns an error if the service itself manages the subscription, and a claim would interfere. That is
+// so while it is paused or withheld after crashes, has a healthy owner, or is being handed over.
 func claimObstacle(s *state.State, k model.SubscriptionKey) error {
 	x := s.Placements.Get(state.Name(k.Group, k.Subscription))
 	switch {
@@ -137,8 +137,8 @@ func claimObstacle(s *state.State, k model.SubscriptionKey) error {
 	return nil
 }
 
-// withdrawal returns the resolution for the orphans of a paused or retired subscription, and "" for any other
-// subscription.
+// withdrawal returns why a subscription should not run: it is paused, or no longer needed. It returns "" if it should
+// run.
 func withdrawal(d *state.Draft, group, sub string) model.Resolution {
 	switch x := d.Placements.Get(state.Name(group, sub)); {
 	case x == nil || x.Owned():
@@ -150,8 +150,8 @@ func withdrawal(d *state.Draft, group, sub string) model.Resolution {
 	return ""
 }
 
-// withdraw resolves the orphans of a peer whose subscriptions are paused or retired.
-func withdraw(d *state.Draft, p *state.Peer, dirty func(string) bool) (changed bool) {
+// resolveWithdrawn resolves a peer's orphans whose subscriptions are paused or no longer needed.
+func resolveWithdrawn(d *state.Draft, p *state.Peer, dirty func(string) bool) (changed bool) {
 	if p.Episode == nil || d.Placements.In(p.Group, "") == 0 {
 		return false
 	}

@@ -53,7 +53,7 @@ func TestLost_RecoveredPeerLosesPlacedSubscriptions(t *testing.T) {
 	require.Equal(t, []string{"s"}, c.list("new"))
 	c.beats(c.now.Sub(start), "old", 1, "s")
 	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "new", FencingToken: c.record("s").Token}},
-		c.rules.Lost(&c.draft.State, c.peer("old"), &model.Heartbeat{Subscriptions: []string{"s"}}))
+		c.rules.LostSubscriptions(&c.draft.State, c.peer("old"), &model.Heartbeat{Subscriptions: []string{"s"}}))
 	assert.Equal(t, []string{"s"}, c.list("new"))
 }
 
@@ -61,7 +61,7 @@ func TestServe_WithPlacementOffThereIsNoList(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	c.declare(func(w *model.Workload) { w.WatchOnly = true }, "s")
-	assert.Nil(t, c.rules.Serve(&c.draft.State, c.now, c.beating["a"].Key(), c.beating["a"].Incarnation))
+	assert.Nil(t, c.rules.ServeList(&c.draft.State, c.now, c.beating["a"].Key(), c.beating["a"].Incarnation))
 	assert.Equal(t, state.Served, c.record("s").Condition())
 	c.declare(nil, "s")
 	assert.Equal(t, []string{"s"}, c.list("a"))

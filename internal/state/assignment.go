@@ -27,8 +27,9 @@ func (a *Assignment) Open() bool {
 	return a.State == model.AssignmentPending || a.State == model.AssignmentDelivered
 }
 
-// planned returns the subscriptions of an open assignment that a plan created, and nil for any other assignment.
-func (a *Assignment) planned() []string {
+// plannedSubscriptions returns the assignment's subscriptions if it is open and a plan created it. Otherwise it returns
+// nil.
+func (a *Assignment) plannedSubscriptions() []string {
 	if a == nil || !a.Open() || a.Source != model.PlanSource {
 		return nil
 	}
@@ -79,7 +80,7 @@ func newAssignments() Assignments {
 		}
 	})
 	t.plannedCounts = t.addTally(func(a *Assignment, count func(n int, of ...string)) {
-		for _, sub := range a.planned() {
+		for _, sub := range a.plannedSubscriptions() {
 			count(1, a.Group, sub)
 		}
 	})
@@ -95,7 +96,7 @@ func (t *Assignments) Newest(scope Scope, states ...model.AssignmentState) List[
 
 // Of yields the ids of a subscription's assignments that are open or acknowledged.
 func (t *Assignments) Of(group, subscription string) iter.Seq[string] {
-	return t.listed(t.bySubscription, group, subscription)
+	return t.keysUnder(t.bySubscription, group, subscription)
 }
 
 // CountFor counts the open assignments of a peer.
@@ -111,13 +112,15 @@ func (t *Assignments) Open() int { return t.Len() - t.Ended() }
 func (t *Assignments) Ended() int { return t.counted(t.endedCounts) }
 
 // OldestEnded returns the assignment that ended first, or nil.
-func (t *Assignments) OldestEnded() *Assignment { return first(&t.Table, t.byEnd) }
+func (t *Assignments) OldestEnded() *Assignment { return firstRecord(&t.Table, t.byEnd) }
 
 // ForgetAssignment removes an assignment's record.
 func (d *Draft) ForgetAssignment(id string) { put(d, &d.Assignments.Table, id, nil) }
 
 // For yields the ids of a peer's open assignments.
-func (t *Assignments) For(group, id string) iter.Seq[string] { return t.listed(t.byTarget, group, id) }
+func (t *Assignments) For(group, id string) iter.Seq[string] {
+	return t.keysUnder(t.byTarget, group, id)
+}
 
 // Expired yields the open assignments whose deadline has passed.
 func (t *Assignments) Expired(now time.Time) iter.Seq[*Assignment] {

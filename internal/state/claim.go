@@ -23,8 +23,9 @@ type Claim struct {
 	ReadyAt time.Time `json:"ready_at,omitzero"`
 	// OrphanID is the id of the claimed orphan, or "" if the subscription was not an orphan.
 	OrphanID string `json:"orphan_id,omitempty"`
-	// Until is the deadline for the holder's first heartbeat. It is zero if the holder is a known peer.
-	Until time.Time `json:"until,omitzero"`
+	// HeartbeatDeadline is set if a peer claims before it has sent any heartbeat. The claim expires at that time unless
+	// one has arrived.
+	HeartbeatDeadline time.Time `json:"until,omitzero"`
 }
 
 // Name returns the key of the record in its table.
@@ -49,8 +50,8 @@ func newClaims() Claims {
 		}
 	})
 	t.byDeadline = t.addIndex(func(c *Claim, list func(key ...string)) {
-		if c.Active() && !c.Until.IsZero() {
-			list(timeKey(c.Until))
+		if c.Active() && !c.HeartbeatDeadline.IsZero() {
+			list(timeKey(c.HeartbeatDeadline))
 		}
 	})
 	t.byEnd = t.addIndex(func(c *Claim, list func(key ...string)) {
@@ -74,7 +75,9 @@ func newClaims() Claims {
 }
 
 // OwnedBy yields the names of a peer's active claims.
-func (t *Claims) OwnedBy(group, id string) iter.Seq[string] { return t.listed(t.byHolder, group, id) }
+func (t *Claims) OwnedBy(group, id string) iter.Seq[string] {
+	return t.keysUnder(t.byHolder, group, id)
+}
 
 // CountOwnedBy counts a peer's active claims.
 func (t *Claims) CountOwnedBy(group, id string) int { return t.span(t.byHolder, group, id).count() }
@@ -104,7 +107,7 @@ func (t *Claims) ActiveIn(group string) int { return t.counted(t.activeCounts, g
 func (t *Claims) Ended() int { return t.Len() - t.Active() }
 
 // OldestEnded returns the claim that ended first, or nil.
-func (t *Claims) OldestEnded() *Claim { return first(&t.Table, t.byEnd) }
+func (t *Claims) OldestEnded() *Claim { return firstRecord(&t.Table, t.byEnd) }
 
 // ForgetClaim removes a claim's record.
 func (d *Draft) ForgetClaim(name string) { put(d, &d.Claims.Table, name, nil) }
@@ -116,7 +119,7 @@ func (t *Claims) Expired(now time.Time) iter.Seq[*Claim] { return due(&t.Table, 
 func (d *Draft) PutClaim(c *Claim) {
 	put(d, &d.Claims.Table, c.Name(), c)
 	d.dirtyClaims.Insert(c.Name())
-	d.takeovers = append(d.takeovers, c.Group)
+	d.takeoverGroups = append(d.takeoverGroups, c.Group)
 	d.changedReplies = append(d.changedReplies, Name(c.Group, c.Holder))
 	if d.Placements.Get(c.Name()) != nil {
 		d.dirtyPlacements.Insert(c.Name())

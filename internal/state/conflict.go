@@ -11,9 +11,9 @@ type Conflict struct {
 	Subscription string `json:"subscription"`
 	// Since is when the conflict began.
 	Since time.Time `json:"since"`
-	// Until is when the conflict is announced with an event, if it still exists then.
-	Until     time.Time `json:"until"`
-	Announced bool      `json:"announced,omitempty"`
+	// AnnounceAt is the time at which subscription.conflict is emitted, if the conflict still exists.
+	AnnounceAt time.Time `json:"until"`
+	Announced  bool      `json:"announced,omitempty"`
 }
 
 // Name returns the key of the record in its table.
@@ -30,7 +30,7 @@ func newConflicts() Conflicts {
 	t := Conflicts{Table: newTable[Conflict]("conflict")}
 	t.byDeadline = t.addIndex(func(c *Conflict, list func(key ...string)) {
 		if !c.Announced {
-			list(timeKey(c.Until))
+			list(timeKey(c.AnnounceAt))
 		}
 	})
 	t.announced = t.addIndex(func(c *Conflict, list func(key ...string)) {

@@ -24,8 +24,8 @@ const (
 	fullBytes   = 110 << 10
 )
 
-// The writer stops taking commands for a ledger entry at this size. That leaves room for the largest command, and keeps
-// a flood of commands from delaying timeouts.
+// Once a ledger entry has reached this size, the writer adds no more commands to it. The rest of the entry is reserved,
+// so that many commands cannot crowd out timeouts.
 const (
 	commandRecords = 50
 	commandBytes   = 48 << 10
@@ -34,9 +34,9 @@ const (
 // Draft is the ledger's next entry while the writer builds it. It has the state with this entry's changes applied.
 type Draft struct {
 	State
-	pending
+	entryChanges
 	dirty
-	placing
+	placementQueues
 
 	// Now is the time of the ledger entry. The rules read no other clock.
 	Now time.Time
@@ -56,17 +56,17 @@ type Draft struct {
 	Recipients func(d *Draft, e *model.Event, text json.RawMessage, eventKey string) []string
 }
 
-// pending holds the changes of the ledger entry that is being built. Open resets it.
-type pending struct {
+// entryChanges has the changes of the ledger entry that is being built. It is empty at the start of each entry.
+type entryChanges struct {
 	// writes maps each stored key that the ledger entry changes to its new value. A nil value deletes the key.
 	writes    map[string][]byte
 	undo      []func()
 	idsIssued int
-	results
+	sideEffects
 }
 
-// results holds the side effects of a ledger entry, apart from its records. Try restores them if a change is refused.
-type results struct {
+// sideEffects collects what must happen after a ledger entry is stored, such as events to log and requests to wake.
+type sideEffects struct {
 	bytes int
 	// emitted are the ledger entry's events.
 	emitted []Event
@@ -76,16 +76,17 @@ type results struct {
 	writtenPeers, writtenElections []string
 	// assigned are the assignments that the ledger entry created.
 	assigned []*Assignment
-	// takeovers are the groups whose orphans or claims the ledger entry changed.
-	takeovers []string
+	// takeoverGroups lists the groups in which an orphan or a claim has changed.
+	takeoverGroups []string
 	// changedReplies names the peers whose heartbeat replies the ledger entry changed.
 	changedReplies []string
 	// redeclared are the groups whose workloads the ledger entry changed.
 	redeclared []string
 	// granted are the placements that the ledger entry gave to a worker.
 	granted []*Placement
-	// reduced names the Unsent records that changed in memory, and that Close must still encode.
-	reduced []string
+	// changedUnsent lists the Unsent records that have changed in memory. They are encoded once, when the ledger entry
+	// is closed.
+	changedUnsent []string
 	// Silenced counts the webhook deliveries that a silence suppressed. Refused counts those that a full queue
 	// rejected.
 	Silenced, Refused int
@@ -117,7 +118,7 @@ type DirtyPeer struct {
 // entry.
 func (d *Draft) DirtyPeers() iter.Seq[DirtyPeer] {
 	return func(yield func(DirtyPeer) bool) {
-		for range len(d.dirtyPeers) + maxRemarked {
+		for range len(d.dirtyPeers) + maxRequeued {
 			if len(d.dirtyPeers) == 0 {
 				return
 			}
@@ -134,7 +135,8 @@ func (d *Draft) DirtyPeers() iter.Seq[DirtyPeer] {
 // must fit into one ledger entry.
 const maxChangedAtOnce = 20
 
-// MarkPeer queues a peer for the rules, with the subscriptions that it began or ceased to serve.
+// MarkPeer queues a changed peer, so that the rules update the records that depend on it. The second parameter has the
+// subscriptions that the peer began or ceased to serve.
 func (d *Draft) MarkPeer(name string, changed []string) {
 	for len(changed) > maxChangedAtOnce {
 		d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed[:maxChangedAtOnce]})
@@ -152,8 +154,8 @@ func (d *Draft) WrittenPeers() []string { return d.writtenPeers }
 // WrittenElections returns the names of the elections that the ledger entry wrote.
 func (d *Draft) WrittenElections() []string { return d.writtenElections }
 
-// Takeovers returns the groups whose orphans or claims the ledger entry changed. It may have duplicates.
-func (d *Draft) Takeovers() []string { return d.takeovers }
+// TakeoverGroups returns the groups whose orphans or claims the ledger entry changed. It may have duplicates.
+func (d *Draft) TakeoverGroups() []string { return d.takeoverGroups }
 
 // ChangedReplies returns the names of the peers whose claims, assignments, directives or placements the ledger entry
 // changed. It may have duplicates.
@@ -168,8 +170,8 @@ func (d *Draft) Granted() []*Placement { return d.granted }
 // Assigned returns the assignments that the ledger entry created.
 func (d *Draft) Assigned() []*Assignment { return d.assigned }
 
-// DirtyOrphans pops and yields the names of the peers whose orphans are queued. With each name comes a function that
-// reports whether a subscription's orphan is queued.
+// DirtyOrphans pops and yields the peers whose orphans must be evaluated again. Each peer comes with a filter for the
+// affected subscriptions.
 func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool] {
 	return func(yield func(string, func(string) bool) bool) {
 		for first := range popAll(&d.dirtyOrphans) {
@@ -225,7 +227,7 @@ func (d *Draft) MarkAllDirty() {
 func (d *Draft) Open(now time.Time) {
 	d.Number++
 	d.Now = now
-	d.pending = pending{writes: map[string][]byte{}}
+	d.entryChanges = entryChanges{writes: map[string][]byte{}}
 }
 
 // Full reports whether the ledger entry is full. The rules then leave their remaining work for the next entry.
@@ -246,7 +248,7 @@ func (d *Draft) reaches(records, bytes int) bool {
 // Close ends the ledger entry and returns its writes. If there are none, the next entry reuses its number.
 func (d *Draft) Close() map[string][]byte {
 	if len(d.emitted) > 0 {
-		d.record(d.emitted)
+		d.recordEvents(d.emitted)
 	}
 	d.recordUnsent()
 	d.undo = nil
@@ -259,13 +261,13 @@ func (d *Draft) Close() map[string][]byte {
 // Try applies a change. If the change returns an error or panics, Try undoes its writes and events.
 func (d *Draft) Try(change func(*Draft) error) (err error) {
 	d.undo = nil
-	before := d.results
+	before := d.sideEffects
 	done := false
 	defer func() {
 		if err == nil && done {
 			return
 		}
-		d.results = before
+		d.sideEffects = before
 		for i := len(d.undo) - 1; i >= 0; i-- {
 			d.undo[i]()
 		}

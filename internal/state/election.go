@@ -15,10 +15,11 @@ type Election struct {
 	State      model.ElectionState `json:"state"`
 	TTL        time.Duration       `json:"ttl_ns"`
 	AcquiredAt time.Time           `json:"acquired_at"`
-	// RenewedAt is the last renewal of an ended term. Renewals of an active term are not stored.
+	// RenewedAt is when the leader last renewed its lease. It is stored only when the leadership ends.
 	RenewedAt time.Time `json:"renewed_at,omitzero"`
 	EndedAt   time.Time `json:"ended_at,omitzero"`
-	// Grouped is false only for a term from the old version 4dae72d, which ignored the group in a request's body.
+	// Grouped is true if the election is stored under the group that its request named. The oldest release sometimes
+	// used the default group instead.
 	Grouped bool `json:"grouped,omitempty"`
 }
 

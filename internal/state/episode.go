@@ -7,21 +7,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Episode groups the orphans of one absence of a peer: from the moment that it leaves until it is healthy again.
-// A healthy peer also has an episode while subscriptions that it dropped are orphans.
+// Episode holds the subscriptions that a peer has left behind. It begins when the peer leaves, or stops serving a
+// subscription that no other peer takes. It ends when the peer is healthy and all its orphans are resolved.
 type Episode struct {
-	// Number counts the peer's episodes, from 1.
+	// Number is 1 for the peer's first absence, 2 for the second, and so on.
 	Number uint64 `json:"number"`
-	// Cause is the peer's status (draining, terminated or stale), or "dropped" if the peer is healthy.
+	// Cause is why the subscriptions lost their owner: the peer is draining, terminated or stale, or a healthy peer
+	// "dropped" them.
 	Cause    model.Status `json:"cause"`
 	OpenedAt time.Time    `json:"opened_at"`
 	// Intent and Deadline are copies from the peer's drain, so that they outlive it. They are zero without a drain.
 	Intent   model.Intent `json:"intent,omitempty"`
 	Deadline time.Time    `json:"deadline,omitzero"`
-	// LastSeen is when the peer's last heartbeat had arrived, as of its latest change of status.
+	// LastSeen is the arrival of the peer's last heartbeat. It is updated only when the peer's status changes.
 	LastSeen time.Time `json:"heard,omitzero"`
-	// DelayedUntil is the time until which the episode's orphans are not announced, or zero. They are delayed if the
-	// peer is flapping, or if half of its group turned stale at once.
+	// DelayedUntil postpones the event orphan.detected until this time, unless it is zero. It is set if the peer is
+	// flapping, or if half of its group turned stale at once.
 	DelayedUntil time.Time `json:"held_until,omitzero"`
 	// Orphans has at most one orphan for each subscription, resolved ones included.
 	Orphans []Orphan `json:"orphans,omitempty"`
@@ -42,12 +43,12 @@ type Orphan struct {
 	State model.OrphanState `json:"state"`
 	// Reason explains why the orphan was dismissed. It is "" for every other resolution.
 	Reason string `json:"reason,omitempty"`
-	// Dropped is true if the peer stopped serving the subscription while it was healthy, or recovered without it. The
-	// orphan's cause is then "dropped".
+	// Dropped is true if the peer is healthy, but no longer serves the subscription. Events then give "dropped" as the
+	// cause.
 	Dropped bool `json:"dropped,omitempty"`
 }
 
-// CauseOf returns why one of the episode's orphans lost its owner.
+// CauseOf returns why an orphaned subscription lost its owner.
 func (a *Episode) CauseOf(o *Orphan) model.Status {
 	if o.Dropped {
 		return model.CauseDropped
@@ -55,7 +56,7 @@ func (a *Episode) CauseOf(o *Orphan) model.Status {
 	return a.Cause
 }
 
-// Open yields the episode's unresolved orphans, delayed ones included.
+// Open iterates over the orphans that are not resolved yet.
 func (a *Episode) Open() iter.Seq[*Orphan] {
 	return func(yield func(*Orphan) bool) {
 		if a == nil {
@@ -69,16 +70,15 @@ func (a *Episode) Open() iter.Seq[*Orphan] {
 	}
 }
 
-// over reports whether the episode exists and all its orphans are resolved.
-func (a *Episode) over() bool {
+// allResolved reports whether every orphan is resolved. It returns false for a nil receiver.
+func (a *Episode) allResolved() bool {
 	for range a.Open() {
 		return false
 	}
 	return a != nil
 }
 
-// If several peers have an orphan of the same subscription, the orphan with the lowest of these ranks is the current
-// one.
+// These ranks sort the orphans of one subscription in the index: open ones first, and resolved ones last.
 const (
 	rankOpen     = "0"
 	rankDelayed  = "1"

@@ -150,8 +150,8 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 	d.bytes += len(text) + 32*len(to)
 }
 
-// record writes the ledger entry's events.
-func (d *Draft) record(events []Event) {
+// recordEvents adds the emitted events to the journal.
+func (d *Draft) recordEvents(events []Event) {
 	put(d, &d.Events.Table, EventName(d.Number), &EntryEvents{events})
 }
 

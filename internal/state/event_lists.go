@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// filterKeys indexes each event by group, instance id and type. It adds keys with "" for a filter that matches any
-// group or id.
+// filterKeys generates the index keys of each event from its group, instance id and type. Extra keys with an empty
+// group or id serve queries that do not filter by those.
 func (r *EntryEvents) filterKeys(list func(key ...string)) {
 	for i := range r.Events {
 		e := &r.Events[i]

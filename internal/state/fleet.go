@@ -11,19 +11,20 @@ type Fleet struct {
 	Group string `json:"group"`
 	// ChangedAt is when a worker last joined, left or began to drain.
 	ChangedAt time.Time `json:"changed_at"`
-	// RestlessSince is when the workers began to change without a calm period in between.
+	// RestlessSince is when workers began to join and leave frequently. It is reset by a change that follows 30 quiet
+	// seconds.
 	RestlessSince time.Time `json:"restless_since"`
 	// MixedSince is the time since which the workers run several versions, as in a rollout. It is zero otherwise.
 	MixedSince time.Time `json:"mixed_since,omitzero"`
 	// GatheringSince is when the first worker joined. It is set only while placement waits for more workers to join.
 	GatheringSince time.Time `json:"gathering_since,omitzero"`
-	// Newest is the version of the worker that joined last.
-	Newest string `json:"newest,omitempty"`
-	// Due is the fleet's next deadline: the end of the wait for more workers, or the end of the calm period. It may be
-	// zero.
+	// NewestVersion is the version label of the worker that joined last.
+	NewestVersion string `json:"newest,omitempty"`
+	// Due is when the rules must look at this record again, or zero. That is when the wait before placing or
+	// rebalancing ends.
 	Due time.Time `json:"due,omitzero"`
-	// VoidTokens is set after a restore of the store. The group's fencing tokens up to this value must be replaced,
-	// because a higher one may be in use.
+	// VoidTokens is set after the store was restored from a backup. The group's fencing tokens up to this value must be
+	// replaced, because workers may have used higher tokens that the backup lacks.
 	VoidTokens uint64 `json:"void_tokens,omitempty"`
 }
 

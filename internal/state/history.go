@@ -5,16 +5,18 @@ import (
 	"time"
 )
 
-// StaleGroup counts the peers of a group that turn stale within one timeout, to detect mass staleness.
+// StaleGroup records how many of a group's peers have turned stale recently. If that is half of the group, a network
+// fault is likely.
 type StaleGroup struct {
 	Group string `json:"group"`
 	// Until is when this count expires. A peer that turns stale after that starts a new count.
 	Until time.Time `json:"until"`
-	// Peers is the size of the group: its healthy peers plus Stale.
-	Peers int `json:"peers"`
-	// Stale counts the peers that have turned stale since the record was created.
-	Stale int `json:"stale"`
-	// DelayedUntil is set once half of the peers are stale. Their orphan events are delayed until then.
+	// GroupSize is the number of the group's peers that are healthy, or have just turned stale.
+	GroupSize int `json:"peers"`
+	// StaleCount counts the peers that have turned stale since the record was created.
+	StaleCount int `json:"stale"`
+	// DelayedUntil is set once half of the group's peers are stale. It postpones their orphan.detected events until
+	// that time.
 	DelayedUntil time.Time `json:"held_until,omitzero"`
 }
 
@@ -36,11 +38,13 @@ func newStaleGroups() StaleGroups {
 	return t
 }
 
-// Delayed yields the groups that are in mass staleness, whose orphan events are delayed.
-func (t *StaleGroups) Delayed() iter.Seq[string] { return t.listed(t.delayed) }
+// InMassStaleness yields the groups in which half of the peers have just turned stale.
+func (t *StaleGroups) InMassStaleness() iter.Seq[string] { return t.keysUnder(t.delayed) }
 
-// Over yields the records whose window has ended.
-func (t *StaleGroups) Over(now time.Time) iter.Seq[*StaleGroup] { return due(&t.Table, t.byEnd, now) }
+// Expired yields the records that are too old to count further stale peers.
+func (t *StaleGroups) Expired(now time.Time) iter.Seq[*StaleGroup] {
+	return due(&t.Table, t.byEnd, now)
+}
 
 // PutStaleGroup writes a group's count of recently stale peers.
 func (d *Draft) PutStaleGroup(w *StaleGroup) { put(d, &d.StaleGroups.Table, w.Group, w) }
@@ -48,8 +52,9 @@ func (d *Draft) PutStaleGroup(w *StaleGroup) { put(d, &d.StaleGroups.Table, w.Gr
 // ForgetStaleGroup deletes a group's count of recently stale peers.
 func (d *Draft) ForgetStaleGroup(group string) { put(d, &d.StaleGroups.Table, group, nil) }
 
-// Past is an ended episode of a peer. It is kept so that resolved orphans can still be listed.
-type Past struct {
+// PastEpisode is an absence of a peer that has ended. It is kept so that the peer's resolved orphans can still be
+// listed.
+type PastEpisode struct {
 	Group    string    `json:"group"`
 	ID       string    `json:"id"`
 	ClosedAt time.Time `json:"closed_at"`
@@ -58,17 +63,17 @@ type Past struct {
 
 // PastEpisodes is the table of recently ended episodes, oldest first.
 type PastEpisodes struct {
-	Table[Past]
+	Table[PastEpisode]
 
 	byPeer      indexID
 	orphanCount tallyID
 }
 
 func newPastEpisodes() PastEpisodes {
-	t := PastEpisodes{Table: newTable[Past]("past")}
-	t.byPeer = t.addIndex(func(p *Past, list func(key ...string)) { list(p.ID, p.Group) })
-	t.orphanCount = t.addTally(func(p *Past, count func(n int, of ...string)) { count(len(p.Episode.Orphans)) })
-	t.updateJoined = func(s *State, name string, old, p *Past) { s.indexEpisode(name, old.origin(), p.origin()) }
+	t := PastEpisodes{Table: newTable[PastEpisode]("past")}
+	t.byPeer = t.addIndex(func(p *PastEpisode, list func(key ...string)) { list(p.ID, p.Group) })
+	t.orphanCount = t.addTally(func(p *PastEpisode, count func(n int, of ...string)) { count(len(p.Episode.Orphans)) })
+	t.updateJoined = func(s *State, name string, old, p *PastEpisode) { s.indexEpisode(name, old.origin(), p.origin()) }
 	return t
 }
 
@@ -76,7 +81,7 @@ func newPastEpisodes() PastEpisodes {
 func (t *PastEpisodes) Orphans() int { return t.counted(t.orphanCount) }
 
 // PutPast adds an ended episode to the history.
-func (d *Draft) PutPast(p *Past) {
+func (d *Draft) PutPast(p *PastEpisode) {
 	d.idsIssued++
 	put(d, &d.Past.Table, Name(EventName(d.Number), EventName(uint64(d.idsIssued))), p)
 }

@@ -104,7 +104,8 @@ func Narrowest(group, instance, subscription string) Scope {
 	return ""
 }
 
-// scopes returns all scopes that select a record with this group, instance id and subscriptions.
+// scopes returns every Scope under which a record is indexed: all records, its group, its instance id, and each
+// subscription.
 func scopes(group, instance string, subscriptions ...string) []Scope {
 	all := []Scope{"", Narrowest(group, "", ""), Narrowest("", instance, "")}
 	for _, sub := range subscriptions {

@@ -97,8 +97,8 @@ func TestListsAgreeWithAScanOfTheRecords(t *testing.T) {
 				}
 				for i, sub := range p.Serves {
 					subs = append(subs, p.Group+sub)
-					if keep(p.origin().at(i)) {
-						orphans = append(orphans, p.origin().at(i).ID)
+					if keep(p.origin().withOrphan(i)) {
+						orphans = append(orphans, p.origin().withOrphan(i).ID)
 					}
 				}
 			}

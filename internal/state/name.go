@@ -30,7 +30,7 @@ func SplitName(name string) (group, rest string) {
 	return group, rest
 }
 
-// PeerKeyOf returns the peer of a name that begins with a group and an instance id.
+// PeerKeyOf extracts the group and the instance id from the first two parts of a name.
 func PeerKeyOf(name string) model.PeerKey {
 	group, rest := SplitName(name)
 	id, _, _ := strings.Cut(rest, sep)
@@ -74,5 +74,5 @@ func parseKey(stored string) (family, name string, err error) {
 	return family, Name(parts...), nil
 }
 
-// after returns the lowest key that sorts after all names that start with the given part.
-func after(part string) string { return part + "\x01" }
+// keyAfter returns the lowest key that sorts after all names with the given first part.
+func keyAfter(part string) string { return part + "\x01" }

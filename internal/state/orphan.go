@@ -14,7 +14,7 @@ import (
 type OrphanRef struct {
 	Group, InstanceID string
 	Episode           *Episode
-	// Peer is nil if the episode has ended.
+	// Peer is nil if the orphan is from the history, and no longer part of a peer's record.
 	Peer *Peer
 	*Orphan
 }
@@ -26,7 +26,7 @@ func (p *Peer) origin() OrphanRef {
 	return OrphanRef{Group: p.Group, InstanceID: p.ID, Episode: p.Episode, Peer: p}
 }
 
-func (p *Past) origin() OrphanRef {
+func (p *PastEpisode) origin() OrphanRef {
 	if p == nil {
 		return OrphanRef{}
 	}
@@ -40,8 +40,8 @@ func (p *Peer) RefTo(o *Orphan) OrphanRef {
 	return left
 }
 
-// at returns a reference to the episode's orphan at index i. Its Orphan is nil if i is out of range.
-func (o OrphanRef) at(i int) OrphanRef {
+// withOrphan returns a copy that points to the orphan at index i. If i is out of range, the copy's Orphan field is nil.
+func (o OrphanRef) withOrphan(i int) OrphanRef {
 	o.Orphan = nil
 	if o.Episode != nil && i < len(o.Episode.Orphans) {
 		o.Orphan = &o.Episode.Orphans[i]
@@ -63,7 +63,8 @@ func (s *State) IsPlanned(o OrphanRef) bool {
 		s.Assignments.counted(s.Assignments.plannedCounts, o.Group, o.Subscription) > 0
 }
 
-// takeoverFlags encodes whether an orphan is claimed and whether it is planned, as a part of its index key.
+// takeoverFlags returns two digits for an orphan's index key: whether a peer has claimed it, and whether a plan has
+// assigned it.
 func (s *State) takeoverFlags(o OrphanRef) string { return flags(s.IsClaimed(o), s.IsPlanned(o)) }
 
 // orphanClass has the properties of an orphan that are part of its index key. A list can filter by them without reading
@@ -80,9 +81,8 @@ func (o OrphanRef) class() orphanClass {
 	}
 }
 
-// keys passes an orphan's three index keys to list: for lookups by subscription, by group, and over all groups. The
-// orphan is at index i of the named record.
-func (o OrphanRef) keys(name string, i int, taken string, list func(string)) {
+// indexKeys generates an orphan's three index keys, for lookups by subscription, by group, and over all groups.
+func (o OrphanRef) indexKeys(name string, i int, taken string, list func(string)) {
 	c := o.class()
 	class := flags(c.past, c.running) + taken + string(c.state) + string(c.cause)
 	key := Name(o.Subscription, o.Group, class, SortKey(o.ID), strconv.Itoa(i), name)
@@ -99,34 +99,34 @@ func (s *State) orphansIn(subscription, group string) span {
 	return span{keys: s.orphans}.under(subscription, group)
 }
 
-// readOrphan returns a function that looks up the orphan for an index key, and returns it with its sort key.
+// readOrphan returns a function that converts an index key into the orphan that it stands for.
 func (s *State) readOrphan(class string) func(string) (string, OrphanRef) {
 	return func(key string) (string, OrphanRef) {
 		sortKey, rest, _ := strings.Cut(key, sep)
 		at, name, _ := strings.Cut(rest, sep)
 		i, _ := strconv.Atoi(at) // OrphanRef.keys wrote a valid number
 		if strings.HasPrefix(class, flags(true)) {
-			return sortKey, s.Past.Get(name).origin().at(i)
+			return sortKey, s.Past.Get(name).origin().withOrphan(i)
 		}
-		return sortKey, s.Peers.Get(name).origin().at(i)
+		return sortKey, s.Peers.Get(name).origin().withOrphan(i)
 	}
 }
 
 // indexEpisode updates the index of orphans after a record with an episode was replaced.
 func (s *State) indexEpisode(name string, old, now OrphanRef) {
 	for i := 0; ; i++ {
-		old = old.at(i)
-		now = now.at(i)
+		old = old.withOrphan(i)
+		now = now.withOrphan(i)
 		switch {
 		case old.Orphan == nil && now.Orphan == nil:
 			return
 		case old.Orphan != nil && now.Orphan != nil && old.ID == now.ID && old.class() == now.class():
 			continue
 		case old.Orphan != nil:
-			old.keys(name, i, s.takeoverFlags(old), s.orphans.Delete)
+			old.indexKeys(name, i, s.takeoverFlags(old), s.orphans.Delete)
 		}
 		if now.Orphan != nil {
-			now.keys(name, i, s.takeoverFlags(now), s.orphans.Insert)
+			now.indexKeys(name, i, s.takeoverFlags(now), s.orphans.Insert)
 		}
 	}
 }
@@ -139,7 +139,7 @@ func (s *State) indexClaim(_ string, old, c *Claim) {
 }
 
 func (s *State) indexAssignment(_ string, old, a *Assignment) {
-	for _, sub := range difference(old.planned(), a.planned()) {
+	for _, sub := range difference(old.plannedSubscriptions(), a.plannedSubscriptions()) {
 		s.indexTakeover(cmp.Or(a, old).Group, sub)
 	}
 }
@@ -149,22 +149,23 @@ func (s *State) indexTakeover(group, sub string) {
 	allTakeoverFlags := []string{flags(false, false), flags(false, true), flags(true, false), flags(true, true)}
 	for p := range s.Peers.withOrphanOf(group, sub) {
 		i := p.Episode.index(sub)
-		o := p.origin().at(i)
+		o := p.origin().withOrphan(i)
 		if o.State == model.OrphanResolved { // resolved orphans sort last
 			return
 		}
-		// The orphan's previous flags are unknown, so delete its keys for every possible value.
+		// The orphan's index key says whether it was claimed or assigned. The old values are unknown, so delete all
+		// four variants.
 		for _, before := range allTakeoverFlags {
-			o.keys(p.Name(), i, before, s.orphans.Delete)
+			o.indexKeys(p.Name(), i, before, s.orphans.Delete)
 		}
-		o.keys(p.Name(), i, s.takeoverFlags(o), s.orphans.Insert)
+		o.indexKeys(p.Name(), i, s.takeoverFlags(o), s.orphans.Insert)
 	}
 }
 
 // Orphans lists a group's orphans that pass a filter, newest first. An empty group selects all groups.
 //
-// For speed, the filter is called with only one example of each orphanClass. So it may test only the state, the cause,
-// Running, IsClaimed, IsPlanned, and whether Peer is nil.
+// The filter is applied to whole sections of the index, not to each orphan. So it may test only what the index key has:
+// the state, the cause, and whether the orphan is running, claimed or assigned.
 func (s *State) Orphans(group string, keep func(OrphanRef) bool) List[OrphanRef] {
 	return s.selectOrphans(s.orphansIn("", group), keep, listOf)
 }
@@ -188,7 +189,7 @@ func (s *State) selectOrphans(
 	return Union(lists...)
 }
 
-// oldestFirst reverses a newest-first list. Orphans that one ledger entry created keep their order.
+// oldestFirst lists a range of the orphan index with the oldest first, although the index has the newest first.
 func (s *State) oldestFirst(in span, read func(string) (string, OrphanRef)) List[OrphanRef] {
 	const digits = 20
 	flip := func(sortKey string) string {
@@ -205,7 +206,7 @@ func (s *State) oldestFirst(in span, read func(string) (string, OrphanRef)) List
 					}
 				}
 				next = ""
-				s.orphans.Descend(in.prefix+entry.kept, func(key string) bool {
+				s.orphans.Descend(in.prefix+entry.keptPrefix, func(key string) bool {
 					if rest, within := strings.CutPrefix(key, in.prefix); within {
 						next = rest[:digits]
 					}
@@ -233,7 +234,7 @@ func (s *State) OrphansOfInstance(group, id string) List[OrphanRef] {
 	found := map[string]OrphanRef{}
 	add := func(of OrphanRef) {
 		for i := range of.Episode.Orphans {
-			found[SortKey(of.at(i).ID)] = of.at(i)
+			found[SortKey(of.withOrphan(i).ID)] = of.withOrphan(i)
 		}
 	}
 	for name := range s.Peers.span(s.Peers.byEpisode, id).inGroup(group).from("") {

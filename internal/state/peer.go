@@ -27,8 +27,8 @@ type Peer struct {
 	Incarnation string `json:"incarnation,omitempty"`
 	// Earlier lists the incarnations that the current one replaced, the newest last.
 	Earlier []string `json:"earlier,omitempty"`
-	// Began is the sender's timestamp on the first heartbeat after a restart.
-	Began time.Time `json:"began,omitzero"`
+	// RestartStamp is the sender's timestamp on the first heartbeat after a restart.
+	RestartStamp time.Time `json:"began,omitzero"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
 	StartedAt time.Time `json:"started_at,omitzero"`
 	// IDConflict is set once a replaced process has sent a heartbeat under this instance id. The next restart clears
@@ -37,57 +37,55 @@ type Peer struct {
 
 	// Reported lists the subscriptions of the newest heartbeat.
 	Reported []string `json:"reported,omitempty"`
-	// Serves lists the subscriptions that the peer is responsible for. A healthy peer serves those that it reports or
-	// is still stopping. A departed peer keeps its last list, or that of its shutdown notification.
+	// Serves has the subscriptions that the peer is responsible for. While the peer is healthy, they follow its
+	// heartbeats. After it has left, they are the ones that it left behind.
 	Serves []string          `json:"serves,omitempty"`
 	Labels map[string]string `json:"labels,omitempty"`
 	// Pending lists the subscriptions that the peer is starting or stopping.
 	Pending []string `json:"pending,omitempty"`
 	// Drops lists the subscriptions that the peer no longer serves, and that are not orphans yet.
 	Drops []Drop `json:"drops,omitempty"`
-	// Yields marks the subscriptions that the peer still reports although another peer took them over. The values are
-	// ranks from 1. Of the peers that report a subscription, the one with the lowest rank owns it.
-	Yields map[string]int `json:"yields,omitempty"`
-	// Worker is nil unless the peer sends can_serve.
+	// YieldRanks decides which peer keeps a subscription that several peers report. A peer that was replaced gets a
+	// rank of 1 or more for that subscription. The peer with the lowest rank keeps it, and a missing key means 0.
+	YieldRanks map[string]int `json:"yields,omitempty"`
+	// Worker is set only if the peer lets the service choose its subscriptions, by sending the field can_serve.
 	Worker *Worker `json:"worker,omitempty"`
 
 	// Drains counts the drains that the peer has begun.
 	Drains uint64 `json:"drains,omitempty"`
 	// Drain is the current drain. It is set if, and only if, the status is draining or terminated.
 	Drain *Drain `json:"drain,omitempty"`
-	// Undone is the latest drain that was cancelled, or after which the peer rejoined. The rules keep it to recognise
-	// late copies of its notification.
-	Undone *Drain `json:"undone,omitempty"`
+	// UndoneDrain is the peer's previous drain, if the peer became healthy again. It is kept to recognise late
+	// duplicates of its shutdown notification.
+	UndoneDrain *Drain `json:"undone,omitempty"`
 	// Overdue is true if the peer still reports work after its drain deadline. The status is then terminated.
 	Overdue bool `json:"overdue,omitempty"`
-	// WorkFinished is true if a terminated peer has reported that it stopped, or its heartbeats have timed out. The
-	// next owners of its subscriptions wait for that. A later heartbeat with work clears it again.
+	// WorkFinished is true once a terminated peer is known to have stopped, by its own report or by a heartbeat
+	// timeout. Its subscriptions' next owners wait for that. A later heartbeat with work clears the flag.
 	WorkFinished bool `json:"quiet,omitempty"`
-	// HandsOver is true if the newest heartbeat of the current drain listed all subscriptions that still run.
-	// Other peers may then take over the unlisted ones at once. It is false without a drain.
+	// HandsOver is true if the draining peer reports which subscriptions it still runs. Other peers may then take over
+	// the rest without waiting for the drain to end.
 	HandsOver bool `json:"hands_over,omitempty"`
 
-	// Swings are the last three times at which the peer recovered from being stale, the newest last.
-	Swings []time.Time `json:"swings,omitempty"`
+	// RecoveryTimes has the last three times at which the peer went from stale to healthy, the newest last.
+	RecoveryTimes []time.Time `json:"swings,omitempty"`
 	// Flapping is true from the third recovery within ten minutes until ten minutes pass without one.
 	Flapping bool `json:"flapping,omitempty"`
-	// Delays counts how often the peer's orphan events were delayed since it began to flap.
-	Delays int `json:"holds,omitempty"`
+	// DelayCount is how often orphan.detected was postponed for this peer since it began to flap.
+	DelayCount int `json:"holds,omitempty"`
 	// Stuck is set once the peer has had work in flight for the group's StuckAfter without progress.
 	Stuck *Stuck `json:"stuck,omitempty"`
 
-	// Episodes counts the episodes that the peer has had.
-	Episodes uint64 `json:"episodes,omitempty"`
-	// Episode has the peer's current orphans. A healthy peer has one only while a subscription that it dropped is an
-	// orphan.
+	// EpisodeCount is how many times the peer has left subscriptions behind.
+	EpisodeCount uint64 `json:"episodes,omitempty"`
+	// Episode holds the subscriptions that the peer has left behind, or is nil.
 	Episode *Episode `json:"episode,omitempty"`
 }
 
 // Drop is a subscription that a peer stopped serving while no other peer served it. It becomes an orphan after a delay.
 type Drop struct {
 	Subscription string `json:"subscription"`
-	// Due is when the subscription becomes an orphan. It is zero if a shutdown notification listed no subscriptions.
-	// The subscription then becomes an orphan only when the peer reports "finished".
+	// Due is when the subscription becomes an orphan. Zero means: when the peer reports that its shutdown is finished.
 	Due time.Time `json:"due,omitzero"`
 }
 
@@ -96,13 +94,15 @@ type IDConflict struct {
 	Incarnation string `json:"incarnation"`
 	// LastSeen is the arrival of the earlier process's latest heartbeat.
 	LastSeen time.Time `json:"heard"`
-	// Confirmed is false while the only evidence is one heartbeat that may have been sent before the restart.
+	// Confirmed is true once it is certain that two processes use the id. A single heartbeat of the old process might
+	// only have been delayed.
 	Confirmed bool `json:"confirmed,omitempty"`
 }
 
 // Drain is a peer's announced shutdown. Several notifications of one process are merged into one Drain.
 type Drain struct {
-	// Intent is the most urgent intent of the merged notifications.
+	// Intent is the reason for the shutdown, such as "graceful". If notifications differ, the most urgent reason is
+	// kept.
 	Intent model.Intent `json:"intent"`
 	// InitiatedAt is when the shutdown began, by the sender's clock. A repeated notification has the same value.
 	InitiatedAt time.Time `json:"initiated_at"`
@@ -121,8 +121,8 @@ type Drain struct {
 	FinishedAt time.Time `json:"finished_at,omitzero"`
 	// Final is true if the peer sent a shutdown notification with "finished". FinishedAt is then set.
 	Final bool `json:"final,omitempty"`
-	// Unconfirmed is true if the notification may not be from the current process, as with a node's termination notice.
-	// If that process keeps working after the deadline, the peer rejoins.
+	// Unconfirmed is true if the shutdown was announced on the peer's behalf, or possibly by its previous process. If
+	// the peer keeps working after the deadline, it becomes healthy again.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
@@ -157,14 +157,14 @@ func (p *Peer) HasTimeout() bool {
 	return p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished || p.Placed()
 }
 
-// EndUncertain reports whether a terminated peer may still be working, although it is not known to be overdue. That is
-// usual just after the drain deadline.
+// EndUncertain is true while it is unknown whether a terminated peer is still working, as just after its drain
+// deadline.
 func (p *Peer) EndUncertain() bool {
 	return p.Status == model.StatusTerminated && !p.WorkFinished && !p.Overdue
 }
 
 // HasOrphans reports whether any of the peer's orphans is unresolved.
-func (p *Peer) HasOrphans() bool { return p.Episode != nil && !p.Episode.over() }
+func (p *Peer) HasOrphans() bool { return p.Episode != nil && !p.Episode.allResolved() }
 
 // mayRun returns the subscriptions on which a leaving peer may still work. They include those that it dropped shortly
 // before it left, because many workers unsubscribe first and then finish their work in flight.
@@ -189,7 +189,7 @@ func (p *Peer) mayRun() []string {
 	return slices.DeleteFunc(subs, func(sub string) bool { return p.HandsOver && !runs[sub] })
 }
 
-// nextDrop returns when the first of the peer's drops becomes an orphan, or the zero time.
+// nextDrop returns the earliest time at which a subscription that the peer stopped serving becomes an orphan, or zero.
 func (p *Peer) nextDrop() (at time.Time) {
 	for _, drop := range p.Drops {
 		if !drop.Due.IsZero() && (at.IsZero() || drop.Due.Before(at)) {

@@ -22,7 +22,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	d.markPlacements(name, old, p, changed)
 	group := cmp.Or(p, old).Group
 	if old.origin().Episode != nil || p.origin().Episode != nil {
-		d.takeovers = append(d.takeovers, group)
+		d.takeoverGroups = append(d.takeoverGroups, group)
 	}
 	for _, sub := range slices.Concat(changed, old.orphaned(), p.orphaned()) {
 		if by := d.Peers.OrphanOwner(group, sub); by != nil {
@@ -30,7 +30,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 		}
 	}
 	for _, sub := range changed {
-		for by := range d.Peers.listed(d.Peers.byDrop, group, sub) {
+		for by := range d.Peers.keysUnder(d.Peers.byDrop, group, sub) {
 			d.dirtyOrphans.Insert(by)
 		}
 	}

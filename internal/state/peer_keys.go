@@ -10,8 +10,7 @@ import (
 
 // This file derives the keys of the indexes and tallies of Peers from a peer's record.
 
-// Each key of the index byServed has one of these two marks. They separate a subscription's current peers from its
-// former ones.
+// The index byServed uses these key parts to separate the peers that serve a subscription from those that used to.
 const (
 	serving = ""
 	served  = "-"
@@ -21,8 +20,8 @@ func (p *Peer) servedKeys(list func(key ...string)) {
 	p.eachListed(func(sub, as string) { list(sub, as) })
 }
 
-// eachListed calls list for each subscription that the peer serves now or served before. The second argument says which
-// of the two applies.
+// eachListed calls a function for each of the peer's subscriptions. It passes the constant serving for a current
+// subscription, and served for a former one.
 func (p *Peer) eachListed(list func(sub, as string)) {
 	as := serving
 	if p.Status != model.StatusHealthy {
@@ -48,7 +47,7 @@ func (p *Peer) orphanKeys(list func(key ...string)) {
 	}
 }
 
-// leavingKeys lists a leaving peer under each subscription that it may still run.
+// leavingKeys generates an index key for each subscription that a draining or terminated peer may still run.
 func (p *Peer) leavingKeys(list func(key ...string)) {
 	if p.Status == model.StatusStale || p.WorkFinished || p.Drain == nil {
 		return
@@ -63,8 +62,8 @@ func (p *Peer) leavingKeys(list func(key ...string)) {
 	}
 }
 
-// runKeys indexes the subscriptions that a peer runs without serving them: the pending ones, and those of a draining
-// worker.
+// runKeys generates an index key for each subscription that a peer is starting or stopping, or still runs while it
+// drains.
 func (p *Peer) runKeys(list func(key ...string)) {
 	if p.Placed() && p.Gone() {
 		for _, sub := range p.Reported {
@@ -90,13 +89,14 @@ func (p *Peer) deadlineKeys(list func(key ...string)) {
 	}
 }
 
-// removableKeys lists a peer that has stopped and has no unresolved orphan, so that its record may be deleted.
+// removableKeys generates index keys only for a peer whose record may be deleted: it has stopped, and has no unresolved
+// orphan.
 func (p *Peer) removableKeys(list func(key ...string)) {
 	if !p.nextDrop().IsZero() {
 		return
 	}
 	stopped := p.Status == model.StatusStale || p.WorkFinished
-	if (p.Episode == nil && p.Gone()) || (p.Episode.over() && stopped) {
+	if (p.Episode == nil && p.Gone()) || (p.Episode.allResolved() && stopped) {
 		list("", timeKey(p.Since))
 		list(p.Group, timeKey(p.Since))
 	}
@@ -113,7 +113,7 @@ func (p *Peer) delayEndKeys(list func(key ...string)) {
 
 func (p *Peer) flappingEndKeys(list func(key ...string)) {
 	if p.Flapping {
-		list(timeKey(p.Swings[len(p.Swings)-1].Add(model.FlappingWindow)))
+		list(timeKey(p.RecoveryTimes[len(p.RecoveryTimes)-1].Add(model.FlappingWindow)))
 	}
 }
 
@@ -167,7 +167,7 @@ func (p *Peer) countConditions(count func(n int, of ...string)) {
 	}
 }
 
-// These are the keys under which peers and their orphans are counted for each group.
+// The names of the counters in Peers.conditionCounts.
 const (
 	overdue      = "overdue"
 	endUncertain = "end uncertain"
@@ -177,7 +177,7 @@ const (
 	dismissed    = "dismissed"
 )
 
-// These are the keys under which the workers that send can_serve are counted for each group.
+// The names of the counters in Peers.workerCounts.
 const (
 	living   = "living"
 	healthy  = "healthy"
@@ -193,7 +193,7 @@ func (p *Peer) countWorkers(count func(n int, of ...string)) {
 	count(1, p.Group, versions, p.Version(), "")
 	if !p.Gone() {
 		count(1, p.Group, healthy)
-		count(1, p.Group, offering, p.Worker.Offer)
+		count(1, p.Group, offering, p.Worker.OfferID)
 	}
 }
 
@@ -207,8 +207,9 @@ func (s *State) indexPeer(name string, old, p *Peer) {
 	}
 }
 
-// narrowToResolved is an optimisation for takeovers. If two versions of a peer differ only in some orphans, it returns
-// copies that have only those. The indexes then update one subscription's keys instead of a thousand.
+// narrowToResolved speeds up index updates when only a few of a peer's orphans have changed. It returns copies of the
+// old and the new record without the unchanged orphans. If anything else has changed, it returns the records as they
+// are.
 func narrowToResolved(old, p *Peer) (before, after *Peer) {
 	if old == nil || p == nil || old.Episode == nil || p.Episode == nil ||
 		len(old.Episode.Orphans) != len(p.Episode.Orphans) {

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// class encodes the peer's status and flags as one string. It is part of the index keys, so a list can filter by status
-// without reading records.
+// class returns a key part that encodes the peer's status and whether it is leaving, overdue, stuck, flapping or has
+// orphans.
 func (p *Peer) class() string {
 	return string(p.Status) + flags(p.Leaving(), p.Overdue, p.Stuck != nil, p.Flapping, p.HasOrphans())
 }
@@ -22,9 +22,8 @@ func (p *Peer) classKeys(list func(key ...string)) {
 	}
 }
 
-// Classes splits a group's peers with label=value into classes, and yields each as an example peer and a sorted list.
-// The peers of a class have the same status and the same flags, such as Overdue and Stuck. An empty group or label
-// matches all peers.
+// Classes groups the peers by their status and flags, and yields one sorted list for each combination. The first result
+// is a representative peer of that list. The parameters filter by group and by label, unless they are empty.
 func (t *Peers) Classes(group, label, value string) iter.Seq2[*Peer, List[*Peer]] {
 	return func(yield func(*Peer, List[*Peer]) bool) {
 		for _, in := range t.span(t.byClass, label, value).branches() {
@@ -36,8 +35,8 @@ func (t *Peers) Classes(group, label, value string) iter.Seq2[*Peer, List[*Peer]
 	}
 }
 
-// Select lists a group's peers with label=value that pass a filter, sorted by name. The filter is called with only one
-// example of each class, so it may test only the status and the flags.
+// Select lists a group's peers that have a label's value and pass a filter, sorted by name. The filter is applied to
+// whole sections of the index, so it may test only a peer's status and flags.
 func (t *Peers) Select(group, label, value string, keep func(*Peer) bool) List[*Peer] {
 	var lists []List[*Peer]
 	for p, list := range t.Classes(group, label, value) {
@@ -61,7 +60,8 @@ const (
 	rankTerminated = "5"
 )
 
-// Urgency returns the sort keys that put the peers which need attention first: a rank, and for some ranks also a time.
+// Urgency returns a peer's sort keys for the dashboard, where the most urgent peers come first. The second key is the
+// time of its drain deadline or departure, if it has one.
 func (p *Peer) Urgency() (rank, since string) {
 	switch {
 	case p.Leaving() && p.Drain != nil:

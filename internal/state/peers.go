@@ -13,7 +13,8 @@ import (
 type Peers struct {
 	Table[Peer]
 
-	// These indexes list peers by group and subscription. One peer may have a thousand keys in each.
+	// These indexes find the peers that serve, have orphaned, may still run, are starting, or have dropped a
+	// subscription.
 	byServed, byOrphan, byLeaving, byRun, byDrop indexID
 	// These indexes list peers by a point in time, the earliest first.
 	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue indexID
@@ -85,14 +86,13 @@ func (t *Peers) Served(group, subscription, except string) bool {
 	return false
 }
 
-// OrphanOwner returns the peer that left a subscription behind, or nil. If several did, an open orphan wins over a
-// delayed one, and that over a resolved one. Among equals, the newest wins.
+// OrphanOwner returns the peer that left a subscription behind, or nil. If several peers did, it prefers the newest
+// unresolved orphan.
 func (t *Peers) OrphanOwner(group, subscription string) *Peer {
-	return first(&t.Table, t.byOrphan, subscription, group)
+	return firstRecord(&t.Table, t.byOrphan, subscription, group)
 }
 
-// OpenOrphan reports whether id is the newest open orphan of a subscription, and the subscription has no delayed
-// orphan.
+// OpenOrphan reports whether the orphan with this id is the subscription's newest one, and may be claimed now.
 func (t *Peers) OpenOrphan(group, subscription, id string) bool {
 	left := t.span(t.byOrphan, subscription, group)
 	newest, _ := left.first("")
@@ -112,10 +112,10 @@ func (t *Peers) withOrphanOf(group, subscription string) iter.Seq[*Peer] {
 	}
 }
 
-// LastToLeave looks at the peers with the given status that may still run a subscription. It returns the one whose
-// drain ends last, or nil.
+// LastToLeave returns the peer whose drain ends last, among those that may still run a subscription. It considers only
+// one status, draining or terminated. It returns nil if there is no such peer.
 func (t *Peers) LastToLeave(group, subscription string, as model.Status) *Peer {
-	return first(&t.Table, t.byLeaving, group, subscription, string(as))
+	return firstRecord(&t.Table, t.byLeaving, group, subscription, string(as))
 }
 
 // DrainExpired yields the draining peers whose deadline has come, the earliest first.
@@ -125,13 +125,13 @@ func (t *Peers) DrainExpired(now time.Time) iter.Seq[*Peer] {
 
 // DrainingBeyond yields the draining peers whose deadline is at or after an instant.
 func (t *Peers) DrainingBeyond(at time.Time) iter.Seq[*Peer] {
-	return between(&t.Table, t.byDeadline, timeKey(at), EventName(math.MaxUint64))
+	return recordsBetween(&t.Table, t.byDeadline, timeKey(at), EventName(math.MaxUint64))
 }
 
 // OldestRemovable returns the peer that left longest ago and may be deleted, or nil. Such a peer has stopped, and has
 // no unresolved orphan. An empty group selects all groups.
 func (t *Peers) OldestRemovable(group string) *Peer {
-	return first(&t.Table, t.byRemovable, group)
+	return firstRecord(&t.Table, t.byRemovable, group)
 }
 
 // DelayExpired yields the peers that have delayed orphans, and whose delay has ended.

@@ -13,8 +13,8 @@ type Process struct {
 	Incarnation string `json:"incarnation"`
 }
 
-// Placement is a subscription that should run: its owner, its waits, its failures and its alarm.
-// The table of its phases and transitions is at the top of rules/ownership.go.
+// Placement records which worker owns a subscription that should run, and why it has no owner if it has none. The table
+// of its phases and transitions is at the top of rules/ownership.go.
 type Placement struct {
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
@@ -26,31 +26,31 @@ type Placement struct {
 	// Owner is the only process that may run the subscription. It is zero if, and only if, the phase is free.
 	// While the phase is stopping, Owner may still run it, so no other worker gets it.
 	Owner Process `json:"owner,omitzero"`
-	// Last is the instance id of the most recent owner. Unlike Owner, it stays while the phase is free.
+	// Last is the instance id of the most recent owner. It remains set while the subscription has no owner.
 	Last string `json:"last,omitempty"`
 	// Token is the fencing token of the most recent grant. It never decreases, and stays while the phase is free.
 	Token uint64 `json:"token,omitempty"`
-	// Listed is the revision in which the subscription was added to or removed from the owner's list. Only a heartbeat
-	// that has seen this revision can confirm the start or the stop.
-	Listed uint64 `json:"listed,omitempty"`
+	// ListRevision is the version of the owner's subscription list that last added or removed this subscription. A
+	// heartbeat with an older version cannot confirm the start or the stop.
+	ListRevision uint64 `json:"listed,omitempty"`
 	// Next is the instance id of the worker that will get the subscription after the stop, or "" if none is chosen.
 	// The subscription already counts towards that worker's load. Next is always "" while starting and serving.
 	Next string `json:"next,omitempty"`
-	// StoppedBy is the time by which an unreachable owner has stopped by itself (when_cut_off: stop).
-	// It is set only while the phase is stopping.
+	// StoppedBy is when an unreachable owner can be assumed to have stopped by itself. It is set only in the phase
+	// stopping, and only for workers that are configured to stop when they lose contact.
 	StoppedBy time.Time `json:"stopped_by,omitzero"`
 	// Abandoned lists the former owners that did not stop before an operator forced the handover, the newest last.
 	// The rules do not wait for these processes, even if they still report the subscription.
 	Abandoned []Process `json:"abandoned,omitempty"`
 
-	// NotBefore is the earliest time at which the subscription gets a new owner. It is set after a failed start, after
-	// repeated crashes, and by return_within. It is always zero while starting and serving.
+	// NotBefore is the earliest time at which the subscription may get a new owner. Failed starts, repeated crashes and
+	// a wait for the old owner set it. It is zero in the phases starting and serving.
 	NotBefore time.Time `json:"not_before,omitzero"`
-	// Returns is true while the subscription waits for its last owner to restart (return_within). That worker may get
-	// it before NotBefore. Returns is true only while the phase is free.
-	Returns bool `json:"returns,omitempty"`
-	// Waiting is true if the subscription could not get a new owner yet, although a worker offers it. The rules try
-	// again when a worker joins or gets room. Either the phase is free, or the owner is draining.
+	// AwaitsReturn is true while the subscription is reserved for its last owner, which is expected to restart. It is
+	// true only in the phase free.
+	AwaitsReturn bool `json:"returns,omitempty"`
+	// Waiting is true if the subscription needs a new owner, but no worker can take it now. The rules try again when a
+	// worker joins or gets room. It is true only in the phase free, or while the owner drains.
 	Waiting bool `json:"waiting,omitempty"`
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
@@ -61,18 +61,19 @@ type Placement struct {
 	FailedOn string `json:"failed_on,omitempty"`
 	// Failure is the reason why the latest start failed. It is set together with FailedOn.
 	Failure string `json:"failure,omitempty"`
-	// Losses lists up to three owners that crashed while they ran the subscription, the newest last. Each grant and
-	// each crash removes those older than ten minutes.
-	Losses []OwnerLoss `json:"losses,omitempty"`
-	// Rests counts how often in a row Resting was set. Each time, it lasts twice as long.
-	Rests int `json:"rests,omitempty"`
+	// CrashedOwners lists the last three owners that crashed while they ran the subscription, the newest last. Crashes
+	// from over ten minutes ago are removed at the next grant or crash.
+	CrashedOwners []OwnerLoss `json:"losses,omitempty"`
+	// RestCount is how many times in a row the subscription was withheld from all workers after crashes. Each wait is
+	// twice as long as the last.
+	RestCount int `json:"rests,omitempty"`
 	// Resting is true while the subscription is kept from all workers, because it may have crashed several owners. That
 	// ends at NotBefore. If NotBefore is zero, only an operator can end it.
 	Resting bool `json:"resting,omitempty"`
 	// Crashed is true if the most recent owner ended without a drain. The next grant clears it.
 	Crashed bool `json:"crashed,omitempty"`
-	// Retired is true while a free subscription that is no longer needed waits for its orphans to be resolved. The
-	// rules then delete the record.
+	// Retired is true if the subscription should no longer run. The record is deleted as soon as the subscription's
+	// orphans are resolved.
 	Retired bool `json:"retired,omitempty"`
 
 	// DownSince is the time since which no worker serves the subscription. It is zero while it is served or paused.
@@ -98,8 +99,9 @@ type OwnerLoss struct {
 	Version string    `json:"version,omitempty"`
 }
 
-// Suspect reports whether Losses has two or more crashed owners. The subscription itself may then be the cause.
-func (x *Placement) Suspect() bool { return len(x.Losses) >= 2 }
+// Suspect reports whether two or more owners have crashed while running the subscription, which may therefore be the
+// cause.
+func (x *Placement) Suspect() bool { return len(x.CrashedOwners) >= 2 }
 
 // Name returns the key of the record in its table.
 func (x *Placement) Name() string { return Name(x.Group, x.Subscription) }
@@ -107,8 +109,8 @@ func (x *Placement) Name() string { return Name(x.Group, x.Subscription) }
 // Owned reports whether the subscription has an owner, including one that has yet to stop it.
 func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree }
 
-// Avoids reports whether the subscription should rather not go to the worker p, because it failed to start there or
-// still hangs there.
+// Avoids reports whether the subscription has failed to start or to stop on the worker p. Other workers are then
+// preferred.
 func (x *Placement) Avoids(p *Peer) bool {
 	return x.FailedOn == p.ID || slices.Contains(x.Abandoned, p.Process()) && p.Runs(x.Subscription)
 }
@@ -116,7 +118,8 @@ func (x *Placement) Avoids(p *Peer) bool {
 // Condition says whether a subscription runs.
 type Condition string
 
-// The conditions, the most urgent first. A Missing subscription becomes Unserved when its alarm is raised.
+// A subscription that does not run is Missing at first. It becomes Unserved when the event subscription.unserved is
+// emitted. The constants are in order of urgency.
 const (
 	Unserved Condition = "unserved"
 	Missing  Condition = "missing"
@@ -124,7 +127,7 @@ const (
 	Served   Condition = "served"
 )
 
-// Condition returns whether the subscription is served, paused, missing or unserved.
+// Condition derives the subscription's Condition from its record.
 func (x *Placement) Condition() Condition {
 	switch {
 	case x.Unserved:

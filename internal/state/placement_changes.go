@@ -11,14 +11,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// placing queues the records that placement must evaluate again after a change.
-type placing struct {
+// placementQueues has the subscriptions, workers and groups that placement must evaluate again after a change.
+type placementQueues struct {
 	dirtyPlacements, dirtyBalance, dirtyOffers btree.Set[string]
 	// dirtyWorkers names the workers that may have room for more subscriptions now.
 	dirtyWorkers btree.Set[string]
 	fleetChanges []FleetChange
-	// turnOf is the group whose dirty placements are being popped. After turnLeft more of them, the next group has its
-	// turn.
+	// Groups take turns in the queue of placements. turnOf is the current group, and turnLeft is how many placements it
+	// may still take.
 	turnOf   string
 	turnLeft int
 }
@@ -41,28 +41,28 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
 	}
 	if old.Placed() {
-		d.dirtyOffers.Insert(Name(group, old.Worker.Offer))
+		d.dirtyOffers.Insert(Name(group, old.Worker.OfferID))
 	}
-	if p.Eligible() && (joined || !old.Eligible() || !old.Worker.Same(p.Worker)) {
+	if p.Eligible() && (joined || !old.Eligible() || !old.Worker.SameOffer(p.Worker)) {
 		d.dirtyWorkers.Insert(name)
 		d.dirtyBalance.Insert(group)
 	}
 	if d.Placements.In(group, "") == 0 {
 		return
 	}
-	for owned := range d.Placements.listed(d.Placements.byOwner, Parts(name)...) {
+	for owned := range d.Placements.keysUnder(d.Placements.byOwner, Parts(name)...) {
 		d.dirtyPlacements.Insert(owned)
 	}
-	for _, sub := range slices.Concat(changed, old.unsettled(), p.unsettled()) {
+	for _, sub := range slices.Concat(changed, old.affectedSubscriptions(), p.affectedSubscriptions()) {
 		if on := Name(group, sub); d.Placements.Get(on) != nil {
 			d.dirtyPlacements.Insert(on)
 		}
 	}
 }
 
-// unsettled returns the subscriptions that must be evaluated again whenever this peer changes. These are its pending,
-// orphaned and dropped ones. For a worker with can_serve or a departed peer, they include the reported ones.
-func (p *Peer) unsettled() []string {
+// affectedSubscriptions returns the subscriptions whose placement must be evaluated again after any change of this
+// peer.
+func (p *Peer) affectedSubscriptions() []string {
 	if p == nil {
 		return nil
 	}
@@ -76,8 +76,8 @@ func (p *Peer) unsettled() []string {
 	return subs
 }
 
-// markAllPlacements queues all placement work for a new leader. The previous leader may have run version 4dae72d, which
-// changes peers without updating placements.
+// markAllPlacements queues every placement for evaluation after a failover. The previous leader may have been an old
+// version, which does not maintain placements.
 func (d *Draft) markAllPlacements() {
 	for name := range d.Placements.All() {
 		d.dirtyPlacements.Insert(name)
@@ -94,7 +94,8 @@ func (d *Draft) markAllPlacements() {
 	for group := range d.Fleets.All() {
 		groups[group] = true
 	}
-	// After a failover, dead workers look healthy for one timeout. So the calm period starts again.
+	// After a failover, dead workers look healthy for one timeout. So count the failover as a change, which postpones
+	// rebalancing.
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
 	}
@@ -128,7 +129,7 @@ func (d *Draft) UnusedOffers() iter.Seq[*Offer] {
 // DirtyWorkers pops and yields the names of the workers that may have room for more subscriptions now.
 func (d *Draft) DirtyWorkers() iter.Seq[string] { return popAll(&d.dirtyWorkers) }
 
-// MarkWorker queues a worker again, so that the next ledger entry continues to fill it.
+// MarkWorker queues a worker, so that the rules look for more subscriptions to give to it.
 func (d *Draft) MarkWorker(name string) { d.dirtyWorkers.Insert(name) }
 
 // DirtyBalance pops and yields the groups whose loads may be uneven. Every change of a placement queues its group
@@ -194,7 +195,7 @@ func (d *Draft) popPlacement() (name string, found bool) {
 	all := span{keys: &d.dirtyPlacements}
 	name, found = all.inGroup(d.turnOf).first("")
 	if !found || d.turnLeft == 0 {
-		name, found = all.first(after(d.turnOf))
+		name, found = all.first(keyAfter(d.turnOf))
 		if !found { // after the last group comes the first
 			name, found = all.first("")
 		}
@@ -206,10 +207,9 @@ func (d *Draft) popPlacement() (name string, found bool) {
 	return name, found
 }
 
-// MarkOrphans queues the drops and the unresolved orphan of a subscription for the rules. It reports whether it found
-// any.
+// MarkOrphans queues a subscription's current and imminent orphans for evaluation. It reports whether there were any.
 func (d *Draft) MarkOrphans(group, sub string) (found bool) {
-	for name := range d.Peers.listed(d.Peers.byDrop, group, sub) {
+	for name := range d.Peers.keysUnder(d.Peers.byDrop, group, sub) {
 		d.dirtyOrphans.Insert(Name(name, sub))
 		found = true
 	}

@@ -10,7 +10,7 @@ type Placements struct {
 	conditionCounts, loadCounts                         tallyID
 }
 
-// These are the keys under which placements are counted for each group and each worker.
+// The names of the counters in the tallies of Placements.
 const (
 	inTransition = "in transition"
 	suspects     = "suspects"
@@ -27,7 +27,7 @@ func newPlacements() Placements {
 	})
 	t.byUnconfirmed = t.addIndex(func(x *Placement, list func(key ...string)) {
 		if x.Owned() && x.Phase != model.PhaseServing {
-			list(x.Group, x.Owner.ID, EventName(x.Listed))
+			list(x.Group, x.Owner.ID, EventName(x.ListRevision))
 		}
 	})
 	t.waiting = t.addIndex(func(x *Placement, list func(key ...string)) {
@@ -82,7 +82,7 @@ func (t *Placements) InTransition(group string) int {
 // Load counts the subscriptions that a worker serves, is starting, or will get in a handover.
 func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id) }
 
-// Suspects counts the subscriptions in a worker's load that have recently lost several owners to crashes.
+// Suspects counts a worker's subscriptions that have had two or more owners crash.
 func (t *Placements) Suspects(group, id string) int {
 	return t.counted(t.loadCounts, group, id, suspects)
 }
@@ -95,15 +95,15 @@ func (t *Placements) ListSize(group, id string) (names, bytes int) {
 
 // OwnedBy returns the placements of a worker, including those that an earlier process with its instance id still owns.
 func (t *Placements) OwnedBy(group, id string) (owned []*Placement) {
-	for name := range t.listed(t.byOwner, group, id) {
+	for name := range t.keysUnder(t.byOwner, group, id) {
 		owned = append(owned, t.Get(name))
 	}
 	return owned
 }
 
-// Confirms reports whether a worker's new revision includes a start or a stop that its old revision lacked, and that is
-// still pending.
-func (t *Placements) Confirms(group, id string, from, to uint64) bool {
+// ConfirmsChange reports whether the list versions after from, up to and including to, tell a worker to start or stop a
+// subscription. It counts only changes that the worker has not confirmed yet.
+func (t *Placements) ConfirmsChange(group, id string, from, to uint64) bool {
 	key, found := t.span(t.byUnconfirmed, group, id).first(EventName(from + 1))
 	return found && key < EventName(to+1)
 }

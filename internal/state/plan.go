@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Plan proposes a healthy peer for each orphaned subscription. Applying it creates the assignments. Plans are frozen:
-// new features belong to Placement.
+// Plan proposes a healthy peer for each orphaned subscription. Applying it creates the assignments. Plans are a legacy
+// feature that is no longer extended.
 type Plan struct {
 	ID       string         `json:"id"`
 	Group    string         `json:"group"`
@@ -64,7 +64,7 @@ func (t *Plans) Oldest() *Plan {
 
 // ToAssign returns the applied plans that still have assignments to create.
 func (t *Plans) ToAssign() (plans []*Plan) {
-	for name := range t.listed(t.toAssign) {
+	for name := range t.keysUnder(t.toAssign) {
 		plans = append(plans, t.Get(name))
 	}
 	return plans

@@ -8,8 +8,8 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// The rules loop over records with the iterators of this file. Each ends even if a rule makes no progress on a record,
-// because a loop without an end stops the writer for all groups.
+// The iterators in this file always terminate, even if the loop's body leaves a record unchanged. An endless loop in
+// one rule would block all writes of the service.
 
 // timeKey formats a time so that times sort as text. All times before 1970 share the lowest key, and all after 2262 the
 // highest.
@@ -20,12 +20,12 @@ func unixNano(at time.Time) uint64 { return uint64(max(0, at.Sub(time.Unix(0, 0)
 
 // due yields the records whose deadline in an index is at or before now, the earliest first.
 func due[R any](t *Table[R], index indexID, now time.Time) iter.Seq[*R] {
-	return between(t, index, "", timeKey(now))
+	return recordsBetween(t, index, "", timeKey(now))
 }
 
-// between yields the records whose index keys are within an inclusive range, in order. The caller may change the table
-// meanwhile. A record that keeps its key is yielded only once.
-func between[R any](t *Table[R], index indexID, from, to string) iter.Seq[*R] {
+// recordsBetween yields the records whose index keys are within an inclusive range, in order. The caller may change the
+// table during the loop.
+func recordsBetween[R any](t *Table[R], index indexID, from, to string) iter.Seq[*R] {
 	return func(yield func(*R) bool) {
 		for {
 			entry, found := t.span(index).first(from)
@@ -49,8 +49,8 @@ func WhileRoom[R any](d *Draft, records iter.Seq[R]) iter.Seq[R] {
 	}
 }
 
-// Consume yields the head of a queue until the ledger entry is full. The caller must remove each one. It also stops if
-// head returns the zero value, or the same value twice in a row.
+// Consume repeatedly yields the first element of a queue, which the caller must then remove. It stops when the ledger
+// entry is full, when the queue is empty, or when the caller did not remove the element.
 func Consume[R comparable](d *Draft, head func() R) iter.Seq[R] {
 	return func(yield func(R) bool) {
 		var none, previous R
@@ -64,14 +64,14 @@ func Consume[R comparable](d *Draft, head func() R) iter.Seq[R] {
 	}
 }
 
-// maxRemarked limits how many newly queued records one pass evaluates. Without it, a rule that always queues its own
-// record again would loop for ever.
-const maxRemarked = 10_000
+// maxRequeued limits how many records may be added to a queue while one loop drains it. Without the limit, a rule that
+// always queues its own record again would never finish.
+const maxRequeued = 10_000
 
 // popAll pops and yields the names of a set in order, including those that the caller adds meanwhile.
 func popAll(from *btree.Set[string]) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for range from.Len() + maxRemarked {
+		for range from.Len() + maxRequeued {
 			name, some := from.PopMin()
 			if !some || !yield(name) {
 				return

@@ -30,7 +30,7 @@ func TestDue_YieldsAnUnchangedRecordOnce(t *testing.T) {
 	d.PutStaleGroup(&StaleGroup{Group: "now", Until: d.Now})
 	d.PutStaleGroup(&StaleGroup{Group: "later", Until: d.Now.Add(1)})
 	var seen []string
-	for g := range WhileRoom(d, d.StaleGroups.Over(d.Now)) {
+	for g := range WhileRoom(d, d.StaleGroups.Expired(d.Now)) {
 		seen = append(seen, g.Group)
 		d.PutStaleGroup(new(*g))
 	}
@@ -56,5 +56,5 @@ func TestDirtyQueues_TerminateIfARuleRequeuesItsRecord(t *testing.T) {
 		d.dirtyClaims.Insert(name)
 		steps++
 	}
-	assert.Equal(t, 2*(1+maxRemarked), steps)
+	assert.Equal(t, 2*(1+maxRequeued), steps)
 }

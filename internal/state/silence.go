@@ -60,7 +60,7 @@ func newSilences() Silences {
 // Ended yields the silences that have ended and are not marked Over yet.
 func (t *Silences) Ended(now time.Time) iter.Seq[*Silence] { return due(&t.Table, t.runningByEnd, now) }
 
-// OverBefore yields the silences that are marked Over and ended before a time.
+// OverBefore yields the silences that ended before the given time, and have no suppressed events left to send.
 func (t *Silences) OverBefore(then time.Time) iter.Seq[*Silence] {
 	return due(&t.Table, t.overByEnd, then)
 }
@@ -77,8 +77,9 @@ type Withheld struct {
 	Silence string          `json:"silence"`
 	At      string          `json:"at"`
 	Event   json.RawMessage `json:"event"`
-	// To lists the webhooks that have yet to get the event. It is set only if sending it takes several ledger entries.
-	To []string `json:"to,omitempty"`
+	// PendingWebhooks lists the webhooks that have yet to get the event. It is set only if there were too many for one
+	// ledger entry.
+	PendingWebhooks []string `json:"to,omitempty"`
 
 	// Peer and Orphans are derived from Event: the name of the peer, and the ids of its orphans.
 	Peer    string   `json:"-"`
@@ -108,16 +109,16 @@ type WithheldEvents struct {
 func newWithheld() WithheldEvents {
 	t := WithheldEvents{Table: newTable[Withheld]("withheld")}
 	t.byPeer = t.addIndex(func(w *Withheld, list func(key ...string)) {
-		if len(w.To) == 0 {
+		if len(w.PendingWebhooks) == 0 {
 			list(w.Peer)
 		}
 	})
 	return t
 }
 
-// About returns the withheld events about a peer that have not been sent to any webhook.
-func (t *WithheldEvents) About(peer string) (all []*Withheld) {
-	for name := range t.listed(t.byPeer, Parts(peer)...) {
+// AboutPeer returns a peer's suppressed events that have not been sent to any webhook yet.
+func (t *WithheldEvents) AboutPeer(peer string) (all []*Withheld) {
+	for name := range t.keysUnder(t.byPeer, Parts(peer)...) {
 		all = append(all, t.Get(name))
 	}
 	return all

@@ -30,11 +30,11 @@ func (t tallyKeys) Ascend(from string, yield func(string) bool) {
 	t.Map.Ascend(from, func(key string, _ int) bool { return yield(key) })
 }
 
-// span is a range of index keys with a common prefix.
-// Its iterators remove the field prefix from each key, but leave the field kept in it.
+// span is a range of index keys with a common prefix. That prefix has two halves: iterators strip the first from each
+// key, and keep the second.
 type span struct {
-	keys         sortedKeys
-	prefix, kept string
+	keys               sortedKeys
+	prefix, keptPrefix string
 }
 
 func (t *Table[R]) span(index indexID, parts ...string) span {
@@ -59,14 +59,14 @@ func (s span) under(parts ...string) span {
 func (s span) inGroup(group string) span {
 	if group != "" {
 		s.keys = s.under(group).keys
-		s.kept = group + sep
+		s.keptPrefix = group + sep
 	}
 	return s
 }
 
 // count returns the number of keys in the span. It takes logarithmic time, because the trees know their nodes' sizes.
 func (s span) count() int {
-	prefix := s.prefix + s.kept
+	prefix := s.prefix + s.keptPrefix
 	at := func(i int) string { key, _ := s.keys.GetAt(i); return key }
 	first := sort.Search(s.keys.Len(), func(i int) bool { return at(i) >= prefix })
 	return sort.Search(s.keys.Len()-first, func(i int) bool { return !strings.HasPrefix(at(first+i), prefix) })
@@ -74,9 +74,9 @@ func (s span) count() int {
 
 func (s span) from(from string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		s.keys.Ascend(s.prefix+max(from, s.kept), func(key string) bool {
+		s.keys.Ascend(s.prefix+max(from, s.keptPrefix), func(key string) bool {
 			rest, in := strings.CutPrefix(key, s.prefix)
-			return in && strings.HasPrefix(rest, s.kept) && yield(rest)
+			return in && strings.HasPrefix(rest, s.keptPrefix) && yield(rest)
 		})
 	}
 }
@@ -88,7 +88,8 @@ func (s span) first(from string) (string, bool) {
 	return "", false
 }
 
-// branches splits a span by the next part of its keys, like a directory into subdirectories. Each takes one lookup.
+// branches splits a span into one smaller span for each value of the next key part. It does not read the keys within
+// those.
 func (s span) branches() iter.Seq2[string, span] {
 	return func(yield func(string, span) bool) {
 		for key, found := s.first(""); found; {
@@ -96,7 +97,7 @@ func (s span) branches() iter.Seq2[string, span] {
 			if !yield(part, s.under(part)) {
 				return
 			}
-			key, found = s.first(after(part))
+			key, found = s.first(keyAfter(part))
 		}
 	}
 }
@@ -124,16 +125,15 @@ func listOf[T any](s span, read func(key string) (string, T)) List[T] {
 // readName looks up the record for an index key that is only the record's name. That name is also its sort key.
 func (t *Table[R]) readName(name string) (string, *R) { return name, t.Get(name) }
 
-// readSortKey looks up the record for an index key that consists of a sort key and the record's name.
+// readSortKey splits an index key into its sort key and a record's name, and looks that record up.
 func (t *Table[R]) readSortKey(key string) (string, *R) {
 	sortKey, name, _ := strings.Cut(key, sep)
 	return sortKey, t.Get(name)
 }
 
-// first returns the record with the lowest index key under the given parts, or nil. The rest of that key must be a sort
-// key and a name.
-func first[R any](t *Table[R], index indexID, parts ...string) *R {
-	for entry := range t.listed(index, parts...) {
+// firstRecord returns the first record whose index key begins with the given parts, or nil.
+func firstRecord[R any](t *Table[R], index indexID, parts ...string) *R {
+	for entry := range t.keysUnder(index, parts...) {
 		_, name, _ := strings.Cut(entry, sep)
 		return t.Get(name)
 	}

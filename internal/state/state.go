@@ -17,17 +17,16 @@ type State struct {
 	Peers       Peers
 	Past        PastEpisodes
 	StaleGroups StaleGroups
-	Handover
+	ClaimTables
 	Events Events
-	Notifications
+	WebhookTables
 	Secrets Secrets
 	Terms   TermLog
-	Placing
+	PlacementTables
 
-	// orphans indexes the orphans in Peers and Past. Their keys also depend on Claims and Assignments, so no single
-	// table has this index.
+	// This is the index of all orphans, current and past. It is kept here because it depends on several tables.
 	orphans *btree.Set[string]
-	// unattended has the subscriptions that no peer works on after their orphan was dismissed.
+	// This is the set of subscriptions that no peer serves, and whose orphan an operator has dismissed.
 	unattended *btree.Set[string]
 	// workersByLoad indexes the workers that may get more subscriptions, sorted by their current load.
 	workersByLoad *btree.Set[string]
@@ -36,8 +35,8 @@ type State struct {
 	codec  *codec
 }
 
-// Placing has the tables that say which subscriptions should run, and on which workers.
-type Placing struct {
+// PlacementTables say which subscriptions should run, and on which workers.
+type PlacementTables struct {
 	Workloads  Workloads
 	Offers     Offers
 	Placements Placements
@@ -45,8 +44,8 @@ type Placing struct {
 	Stalls     Stalls
 }
 
-// Handover has the tables of claims, assignments, elections and the other ways in which peers take or give up work.
-type Handover struct {
+// ClaimTables record how peers take and give up work by themselves: claims, assignments, elections and more.
+type ClaimTables struct {
 	Claims      Claims
 	Assignments Assignments
 	Plans       Plans
@@ -55,9 +54,9 @@ type Handover struct {
 	Directives  Directives
 }
 
-// Notifications has the tables of webhooks. An event is in Unsent before its first delivery attempt, and in Deliveries
+// WebhookTables has the tables of webhooks. An event is in Unsent before its first delivery attempt, and in Deliveries
 // afterwards.
-type Notifications struct {
+type WebhookTables struct {
 	Webhooks   Webhooks
 	Unsent     UnsentEvents
 	Deliveries Deliveries
@@ -72,15 +71,15 @@ func New() State {
 		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
 		Terms: newTermLog(),
-		Placing: Placing{
+		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(),
 		},
-		Handover: Handover{
+		ClaimTables: ClaimTables{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
 			Elections: newElections(), Directives: newDirectives(),
 		},
-		Notifications: Notifications{
+		WebhookTables: WebhookTables{
 			Webhooks: newWebhooks(), Unsent: newUnsentEvents(), Deliveries: newDeliveries(), Silences: newSilences(),
 			Withheld: newWithheld(),
 		},
@@ -130,7 +129,7 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 			return err
 		}
 		t := byFamily[family]
-		// Newer kinds of records have a key prefix of two parts, such as "secret/placement".
+		// Check for a kind of record with a two-part prefix, such as "secret/placement".
 		if below, rest, is := strings.Cut(name, sep); is && byFamily[family+"/"+below] != nil {
 			t = byFamily[family+"/"+below]
 			name = rest

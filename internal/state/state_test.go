@@ -57,7 +57,7 @@ func TestTable_IndexesAndTalliesMatchTheRecords(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(*rapid.T) { _ = d.Try(func(*Draft) error { put1(); return nil }) },
 			"refuse": func(*rapid.T) {
-				before, writes, results := all(&table), maps.Clone(d.writes), d.results
+				before, writes, results := all(&table), maps.Clone(d.writes), d.sideEffects
 				_ = d.Try(func(*Draft) error {
 					put1()
 					put1()
@@ -68,7 +68,7 @@ func TestTable_IndexesAndTalliesMatchTheRecords(t *testing.T) {
 				})
 				assert.Equal(t, before, all(&table))
 				assert.Equal(t, writes, d.writes)
-				assert.Equal(t, results, d.results)
+				assert.Equal(t, results, d.sideEffects)
 				assert.Zero(t, d.Assignments.Len())
 			},
 			"read": func(*rapid.T) { read = table; read.fork(); asRead = all(&table) },
@@ -82,7 +82,7 @@ func TestTable_IndexesAndTalliesMatchTheRecords(t *testing.T) {
 				assert.Equal(t, fresh.counted(0, "size"), table.counted(0, "size"))
 				for _, tag := range []string{"x", "y"} {
 					var found []string
-					for name := range table.listed(0, tag) {
+					for name := range table.keysUnder(0, tag) {
 						found = append(found, name)
 					}
 					var want []string
@@ -193,7 +193,7 @@ func TestOrphans_MergesCurrentAndPastNewestFirst(t *testing.T) {
 	for number := range 12 { // ids of one and of two digits
 		d.Open(time.Time{})
 		if number%2 == 0 {
-			d.PutPast(&Past{ID: "past", Episode: *episode(true)})
+			d.PutPast(&PastEpisode{ID: "past", Episode: *episode(true)})
 		} else {
 			d.PutPeer(&Peer{Group: "g", ID: strconv.Itoa(number), Episode: episode(number%4 == 1)})
 		}

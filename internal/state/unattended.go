@@ -17,8 +17,8 @@ func (s *State) UnattendedOrphans(group string) List[OrphanRef] {
 	})
 }
 
-// IsUnattended reports whether an orphan was dismissed, is the latest of its subscription, and no peer works on that
-// subscription.
+// IsUnattended reports whether an operator has dismissed a subscription's current orphan, although no peer works on
+// that subscription.
 func (s *State) IsUnattended(o OrphanRef) bool {
 	return o.Resolution == model.ResolvedDismissed && o.Peer != nil && !o.Running() &&
 		s.Peers.OrphanOwner(o.Group, o.Subscription) == o.Peer && !s.Peers.Served(o.Group, o.Subscription, "")
@@ -30,14 +30,14 @@ func (p *Peer) hasDismissed() bool {
 	})
 }
 
-// indexUnattended updates the index of unattended orphans after a peer's record was replaced. It returns at once for a
-// group without dismissed orphans.
+// indexUnattended updates the set of subscriptions that have a dismissed orphan and no worker. It is called whenever a
+// peer's record changes.
 func (s *State) indexUnattended(old, now *Peer) {
 	group := cmp.Or(old, now).Group
 	if !old.hasDismissed() && s.Peers.counted(s.Peers.conditionCounts, group, dismissed) == 0 {
 		return
 	}
-	for sub := range Set(slices.Concat(old.subscriptions(), now.subscriptions())) {
+	for sub := range Set(slices.Concat(old.allSubscriptions(), now.allSubscriptions())) {
 		if p := s.Peers.OrphanOwner(group, sub); p != nil && s.IsUnattended(p.RefTo(p.Episode.Find(sub))) {
 			s.unattended.Insert(Name(group, sub))
 		} else {
@@ -46,8 +46,8 @@ func (s *State) indexUnattended(old, now *Peer) {
 	}
 }
 
-// subscriptions returns the subscriptions that a peer serves or has orphans of. It may have duplicates.
-func (p *Peer) subscriptions() []string {
+// allSubscriptions returns the subscriptions that a peer serves or has left behind. The result may have duplicates.
+func (p *Peer) allSubscriptions() []string {
 	if p == nil {
 		return nil
 	}

@@ -11,7 +11,8 @@ import (
 // Unsent records which webhooks still wait for a first delivery attempt of the events in one ledger entry.
 type Unsent struct {
 	Number uint64 `json:"number"`
-	// To maps the index of an event in the ledger entry to the ids of the webhooks.
+	// To lists, for each event of the ledger entry, the ids of the webhooks that have yet to receive it. The key is the
+	// event's index.
 	To map[int][]string `json:"to"`
 }
 
@@ -43,10 +44,10 @@ func newUnsentEvents() UnsentEvents {
 	return t
 }
 
-// For yields the keys of the events that wait for their first attempt to a webhook, oldest first.
-func (t *UnsentEvents) For(webhook string) iter.Seq[string] {
+// ForWebhook yields the keys of the events that wait for their first attempt to a webhook, oldest first.
+func (t *UnsentEvents) ForWebhook(webhook string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for entry := range t.listed(t.byWebhook, webhook) {
+		for entry := range t.keysUnder(t.byWebhook, webhook) {
 			if eventKey, _, _ := strings.Cut(entry, sep); !yield(eventKey) {
 				return
 			}
@@ -54,8 +55,8 @@ func (t *UnsentEvents) For(webhook string) iter.Seq[string] {
 	}
 }
 
-// Of yields the keys of a ledger entry's events that still wait for a first attempt.
-func (t *UnsentEvents) Of(number string) iter.Seq[string] {
+// OfEntry yields the keys of one ledger entry's events that have not been sent to all their webhooks yet.
+func (t *UnsentEvents) OfEntry(number string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		r := t.Get(number)
 		if r == nil {
@@ -69,8 +70,8 @@ func (t *UnsentEvents) Of(number string) iter.Seq[string] {
 	}
 }
 
-// To yields the webhooks for which an event still waits for its first attempt.
-func (t *UnsentEvents) To(eventKey string) iter.Seq[string] {
+// WebhooksOf yields the webhooks to which an event has not been sent yet.
+func (t *UnsentEvents) WebhooksOf(eventKey string) iter.Seq[string] {
 	number, at := parseEventKey(eventKey)
 	r := t.Get(number)
 	if r == nil {
@@ -94,8 +95,8 @@ func (t *UnsentEvents) Before(webhook, eventKey string) iter.Seq[string] {
 	}
 }
 
-// RemoveUnsent notes that an event no longer waits for its first attempt to a webhook. It is called thousands of times
-// for one record. So it updates only the affected index keys, and leaves the encoding to Close.
+// RemoveUnsent takes one event out of one webhook's queue. For speed, it updates only the affected index keys, and does
+// not encode the record yet.
 func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 	number, at := parseEventKey(eventKey)
 	t := &d.Unsent.Table
@@ -112,10 +113,11 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 		put(d, t, number, nil)
 		return
 	}
-	if !slices.Contains(d.reduced, number) {
-		d.reduced = append(d.reduced, number)
+	if !slices.Contains(d.changedUnsent, number) {
+		d.changedUnsent = append(d.changedUnsent, number)
 		write(d, t, number, r)
-		// The record is compressed now. Reserve room in case it shrinks and is stored as plain JSON.
+		// This record is stored compressed. Reserve room in case it later gets small enough to be stored as plain JSON,
+		// which is longer.
 		if !json.Valid(d.writes[key(t.family, number)]) {
 			d.bytes += packAbove
 		}
@@ -129,9 +131,9 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 	})
 }
 
-// recordUnsent writes the recipients of the ledger entry's events, and the records that RemoveUnsent changed.
+// recordUnsent queues the ledger entry's events for their webhooks, and encodes the queue records that have changed.
 func (d *Draft) recordUnsent() {
-	for _, number := range d.reduced {
+	for _, number := range d.changedUnsent {
 		write(d, &d.Unsent.Table, number, d.Unsent.Get(number))
 	}
 	unsent := Unsent{Number: d.Number, To: map[int][]string{}}

@@ -55,7 +55,7 @@ func newWebhooks() Webhooks {
 }
 
 // Deleted yields the ids of the deleted webhooks whose records still exist.
-func (t *Webhooks) Deleted() iter.Seq[string] { return t.listed(t.deleted) }
+func (t *Webhooks) Deleted() iter.Seq[string] { return t.keysUnder(t.deleted) }
 
 // PutWebhook writes an endpoint's record.
 func (d *Draft) PutWebhook(w *Webhook) { put(d, &d.Webhooks.Table, w.ID, w) }
@@ -81,10 +81,10 @@ type Delivery struct {
 	Test          bool      `json:"test,omitempty"`
 	// Manual is true if an operator asked for the next attempt. It then goes before the scheduled retries.
 	Manual bool `json:"manual,omitempty"`
-	// Series counts the failed attempts since the delivery was created or last retried by hand.
-	Series       int       `json:"series,omitempty"`
-	AttemptCount int       `json:"attempt_count,omitempty"`
-	Attempts     []Attempt `json:"attempts,omitempty"`
+	// FailuresInARow counts the failed attempts since the delivery was created or last retried by hand.
+	FailuresInARow int       `json:"series,omitempty"`
+	AttemptCount   int       `json:"attempt_count,omitempty"`
+	Attempts       []Attempt `json:"attempts,omitempty"`
 	// Event is the request body. It is compact JSON, so storing it again does not change the bytes that are signed.
 	Event json.RawMessage `json:"event"`
 }
@@ -128,7 +128,7 @@ func newDeliveries() Deliveries {
 		}
 	})
 	t.byAge = t.addIndex(func(r *Delivery, list func(key ...string)) {
-		list(r.WebhookID, r.Status(), r.age())
+		list(r.WebhookID, r.Status(), r.ageKey())
 	})
 	t.counts = t.addTally(func(r *Delivery, count func(n int, of ...string)) {
 		count(1, r.WebhookID, r.Status())
@@ -156,14 +156,14 @@ func (r *Delivery) Status() string {
 	return DeliveryDelivered
 }
 
-// age returns a key that sorts deliveries newest first.
-func (r *Delivery) age() string { return fmt.Sprintf("%020d", math.MaxInt64-r.CreatedAt.UnixNano()) }
+// ageKey returns a key that sorts deliveries newest first.
+func (r *Delivery) ageKey() string { return fmt.Sprintf("%020d", math.MaxInt64-r.CreatedAt.UnixNano()) }
 
 // Waiting yields a webhook's pending deliveries in sending order: manual retries first, then by the time of the next
 // attempt.
 func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] {
 	return func(yield func(*Delivery) bool) {
-		for entry := range t.listed(t.byTurn, webhook) {
+		for entry := range t.keysUnder(t.byTurn, webhook) {
 			if !yield(t.Get(LastPart(entry))) {
 				return
 			}
@@ -171,7 +171,7 @@ func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] {
 	}
 }
 
-// Newest lists the deliveries of an endpoint in some statuses (none for all), newest first.
+// Newest lists a webhook's deliveries with the given statuses, newest first. If no status is given, any status matches.
 func (t *Deliveries) Newest(webhook string, statuses ...string) List[*Delivery] {
 	return inStates(t.span(t.byAge, webhook), statuses, func(key string) (string, *Delivery) {
 		return key, t.Get(LastPart(key))

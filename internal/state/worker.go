@@ -11,25 +11,26 @@ import (
 
 // Worker is the part of a peer's record that placement needs. Only peers that send can_serve have it.
 type Worker struct {
-	// Offer is the OfferID of the worker's can_serve list.
-	Offer    string `json:"offer"`
+	// OfferID is a hash of the list of subscriptions that the worker says it can serve.
+	OfferID  string `json:"offer"`
 	Capacity int    `json:"capacity"`
-	// Cannot maps each subscription that the worker refuses to its reason.
-	Cannot map[string]string `json:"cannot,omitempty"`
-	// Follows is the revision of the serve list that the worker had applied when it sent Reported and Pending.
-	Follows uint64 `json:"follows,omitempty"`
+	// Refusals has the subscriptions that the worker cannot run, each with the reason that it gave.
+	Refusals map[string]string `json:"cannot,omitempty"`
+	// SeenRevision is the newest version of its subscription list that the worker has confirmed.
+	SeenRevision uint64 `json:"follows,omitempty"`
 }
 
-// Same reports whether two workers are equal, ignoring Follows.
-func (w *Worker) Same(o *Worker) bool {
-	return w == o || w != nil && o != nil && w.Offer == o.Offer && w.Capacity == o.Capacity &&
-		maps.Equal(w.Cannot, o.Cannot)
+// SameOffer reports whether two workers can serve the same subscriptions, with the same capacity and the same refusals.
+func (w *Worker) SameOffer(o *Worker) bool {
+	return w == o || w != nil && o != nil && w.OfferID == o.OfferID && w.Capacity == o.Capacity &&
+		maps.Equal(w.Refusals, o.Refusals)
 }
 
-// Placed reports whether the peer takes its work from the service, and may still be running.
+// Placed is true if the peer lets the service choose its subscriptions, and has not stopped yet.
 func (p *Peer) Placed() bool { return p != nil && p.Worker != nil && (!p.Gone() || p.Leaving()) }
 
-// Eligible reports whether placement may give the peer more subscriptions: it is placed, healthy and not stuck.
+// Eligible reports whether the service may give the peer more subscriptions. The peer must ask for that, be healthy,
+// and not be stuck.
 func (p *Peer) Eligible() bool { return p.Placed() && !p.Gone() && p.Stuck == nil }
 
 // Process returns the identity of the peer's current process.
@@ -46,7 +47,8 @@ func (p *Peer) Version() string { return p.Labels[model.VersionLabel] }
 // Workers counts a group's peers that take their work from the service and may still be running.
 func (t *Peers) Workers(group string) int { return t.counted(t.workerCounts, group, living) }
 
-// Choosers counts a group's healthy peers that choose their own work, and so send no can_serve.
+// Choosers counts a group's healthy peers that pick their subscriptions themselves, instead of letting the service
+// choose.
 func (t *Peers) Choosers(group string) int {
 	return t.CountIn(group, model.StatusHealthy) - t.counted(t.workerCounts, group, healthy)
 }
@@ -64,14 +66,14 @@ func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
 		}
 		return len(runners) < most
 	}
-	for _, names := range []iter.Seq[string]{t.ServedBy(group, sub), t.listed(t.byRun, group, sub)} {
+	for _, names := range []iter.Seq[string]{t.ServedBy(group, sub), t.keysUnder(t.byRun, group, sub)} {
 		for name := range names {
 			if !add(t.Get(name)) {
 				return runners
 			}
 		}
 	}
-	for key := range t.listed(t.byLeaving, group, sub) {
+	for key := range t.keysUnder(t.byLeaving, group, sub) {
 		if p := t.Get(Name(group, LastPart(key))); p.Worker == nil && !add(p) {
 			break
 		}
@@ -79,15 +81,15 @@ func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
 	return runners
 }
 
-// loadKeys indexes an eligible worker by its load. One key sorts it among all workers of its group. While it has room,
-// a second key sorts it among the workers with the same offer and version.
+// loadKeys generates the index keys that sort a worker by its number of subscriptions. The first is for rebalancing.
+// The second is for choosing an owner, and exists only while the worker has free capacity.
 func (p *Peer) loadKeys(load int, list func(string)) {
 	if !p.Eligible() {
 		return
 	}
 	list(Name(p.Group, "", padded(uint64(load), 6), p.ID))
 	if load < p.Worker.Capacity {
-		list(Name(p.Group, p.Worker.Offer, p.Version(), padded(uint64(load), 6), p.ID))
+		list(Name(p.Group, p.Worker.OfferID, p.Version(), padded(uint64(load), 6), p.ID))
 	}
 }
 
@@ -121,8 +123,8 @@ func (s *State) workerAt(group, key string) *Peer {
 	return s.Peers.Get(Name(group, LastPart(key)))
 }
 
-// Candidates yields the workers that offer a subscription and have room. It yields one sequence for each combination of
-// offer and version, with the least loaded worker first.
+// Candidates yields the workers that can serve a subscription and have free capacity. Workers with the same version and
+// the same can_serve list form one sequence, which starts with the least loaded.
 func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 	return func(yield func(iter.Seq[*Peer]) bool) {
 		for offer := range s.Offers.With(group, sub) {

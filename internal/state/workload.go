@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ranges"
 )
 
-// extension is the key prefix for the kinds of records that version 4dae72d does not know. That version refuses to lead
-// if it finds an unknown kind, but leaves any key below secret/ alone. So both versions can share a store.
+// The prefix "secret/" marks all kinds of records that were added after the first release. They are not secret. That
+// release tolerates unknown keys only under this prefix, so it can still share a store with newer ones.
 const extension = "secret/"
 
 // Workload is a group's declaration of the subscriptions that should run, and of how they are placed.
@@ -114,7 +114,7 @@ func (t *Offers) Has(group, id, sub string) bool {
 
 // With yields the ids of the offers that name a subscription.
 func (t *Offers) With(group, sub string) iter.Seq[string] {
-	return t.listed(t.bySubscription, group, sub, group)
+	return t.keysUnder(t.bySubscription, group, sub, group)
 }
 
 // Any reports whether any of a group's offers includes a subscription.
@@ -140,7 +140,8 @@ func (s *State) Wanted(group, sub string) bool {
 	return s.Offers.Any(group, sub) || s.Workloads.Declares(group, sub)
 }
 
-// ListedNames counts the names in the workload and the offers of a group; "" is all groups.
+// ListedNames counts the subscription names that a group has declared, plus those that its workers say they can serve.
+// An empty group selects all groups.
 func (s *State) ListedNames(group string) int {
 	return s.Workloads.names(group) + s.Offers.names(group)
 }

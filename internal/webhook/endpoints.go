@@ -59,9 +59,11 @@ func New(l Ledger, opts Options) *Webhooks {
 }
 
 // Sending are the rules that follow from the options.
-func (o Options) Sending() rules.Sending {
+func (o Options) Sending() rules.DeliverySettings {
 	o = o.withDefaults()
-	return rules.Sending{Schedule: o.RetrySchedule, DisableAfter: o.DisableAfter, Queue: o.QueueLimit, Log: o.LogLimit}
+	return rules.DeliverySettings{
+		Schedule: o.RetrySchedule, DisableAfter: o.DisableAfter, Queue: o.QueueLimit, Log: o.LogLimit,
+	}
 }
 
 // Create registers an endpoint.
@@ -292,7 +294,7 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 	if w.OldSecret != "" && e.opts.Now().Before(w.OldSecretUntil) {
 		v.OldSecretExpiresAt = w.OldSecretUntil
 	}
-	for place := range s.Unsent.For(w.ID) {
+	for place := range s.Unsent.ForWebhook(w.ID) {
 		v.Counts.NextAttemptAt = s.Event(place).Timestamp
 		return v
 	}
@@ -356,7 +358,7 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error)
 		one.FinishedAt = time.Time{}
 		one.NextAttemptAt = d.Now.UTC()
 		one.Manual = true
-		one.Series = 0
+		one.FailuresInARow = 0
 		again = &one
 		if old.AttemptCount > 0 || old.Test || old.Dead != "" { // else its first attempt is due already
 			d.PutDelivery(again)

@@ -34,9 +34,9 @@ func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
 		x.through = 0
 	}
 	for number := range s.Unsent.From(state.EventName(x.through + 1)) {
-		for at := range s.Unsent.Of(number) {
+		for at := range s.Unsent.OfEntry(number) {
 			event := s.Event(at).ID
-			for webhook := range s.Unsent.To(at) {
+			for webhook := range s.Unsent.WebhooksOf(at) {
 				x.places[rules.DeliveryID(event, webhook)] = at
 			}
 		}
@@ -50,7 +50,7 @@ func (e *Webhooks) findDelivery(id string) (*state.Delivery, error) {
 	if d := s.Deliveries.Get(id); d != nil {
 		return d, nil
 	}
-	for webhook := range s.Unsent.To(place) {
+	for webhook := range s.Unsent.WebhooksOf(place) {
 		if d := rules.FirstDelivery(s, webhook, place); d.ID == id {
 			return d, nil
 		}

@@ -119,7 +119,7 @@ func (s *sender) next(v *state.State, w *state.Webhook) (d *state.Delivery, wait
 	if paused := s.paused[w.ID].Sub(now); paused > 0 {
 		return nil, paused
 	}
-	for place := range v.Unsent.For(w.ID) {
+	for place := range v.Unsent.ForWebhook(w.ID) {
 		first := rules.FirstDelivery(v, w.ID, place)
 		if s.busy[w.ID][first.ID] {
 			continue

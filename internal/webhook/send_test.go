@@ -101,7 +101,7 @@ func TestIndexDuesFindsWithoutAScanAndShrinks(t *testing.T) {
 	assert.Less(t, testing.AllocsPerRun(10, func() { _, _ = e.Delivery("msg_unknown") }), 50.0)
 	d.Open(time.Now())
 	for _, webhook := range []string{"b", "a"} {
-		for _, place := range slices.Collect(d.Unsent.For(webhook)) {
+		for _, place := range slices.Collect(d.Unsent.ForWebhook(webhook)) {
 			d.RemoveUnsent(place, webhook)
 		}
 		_, err := e.Delivery(id)

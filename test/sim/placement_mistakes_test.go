@@ -34,7 +34,7 @@ var placementMistakes = []mistake{
 		"balance while versions are mixed", fleetRules,
 		"if !f.MixedSince.IsZero() {\n\t\treturn", "if false {\n\t\treturn",
 	},
-	{"the new version is not preferred", choice, "p.Version() != f.Newest || ", ""},
+	{"the new version is not preferred", choice, "p.Version() != f.NewestVersion || ", ""},
 	{"the first of a new version gets the share of many", choice, "own.load >= 2*fairShare", "fairShare < 0"},
 	{"the first worker gets everything", fleetRules, "= 3 * time.Second", "= 0 * time.Second"},
 	{"a version that fails gets it again", choice, "= crashedOn(", "= false && crashedOn("},
