@@ -31,7 +31,7 @@ type answer struct {
 // beat is the worker's own loop: it sends one heartbeat after the other until the work has ended, and
 // then the last notification.
 func (w *Worker) beat(life context.Context) {
-	retry := retries()
+	retry := retries(assumedInterval)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {

@@ -49,15 +49,16 @@ const (
 	betweenClaims = 10 * time.Millisecond
 )
 
-func retries() *backoff.ExponentialBackOff {
+// retries returns the waits after consecutive failures of a request. They double until they reach longest.
+func retries(longest time.Duration) *backoff.ExponentialBackOff {
 	return &backoff.ExponentialBackOff{
-		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: assumedInterval,
+		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: longest,
 	}
 }
 
 // takeOver claims what others leave.
 func (w *Worker) takeOver(ctx context.Context) {
-	retry := retries()
+	retry := retries(assumedInterval)
 	seen := &rest.OrphanList{}
 	for {
 		won := false
@@ -110,7 +111,7 @@ func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won b
 
 // awaitClaims sends a heartbeat as soon as a claim becomes ready. Its answer leads to OnClaim.
 func (w *Worker) awaitClaims(ctx context.Context) {
-	for retry := retries(); ctx.Err() == nil; {
+	for retry := retries(assumedInterval); ctx.Err() == nil; {
 		if len(w.unready()) == 0 {
 			select {
 			case <-ctx.Done():

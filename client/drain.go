@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
-
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
@@ -98,9 +96,7 @@ func (w *Worker) announce(ctx context.Context, began time.Time) {
 	if w.departure().Within == 0 { // the work has usually ended already: one notification then says both
 		wait(ctx, 10*time.Millisecond)
 	}
-	retry := &backoff.ExponentialBackOff{
-		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: time.Second,
-	}
+	retry := retries(time.Second)
 	for {
 		err := w.notify(ctx, began)
 		if err == nil {
@@ -192,9 +188,7 @@ func (w *Worker) farewell(life context.Context) {
 	case acknowledged.ended:
 		return
 	}
-	retry := &backoff.ExponentialBackOff{
-		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: time.Second,
-	}
+	retry := retries(time.Second)
 	for {
 		err := w.notify(ctx, time.Now())
 		if err == nil {

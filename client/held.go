@@ -27,7 +27,7 @@ func (w *Worker) beatHeld(life context.Context) {
 	defer open.Wait()
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
-	retry := retries()
+	retry := retries(assumedInterval)
 	timer := time.NewTimer(0)
 	ended := make(chan exchange)
 	defer timer.Stop()

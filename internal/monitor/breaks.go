@@ -133,8 +133,7 @@ func (m *Monitor) NoteBreak(name, incarnation string, received time.Time) {
 		until: now.Add(min(m.rules.Timeout(p.Group), maxBreakAge)),
 	})
 	if within := m.rules.DisconnectTimeout(p.Group); within > 0 {
-		m.disconnects.Remove(name)
-		m.disconnects.Start(name, within)
+		m.disconnects.Replace(name, within)
 	}
 }
 

@@ -55,7 +55,7 @@ type Monitor struct {
 	// endedStalls has the names of the stalls that heartbeats have disproved, until a ledger entry records that.
 	endedStalls nameSet
 	// timedOut has the peers that timed out but did not fit into a ledger entry yet.
-	timedOut []timedOut
+	timedOut []timeoutBatch
 	// announced is the epoch for which leader.changed was last emitted.
 	announced uint64
 

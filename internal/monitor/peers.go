@@ -69,8 +69,7 @@ func (m *Monitor) timeProgress(name string, hb *model.Heartbeat, progressed bool
 	case !hb.HasProgress || hb.InFlightCount == 0 || after <= 0:
 		m.Progress.Remove(name)
 	case progressed:
-		m.Progress.Remove(name)
-		m.Progress.Start(name, after)
+		m.Progress.Replace(name, after)
 	}
 }
 

@@ -98,8 +98,8 @@ func (m *Monitor) reportRollback(d *state.Draft) {
 	}
 }
 
-// timedOut lists peers of one group that timed out together.
-type timedOut struct {
+// timeoutBatch lists peers of one group that timed out together.
+type timeoutBatch struct {
 	group string
 	names []string
 	// massChecked is true once the rules have checked these peers for mass staleness.
@@ -115,7 +115,7 @@ func (m *Monitor) expirePeers(d *state.Draft) {
 	}
 	for _, group := range slices.Sorted(maps.Keys(byGroup)) {
 		slices.Sort(byGroup[group]) // so that the events do not depend on the order of simultaneous heartbeats
-		m.timedOut = append(m.timedOut, timedOut{group: group, names: byGroup[group]})
+		m.timedOut = append(m.timedOut, timeoutBatch{group: group, names: byGroup[group]})
 	}
 	for len(m.timedOut) > 0 && !d.Full() {
 		batch := &m.timedOut[0]

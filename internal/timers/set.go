@@ -49,6 +49,12 @@ func (s *Set) Start(name string, timeout time.Duration) {
 	s.queue.Start(&s.byName[name].Timer, timeout)
 }
 
+// Replace starts a timer with its full timeout, in place of any timer with this name.
+func (s *Set) Replace(name string, timeout time.Duration) {
+	s.Remove(name)
+	s.Start(name, timeout)
+}
+
 // Remove stops a timer, and frees its memory. An expired timer must be removed too.
 func (s *Set) Remove(name string) {
 	s.mu.Lock()

@@ -80,3 +80,15 @@ func TestRemove_FreesTheListOfAnUnusedTimeout(t *testing.T) {
 	assert.Len(t, s.queue.byTimeout, 1)
 	assert.True(t, s.Renew("stays"))
 }
+
+func TestReplace_DiscardsTheElapsedTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewSet(time.Now)
+		s.Tick(time.Now())
+		s.Start("a", time.Second)
+		assert.Empty(t, pass(s, 900*time.Millisecond))
+		s.Replace("a", 2*time.Second)
+		assert.Empty(t, pass(s, 2*time.Second))
+		assert.Equal(t, []string{"a"}, pass(s, 100*time.Millisecond))
+	})
+}
