@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Each group has its own queue of commands, called a lane. Commands that belong to no group use these two lanes.
+// A lane is a queue of commands, and each group has its own. Two more lanes take the commands that belong to no group:
+// one for operators, and one for the results of webhook deliveries.
 const (
 	operatorLane = "\x00operator"
 	deliveryLane = "\x00delivery"
@@ -21,12 +22,12 @@ const (
 
 var errSlow = errors.New("the store does not answer")
 
-// do applies change in the ledger's writer, and returns its result once the entry is stored. lane is the command's
-// group. The writer serves the lanes in turn, so one group's backlog does not delay another group.
+// do queues change for the ledger's writer, and returns its result once it is stored. Each group has its own queue,
+// called a lane. The writer serves the lanes round-robin, so one group's backlog does not delay another group.
 func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.opts.Patience, errSlow)
 	defer cancel()
-	// After a timeout, the writer may still set answer. So it is read only on success.
+	// After a timeout, the writer may still be setting the variable answer. So read it only on success.
 	answer := new(T)
 	if trace.SpanContextFromContext(ctx).IsValid() { // a request without a trace does not start one
 		var span trace.Span

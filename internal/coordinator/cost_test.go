@@ -28,7 +28,7 @@ func orphaning(t *testing.T, c *Coordinator, group string, n int) {
 	require.NoError(t, err)
 }
 
-func TestAfterDoesNotDecodeEvents(t *testing.T) {
+func TestAfter_DoesNotDecodeEvents(t *testing.T) {
 	c := leads(t)
 	orphaning(t, c, "g", 1000)
 	assert.Less(t, testing.AllocsPerRun(20, func() {
@@ -90,7 +90,7 @@ func reading[Q, T any](read func(*query.Reader, Q) (T, error), q Q) func(*Coordi
 }
 
 // The fastest of many alternating runs does not depend on what else the machine does.
-func TestPageCostDoesNotGrowWithTheRecords(t *testing.T) {
+func TestPage_CostDoesNotGrowWithTheTable(t *testing.T) {
 	small, large := crowded(t, 200), crowded(t, 3000)
 	one, orphans, peers := model.Page{Limit: 1}, (*query.Reader).Orphans, (*query.Reader).Peers
 	for name, read := range map[string]func(*Coordinator){

@@ -52,7 +52,7 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownR
 	n.HasInFlight = true
 	n.DrainTimeout = 0
 	n.HasDrainTimeout = false
-	// Older workers do not know the flag "finished". For them, also set a deadline that has already passed.
+	// Older workers on the bus ignore the field "finished". A deadline in the past tells them the same thing.
 	if n.Finished {
 		n.ExpectedCompletionAt = n.InitiatedAt
 	}

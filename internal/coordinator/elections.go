@@ -13,19 +13,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Lease is a request to acquire, renew or release an election.
+// Lease has the parameters of a worker's request to become, remain or resign as the leader of an election.
 type Lease struct {
 	Group    string
 	Name     string
 	Identity string
-	// TTL is the lease's duration, and is used only to acquire. Epoch is used only to renew and to release.
+	// TTL is how long the lease lasts. Only a request to acquire the lease sets it. Epoch identifies the lease in a
+	// request to renew or release it.
 	TTL   time.Duration
 	Epoch uint64
-	// Starting is true if the worker is about to begin its work as the election's leader. An epoch from before
-	// coordsvc's last failover is then replaced by a new one.
+	// Starting is true if the worker has not begun its work as the leader yet. Such a worker gets a new epoch if its
+	// current one is older than coordsvc's last failover.
 	Starting bool
-	// GroupInBody is true if the request named its group in the body, and not in the URL. Old versions ignored such a
-	// group.
+	// GroupInBody is true if the request named its group in the body, and not in the URL. The first version of coordsvc
+	// ignored a group in the body.
 	GroupInBody bool
 }
 
@@ -40,7 +41,7 @@ func inGroup(k model.ElectionKey) model.ElectionKey {
 	return k
 }
 
-// ElectionOf returns the group and name of the election that a request refers to.
+// ElectionOf returns the group and name under which the lease's election is stored.
 func (c *Coordinator) ElectionOf(t Lease) model.ElectionKey {
 	return electionOf(c.View(), &t)
 }
@@ -102,8 +103,8 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 		c.opts.Metrics.Acquire("lost")
 	default:
 		k = done.record.Key()
-		// Count the lease from now, when the win is stored. The worker counts from its request, so it gives up
-		// leadership before the lease expires here.
+		// Start the lease's timer only now that the result is stored. The worker started its own timer when it sent the
+		// request. So the worker's lease always ends first.
 		c.renew(done.record)
 		c.opts.Metrics.Acquire("won")
 		c.opts.Logger.Info("election won", "group", k.Group, "election", k.Name, "identity", t.Identity,
@@ -125,7 +126,8 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 	}
 	k := c.ElectionOf(t)
 	current, err := rules.CheckHolder(c.View(), k, t.Identity, t.Epoch)
-	// The lease may have just expired. Check again inside a ledger entry, which gives a definite answer.
+	// The lease may have just expired. Check again as a command, which runs in order with expiries and so gives a
+	// definite answer.
 	if err != nil || !c.renew(current) {
 		current, err = do(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
 			return rules.CheckHolder(&d.State, k, t.Identity, t.Epoch)
@@ -141,8 +143,8 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 // if this replica is a standby by now.
 func (c *Coordinator) renew(current *state.Election) bool {
 	name := state.Name(current.Group, current.Name)
-	// Renew first, and then check that the election still has the same holder. In the other order, a new holder's lease
-	// could be renewed.
+	// The election may get a new leader at any moment, and then this call renews the wrong lease. So check after the
+	// renewal that the election's record is unchanged.
 	if !c.monitor.Leases.Renew(name) || !c.opts.Elector.IsLeader() || c.View().Elections.Get(name) != current {
 		return false
 	}
@@ -150,7 +152,7 @@ func (c *Coordinator) renew(current *state.Election) bool {
 	return true
 }
 
-// ReleaseElection ends the leader's term at its request. Repeating the call returns the same result.
+// ReleaseElection ends a worker's leadership at its own request. Repeating the call returns the same result.
 func (c *Coordinator) ReleaseElection(ctx context.Context, t Lease) (query.Election, error) {
 	if err := c.checkLease(&t); err != nil {
 		return query.Election{}, err

@@ -20,7 +20,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/rules"
 )
 
-func TestAfterReportsAGapForAnEventThatARestoreLost(t *testing.T) {
+func TestAfter_ReportsEventsLostInARestore(t *testing.T) {
 	joinAndResume := func(dir, id string, from query.Position) (head query.Position, resumed error) {
 		t.Run(id, func(t *testing.T) {
 			store, err := file.Open(t.Context(), file.Options{Dir: dir})
@@ -52,7 +52,7 @@ func TestAfterReportsAGapForAnEventThatARestoreLost(t *testing.T) {
 	assert.ErrorIs(t, err, model.ErrGap)
 }
 
-func TestAfterReportsNoGapWhenOtherGroupsReplaceTheJournal(t *testing.T) {
+func TestAfter_ReportsNoGapForOtherGroupsEvents(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{JournalSize: 100})
@@ -78,7 +78,7 @@ func TestAfterReportsNoGapWhenOtherGroupsReplaceTheJournal(t *testing.T) {
 	})
 }
 
-func TestEventsSearchesValuesAndNotKeys(t *testing.T) {
+func TestEvents_SearchIgnoresJSONKeys(t *testing.T) {
 	t.Parallel()
 	c := inMemory(t, Options{})
 	_, err := c.Heartbeat(t.Context(), model.Heartbeat{Group: "type", InstanceID: "a"})

@@ -134,7 +134,7 @@ func (s *slow) Load(ctx context.Context, term string) (map[string][]byte, uint64
 	return s.memory.Load(ctx, term)
 }
 
-func TestHealthReportsAStoreThatIsLoading(t *testing.T) {
+func TestHealth_ReportsALoadingStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{Store: &slow{}, Elector: alone{}})
 		go func() { _, _ = c.Begin(t.Context(), "term") }()

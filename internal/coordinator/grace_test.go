@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/monitor"
 )
 
-func TestGraceUntilEndsWithTheShortestTimeoutOfAnyGroup(t *testing.T) {
+func TestGraceUntil_UsesTheShortestTimeoutOfAllGroups(t *testing.T) {
 	t.Parallel()
 	c, now := fleet(t, 1, func(int) model.Heartbeat {
 		return model.Heartbeat{Group: "quick", InstanceID: "a", Subscriptions: []string{"s"}}

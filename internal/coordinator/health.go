@@ -24,8 +24,8 @@ func (c *Coordinator) Health() []model.PartHealth {
 		store.Reason = "it is being loaded"
 	}
 	parts := c.opts.Parts()
-	// Without a leader, nothing writes to the store. So if the elector uses the same database and reports an error,
-	// copy that error.
+	// Without a leader nothing writes, so the store cannot notice that its database is down. If the elector uses the
+	// same database and reports an error, show that error for the store too.
 	for _, p := range parts {
 		if store.Ready && l.Identity == "" && p.Kind == store.Kind && !p.Ready {
 			store.Ready = false
@@ -39,8 +39,8 @@ func (c *Coordinator) Health() []model.PartHealth {
 // stuckAfter is the longest that the writer may compute one ledger entry. That usually takes less than a millisecond.
 const stuckAfter = 10 * time.Second
 
-// Stuck reports whether the writer has been computing one ledger entry for too long, apart from waiting for the store.
-// Only a restart helps then.
+// Stuck reports whether the writer has been computing one ledger entry for too long. Time spent waiting for the store
+// does not count. A stuck process must be restarted.
 func (c *Coordinator) Stuck() bool { return c.ledger.Computing() > stuckAfter }
 
 const stepDownAfter = 10 * time.Second

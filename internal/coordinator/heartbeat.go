@@ -79,7 +79,8 @@ func (c *Coordinator) receive(
 		return reply, err
 	}
 	if hb.CanServe != nil {
-		// A worker that sends can_serve always lists everything that it runs. So an absent list counts as an empty one.
+		// A worker that sends can_serve always reports everything that it runs. So if it omits "subscriptions" or
+		// "pending", they count as empty.
 		hb.HasSubscriptions = true
 		hb.HasPending = true
 		if uint64(hb.Follows) > c.View().Number { // this revision is from another cluster, and must confirm nothing
@@ -95,8 +96,8 @@ func (c *Coordinator) receive(
 	name := state.Name(hb.Group, hb.InstanceID)
 	p := c.monitor.Peer(name)
 	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {
-		// Store this heartbeat before recording it in memory, because the rules may reject it. A rejected new peer must
-		// not use memory, and a replaced process must not restart the peer's timeout.
+		// The rules may reject this heartbeat, so ask them before updating the in-memory state. Otherwise rejected
+		// peers would use memory, and a replaced process would keep its successor looking alive.
 		err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, &reply)
 		if err == nil && reply.Outcome != model.OutcomeIgnoredStale {
 			c.monitor.Record(c.View(), now, name, &hb, from)
@@ -129,13 +130,13 @@ func (c *Coordinator) receive(
 	return reply, err
 }
 
-// needsWriter reports whether a known peer's heartbeat must go through the ledger, instead of being answered from
-// memory.
+// needsWriter reports whether a known peer's heartbeat must be queued for the ledger's writer. All other heartbeats are
+// answered from memory.
 func (c *Coordinator) needsWriter(p *state.Peer, hb *model.Heartbeat, expected bool) bool {
 	changes := !rules.Unchanged(p, hb) || !c.rules.OfferUnchanged(c.View(), p, hb)
 	timedOut := !expected && p.Status != model.StatusDraining // a draining peer may have no timeout
-	// A replica that has lost its leadership must not answer from memory. Sending the heartbeat to the ledger makes it
-	// fail.
+	// A replica that has lost its leadership must not answer from memory. Queue the heartbeat instead, so that the
+	// ledger returns an error.
 	return changes || timedOut || !c.opts.Elector.IsLeader()
 }
 
@@ -151,8 +152,8 @@ func (c *Coordinator) storeHeartbeat(
 	name := state.Name(hb.Group, hb.InstanceID)
 	timeout := reply.HeartbeatTimeout
 	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
-		// Read the peer's liveness here, inside the command. Right after a failover, the heartbeat timeouts start only
-		// just before commands run.
+		// Check the peer's timeout here, and not before the command is queued. After a failover, the timeouts may not
+		// have been started at that earlier point.
 		alive, _ := c.monitor.Presence.SenderClock(name, timeout)
 		outcome, refused := c.rules.Heartbeat(d, &hb, alive, seen)
 		if refused != nil {

@@ -161,7 +161,7 @@ func TestShutdown_FillsOmittedFieldsFromTheLastHeartbeat(t *testing.T) {
 	assert.Equal(t, p.LastSeen.UTC(), orphans.Items[0].LastSeen, "it is heard still")
 }
 
-func TestTickGivesEveryPeerAFullTimeoutAfterAPause(t *testing.T) {
+func TestTick_RestartsAllTimeoutsAfterAPause(t *testing.T) {
 	t.Parallel()
 	for _, pause := range []time.Duration{time.Second, time.Hour} {
 		c, now := fleet(t, 1, func(int) model.Heartbeat { return model.Heartbeat{InstanceID: "a"} })

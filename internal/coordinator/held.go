@@ -9,7 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// maxHold limits the wait of a held heartbeat. Many proxies close a request after a minute.
+// maxHold is the longest time for which the reply to a long-polling heartbeat is delayed. Many proxies close a request
+// after a minute.
 const maxHold = 50 * time.Second
 
 // HeldHeartbeat handles a heartbeat as a long poll. It replies once the reply's ETag differs from the one that the
@@ -22,7 +23,8 @@ func (c *Coordinator) HeldHeartbeat(
 	if err != nil {
 		return reply, err
 	}
-	// Thousands of requests may wait at once, so each keeps only the fields that its reply needs.
+	// Thousands of long polls may be open at once. To save memory, keep only the heartbeat's fields that the reply
+	// needs.
 	hb = model.Heartbeat{
 		Group: groupOf(&hb), InstanceID: hb.InstanceID, Incarnation: hb.Incarnation, Subscriptions: hb.Subscriptions,
 		CanServe: slices.Clone(hb.CanServe[:0]),

@@ -108,7 +108,7 @@ func TestHeldHeartbeat_RepliesOnChangeOrWhenTheNextIsDue(t *testing.T) {
 	})
 }
 
-func TestHeldHeartbeat_NewerRequestReplacesItWithoutADisconnect(t *testing.T) {
+func TestHeldHeartbeat_ReplacedRequestIsNoDisconnect(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, hb := inMemory(t, Options{}), model.Heartbeat{InstanceID: "a", Incarnation: "1"}
@@ -203,7 +203,7 @@ func TestHeartbeat_StallsOnlyIfBehindAndNotAdvancing(t *testing.T) {
 	})
 }
 
-func TestHeartbeat_ItsCostDoesNotGrowWithWorkersOrSubscriptions(t *testing.T) {
+func TestHeartbeat_CostDoesNotGrowWithTheFleet(t *testing.T) {
 	cost := func(workers int) (allocations float64) {
 		synctest.Test(t, func(t *testing.T) {
 			c, offer := inMemory(t, Options{}), []string{"s{1.." + strconv.Itoa(10*workers) + "}"}

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestEventsAgreeWithAScanOfTheJournal(t *testing.T) {
+func TestEvents_AgreeWithAFullScan(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	populate(t, c)

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestDo_CommandsByIDDoNotWaitBehindTheOperatorLane(t *testing.T) {
+func TestDo_OperatorBacklogDoesNotDelayAGroupsCommands(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, ctx := inMemory(t, Options{}), t.Context()
@@ -52,7 +52,7 @@ func TestDo_CommandsByIDDoNotWaitBehindTheOperatorLane(t *testing.T) {
 	})
 }
 
-func TestApplyPlan_SeesAPeerThatJoinsWhileItWaits(t *testing.T) {
+func TestApplyPlan_NoticesAPeerThatJoinsConcurrently(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, ctx := inMemory(t, Options{}), t.Context()

@@ -16,7 +16,8 @@ import (
 type NodeNotice struct {
 	// Node is the node's name. Group limits the notice to one group's peers, and "" means all groups.
 	Node, Group string
-	// Intent is the reason for the shutdown of the node's peers. It is "" for a warning that needs no shutdown.
+	// Intent is the reason for the shutdown of the node's peers. It is "" if the notice is only informational, and no
+	// peer must drain.
 	Intent model.Intent
 	// Window is the time until the termination. It is capped at --max-drain.
 	Window time.Duration
@@ -35,7 +36,7 @@ type NodeDrain struct {
 const (
 	// nodeLabel is the label in which a peer reports the name of its node.
 	nodeLabel = "node"
-	// maxNodePeers limits the peers that one notice drains. A node rarely has more pods.
+	// maxNodePeers limits how many peers one notice drains. A Kubernetes node rarely runs more than 250 pods.
 	maxNodePeers = 250
 	// nodeCommits is how many shutdowns are stored concurrently. Storing them one by one would exceed the caller's
 	// timeout.

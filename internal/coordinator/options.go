@@ -28,8 +28,8 @@ type Options struct {
 	JournalSize int
 	// AutoAssign has the groups whose unclaimed orphans are assigned automatically.
 	AutoAssign map[string]AutoAssign
-	// Bus receives shutdown notifications, assignments and serve lists. With PublishHeartbeats, it also receives the
-	// heartbeats from HTTP.
+	// Bus is where the coordinator publishes shutdown notifications, assignments and each worker's subscription list.
+	// If PublishHeartbeats is set, heartbeats that arrive over HTTP are published there too.
 	Bus               ports.Bus
 	PublishHeartbeats bool
 	// Parts returns the health of the elector and the bus. Replicas returns the registered replicas.
@@ -42,7 +42,7 @@ type Options struct {
 	Jitter  func() float64
 	Logger  *slog.Logger
 	Metrics ports.Metrics
-	// Tracer records the time that traced requests wait for the store.
+	// Tracer creates a span for the time that a request spends waiting for the store.
 	Tracer trace.Tracer
 	// Actor returns the name of the operator who sent a request. The request's events include it.
 	Actor func(context.Context) string

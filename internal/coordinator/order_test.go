@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-func TestOrderUrgencyPutsCrashedWorkFirstAndDrainsByDeadline(t *testing.T) {
+func TestOrderUrgency_SortsCrashesFirstThenDrainsByDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{})
 		join := func(id string) {

@@ -18,8 +18,8 @@ type PlanRequest struct {
 	Strategy model.Strategy
 }
 
-// AutoAssign configures the automatic assignment of a group's unclaimed orphans. It is a legacy feature that is no
-// longer extended.
+// AutoAssign configures the automatic assignment of a group's unclaimed orphans. The feature is frozen: it keeps
+// working, but gets no additions.
 type AutoAssign struct {
 	Strategy model.Strategy
 	// Delay is how long the service waits for a peer to claim an orphan before it assigns the orphan.

@@ -19,7 +19,8 @@ type HeartbeatReply struct {
 	Outcome          model.Outcome
 	ReceivedAt       time.Time
 	HeartbeatTimeout time.Duration
-	// NextHeartbeat is when the worker should send its next heartbeat: after about a third of the timeout.
+	// NextHeartbeat is how long the worker should wait before its next heartbeat. It is about a third of the heartbeat
+	// timeout.
 	NextHeartbeat time.Duration
 	// Leader is the identity of the replica that leads, "" for none.
 	Leader string
@@ -27,27 +28,29 @@ type HeartbeatReply struct {
 	Claims      []query.Claim
 	Assignments []state.Assignment
 	Directives  []state.Directive
-	// Lost lists the subscriptions that the heartbeat reported although another process has taken them over.
+	// Lost lists the subscriptions that the worker is still running, but that another process has taken over. The
+	// worker must stop them.
 	Lost []model.Loss
-	// The field List has all subscriptions that the service has given to the worker. If it is nil, the worker continues
+	// If List is not nil, the worker must run exactly the subscriptions in it. If it is nil, the worker continues
 	// unchanged.
 	List *model.ServeList
-	// ETag is a hash of the parts of this reply that the worker must act on. It is set only for a held heartbeat.
+	// ETag is a hash of the parts of this reply that the worker must act on. It is set only if the heartbeat is a long
+	// poll.
 	ETag string
 	// term identifies the leader's term in which the heartbeat was received.
 	term uint64
 }
 
-// addOrders adds everything to a heartbeat's reply that tells the sender what to do, such as which subscriptions to
-// run.
+// addOrders adds the worker's instructions to a heartbeat's reply: its claims, assignments, directives and subscription
+// list.
 func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 	group := groupOf(hb)
 	reply.Claims = c.activeClaimsOf(group, hb.InstanceID)
 	reply.Assignments = c.handOut(group, hb.InstanceID)
 	reply.Directives = c.reader.Directives(c.View(), group, hb.InstanceID)
 	reply.List = nil
-	// If the store was reloaded while this request waited, the peer's record may be outdated. Send no subscription list
-	// then.
+	// Send the subscription list only if the leader's term has not changed since the heartbeat arrived. In a new term,
+	// the peer's record may be outdated.
 	if v := c.View(); hb.CanServe != nil && v.Terms.LastSkipped() == reply.term {
 		who := model.PeerKey{Group: group, InstanceID: hb.InstanceID}
 		reply.List = c.rules.ServeList(v, c.opts.Now(), who, hb.Incarnation)
@@ -74,7 +77,8 @@ func (c *Coordinator) activeClaimsOf(group, id string) []query.Claim {
 	return claims
 }
 
-// handOut returns a peer's open assignments, highest priority first. It notes the pending ones as delivered.
+// handOut returns the assignments that a peer has not answered yet, highest priority first. It marks new ones as
+// delivered.
 func (c *Coordinator) handOut(group, id string) []state.Assignment {
 	v := c.View()
 	if v.Assignments.Open() == 0 {

@@ -100,7 +100,7 @@ func (s oldConsul) Append(ctx context.Context, term string, e ledger.Entry) erro
 	return s.Store.Append(ctx, term, e)
 }
 
-func TestTurnMakesSmallerEntriesAfterTheStoreRefusedOne(t *testing.T) {
+func TestTurn_ShrinksEntriesAfterTheStoreRejectsOne(t *testing.T) {
 	t.Parallel()
 	c, now := fleet(t, 300, func(i int) model.Heartbeat {
 		return model.Heartbeat{InstanceID: strconv.Itoa(i)}

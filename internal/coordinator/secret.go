@@ -10,7 +10,7 @@ import (
 // secretBytes is the length of a shared secret.
 const secretBytes = 32
 
-// SharedSecret returns the random secret with a name, and creates it on first use. It is stored, so later leaders
+// SharedSecret looks up a random secret by name, and creates it on first use. The secret is stored, so later leaders
 // return the same one.
 func (c *Coordinator) SharedSecret(ctx context.Context, name string) ([]byte, error) {
 	if known := c.View().Secrets.Get(name); known != nil {

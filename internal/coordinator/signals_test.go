@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-func TestAfterKeepsAQuietGroupsStreamInsideTheJournal(t *testing.T) {
+func TestAfter_AdvancesTheCursorOfAQuietGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{JournalSize: 40})
 		synctest.Wait()
@@ -39,7 +39,7 @@ func TestAfterKeepsAQuietGroupsStreamInsideTheJournal(t *testing.T) {
 	})
 }
 
-func TestAutoAssignWaitsAndChoosesAgainWhenTheTargetLeaves(t *testing.T) {
+func TestAutoAssign_RetriesIfTheTargetLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{AutoAssign: map[string]AutoAssign{
 			"g": {Strategy: model.StrategyLeastLoaded, Delay: 2 * time.Second},

@@ -17,10 +17,10 @@ import (
 
 // term is the state of this replica's current or latest period of leadership.
 type term struct {
-	// writing is locked by the goroutine that loads the store or runs the ledger's writer.
+	// This mutex is held while the store is being loaded, and while the ledger's writer runs. So the two never overlap.
 	writing sync.Mutex
-	// loadedSession is the elector's session if the store was just loaded for it, and "" otherwise. It avoids loading
-	// the store twice.
+	// loadedSession is the id of the leadership session for which the store has just been loaded, or "". The
+	// coordinator uses it to avoid loading the store twice.
 	loadedSession string
 	epoch         atomic.Uint64
 	// loading is when the current load of the store began, or nil.
@@ -79,14 +79,14 @@ func (c *Coordinator) Run(ctx context.Context) error {
 	}
 }
 
-// beginAgain is how long a replica that is still elected waits before it retries a failed term.
+// beginAgain is how long the leader waits after a store error, before it reloads the store and serves again.
 const beginAgain = 100 * time.Millisecond
 
 func (c *Coordinator) serve(ctx context.Context, session string) error {
 	c.term.writing.Lock()
 	begun := c.term.loadedSession == session
 	c.term.writing.Unlock()
-	// A term that ended with a failed write must load the store again.
+	// Load the store, unless that has just been done for this session. After a failed write, it must be loaded again.
 	if !begun {
 		if _, err := c.Begin(ctx, session); err != nil {
 			return err
@@ -146,11 +146,12 @@ func (c *Coordinator) runClock(ctx context.Context) {
 	}
 }
 
-// Tick lets the timeouts advance. A leading replica calls it every 100 ms. Tests that control time call it themselves.
+// Tick advances the clock of all timeouts. A leading replica calls it every 100 ms. Tests that control time call it
+// themselves.
 func (c *Coordinator) Tick() { c.monitor.Tick() }
 
-// Turn applies the waiting commands and the expired timeouts, and stores them as one ledger entry. It is for tests that
-// control time.
+// Turn applies the queued commands and the expired timeouts, and stores the result as one ledger entry. It is for tests
+// that control time.
 func (c *Coordinator) Turn(ctx context.Context) error { return c.ledger.Turn(ctx, c.opts.Now()) }
 
 // Leader returns which replica leads, and its epoch.

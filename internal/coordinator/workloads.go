@@ -64,8 +64,8 @@ const (
 	maxPauseReason = 255
 )
 
-// Pause stops a subscription for a duration, without causing subscription.unserved. A duration of 0 means until an
-// operator resumes it.
+// Pause stops a subscription for the given duration, without raising an alarm. If the duration is 0, the pause lasts
+// until an operator resumes the subscription.
 func (c *Coordinator) Pause(
 	ctx context.Context, k model.SubscriptionKey, reason string, length time.Duration,
 ) (query.Placement, error) {
@@ -89,7 +89,7 @@ func (c *Coordinator) Resume(ctx context.Context, k model.SubscriptionKey) (quer
 	return c.editPlacement(ctx, k, rules.Resume)
 }
 
-// ForceHandover frees a subscription whose owner does not stop, so that the next worker can start it.
+// ForceHandover takes a subscription from an owner that has failed to stop it, so that the next worker can start.
 func (c *Coordinator) ForceHandover(ctx context.Context, k model.SubscriptionKey) (query.Placement, error) {
 	p, err := c.editPlacement(ctx, k, rules.ForceHandover)
 	if err == nil {

@@ -45,9 +45,9 @@ func (k *clock) smallest() (time.Duration, bool) {
 	return least, true
 }
 
-// confirmStep handles a heartbeat whose timestamp is suspiciously old. It reports whether the peer's clock has proved
-// to be set back, and then accepts the new offset. The proof is three such heartbeats, over at least half a timeout,
-// with a constant offset.
+// confirmStep decides whether heartbeats with old timestamps mean that the peer's clock was set back. It takes three
+// such heartbeats with a constant offset, spread over at least half a timeout. Once it has them, it adopts the new
+// offset and returns true.
 func (k *clock) confirmStep(b stampedBeat, timeout time.Duration) bool {
 	if k.step == nil || !spacedAlike(k.step.last, b) {
 		k.step = &clockStep{first: b}
@@ -78,8 +78,8 @@ func spacedAlike(a, b stampedBeat) bool {
 	return diff <= arrived/5
 }
 
-// late reports whether a heartbeat was in transit for longer than a timeout. It returns false once the delay has proved
-// to be a clock that was set back.
+// late reports whether a heartbeat was in transit for longer than the timeout. If the peer's clock was set back, its
+// heartbeats only seem late. After a few of them, late recognizes that and returns false.
 func (k *clock) late(now, stamp time.Time, timeout time.Duration) bool {
 	least, known := k.smallest()
 	if stamp.IsZero() || !known || now.Sub(stamp)-least <= timeout {

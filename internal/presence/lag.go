@@ -17,8 +17,8 @@ type Lag struct {
 	model.Work
 
 	Subscription string
-	// AdvancedAt is when the subscription's position last changed. Falling behind and catching up also count as
-	// changes.
+	// AdvancedAt is when the worker last reported a new position in the subscription's stream. It is also reset when a
+	// backlog appears or is cleared.
 	AdvancedAt time.Time
 	// Curve has recent samples of BehindSeconds, oldest first.
 	Curve     []float32
@@ -55,7 +55,7 @@ func NewLags() *Lags {
 	}
 }
 
-// Reset drops all lags at the start of a term.
+// Reset drops all lags. Call it when this replica becomes the leader.
 func (l *Lags) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -137,7 +137,8 @@ func (l *Lag) snapshot() Lag {
 	return own
 }
 
-// Furthest returns a limited number of a group's lags, the furthest behind first. An empty group selects all groups.
+// Furthest returns the subscriptions of a group that lag most, worst first, up to the given number. An empty group
+// selects all groups.
 func (l *Lags) Furthest(group string, most int) (lags []Lag) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

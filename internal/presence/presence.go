@@ -14,7 +14,8 @@ type Presence struct {
 	mu       sync.Mutex
 	peers    map[string]*sighting
 	timeouts *timers.Queue
-	// backlogUntil is set when the bus reconnects. Until then, a heartbeat may have waited in the broker's queue.
+	// backlogUntil is a time shortly after the bus has reconnected. A heartbeat that arrives before it may have waited
+	// in the broker's queue.
 	backlogUntil time.Time
 	// busDown is true while the bus is disconnected. Peers that send their heartbeats over it do not time out then.
 	busDown bool
@@ -27,8 +28,7 @@ func New(now func() time.Time) *Presence {
 	return p
 }
 
-// Reset forgets all peers when this replica becomes the leader. Its time as a standby is not mistaken for a suspension
-// of the process.
+// Reset forgets all peers and their timeouts. Call it when this replica becomes the leader.
 func (p *Presence) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -36,8 +36,8 @@ func (p *Presence) Reset() {
 	p.timeouts.Reset()
 }
 
-// Tick lets the heartbeat timeouts advance. If the service's process was suspended since the last call, it returns for
-// how long.
+// Tick advances the clock of the heartbeat timeouts. If this process was frozen since the last call, Tick returns the
+// length of the freeze.
 func (p *Presence) Tick(now time.Time) (pause time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -63,9 +63,9 @@ func (p *Presence) BusUp(backlogUntil time.Time) {
 	}
 }
 
-// RestartAfterPause restarts the heartbeat timeouts after the service's process was suspended. Repeated short
-// suspensions restart a peer's timeout only once, so that crashes are still detected. The result is true if every
-// timeout was restarted.
+// RestartAfterPause gives peers their full heartbeat timeout again, after this process was frozen. A freeze of up to
+// half a timeout does so only once between two heartbeats of a peer, or repeated freezes would hide a crash. It returns
+// true if every timeout was restarted.
 func (p *Presence) RestartAfterPause(pause time.Duration) (all bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -148,8 +148,8 @@ func (p *Presence) Expire(name string, silentSince time.Time) {
 	}
 }
 
-// ForgetWork clears the times at which a peer was last busy and idle. Call it when the peer terminates, so that only
-// later heartbeats decide whether it rejoins.
+// ForgetWork clears the record of when a peer was last busy and idle. Call it when the peer terminates. Activity from
+// before the termination must not make the peer look as if it had restarted.
 func (p *Presence) ForgetWork(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -185,7 +185,8 @@ func (p *Presence) UntilExpiry(limit time.Duration) time.Duration {
 	return p.timeouts.UntilExpiry(limit)
 }
 
-// LastSeen returns the arrival of a peer's last heartbeat in this term, or zero.
+// LastSeen returns when a peer's last heartbeat arrived. It returns zero if none has arrived since this replica became
+// the leader.
 func (p *Presence) LastSeen(name string) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -203,7 +204,8 @@ func (p *Presence) OverBus(name string) bool {
 	return s != nil && s.overBus
 }
 
-// Newest returns the content of a peer's newest heartbeat in this term, or the zero Beat.
+// Newest returns the content of a peer's newest heartbeat. It returns the zero Beat if none has arrived since this
+// replica became the leader.
 func (p *Presence) Newest(name string) Beat {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -234,7 +236,8 @@ type Sighting struct {
 	Intervals []time.Duration
 }
 
-// Sighting returns what is known about a peer. It is zero if the peer has sent no heartbeat in this term.
+// Sighting returns what is known from a peer's heartbeats. It returns the zero value if none has arrived since this
+// replica became the leader.
 func (p *Presence) Sighting(name string) Sighting {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -117,7 +117,7 @@ func TestTick_ReportsAPauseAndExpiresNoPeer(t *testing.T) {
 	})
 }
 
-func TestReset_GapBetweenTermsIsNoPause(t *testing.T) {
+func TestReset_TimeAsStandbyDoesNotCountAsAPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		p := New(time.Now)

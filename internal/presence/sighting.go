@@ -11,15 +11,15 @@ import (
 // sighting is the in-memory record of one peer's heartbeats.
 type sighting struct {
 	timer timers.Timer
-	// lastSeen is the arrival of the last heartbeat, even if that one was out of order.
+	// lastSeen is when the last heartbeat arrived, even if that heartbeat was out of order.
 	lastSeen time.Time
 
 	beat    Beat
 	overBus bool
 	// stamped is true if the sender gave the newest heartbeat a timestamp.
 	stamped bool
-	// restartedForPause is true if a suspension of the service has restarted this timeout. The peer's next heartbeat
-	// clears it.
+	// restartedForPause is true if this timeout was restarted because the service's process had been frozen. The peer's
+	// next heartbeat clears it.
 	restartedForPause bool
 	clock             clock
 	work              workHistory
@@ -49,8 +49,8 @@ func (s *sighting) arrive(now time.Time, overBus bool) {
 	s.restartedForPause = false
 }
 
-// isNewest reports whether a heartbeat was sent after the one that is kept, by the sender's timestamps. An older
-// timestamp is accepted once the sender's clock has proved to be set back.
+// isNewest reports whether a heartbeat is newer than the peer's previous ones, by the sender's timestamps. If the
+// sender's clock has been set back, an older timestamp counts as the newest too.
 func (s *sighting) isNewest(now, stamp time.Time, timeout time.Duration) bool {
 	if stamp.IsZero() || !s.stamped || !stamp.Before(s.beat.Timestamp) {
 		return true
@@ -58,8 +58,8 @@ func (s *sighting) isNewest(now, stamp time.Time, timeout time.Duration) bool {
 	return s.beat.Timestamp.Sub(stamp) > timeout && s.clock.confirmStep(stampedBeat{now, stamp}, timeout)
 }
 
-// storeBeat keeps a heartbeat's content as the newest. It reports whether the peer has made progress since the previous
-// one.
+// storeBeat records a heartbeat as the peer's most recent one. It reports whether the peer has made progress since the
+// previous heartbeat.
 func (s *sighting) storeBeat(now time.Time, hb *model.Heartbeat) (progressed bool) {
 	progressed = !s.beat.HasProgress || s.beat.InFlightCount == 0 || s.beat.Progress != hb.Progress
 	s.beat = Beat{
@@ -88,7 +88,7 @@ func (s *sighting) senderClock() model.Clock {
 type workHistory struct {
 	// everWorked is true if any heartbeat has listed a subscription or work in flight.
 	everWorked bool
-	// idleSince is the time since which the peer has had subscriptions, but nothing to do for them.
+	// idleSince is when the peer became idle. An idle peer has subscriptions, but no work in flight.
 	idleSince time.Time
 	// busyAt is when the peer last reported work in flight or a pending subscription.
 	busyAt time.Time

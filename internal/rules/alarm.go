@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// updateAlarm records whether the subscription is served. It emits subscription.unserved after alert_after without
-// service, and subscription.served when that ends.
+// updateAlarm emits subscription.unserved once the subscription has not run for alert_after. It emits
+// subscription.served when the subscription runs again.
 func (o *ownership) updateAlarm(events *batch) {
 	served := o.Phase == model.PhaseServing
 	starting := o.Phase == model.PhaseStarting
@@ -28,8 +28,8 @@ func (o *ownership) updateAlarm(events *batch) {
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
 		patience := o.workload.AlertAfter
-		// Give a starting subscription more time before subscription.unserved is emitted. Measure from the start of the
-		// outage, because a subscription that keeps restarting must still cause the event.
+		// While the subscription is starting, wait for start_within if that is longer than alert_after. Count from when
+		// it went down, and not from its latest start. Otherwise a crash loop would never raise the alarm.
 		if starting {
 			patience = max(patience, o.workload.StartWithin)
 		}
@@ -92,8 +92,8 @@ func (b *batch) add(x *state.Placement, kind model.EventType, reason string) {
 	}})
 }
 
-// This method emits the batched events, oldest first. It leaves the newest keep events in the batch, so that more
-// subscriptions can be added to them.
+// This method emits the batched events, oldest first. The parameter keep says how many of the newest events stay in the
+// batch, where they can still grow.
 func (b *batch) emit(d *state.Draft, keep int) {
 	for len(*b) > keep {
 		oldest := (*b)[0]

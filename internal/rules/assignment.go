@@ -79,7 +79,7 @@ func emitAssignment(d *state.Draft, a *state.Assignment, t model.EventType) {
 	})
 }
 
-// completeAssignments ends each assignment of a healthy peer that now serves all its subscriptions.
+// completeAssignments ends each of a healthy peer's assignments once the peer serves all the assigned subscriptions.
 func completeAssignments(d *state.Draft, p *state.Peer) {
 	if p.Status != model.StatusHealthy {
 		return

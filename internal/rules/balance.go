@@ -8,8 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// balance moves one subscription from a group's most loaded worker to a worker with at least two fewer. It does nothing
-// if workers have recently joined or left, or if a tenth of the subscriptions are already starting or stopping.
+// balance moves one subscription from a group's most loaded worker to a worker with at least two subscriptions fewer.
+// It does nothing if workers have recently joined or left. It also does nothing while a tenth of the subscriptions are
+// starting or stopping.
 func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool) {
 	f := d.Fleets.Get(group)
 	if f == nil || d.Now.Before(settledAt(f)) {

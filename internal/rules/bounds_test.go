@@ -42,7 +42,7 @@ func TestWithhold_StoresRepeatedOrphanEventOnce(t *testing.T) {
 	assert.Zero(t, w.draft.Withheld.Len())
 }
 
-func TestByteBudgetBoundsJournalQueueAndLog(t *testing.T) {
+func TestByteBudget_LimitsJournalAndWebhookMemory(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"*"}})
 	w.rules.Sending.Queue, w.rules.Sending.Log = 1000, 1000
@@ -78,7 +78,7 @@ func TestForget_BoundsTheSizeOfTheHistory(t *testing.T) {
 	assert.Equal(t, 50, w.draft.Assignments.Len())
 }
 
-func TestClaimAssignAndAdmitNameTheirLimits(t *testing.T) {
+func TestLimits_ErrorsNameTheExceededLimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 0)
@@ -101,7 +101,7 @@ func TestClaimAssignAndAdmitNameTheirLimits(t *testing.T) {
 	}, refusals)
 }
 
-func TestProposeTakesTheOldestAndCountsTheRest(t *testing.T) {
+func TestPropose_PlansOldestOrphansAndCountsTheRest(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	for _, id := range []string{"z", "a"} {

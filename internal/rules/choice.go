@@ -15,22 +15,23 @@ import (
 // rollouts, and subscriptions that may crash their owners: see the fields of rank. The choice moves no other
 // subscription. Rebalancing evens out the loads later: see balance.go.
 //
-// The choice does not rank all workers. Workers with the same version and the same can_serve list are equivalent, and
-// an index sorts them by load. Among equivalent workers, the least loaded one wins, unless the subscription has failed
-// before. So it is enough to rank the first two of them, or the first hundred after crashes.
+// For speed, the choice ranks only a few workers. Workers with the same version and the same can_serve list are
+// equivalent, and an index sorts them by load. Only the least loaded ones of each such set are ranked: see
+// usualCandidates and suspectCandidates.
 
-// rank says how well a worker suits a subscription. The fields are compared in order, and false or less is better.
+// rank says how well a worker suits a subscription. The fields are compared in order. False beats true, and a lower
+// number beats a higher one.
 type rank struct {
 	// avoided is true if the subscription has failed to start or to stop on this worker.
 	avoided bool
-	// crashedOnVersion is true if, during a rollout, the subscription has recently crashed on a worker with this
-	// worker's software version.
+	// crashedOnVersion is true if the subscription has recently crashed the software version that this worker runs. It
+	// is set only during a rollout.
 	crashedOnVersion bool
-	// passedOver is true if, during a rollout, the worker runs an outgoing software version, or already has twice its
-	// fair share of subscriptions. The version of the last worker to join counts as the incoming one.
+	// passedOver is set only during a rollout. It is true if the worker runs an old software version, or already has
+	// twice the average load. The new version is that of the worker that joined last.
 	passedOver bool
-	// The field suspects is 0 unless the subscription has had several owners crash. It then counts the other such
-	// subscriptions on this worker. Keeping them apart shows which one causes the crashes.
+	// A subscription is a suspect if several of its owners have crashed. When a suspect is placed, this field counts
+	// the other suspects on the worker. Spreading suspects over workers reveals which one causes the crashes.
 	suspects int
 	// load counts the worker's subscriptions.
 	load int
@@ -57,8 +58,8 @@ func falseFirst(a, b bool) int {
 }
 
 const (
-	// usualCandidates is how many of the least loaded workers are compared. One would not be enough, because the
-	// subscription may have failed on that worker.
+	// usualCandidates is how many equivalent workers are ranked, starting with the least loaded. It is two, because the
+	// subscription may have failed on the first one.
 	usualCandidates = 2
 	// suspectCandidates is how many equivalent workers are ranked if the subscription has crashed several owners.
 	suspectCandidates = 100
@@ -124,8 +125,9 @@ func (r *Rules) bestWorker(
 	return best
 }
 
-// fits reports whether a worker can take a subscription now. The worker must be able to serve it and have free
-// capacity. The additional name must also fit into the worker's heartbeats.
+// fits reports whether a worker can take a subscription now. The worker must list it in can_serve, must not have
+// refused it, and must have free capacity. The worker's subscription list must also stay within the size limits of a
+// heartbeat.
 func (r *Rules) fits(s *state.State, p *state.Peer, x *state.Placement) bool {
 	if !p.Eligible() || !s.Offers.Has(p.Group, p.Worker.OfferID, x.Subscription) {
 		return false

@@ -50,7 +50,7 @@ func (r *Rules) Claim(
 		ClaimedAt: d.Now.UTC(), Ready: ready(d, k),
 	}
 	if old != nil {
-		// One ledger entry can have several claims on the same subscription.
+		// The token must grow even if the previous claim was made and released within this same ledger entry.
 		c.Token = max(c.Token, old.Token+1)
 	}
 	if x := d.Placements.Get(on); x != nil {
@@ -191,8 +191,8 @@ func unresolvedOwner(d *state.Draft, k model.SubscriptionKey) *state.Peer {
 	return p
 }
 
-// expireClaim ends a claim whose holder has left. It emits orphan.detected again, because the last event that other
-// workers saw was orphan.claimed.
+// expireClaim ends a claim whose holder has left. It emits orphan.detected again, so that other workers know that they
+// can claim the orphan now.
 func expireClaim(d *state.Draft, c *state.Claim) {
 	endClaim(d, c, model.ClaimExpired)
 	p := unresolvedOwner(d, model.SubscriptionKey{Group: c.Group, Subscription: c.Subscription})
@@ -205,8 +205,8 @@ func expireClaim(d *state.Draft, c *state.Claim) {
 	}
 }
 
-// expireClaims ends the claims of peers that never sent a heartbeat. To announce the unserved subscription as an
-// orphan, it may first record the claimant as a stale peer.
+// expireClaims ends the claims whose holders never sent a heartbeat. An unknown holder is first recorded as a stale
+// peer, so that its subscription becomes an orphan and raises an alarm.
 func (r *Rules) expireClaims(d *state.Draft) {
 	for c := range state.WhileRoom(d, d.Claims.Expired(d.Now)) {
 		p := &state.Peer{Group: c.Group, ID: c.Holder, FirstSeen: c.ClaimedAt, Status: model.StatusUnknown}

@@ -9,7 +9,7 @@ import (
 )
 
 // The record is encoded whole, which allocates a few times for each orphan. Rebuilding its indexes takes 70 each.
-func TestTakeOver_IndexesOnlyTheOrphanThatWasTaken(t *testing.T) {
+func TestTakeOver_ReindexesOnlyTheResolvedOrphan(t *testing.T) {
 	const orphans, taken = 1000, 20
 	w := newWorld(t, start, time.Hour)
 	subs := make([]string, orphans)

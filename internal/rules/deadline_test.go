@@ -13,7 +13,7 @@ import (
 
 func newYear(year int) time.Time { return time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC) }
 
-func TestShutdown_NoDrainEndsLaterThanMaxDrainFromNow(t *testing.T) {
+func TestShutdown_CapsTheDeadlineAtMaxDrain(t *testing.T) {
 	t.Parallel()
 	const most = time.Hour
 	latest, lastSecond := start.Add(most), newYear(10000).Add(-time.Second)

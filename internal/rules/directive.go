@@ -42,8 +42,8 @@ func WithdrawDirective(d *state.Draft, k model.DirectiveKey) error {
 	return nil
 }
 
-// endDirective deletes an operator's request to a peer, and emits why it ended. It emits nothing if the peer has obeyed
-// or restarted, because other events report that.
+// endDirective deletes an operator's request to a peer, and emits an event with the reason. It emits nothing if the
+// peer has obeyed or restarted, because other events report that.
 func endDirective(d *state.Draft, ask *state.Directive, how model.DirectiveState) {
 	d.EndDirective(ask.Name())
 	if how != model.DirectiveAnswered {
@@ -59,8 +59,8 @@ func emitDirective(d *state.Draft, ask *state.Directive, t model.EventType, reas
 	d.Emit(t, data)
 }
 
-// endAnsweredDirectives deletes an operator's open requests to a peer once that peer drains, restarts or is removed. p
-// is nil after a removal.
+// endAnsweredDirectives deletes the drain requests that operators have sent to a peer, once the peer drains, restarts
+// or is removed. p is nil if the peer was removed.
 func endAnsweredDirectives(d *state.Draft, name string, p *state.Peer) {
 	// The loop deletes records, so it iterates over a copy.
 	for _, ask := range maps.Collect(d.Directives.All(state.Parts(name)...)) {

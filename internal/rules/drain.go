@@ -10,13 +10,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A peer has one of four statuses. state.Peer and state.Drain have the invariants of their fields.
+// This table shows how a peer's status changes. The invariants are documented on state.Peer and state.Drain.
 //
 //	from         to           when                                                         event
 //	-----------  -----------  -----------------------------------------------------------  ---------------
 //	(no record)  healthy      a heartbeat arrives                                          peer.joined
 //	healthy      stale        no heartbeat arrives for the group's timeout                 peer.stale
-//	healthy      stale        its held heartbeat breaks, and it does not reconnect         peer.stale
+//	healthy      stale        its long poll disconnects, and it does not reconnect         peer.stale
 //	(no record)  stale        it claimed a subscription, and sent no heartbeat in time     peer.stale
 //	stale        healthy      a heartbeat arrives                                          peer.recovered
 //	any          draining     a notification begins a new drain: see shutdown.go           peer.draining
@@ -24,7 +24,7 @@ import (
 //	terminated   (same)       a final or late notification of the same process is merged   none
 //	draining     healthy      an operator cancels the drain                                peer.recovered
 //	draining     terminated   the deadline passes, or the peer reports that no work is     peer.terminated
-//	                          left, or the heartbeats of a placed worker time out
+//	                          left, or a peer that sends can_serve times out
 //	draining     healthy      another process sends a heartbeat under the same id          peer.rejoined
 //	terminated   healthy      a new process appears, or the old one keeps running          peer.rejoined
 //	any          (no record)  an operator, the retention time or a limit removes the peer  peer.removed
@@ -32,7 +32,7 @@ import (
 // A terminated peer may still work. The next owners of its subscriptions wait until WorkFinished is set:
 //
 //	work finished   the peer reported that no work is left, or its heartbeats timed out
-//	overdue         a heartbeat after the deadline reports work in flight or pending, or subscriptions without a count
+//	overdue         a heartbeat after the deadline shows that the peer is still working
 //	end uncertain   neither applies, as just after the deadline, or if a finished peer reports work again
 
 // shortenEndlessDrains repairs records from an old release, which accepted any deadline. It shortens only drains that
@@ -105,7 +105,8 @@ func idle(hb *model.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptio
 // with work that arrives later is probably from a new process.
 const inTransit = time.Second
 
-// heartbeatInDrain applies a heartbeat from a peer that stays draining or terminated.
+// heartbeatInDrain applies a heartbeat from a draining or terminated peer. The caller has checked that the heartbeat
+// does not make the peer healthy again.
 func (r *Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) {
 	over := p.Status == model.StatusTerminated
 	if seen.Newest && idle(hb) && (over || seen.Worked) && p.Drain.FinishedAt.IsZero() {
@@ -127,7 +128,7 @@ func (r *Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.H
 }
 
 // begunInDrain returns the subscriptions that a draining peer reports for the first time. The peer may have started
-// them just as its shutdown began, so their next owners must wait for it too.
+// them just as its shutdown began. Their next owners must wait until this peer has stopped them.
 func begunInDrain(old, p *state.Peer) []string {
 	if !p.Drain.FinishedAt.IsZero() {
 		return nil
@@ -152,9 +153,9 @@ func isAnother(drain *state.Drain, hb *model.Heartbeat) bool {
 	return hb.Incarnation != "" && hb.Incarnation != drain.Incarnation
 }
 
-// shouldRejoin reports whether a heartbeat makes a draining or terminated peer healthy again. That is so if a new
-// process sends it, or if the peer is still active some time after its drain ended. The second case covers a restart
-// that keeps its incarnation, such as a pod's UID.
+// shouldRejoin reports whether a heartbeat makes a draining or terminated peer healthy again. It does if the heartbeat
+// has a new incarnation. It also does if the peer is still active well after its drain ended, because a restarted
+// process can reuse its incarnation.
 func (r *Rules) shouldRejoin(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) bool {
 	if isAnother(p.Drain, hb) {
 		return true
@@ -163,7 +164,8 @@ func (r *Rules) shouldRejoin(d *state.Draft, p *state.Peer, hb *model.Heartbeat,
 		return false
 	}
 	third := r.Timeout(p.Group) / 3
-	// A spare worker never reports work. It rejoins if it is still sending heartbeats some time after its drain ended.
+	// An idle peer becomes healthy again if it is still sending heartbeats well after its drain ended. A standby worker
+	// is always idle, so the rules cannot wait for it to report work.
 	if !busy(hb) {
 		outlivedFinish := p.Drain.Final && d.Now.Sub(p.Drain.FinishedAt) >= r.Timeout(p.Group)
 		outlivedNotice := p.Drain.Unconfirmed && len(p.Serves) == 0 && d.Now.Sub(p.Drain.Deadline) >= third

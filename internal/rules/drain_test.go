@@ -82,7 +82,7 @@ func TestHeartbeat_OverduePeerHasNoEstimatedEnd(t *testing.T) {
 	assert.Zero(t, w.rules.NotBefore(&w.draft.State, w.claimOn("s")))
 }
 
-func TestCancel_UndoesARunningDrainOnly(t *testing.T) {
+func TestCancel_FailsOnceTheDrainHasEnded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	cancel := func(id string) error {

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// dropRoom limits how many orphans and dropped subscriptions one peer's record can have, so that it fits into one
-// ledger entry.
+// dropRoom is the space left in a peer's record for more orphans and dropped subscriptions. The record must stay small
+// enough for one ledger entry.
 type dropRoom struct{ names, bytes int }
 
 func roomIn(p *state.Peer) *dropRoom {
@@ -61,8 +61,9 @@ func addDrops(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 	}
 }
 
-// dropUnreported handles the subscriptions that a healthy peer has stopped reporting. Unless another peer reports them,
-// they become orphans after one timeout. There is no wait for those that had already been taken over from this peer.
+// dropUnreported records the subscriptions that a healthy peer has stopped reporting. They become orphans if no other
+// peer reports them within one heartbeat timeout. If the peer had already lost a subscription to another peer, that
+// check happens at once.
 func (r *Rules) dropUnreported(d *state.Draft, old, p *state.Peer) {
 	gone := without(old.Serves, p.Serves)
 	own := without(gone, slices.Collect(maps.Keys(old.YieldRanks)))
@@ -70,8 +71,8 @@ func (r *Rules) dropUnreported(d *state.Draft, old, p *state.Peer) {
 	addDrops(d, p, without(gone, own), d.Now)
 }
 
-// dropClaimed handles the subscriptions that a departing peer had claimed, but never started. It schedules them to
-// become orphans at the given time.
+// dropClaimed schedules orphans for the subscriptions that a departing peer had claimed, but never started. They open
+// at the given time.
 func dropClaimed(d *state.Draft, p *state.Peer, due time.Time) {
 	var subs []string
 	for name := range d.Claims.OwnedBy(p.Group, p.ID) {

@@ -22,7 +22,7 @@ func (w *world) causes() map[string]model.Status {
 	return all
 }
 
-func TestOpenDrops_ADropBecomesAnOrphanAfterOneTimeout(t *testing.T) {
+func TestOpenDrops_OrphansASubscriptionAfterOneTimeout(t *testing.T) {
 	t.Parallel()
 	detected := []string{"orphan.detected a [u]"}
 	for _, incarnation := range []string{"one", "two"} {
@@ -52,7 +52,7 @@ func TestOpenDrops_NoOrphanIfAnotherPeerStartsInTime(t *testing.T) {
 	}
 }
 
-func TestOpenDrops_ADropWaitsWhileThePeerIsStillStopping(t *testing.T) {
+func TestOpenDrops_WaitsWhileThePeerIsStopping(t *testing.T) {
 	t.Parallel()
 	w, stopping := newWorld(t, start, timeout), heartbeatOf(1)
 	stopping.Pending, stopping.HasPending = []string{"s", "starting"}, true
@@ -62,7 +62,7 @@ func TestOpenDrops_ADropWaitsWhileThePeerIsStillStopping(t *testing.T) {
 	assert.Empty(t, w.peer("a").Drops)
 }
 
-func TestOpenDrops_ADroppedOrphanEndsLikeAnyOther(t *testing.T) {
+func TestOpenDrops_OrphanIsResolvedLikeAnyOther(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "kept", "back", "taken", "dismissed", "open")
@@ -98,7 +98,7 @@ func TestHeartbeat_RestartWithShorterListKeepsOtherOrphans(t *testing.T) {
 	assert.True(t, w.claimOn("u").Ready)
 }
 
-func TestDropClaimed_DropsAClaimThatNeverStarted(t *testing.T) {
+func TestDropClaimed_OrphansAnUnstartedClaim(t *testing.T) {
 	t.Parallel()
 	for name, then := range map[string]func(*world){
 		"never heard": func(w *world) { w.status(timeout, "b") },
@@ -121,7 +121,7 @@ func TestDropClaimed_DropsAClaimThatNeverStarted(t *testing.T) {
 	}
 }
 
-func TestExpireClaimAnnouncesItsOrphanAgain(t *testing.T) {
+func TestExpireClaim_EmitsOrphanDetectedAgain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")
@@ -132,7 +132,7 @@ func TestExpireClaimAnnouncesItsOrphanAgain(t *testing.T) {
 	assert.Len(t, w.causes(), 1)
 }
 
-func TestShutdown_ANotificationWithAnEmptyListDropsNothing(t *testing.T) {
+func TestShutdown_EmptyListDropsNoSubscription(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "retired")
@@ -142,7 +142,7 @@ func TestShutdown_ANotificationWithAnEmptyListDropsNothing(t *testing.T) {
 	assert.Empty(t, w.status(2*w.rules.PeerRetention, "a"), "the peer is forgotten")
 }
 
-func TestDropsOfAPeerThatKeepsRenamingFitIntoAnEntry(t *testing.T) {
+func TestAddDrops_RecordStaysSmallIfNamesKeepChanging(t *testing.T) {
 	t.Parallel()
 	w, rnd, limits := newWorld(t, start, timeout), rand.New(rand.NewPCG(1, 0)), model.DefaultLimits()
 	for round := range 4 {

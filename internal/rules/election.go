@@ -40,16 +40,17 @@ func (r *Rules) Acquire(
 	return e, true, nil
 }
 
-// roomForElection reports whether a group may create another election. All groups together may have MaxElections.
-// Beyond that, a group with very few elections may still add some, so that one group cannot block the others.
+// roomForElection reports whether a group may create another election. The limit is MaxElections for all groups
+// together. A group that uses less than 1% of the limit may exceed it, up to twice the total. So one group cannot lock
+// out the others.
 func (r *Rules) roomForElection(d *state.Draft, group string) bool {
 	all := d.Elections.Len()
 	return all < r.MaxElections || all < 2*r.MaxElections && d.Elections.Select(group).Len < r.MaxElections/100
 }
 
-// ElectionOf returns the key of the election that a request refers to. That is the request's own key, with one
-// exception. The first release stored some elections in the default group, and those keep that key until their leader
-// resigns or expires.
+// ElectionOf returns the key under which the requested election is stored. Usually that is k. The first version of
+// coordsvc stored some elections in the default group instead. Such an election stays there until its leader resigns or
+// its lease expires.
 func ElectionOf(s *state.State, k model.ElectionKey, identity string, epoch uint64) model.ElectionKey {
 	own := s.Elections.Get(state.Name(k.Group, k.Name))
 	old := s.Elections.Get(state.Name(model.DefaultGroup, k.Name))
@@ -61,7 +62,8 @@ func ElectionOf(s *state.State, k model.ElectionKey, identity string, epoch uint
 	return k
 }
 
-// CheckHolder returns the election if identity leads it under epoch. Otherwise the error says who does.
+// CheckHolder returns the election if the given identity leads it with the given epoch. Otherwise it returns an error
+// that names the leader.
 func CheckHolder(s *state.State, k model.ElectionKey, identity string, epoch uint64) (*state.Election, error) {
 	e := s.Elections.Get(state.Name(k.Group, k.Name))
 	switch {
@@ -75,8 +77,8 @@ func CheckHolder(s *state.State, k model.ElectionKey, identity string, epoch uin
 	return e, nil
 }
 
-// Resign ends the leader's term at its request. renewed is the time of its last renewal. An epoch of 0 matches any term
-// of the identity. Repeating the call changes nothing.
+// Resign ends a worker's leadership of an election, at the worker's request. An epoch of 0 means the worker's current
+// epoch. Pass the time of the lease's last renewal as renewed. The call is idempotent.
 func Resign(
 	d *state.Draft, k model.ElectionKey, identity string, epoch uint64, renewed time.Time,
 ) (*state.Election, error) {
@@ -93,8 +95,8 @@ func Resign(
 	return endElection(d, e, model.ElectionReleased, renewed), nil
 }
 
-// ExpireElection ends the term of a leader that did not renew its lease in time. renewed is the time of its last
-// renewal.
+// ExpireElection ends the leadership of a worker that did not renew its lease in time. Pass the time of the lease's
+// last renewal as renewed.
 func ExpireElection(d *state.Draft, name string, renewed time.Time) {
 	if e := d.Elections.Get(name); e.Active() {
 		endElection(d, e, model.ElectionExpired, renewed)

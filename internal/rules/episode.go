@@ -8,13 +8,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// An orphan is in one of three states. state.Orphan and state.Episode have the invariants of their fields.
-// The API calls the state delayed "held".
+// This table shows how an orphan's state changes. The invariants are documented on state.Orphan and state.Episode.
+// In the API, a delayed orphan has the state "held".
 //
 //	from         to        when                                                        event
 //	-----------  --------  ----------------------------------------------------------  ----------------
-//	(none)       open      its peer drains, turns stale, or has stopped reporting it   orphan.detected
-//	(none)       delayed   its peer turns stale while it flaps, or in mass staleness   none
+//	(none)       open      its peer drains, turns stale, or drops the subscription     orphan.detected
+//	(none)       delayed   its peer turns stale: flapping, or with half of its group   none
 //	(none)       resolved  its peer leaves, but another healthy peer serves it         none
 //	delayed      open      the delay ends, or its peer announces a shutdown            orphan.detected
 //	open         (same)    a peer claims it                                            orphan.claimed
@@ -22,6 +22,8 @@ import (
 //	open         (same)    its draining peer terminates                                orphan.escalated
 //	open         resolved  one of the resolutions below applies                        orphan.resolved
 //	delayed      resolved  one of the resolutions below applies                        none
+//
+// A resolved orphan has one of these resolutions:
 //
 //	taken_over   another healthy peer reports the subscription
 //	recovered    its own peer is healthy again, and reports the subscription
@@ -44,8 +46,8 @@ func (r *Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, eve
 	if p.Episode != nil {
 		a = clone(p.Episode)
 	}
-	// The peer's current Episode has only subscriptions that it dropped while healthy. Start a new one that includes
-	// them.
+	// The peer is leaving, but its episode began earlier, when it dropped subscriptions while healthy. Begin a new
+	// episode for the departure, and carry the existing orphans over.
 	if a.Cause == model.CauseDropped {
 		a.Number = p.EpisodeCount + 1
 		a.Cause = ""
@@ -66,7 +68,7 @@ func (r *Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, eve
 	p.Episode = a
 	found := addOrphans(d, p, p.Serves)
 	dropClaimed(d, p, later(d.Now, a.DelayedUntil))
-	// If a stale peer has now announced its shutdown, its delayed orphans need not wait any longer.
+	// Once the peer's orphans are no longer delayed, open them. That happens when a stale peer announces its shutdown.
 	if !isDelayed(d, p) {
 		for o := range a.Open() {
 			if o.State == model.OrphanDelayed {
@@ -85,8 +87,8 @@ func (r *Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, eve
 	}
 }
 
-// reviseEpisode updates the record of the subscriptions that a draining peer is leaving behind. It copies the drain's
-// current deadline, and adds the given subscriptions.
+// reviseEpisode updates the episode of a draining peer. It copies the drain's current deadline, and adds orphans for
+// the given subscriptions.
 func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	p.Episode = clone(p.Episode)
 	p.Episode.Intent = p.Drain.Intent
@@ -98,8 +100,8 @@ func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	}
 }
 
-// addOrphans creates an orphan for each given subscription, unless the peer already has one. It reports whether the
-// caller must emit orphan.detected.
+// addOrphans creates an orphan for each given subscription that has none in the peer's episode yet. It reports whether
+// the caller must emit orphan.detected.
 func addOrphans(d *state.Draft, p *state.Peer, subs []string) (found bool) {
 	for _, sub := range subs {
 		if o := p.Episode.Find(sub); o != nil && (!o.Dropped || o.State != model.OrphanResolved) {
@@ -139,8 +141,8 @@ func clone(a *state.Episode) *state.Episode {
 	return &c
 }
 
-// orphanedSubscriptions returns the subscriptions that a peer left behind when it departed. If a state is given, it
-// returns only those whose orphans are in that state.
+// orphanedSubscriptions returns the subscriptions that were orphaned by a peer's departure. The second argument filters
+// them by the orphan's state, and "" matches any state.
 func orphanedSubscriptions(a *state.Episode, in model.OrphanState) (subs []string) {
 	for i := range a.Orphans {
 		if o := &a.Orphans[i]; a.CauseOf(o) == a.Cause && (in == "" || o.State == in) {
@@ -180,16 +182,16 @@ func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 	return data
 }
 
-// An orphan event lists the peers that already serve each subscription. These constants limit that list: for one
-// subscription, for all of them, and in bytes.
+// An orphan event lists the peers that already serve each subscription. These are the limits: the peers for one
+// subscription, the peers in the whole event, and the total bytes of their ids.
 const (
 	maxNamed      = 20
 	maxNamedInAll = 200
 	maxNamedBytes = 32 << 10
 )
 
-// servingIDs returns the instance ids of up to 20 healthy peers that serve a subscription. One peer can be excluded by
-// its name.
+// servingIDs returns the instance ids of up to 20 healthy peers that serve a subscription. The peer with the given name
+// is ignored.
 func servingIDs(d *state.Draft, group, sub, except string) (ids []string) {
 	for name := range d.Peers.ServedBy(group, sub) {
 		if name != except {
@@ -202,8 +204,8 @@ func servingIDs(d *state.Draft, group, sub, except string) (ids []string) {
 	return ids
 }
 
-// makeHealthy changes a peer's status to healthy, and emits the event. The orphans that it reports again are resolved
-// as recovered.
+// makeHealthy changes a peer's status to healthy, and emits the given event. If the peer serves an orphaned
+// subscription again, the orphan is resolved as recovered.
 func (r *Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType) {
 	from := p.Status
 	p.Status = model.StatusHealthy

@@ -50,10 +50,9 @@ func forgetFailures(x *state.Placement) {
 	x.Failure = ""
 }
 
-// countLoss records that the owner crashed. After repeated crashes, it keeps the subscription from all workers for a
-// while.
+// countLoss records that the owner crashed. After repeated crashes, it puts the subscription on hold for a while.
 func (o *ownership) countLoss(p *state.Peer) {
-	// A worker that was already dead when it got the subscription cannot have crashed because of it.
+	// Do not blame the subscription if the worker had died before the subscription was given to it.
 	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
 		return
 	}

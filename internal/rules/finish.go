@@ -15,8 +15,8 @@ func provesFinished(p *state.Peer, n *model.Shutdown, drain *state.Drain) bool {
 	if drain.Unconfirmed && !p.Gone() && len(p.Earlier) > 0 {
 		return false // the notification may be from the previous process
 	}
-	// Older workers cannot set the flag "finished". They send a heartbeat without subscriptions, and then a
-	// notification with a drain timeout of 0.
+	// Older clients have no "finished" field. Treat them as finished if they send a heartbeat without subscriptions,
+	// and then a notification with a drain timeout of 0.
 	emptied := !p.Gone() && len(p.Serves) == 0 && len(p.Drops) > 0 && n.InFlightCount == 0
 	return n.Finished || emptied && n.HasDrainTimeout && n.DrainTimeout == 0
 }
@@ -32,14 +32,15 @@ func markFinished(d *state.Draft, p *state.Peer) {
 	addDrops(d, p, forgetDrops(p, func(state.Drop) bool { return true }), d.Now)
 }
 
-// followsFinished reports whether a shutdown notification comes from a process that has already finished. Such a
-// notification must not start a second drain, which would delay the next owner.
+// followsFinished reports whether a shutdown notification arrives after the same process has already reported the end
+// of its work. Such a notification must not start a second drain, which would delay the next owner.
 func (r *Rules) followsFinished(d *state.Draft, p *state.Peer, n *model.Shutdown) bool {
 	done := p.Drain.FinishedAt
 	return !done.IsZero() && len(p.Reported) == 0 && (n.Incarnation != "" || d.Now.Sub(done) < r.Timeout(p.Group))
 }
 
-// mergeFinal merges a process's last shutdown notification into its drain. The deadline stays as it was announced.
+// mergeFinal merges a process's final shutdown notification into its running drain. The drain keeps its original
+// deadline.
 func mergeFinal(live, last *state.Drain) *state.Drain {
 	drain := *live
 	drain.Intent = mergeDrains(live, last).Intent
@@ -49,7 +50,8 @@ func mergeFinal(live, last *state.Drain) *state.Drain {
 	return &drain
 }
 
-// predates reports whether a notification without an incarnation was sent before the peer's process started.
+// predates reports whether a shutdown notification was sent before the peer's current process started. It is always
+// false if the notification has an incarnation, because that already identifies the process.
 func predates(p *state.Peer, n *model.Shutdown, clock model.Clock) bool {
 	sent := n.ReceivedAt
 	if !n.InitiatedAt.IsZero() {

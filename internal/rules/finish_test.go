@@ -82,7 +82,7 @@ func TestShutdown_ZeroTimeoutAfterEmptyHeartbeatFinishesTheDrain(t *testing.T) {
 	assert.True(t, w.mayBegin("s"))
 }
 
-func TestHandsOver_PendingHandsOverOneSubscriptionAtATime(t *testing.T) {
+func TestHandsOver_FreesEachSubscriptionAsItStops(t *testing.T) {
 	t.Parallel()
 	for _, uses := range []bool{true, false} {
 		w := newWorld(t, start, timeout)
@@ -105,7 +105,7 @@ func TestHandsOver_PendingHandsOverOneSubscriptionAtATime(t *testing.T) {
 	}
 }
 
-func TestRejoins_IfTheProcessOutlivesItsNotification(t *testing.T) {
+func TestShouldRejoin_IfTheProcessKeepsRunningAfterItsDrain(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		notification model.Shutdown
@@ -159,7 +159,7 @@ func TestPredates_IgnoresNotificationFromBeforeTheStart(t *testing.T) {
 	}
 }
 
-func TestRejoinsWithoutWork(t *testing.T) {
+func TestShouldRejoin_IdleWorkerRejoins(t *testing.T) {
 	t.Parallel()
 	for after, n := range map[time.Duration]model.Shutdown{
 		timeout: {Incarnation: "one", Finished: true}, timeout / 3: {Incarnation: "one", OnBehalf: true},
@@ -184,7 +184,7 @@ func TestHeartbeat_WorkAfterFinishedDelaysNewClaims(t *testing.T) {
 	})
 }
 
-func TestShutdown_FinishedWithoutIncarnationHandsNothingOverRightAfterARestart(t *testing.T) {
+func TestShutdown_DistrustsAnonymousFinishAfterARestart(t *testing.T) {
 	t.Parallel()
 	w, hb := newWorld(t, start, timeout), heartbeatOf(1, "s")
 	w.beat(hb)

@@ -25,8 +25,8 @@ const (
 	gatherAtMost = 10 * time.Second
 )
 
-// reconcileFleets applies the queued changes of fleets, and their deadlines. It returns false if the ledger entry is
-// full.
+// reconcileFleets updates each group's Fleet record after workers have joined or left, or after one of its waits has
+// ended. It also deletes unused can_serve lists. It returns false if the ledger entry is full.
 func reconcileFleets(d *state.Draft) (done bool) {
 	for !d.Full() {
 		c, found := d.PopFleetChange()
@@ -72,8 +72,8 @@ func changeFleet(d *state.Draft, c state.FleetChange) {
 	putFleet(d, f)
 }
 
-// putFleet stores a fleet with its next deadline. If the wait for more workers has ended, it queues the waiting
-// subscriptions.
+// putFleet stores a group's Fleet record, and schedules its next check. A new group first waits for more workers to
+// join. Once that wait is over, putFleet queues the group's subscriptions for placement.
 func putFleet(d *state.Draft, f state.Fleet) {
 	f.Due = settledAt(&f)
 	if !f.GatheringSince.IsZero() {

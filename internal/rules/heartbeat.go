@@ -37,8 +37,8 @@ func servedSubscriptions(p *state.Peer) []string {
 	return slices.Concat(p.Reported, without(p.Pending, p.Reported, starting))
 }
 
-// Heartbeat applies a heartbeat that may change the peer's record. alive is true if the peer sent one within its
-// timeout. It returns ErrLimit if there is no room for a new peer.
+// Heartbeat applies a heartbeat that may change the peer's record. Pass alive = true if the peer's heartbeat timeout
+// has not expired. It returns ErrLimit if there is no room for a new peer.
 func (r *Rules) Heartbeat(
 	d *state.Draft, hb *model.Heartbeat, alive bool, seen model.Seen,
 ) (model.Outcome, error) {
@@ -82,8 +82,8 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 		p.StartedAt = d.Now.UTC()
 		seen = model.Seen{Newest: true}
 	} else if hb.CanServe != nil && p.Worker != nil && uint64(hb.Follows) < p.Worker.SeenRevision {
-		// The worker has already reported a newer version of its list. So this heartbeat is out of order, whatever its
-		// timestamp says.
+		// The worker has already acknowledged a newer revision of its subscription list. So this heartbeat is out of
+		// order, whatever its timestamp says.
 		seen.Newest = false
 	}
 	r.applyReport(d, &p, hb, seen.Newest)
@@ -114,8 +114,8 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 	return outcome, nil
 }
 
-// applyReport copies a heartbeat's content into the peer's record. If newest is false, it keeps the content that the
-// record has.
+// applyReport updates the peer's record from a heartbeat. If the heartbeat arrived out of order, newest is false, and
+// its subscriptions and labels are ignored.
 func (r *Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, newest bool) {
 	p.LastSeen = d.Now.UTC()
 	if p.Incarnation == "" && hb.Incarnation != "" {
@@ -134,8 +134,9 @@ func (r *Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, 
 // maxEarlier is how many earlier incarnations are remembered.
 const maxEarlier = 8
 
-// isSuperseded reports whether a message comes from a process that a newer one has replaced, and must be ignored. Once
-// the newer process is dead, new messages with the old incarnation are accepted again, because process ids can repeat.
+// isSuperseded reports whether a message comes from an old process that a newer one has replaced. The caller ignores
+// such a message. After the newer process has died, fresh messages with the old incarnation are accepted again: a third
+// process may be reusing that incarnation.
 func isSuperseded(p *state.Peer, incarnation string, sent time.Time, alive bool) bool {
 	if !IsEarlierIncarnation(p, incarnation) {
 		return false
@@ -184,8 +185,8 @@ func supersede(p *state.Peer, incarnation string, sent time.Time) {
 	p.IDConflict = nil
 }
 
-// ExpirePeer handles a peer whose heartbeats have timed out. A healthy peer turns stale. A peer that was shutting down
-// is assumed to have stopped. The last parameter is the arrival of its last heartbeat.
+// ExpirePeer applies a heartbeat timeout. A healthy peer turns stale. A peer that was shutting down is assumed to have
+// stopped. The given time is when its last heartbeat arrived.
 func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	old := d.Peers.Get(name)
 	switch {

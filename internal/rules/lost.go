@@ -5,8 +5,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// rankReplaced finds the subscriptions that p reports although another peer has taken them over, and records them in
-// p.YieldRanks. The last parameter lists the subscriptions that p served before this heartbeat.
+// rankReplaced updates p.YieldRanks, which marks the subscriptions that p must give up because another peer has taken
+// them over. Pass in before the subscriptions that p served before this heartbeat.
 func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 	if r.Shared(p.Group) {
 		return
@@ -35,15 +35,15 @@ func (r *Rules) rankReplaced(d *state.Draft, p *state.Peer, before []string) {
 	}
 }
 
-// mustYield reports whether p must give up a subscription that another peer serves too. That is so if the other peer
-// took it over from p, if the other peer claimed it, or if p's own claim has ended.
+// mustYield decides a conflict in which p starts a subscription that another peer already serves. p must stop if it had
+// orphaned the subscription, or if either peer has claimed it.
 func mustYield(d *state.Draft, p, by *state.Peer, sub string) bool {
 	c := d.Claims.Get(state.Name(p.Group, sub))
 	return p.Episode.Find(sub) != nil || c != nil && (c.Holder == p.ID || c.Holder == by.ID)
 }
 
-// rightfulOwner returns the healthy peer that should keep a subscription if several report it, or nil if none does. One
-// instance id can be excluded.
+// rightfulOwner returns the healthy peer that should keep a subscription which several peers may be serving. It returns
+// nil if no healthy peer serves it. It ignores the peer whose id is except.
 func rightfulOwner(s *state.State, group, sub, except string) (best *state.Peer) {
 	for name := range s.Peers.ServedBy(group, sub) {
 		if p := s.Peers.Get(name); p.ID != except && (best == nil || p.YieldRanks[sub] < best.YieldRanks[sub]) {
@@ -82,8 +82,8 @@ func tokenOf(c *state.Claim, id string) uint64 {
 	return c.Token
 }
 
-// LostSubscriptions returns the subscriptions that a heartbeat reports although another process has taken them over. In
-// the usual case, where there are none, it takes constant time.
+// LostSubscriptions returns the subscriptions that a worker is still running, but that another process has taken over.
+// In the usual case, where there are none, it takes constant time.
 func (r *Rules) LostSubscriptions(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost []model.Loss) {
 	earlier := IsEarlierIncarnation(p, hb.Incarnation)
 	if p == nil || !earlier && !p.Gone() && len(p.YieldRanks) == 0 || r.Shared(p.Group) {

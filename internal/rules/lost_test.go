@@ -26,7 +26,7 @@ func paused(t *testing.T) *world {
 	return w
 }
 
-func TestLost_ListsTakenSubscriptionsWhileReported(t *testing.T) {
+func TestLostSubscriptions_ListedUntilThePeerStopsThem(t *testing.T) {
 	t.Parallel()
 	w := paused(t)
 	require.True(t, w.mayBegin("s"))
@@ -40,7 +40,7 @@ func TestLost_ListsTakenSubscriptionsWhileReported(t *testing.T) {
 	assert.Empty(t, w.peer("a").Drops)
 }
 
-func TestLostHasOneLoserWhenBothArePausedInTurn(t *testing.T) {
+func TestLostSubscriptions_OnlyOnePeerLosesAfterBothFroze(t *testing.T) {
 	t.Parallel()
 	w := paused(t)
 	w.lost("b", "s")
@@ -51,7 +51,7 @@ func TestLostHasOneLoserWhenBothArePausedInTurn(t *testing.T) {
 	assert.Empty(t, w.lost("a", "s"))
 }
 
-func TestLost_StopsAClaimantAfterTheOwnerRecovers(t *testing.T) {
+func TestLostSubscriptions_ClaimantLosesToARecoveredOwner(t *testing.T) {
 	t.Parallel()
 	w := paused(t)
 	require.True(t, w.mayBegin("s"))
@@ -59,7 +59,7 @@ func TestLost_StopsAClaimantAfterTheOwnerRecovers(t *testing.T) {
 	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "a"}}, w.lost("b", "s"))
 }
 
-func TestLost_IsReportedToAReplacedProcess(t *testing.T) {
+func TestLostSubscriptions_ReportedToAReplacedProcess(t *testing.T) {
 	t.Parallel()
 	w, next := paused(t), heartbeatOf(1, "s")
 	next.Incarnation = "two"
@@ -72,7 +72,7 @@ func TestLost_IsReportedToAReplacedProcess(t *testing.T) {
 	assert.Len(t, w.lost("a", "s", "u"), 1)
 }
 
-func TestLostIsEmptyInAPlainConflictAndInASharedGroup(t *testing.T) {
+func TestLostSubscriptions_EmptyWithoutATakeover(t *testing.T) {
 	t.Parallel()
 	w := paused(t)
 	for _, id := range []string{"b", "c", "b"} {
@@ -82,7 +82,7 @@ func TestLostIsEmptyInAPlainConflictAndInASharedGroup(t *testing.T) {
 	assert.Empty(t, w.lost("a", "s"))
 }
 
-func TestLostNamesAHolderThatIsDraining(t *testing.T) {
+func TestLostSubscriptions_NamesADrainingNewOwner(t *testing.T) {
 	t.Parallel()
 	w := paused(t)
 	w.lost("c", "s")

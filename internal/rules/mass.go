@@ -47,8 +47,8 @@ func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t model.EventType) {
 	})
 }
 
-// endMassStaleness deletes the expired StaleGroup records. For each group in which half of the peers had turned stale,
-// it emits group.mass_staleness_ended.
+// endMassStaleness deletes the StaleGroup records whose time window has ended. If a record had reached half of its
+// group, it emits group.mass_staleness_ended.
 func endMassStaleness(d *state.Draft) {
 	for w := range state.WhileRoom(d, d.StaleGroups.Expired(d.Now)) {
 		if !w.DelayedUntil.IsZero() {
@@ -68,7 +68,8 @@ func openDelayed(d *state.Draft) {
 		p := *old
 		p.Episode = clone(p.Episode)
 		for o := range p.Episode.Open() {
-			// If the peer has recovered meanwhile, mark the orphan as dropped. Otherwise the event below would omit it.
+			// The peer may be healthy again, but without this subscription. Set Dropped in that case, so that the event
+			// below includes the orphan.
 			if o.State == model.OrphanDelayed {
 				o.State = model.OrphanOpen
 				o.Dropped = !p.Gone()

@@ -107,7 +107,7 @@ func (m *naive) claim(sub, id string) error {
 }
 
 // The test applies random steps to three peers and four subscriptions. Three peers are too few for mass staleness.
-func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
+func TestRules_AgreeWithANaiveModel(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		rnd := rand.New(rand.NewPCG(seed, 0))

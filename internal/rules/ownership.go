@@ -10,31 +10,32 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A subscription that should run is in one of four phases. state.Placement has the invariants of its fields.
+// This table shows how a subscription's phase changes. The invariants are documented on state.Placement.
 //
 //	from       to         when
 //	---------  ---------  ------------------------------------------------------------------------------------
-//	free       starting   a worker is chosen, or the only worker that already runs it adopts it: see place
+//	free       starting   a worker is chosen, or a worker that is already running it becomes its owner
 //	starting   serving    the owner has seen the grant, and reports the subscription as running
 //	serving    starting   the owner no longer reports it
 //	starting   stopping   the start takes longer than start_within
 //	owned*     starting   the owner gets a new fencing token after a failover or a restore: see restore.go
 //	owned*     stopping   it needs such a token, but its owner is leaving or another peer runs it too
-//	owned*     stopping   the owner refuses it or is unfit, an operator pauses it, or balance moves it
-//	owned*     stopping   the owner drains, unless it needs a successor and no worker fits
+//	owned*     stopping   the owner refuses it or can no longer serve it, or it is paused or rebalanced
+//	owned*     stopping   the owner drains, and a successor is available or none is needed
 //	any        stopping   the owner is lost**, and may need time to stop by itself (when_cut_off: stop)
 //	owned*     free       the owner is lost**
 //	stopping   free       the owner has seen the revocation, and no longer reports the subscription
 //	stopping   free       the owner is lost** and StoppedBy has passed, or an operator forces the handover
 //	any        free       the workload turns placement off
-//	free       (deleted)  it is neither declared, offered nor paused, and its orphans need no record
+//	free       (deleted)  no workload declares it, no worker offers it, and it is not paused
 //
 //	*  owned: starting or serving
 //	** lost: it finished, turned stale, restarted, was removed, or no longer sends can_serve
 //
 // A subscription passes through free between two owners. So two workers never have it in their lists at once.
 
-// cutOffMargin is how much longer than its heartbeat timeout an unreachable worker may need to stop by itself.
+// cutOffMargin is extra time for a worker that has lost its connection to stop its subscriptions. It is added to the
+// heartbeat timeout.
 const cutOffMargin = 2 * time.Second
 
 // The type ownership applies the phase transitions to one subscription. Its methods change a copy of the record, which
@@ -49,8 +50,8 @@ type ownership struct {
 	wanted bool
 }
 
-// placementOf returns a subscription's placement. If it is declared or offered but has no record yet, placementOf
-// returns a new, free one. Otherwise it returns nil.
+// placementOf returns a subscription's stored placement. If there is none, but the subscription should run, it returns
+// a new placement without an owner. If the subscription is unknown, it returns nil.
 func placementOf(d *state.Draft, group, sub string) *state.Placement {
 	if x := d.Placements.Get(state.Name(group, sub)); x != nil || !d.Wanted(group, sub) {
 		return x
@@ -130,12 +131,12 @@ func (o *ownership) endWaits(events *batch) {
 	}
 }
 
-// retire handles a subscription that has no owner and should no longer run. If the subscription still has orphans to
-// resolve, it sets the field Retired, which keeps the record for now.
+// retire prepares the deletion of a subscription that has no owner and should no longer run. If its orphans must be
+// resolved first, the record is kept for now, and marked as Retired.
 func (o *ownership) retire(events *batch) {
 	o.Next = ""
-	// If the group has peers that pick their own subscriptions, one of them may still claim this one. Its orphans must
-	// then stay unresolved.
+	// A peer that picks its own subscriptions could still claim this subscription. So leave the orphans unresolved if
+	// the group has such peers.
 	if !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
 		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription)
 	}
@@ -159,8 +160,8 @@ func (o *ownership) checkOwner() {
 	reason, refuses := p.Worker.Refusals[o.Subscription]
 	switch {
 	case o.Phase == model.PhaseStopping:
-		// Trust the missing subscription only if the owner has seen the revocation. Before that, it might not even have
-		// seen the grant, and could still start.
+		// The owner counts as stopped only if it has seen the order to stop, and no longer reports the subscription. An
+		// owner that has not seen that order may be about to start.
 		if informed && !p.Runs(o.Subscription) {
 			if p.Gone() {
 				o.awaitReturn()
@@ -181,8 +182,8 @@ func (o *ownership) checkOwner() {
 	}
 }
 
-// followReport switches a subscription between starting and serving, according to its owner's newest heartbeat. The
-// first flag says that the owner has received the grant. The second says that it reports the subscription as running.
+// followReport switches a subscription between starting and serving, according to its owner's newest heartbeat. If
+// informed is true, the owner knows that it owns the subscription. If reported is true, the owner is running it.
 func (o *ownership) followReport(informed, reported bool) {
 	starting := o.Phase == model.PhaseStarting
 	serving := o.Phase == model.PhaseServing
@@ -198,8 +199,8 @@ func (o *ownership) followReport(informed, reported bool) {
 	}
 }
 
-// ownerUnfit reports whether the owner must give up the subscription. That is so if the owner can no longer serve it,
-// if the owner is over capacity, or if another peer has taken it by itself.
+// ownerUnfit reports whether the owner must give up the subscription. There are three reasons: the owner no longer
+// lists it in can_serve, the owner is over capacity, or a peer that picks its own subscriptions serves it.
 func (o *ownership) ownerUnfit(p *state.Peer) bool {
 	offers := &o.d.Offers
 	offerKnown := !p.Gone() && offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
@@ -245,8 +246,8 @@ func (o *ownership) loseOwner(p *state.Peer) {
 		}
 		if o.workload.StopWhenCutOff && !optedOut && !finished {
 			wait := cutOffMargin
-			// After a restart, the old process may still be running. Wait for one heartbeat timeout more, by which it
-			// stops.
+			// A new process has taken the owner's instance id, but the old process may still be running. Give the old
+			// process one more heartbeat timeout to stop.
 			if !same {
 				wait += o.r.Timeout(o.Group)
 			}
@@ -263,7 +264,7 @@ func (o *ownership) loseOwner(p *state.Peer) {
 	o.makeFree()
 }
 
-// awaitReturn reserves the subscription for the restart of its departed owner, if the workload sets return_within.
+// awaitReturn keeps the subscription free for return_within, so that its departed owner can restart and get it back.
 func (o *ownership) awaitReturn() {
 	if o.workload.ReturnWithin > 0 && !o.Resting && o.NotBefore.IsZero() {
 		o.NotBefore = o.d.Now.Add(o.workload.ReturnWithin).UTC()
@@ -276,7 +277,7 @@ func (o *ownership) enter(phase model.Phase) {
 	o.Since = o.d.Now.UTC()
 }
 
-// grant adds the subscription to a worker's list, with a fencing token above all earlier ones.
+// grant makes a worker the subscription's owner, with a fencing token above all earlier ones.
 func (o *ownership) grant(to *state.Peer) {
 	o.enter(model.PhaseStarting)
 	o.Owner = to.Process()
@@ -294,7 +295,7 @@ func (o *ownership) grant(to *state.Peer) {
 	o.CrashedOwners = o.recentLosses()
 }
 
-// revoke removes the subscription from its owner's list. next is the id of the chosen successor, or "".
+// revoke orders the owner to stop the subscription. next is the id of the chosen successor, or "".
 func (o *ownership) revoke(next string) {
 	o.enter(model.PhaseStopping)
 	o.ListRevision = o.d.Number
@@ -316,7 +317,8 @@ func (o *ownership) place() {
 	switch {
 	case o.workload.WatchOnly:
 	case len(runners) > 0:
-		// A peer is already running the subscription without a grant. It may keep it, and no other worker may start it.
+		// A peer is running the subscription without owning it. That peer may become the owner. No other worker may
+		// start meanwhile.
 		to = o.r.adopter(s, o.d.Now, o.Placement, runners)
 		o.Waiting = runners[0].Worker != nil
 	case o.AwaitsReturn:
@@ -326,8 +328,8 @@ func (o *ownership) place() {
 		}
 	case o.Resting, !o.NotBefore.IsZero(), s.Claims.Get(o.Name()).Active():
 	case o.r.AwaitedAssignment(s, o.d.Now, o.Group, o.Subscription) != nil:
-		// An assignment has asked a peer to start the subscription. Check again later, because nothing signals when the
-		// assignment ends.
+		// A peer has an open assignment for this subscription, so do not place it. Poll, because the end of an
+		// assignment triggers no evaluation.
 		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
 	case o.r.fits(s, o.peer(o.Next), o.Placement):
 		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
@@ -344,5 +346,5 @@ func (o *ownership) place() {
 	}
 }
 
-// assignmentPoll is how often the rules check whether an assignment still keeps a subscription from being placed.
+// assignmentPoll is how often the rules try again to place a subscription while a peer has an open assignment for it.
 const assignmentPoll = 5 * time.Second

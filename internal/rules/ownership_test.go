@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestPlace_AFailureIsForgottenAfterTenMinutesOfService(t *testing.T) {
+func TestPlace_ForgetsFailuresAfterTenHealthyMinutes(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.join("a", "s{1..2}")
@@ -34,7 +34,7 @@ func TestPlace_AFailureIsForgottenAfterTenMinutesOfService(t *testing.T) {
 	assert.Len(t, c.list("b"), 1)
 }
 
-func TestPlace_AfterTenMinutesOfServiceOneCrashCausesNoRest(t *testing.T) {
+func TestPlace_ForgetsCrashesAfterTenHealthyMinutes(t *testing.T) {
 	t.Parallel()
 	for served, rests := range map[time.Duration]bool{restWindow - 1: true, restWindow: false} {
 		c := newCrew(t)
@@ -56,7 +56,7 @@ func TestPlace_AfterTenMinutesOfServiceOneCrashCausesNoRest(t *testing.T) {
 	}
 }
 
-func TestPlace_CrashDuringDrainFreesBeforeTheDeadline(t *testing.T) {
+func TestPlace_MovesWorkEarlyIfADrainingOwnerCrashes(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	c.leaves(c.now.Sub(start), "a", time.Hour)

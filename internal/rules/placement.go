@@ -5,8 +5,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// maxEvaluations limits how many subscriptions are evaluated in one turn of the ledger's writer. Most evaluations write
-// nothing, so the limit on writes alone would not end the turn.
+// maxEvaluations limits how many subscriptions are evaluated for one ledger entry, so that commands need not wait long.
+// The entry's size limit is not enough for that, because most evaluations write nothing.
 const maxEvaluations = 2000
 
 // Place gives subscriptions to workers, until the ledger entry is full. It first handles the subscriptions that
@@ -29,8 +29,8 @@ func (r *Rules) Place(d *state.Draft) {
 	if !reconcileFleets(d) || !reconcile() {
 		return
 	}
-	// This map remembers the can_serve lists for which no subscription is waiting, so that the search is not repeated
-	// for each worker.
+	// Workers often share a can_serve list. If no waiting subscription matches a list, remember that here, and skip the
+	// other workers with the same list.
 	unneeded := map[string]bool{}
 	for name := range d.DirtyWorkers() {
 		if !r.fillWorker(d, d.Peers.Get(name), unneeded, reconcile) {

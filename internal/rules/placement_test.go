@@ -226,7 +226,7 @@ func TestPlace_StopCountsOnlyAfterTheWorkerConfirmsIt(t *testing.T) {
 	assert.Greater(t, c.record("s").Token, first)
 }
 
-func TestPlace_AdoptsRunningSubscriptionsInTheFirstList(t *testing.T) {
+func TestPlace_NewWorkerKeepsWhatItAlreadyRuns(t *testing.T) {
 	t.Parallel()
 	c, subs := newCrew(t), ranges.Expand([]string{"s{100..399}"})
 	hb := &model.Heartbeat{
@@ -243,7 +243,7 @@ func TestPlace_AdoptsRunningSubscriptionsInTheFirstList(t *testing.T) {
 	assert.Empty(t, c.rules.ServeList(&c.draft.State, c.now, hb.Key(), "0").Grants, "another process under the id")
 }
 
-func TestPlace_SubscriptionWithoutRoomStaysUnserved(t *testing.T) {
+func TestPlace_StaysUnservedIfAllWorkersAreFull(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.join("a", "s{1..3}")
@@ -293,7 +293,7 @@ func TestPause_LeavesNoOrphanAndRefusesClaims(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 
-func TestForceHandover_OnlyAnOperatorEndsTheWaitForAHandler(t *testing.T) {
+func TestForceHandover_IsNeededIfAHandlerNeverStops(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	require.ErrorIs(t, c.edit(ForceHandover, "s"), model.ErrNotStopping)
@@ -309,7 +309,7 @@ func TestForceHandover_OnlyAnOperatorEndsTheWaitForAHandler(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("b"))
 }
 
-func TestPlace_RestsDoubleAndThenWaitForAnOperator(t *testing.T) {
+func TestPlace_CrashLoopBacksOffThenNeedsAnOperator(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.join("a", "s")
@@ -331,7 +331,7 @@ func TestPlace_RestsDoubleAndThenWaitForAnOperator(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 
-func TestPlace_ARestlessFleetIsBalancedAfterTenMinutes(t *testing.T) {
+func TestPlace_RebalancesAfterTenMinutesOfChurn(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.join("a", "s{1..2}")
@@ -347,7 +347,7 @@ func TestPlace_ARestlessFleetIsBalancedAfterTenMinutes(t *testing.T) {
 
 // For any offers and capacities, every subscription that fits is placed, and no move to a worker with two fewer
 // remains.
-func TestPlace_ASettledFleetIsAsEvenAsItsOffersAllow(t *testing.T) {
+func TestPlace_BalancesAsEvenlyAsCanServeAllows(t *testing.T) {
 	t.Parallel()
 	subs := ranges.Expand([]string{"s{1..9}"})
 	rapid.Check(t, func(r *rapid.T) {

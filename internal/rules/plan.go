@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Plans and auto_assign are legacy features: they keep working, and are no longer extended. New workers let the service
-// place their subscriptions: see ownership.go.
+// Plans and auto_assign are frozen: they keep working, but get no new features. New workers let the service place their
+// subscriptions: see ownership.go.
 
 const (
 	// planTTL is how long a plan can be applied.
@@ -21,8 +21,8 @@ const (
 	maxPlanned = 500
 )
 
-// AwaitedAssignment returns an assignment whose target peer may still start the given subscription, or nil. After
-// acknowledging an assignment, the target has one timeout to do so.
+// AwaitedAssignment returns an assignment whose target peer may still start the given subscription, or nil. A peer that
+// has acknowledged an assignment gets one heartbeat timeout to start its subscriptions.
 func (r *Rules) AwaitedAssignment(s *state.State, now time.Time, group, subscription string) *state.Assignment {
 	for id := range s.Assignments.Of(group, subscription) {
 		a := s.Assignments.Get(id)
@@ -37,8 +37,8 @@ func (r *Rules) AwaitedAssignment(s *state.State, now time.Time, group, subscrip
 	return nil
 }
 
-// vacant reports whether a plan may assign an orphaned subscription. It may not if the subscription is claimed or
-// assigned, or has been orphaned again since.
+// vacant reports whether a plan may still assign an orphan. It may not if the subscription is claimed or assigned, or
+// has a newer orphan.
 func (r *Rules) vacant(s *state.State, now time.Time, group string, v *model.Vacancy) bool {
 	return s.Peers.OpenOrphan(group, v.Subscription, v.OrphanID) &&
 		claimObstacle(s, model.SubscriptionKey{Group: group, Subscription: v.Subscription}) == nil &&
@@ -86,8 +86,8 @@ func canTakeOver(s *state.State, p *state.Peer) bool {
 		s.Directives.Get(state.Name(p.Group, p.ID, string(model.DirectiveDrain))) == nil
 }
 
-// Candidates lists the peers of a group to which a plan may assign subscriptions. They must be healthy, not stuck, not
-// asked to drain, and pick their subscriptions themselves.
+// Candidates lists the peers of a group to which a plan may assign subscriptions. A candidate is a healthy peer that
+// picks its own subscriptions. Peers that are stuck, or have been asked to drain, are left out.
 func Candidates(s *state.State, group string) (able []model.Candidate) {
 	for _, p := range s.Peers.All(group) {
 		if !canTakeOver(s, p) {
@@ -106,8 +106,8 @@ func Candidates(s *state.State, group string) (able []model.Candidate) {
 	return able
 }
 
-// Propose builds a plan that distributes a group's orphans over its healthy peers. It compares every candidate, which
-// is too slow for the writer, so it reads a snapshot.
+// Propose builds a plan that distributes a group's orphans over its healthy peers. That is slow, so it runs on a
+// snapshot and does not block writes.
 func (r *Rules) Propose(s *state.State, now time.Time, group string, by model.Strategy) *state.Plan {
 	vacant, omitted := r.findVacancies(s, now, group, 0)
 	able := Candidates(s, group)
@@ -117,7 +117,7 @@ func (r *Rules) Propose(s *state.State, now time.Time, group string, by model.St
 	}
 }
 
-// Plan stores a proposal from Propose. It creates no assignments.
+// Plan gives a proposed plan its id and expiry time, and stores it. No assignment is created until the plan is applied.
 func Plan(d *state.Draft, proposal *state.Plan) *state.Plan {
 	p := *proposal
 	p.ID = d.ID("pln")
@@ -127,8 +127,8 @@ func Plan(d *state.Draft, proposal *state.Plan) *state.Plan {
 	return &p
 }
 
-// CurrentBasis hashes the peers that a plan could choose now. If the result differs from the plan's Basis, the plan is
-// outdated.
+// CurrentBasis returns a hash of the current candidate peers and their loads, for the plan with the given id. The plan
+// is outdated if this hash differs from the one that it was created with.
 func CurrentBasis(s *state.State, id string) string {
 	p := s.Plans.Get(id)
 	if p == nil {
@@ -214,7 +214,7 @@ func (r *Rules) assignPlanned(d *state.Draft) {
 	}
 }
 
-// obstacle checks one proposed assignment of a plan. It returns the reason why that is no longer possible, or "".
+// obstacle checks whether one assignment of a plan can still be made. It returns "" if so, and the reason if not.
 func (r *Rules) obstacle(d *state.Draft, group string, c *model.Choice) string {
 	switch {
 	case !r.vacant(&d.State, d.Now, group, &c.Vacancy):
@@ -225,8 +225,8 @@ func (r *Rules) obstacle(d *state.Draft, group string, c *model.Choice) string {
 	return ""
 }
 
-// ChooseVacant chooses a target peer for each unclaimed orphan that is older than minAge. It is too slow for the
-// writer, so it reads a snapshot.
+// ChooseVacant chooses a target peer for each unclaimed orphan that is older than minAge. The choice is slow, so it
+// runs on a snapshot and does not block writes.
 func (r *Rules) ChooseVacant(
 	s *state.State, now time.Time, group string, by model.Strategy, minAge time.Duration,
 ) []model.Choice {
@@ -240,7 +240,8 @@ func (r *Rules) ChooseVacant(
 	return model.Distribute(by, vacant, Candidates(s, group))
 }
 
-// AssignVacant creates assignments for the choices that are still valid, until the ledger entry is full.
+// AssignVacant turns the result of ChooseVacant into assignments, until the ledger entry is full. It skips choices that
+// have become outdated meanwhile.
 func (r *Rules) AssignVacant(d *state.Draft, group string, choices []model.Choice) {
 	choices = slices.DeleteFunc(choices, func(c model.Choice) bool { return r.obstacle(d, group, &c) != "" })
 	for _, to := range groupByTarget(choices) {

@@ -129,7 +129,7 @@ func TestCandidates_ExcludesPeersStuckOrAskedToDrain(t *testing.T) {
 		Candidates(&w.draft.State, model.DefaultGroup))
 }
 
-func TestAssignVacantChoosesAgainWhenTheTargetLeavesOrNeverBegins(t *testing.T) {
+func TestAssignVacant_RetriesIfTheTargetLeavesOrNeverStarts(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	assign := func() []string {
@@ -157,7 +157,7 @@ func TestAssignVacantChoosesAgainWhenTheTargetLeavesOrNeverBegins(t *testing.T) 
 	assert.Equal(t, []string{"assignment.created c"}, assign())
 }
 
-func TestPlanPrefersAnyPeerToTheOneThatDroppedTheSubscription(t *testing.T) {
+func TestPlan_AvoidsThePeerThatDroppedTheSubscription(t *testing.T) {
 	t.Parallel()
 	for _, strategy := range model.Strategies() {
 		w := newWorld(t, start, timeout)

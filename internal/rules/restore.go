@@ -8,12 +8,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A new leader cannot tell whether its store was restored from a backup. If it was, its fencing tokens may be lower
-// than ones that workers have used. So a subscription gets a new token before every start after a failover. One that
-// keeps running may keep its token.
+// A new leader cannot tell whether its store was restored from a backup. If it was, the stored fencing tokens may be
+// lower than tokens that workers have already used. So after a failover, no subscription may start with an old token. A
+// subscription that is already running keeps its token.
 
-// needsNewToken reports whether a subscription's fencing token must be replaced. A token from before the last failover
-// is unsafe if the owner is about to start with it, or if a restore of the store has been detected.
+// needsNewToken reports whether a subscription's fencing token must be replaced. Only tokens from before the last
+// failover are affected. They are replaced if the subscription has not started yet, or if the store is known to be
+// restored from a backup.
 func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported bool) bool {
 	if x.Phase == model.PhaseStopping || !s.Terms.Inherited(x.Token) {
 		return false
@@ -21,18 +22,18 @@ func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported b
 	if f := s.Fleets.Get(x.Group); f != nil && x.Token <= f.VoidTokens {
 		return true
 	}
-	// The worker has not seen this grant yet, so it is about to start the subscription. This check needs the worker to
-	// report its list version.
+	// The worker has not learned of its ownership yet, so its start is still to come. A SeenRevision of 0 means that
+	// the worker does not report revisions.
 	if p.Worker.SeenRevision != 0 && p.Worker.SeenRevision < x.ListRevision {
 		return true
 	}
-	// A subscription that is not running yet needs a new token, unless the worker is already starting it. Workers that
-	// stop during an outage always need one.
+	// If the subscription is not running, it needs a new token, unless its start is already under way. With
+	// when_cut_off: stop, it needs one even then.
 	return !reported && (s.Workloads.Of(x.Group).StopWhenCutOff || !slices.Contains(p.Pending, x.Subscription))
 }
 
-// replaceToken gives the owner a new fencing token for the subscription. If the owner is leaving, or is not the only
-// one running it, the owner is told to stop instead.
+// replaceToken gives the owner a new fencing token for the subscription. If the owner is leaving, or another peer runs
+// the subscription too, the owner is ordered to stop instead.
 func (o *ownership) replaceToken(owner *state.Peer) {
 	if owner.Gone() || runsElsewhere(&o.d.State, o.Placement, owner) {
 		o.revoke("")
@@ -41,8 +42,8 @@ func (o *ownership) replaceToken(owner *state.Peer) {
 	o.grant(owner)
 }
 
-// revealedRestore reports whether a heartbeat proves that the store was restored from a backup. The proof is a list
-// version that this store never issued. It returns false once the group has handled that restore.
+// revealedRestore reports whether a heartbeat proves that the store was restored from a backup. It does if the worker
+// has seen a revision that this store never issued. Once the group has dealt with that restore, the result is false.
 func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, revealed bool) {
 	gap, lost := s.Terms.GapOf(uint64(hb.Follows))
 	if !lost || hb.CanServe == nil {
@@ -52,8 +53,8 @@ func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, reveal
 	return gap, f != nil && f.VoidTokens < gap.LastSkipped
 }
 
-// EndInheritedTerm ends a worker's leadership of an election if it began before coordsvc's own last failover. The
-// worker then acquires a new, higher epoch.
+// EndInheritedTerm expires a worker's lease on an election, if an earlier coordsvc leader granted that lease. The
+// worker must then acquire the election again, and gets a higher epoch.
 func EndInheritedTerm(d *state.Draft, k model.ElectionKey, identity string) {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
 	if e.Active() && e.Identity == identity && d.Terms.Inherited(e.Epoch) {

@@ -10,16 +10,16 @@ import (
 // keptEnded is how many records are kept of each kind: ended claims, ended assignments and past episodes.
 const keptEnded = 1000
 
-// keptNames limits the total number of subscription names in the history of assignments, and also in the history of
-// orphans.
+// keptNames limits the subscription names that are kept for ended assignments. The same limit applies separately to
+// resolved orphans.
 const keptNames = 50_000
 
-// byteBudget returns the size limit in bytes for a list that is limited to a number of events. One event can name a
-// thousand subscriptions, so a count alone does not bound memory.
+// byteBudget converts a limit on the number of events into a limit in bytes. One event can name a thousand
+// subscriptions, so a count alone does not bound memory.
 func byteBudget(events int) int { return max(events*4<<10, 4<<20) }
 
-// forget deletes old records: peers that left longer ago than the retention time and have no unresolved orphan, and the
-// oldest ended claims, assignments and episodes.
+// forget deletes old records. A departed peer is deleted after the retention time, unless it has an unresolved orphan.
+// Ended claims, assignments and episodes are deleted oldest first, once there are too many.
 func (r *Rules) forget(d *state.Draft) {
 	for p := range state.Consume(d, func() *state.Peer { return d.Peers.OldestRemovable("") }) {
 		if d.Now.Sub(p.Since) <= r.PeerRetention {
@@ -28,8 +28,8 @@ func (r *Rules) forget(d *state.Draft) {
 		Remove(d, p.Name(), "retention")
 	}
 	for c := range state.Consume(d, d.Claims.OldestEnded) {
-		// A new claim's token is the current ledger entry number. Keep an ended claim while its token is not below that
-		// number, so that tokens always grow.
+		// The next claim gets at least d.Number as its token. If this claim's token is that high already, keep the
+		// claim, so that the next token can be made higher.
 		if d.Claims.Ended() <= keptEnded || c.Token >= d.Number {
 			break
 		}

@@ -16,7 +16,7 @@ type Rules struct {
 	Sending                     DeliverySettings
 	// MaxSubscriptions is the most subscriptions that one peer may serve.
 	MaxSubscriptions int
-	// MaxDrain is the longest drain; 0 stands for the default.
+	// MaxDrain is the longest drain that a peer may ask for. 0 selects the default.
 	MaxDrain time.Duration
 }
 

@@ -67,7 +67,7 @@ func around[T any](t *testing.T, deadline time.Duration, want [3]T, answer func(
 	}
 }
 
-func TestExpirePeer_StaleIsStrictlyOlderThanTheTimeout(t *testing.T) {
+func TestExpirePeer_TurnsStaleOnlyAfterTheFullTimeout(t *testing.T) {
 	t.Parallel()
 	around(t, timeout, [3]model.Status{
 		model.StatusHealthy, model.StatusHealthy, model.StatusStale,
@@ -75,7 +75,7 @@ func TestExpirePeer_StaleIsStrictlyOlderThanTheTimeout(t *testing.T) {
 		func(w *world, at time.Duration) model.Status { w.beats(0, "a", 0); return w.status(at, "a") })
 }
 
-func TestExpireDrains_ADrainEndsAtItsDeadline(t *testing.T) {
+func TestExpireDrains_EndsADrainAtItsDeadline(t *testing.T) {
 	t.Parallel()
 	around(t, 5*time.Second, [3]model.Status{
 		model.StatusDraining, model.StatusTerminated, model.StatusTerminated,
@@ -107,7 +107,7 @@ func TestReconcileOrphans_ResolvesAsTakenOverOrRecovered(t *testing.T) {
 	assert.Nil(t, w.peer("a").Episode)
 }
 
-func TestLeave_OpensNoOrphanForACoveredSubscription(t *testing.T) {
+func TestMarkDeparted_NoOrphanIfAnotherPeerServes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s")
@@ -118,7 +118,7 @@ func TestLeave_OpensNoOrphanForACoveredSubscription(t *testing.T) {
 	assert.Equal(t, []string{"peer.draining b", "orphan.detected b [s]"}, w.says(), "one record tells of it")
 }
 
-func TestDismiss_AnOrphanIsDismissedOnce(t *testing.T) {
+func TestDismiss_ResolvesAnOrphanOnlyOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 1, "s", "u")

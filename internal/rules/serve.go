@@ -32,8 +32,8 @@ func (r *Rules) maxServed() int {
 	return model.DefaultLimits().Subscriptions
 }
 
-// OfferUnchanged reports whether a heartbeat leaves the stored Worker record as it is. A newer version of the
-// subscription list counts as a change only if it confirms a start or a stop.
+// OfferUnchanged reports whether a heartbeat needs no write to the peer's Worker record. A write is needed if the
+// worker's offer has changed, or if the heartbeat acknowledges an order to start or stop a subscription.
 func (r *Rules) OfferUnchanged(s *state.State, p *state.Peer, hb *model.Heartbeat) bool {
 	w := r.workerOf(hb)
 	if w == nil || !w.SameOffer(p.Worker) {
@@ -60,8 +60,9 @@ func newOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
 
 // ServeList returns the complete list of subscriptions that a worker must run.
 //
-// A nil result tells the worker to continue unchanged. It is returned for an unknown peer, and if the group's placement
-// is off. It is also returned if the list is about to change, and the current one would stop a subscription needlessly.
+// A nil result tells the worker to continue unchanged. The result is nil for an unknown peer, and if the group's
+// placement is off. It is also nil while the worker waits for a new token, or is about to become the owner of something
+// it already runs.
 func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incarnation string) *model.ServeList {
 	w := s.Workloads.Of(who.Group)
 	p := s.Peers.Get(state.Name(who.Group, who.InstanceID))

@@ -62,8 +62,9 @@ func (r *Rules) Shutdown(
 	}
 	p.LastSeen = later(p.LastSeen, clock.LastSeen.UTC())
 	if n.HasSubscriptions && (len(n.Subscriptions) > 0 || !n.Finished) {
-		// The peer drops the subscriptions that it served, but does not list here. They become orphans after one
-		// timeout. With an empty list, they become orphans when the peer has finished.
+		// The peer has dropped each subscription that it served, but that this notification omits. Those become orphans
+		// after one heartbeat timeout. If the notification lists nothing at all, they become orphans when the peer has
+		// finished.
 		var due time.Time
 		p.Serves = n.Subscriptions
 		if len(p.Serves) > 0 {
@@ -82,8 +83,8 @@ func (r *Rules) Shutdown(
 	}
 	p.WorkFinished = !drain.FinishedAt.IsZero()
 	p.Overdue = false
-	// Wait for a heartbeat from during the drain before handing over subscriptions early. An earlier heartbeat may lack
-	// ones that the peer has started since.
+	// Hand over no subscription early until the next heartbeat arrives. The last heartbeat predates the drain, and the
+	// peer may have started more subscriptions since.
 	p.HandsOver = false
 	if outcome == model.OutcomeMerged { // peer.draining was already emitted
 		reviseEpisode(d, &p, p.Serves)
@@ -122,14 +123,15 @@ func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock model.Cloc
 	return drain
 }
 
-// isObsolete reports whether a shutdown notification must be ignored. That applies to a duplicate, to one from a
-// replaced process, and to one whose drain window ended long before the peer's latest heartbeat.
+// isObsolete reports whether a shutdown notification must be ignored. Duplicates are ignored, and so are notifications
+// from a replaced process. A notification is also ignored if the peer was still sending heartbeats long after the
+// announced end of the drain.
 func (r *Rules) isObsolete(p *state.Peer, n *model.Shutdown, drain *state.Drain, alive bool, clock model.Clock) bool {
 	if isSuperseded(p, n.Incarnation, n.InitiatedAt, alive) || predates(p, n, clock) {
 		return true
 	}
-	// A notification with "finished" is neither a duplicate nor too late, even if it has the same initiated_at as the
-	// drain that it ends.
+	// A final notification repeats the initiated_at of the notification that began the drain. Do not mistake it for a
+	// duplicate.
 	latest := cmp.Or(p.Drain, p.UndoneDrain)
 	open := latest != nil && (latest == p.Drain || latest.FinishedAt.IsZero())
 	if n.Finished && open && latest.Incarnation == p.Incarnation && latest.InitiatedAt.Equal(n.InitiatedAt) {

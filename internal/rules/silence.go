@@ -35,8 +35,8 @@ func silenceMatches(s *state.Silence, e *model.Event) bool {
 		!slices.ContainsFunc(about, func(name string) bool { return !glob.MatchPlain(s.Subscription, name) })
 }
 
-// withhold records that a silence has suppressed an event. If the event is orphan.detected, it is kept, so that it can
-// be sent when the silence ends.
+// withhold counts an event that a silence has suppressed. It also stores orphan.detected events, so that they can be
+// sent when the silence ends.
 func withhold(
 	d *state.Draft, s *state.Silence, e *model.Event, text json.RawMessage, eventKey string, endpoints int,
 ) {
@@ -60,7 +60,8 @@ func withhold(
 	d.PutWithheld(w)
 }
 
-// forgetWithheld deletes a peer's suppressed orphan.detected events if all their orphans have been resolved.
+// forgetWithheld deletes each suppressed orphan.detected event of a peer that no longer has an unresolved orphan to
+// report.
 func forgetWithheld(d *state.Draft, name string) {
 	withheld := d.Withheld.AboutPeer(name)
 	if len(withheld) == 0 {
@@ -81,8 +82,8 @@ func forgetWithheld(d *state.Draft, name string) {
 // silenceRetention is how long an ended silence is kept.
 const silenceRetention = 24 * time.Hour
 
-// endSilences handles the silences that have ended. It sends each event that they suppressed if one of its orphans is
-// still unresolved. It also deletes old silences.
+// endSilences sends the suppressed events of the silences that have ended. It skips events whose orphans have all been
+// resolved meanwhile. It also deletes old silences.
 func endSilences(d *state.Draft) {
 	for s := range state.WhileRoom(d, d.Silences.Ended(d.Now)) {
 		for w := range state.Consume(d, func() *state.Withheld { return d.Withheld.First(s.ID) }) {
@@ -103,8 +104,8 @@ func endSilences(d *state.Draft) {
 	}
 }
 
-// sendWithheld creates the deliveries of one withheld event. If the ledger entry fills up, it stores the remaining
-// webhooks for the next entry.
+// sendWithheld creates a delivery of one suppressed event for each webhook. If the ledger entry fills up, it records
+// which webhooks are left, and the next entry continues.
 func sendWithheld(d *state.Draft, w *state.Withheld) {
 	d.ForgetWithheld(w)
 	var e model.Event

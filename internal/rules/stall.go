@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// StandsStill reports whether a subscription is behind, and has not advanced from the given position.
+// StandsStill reports whether a subscription has a backlog, and has not advanced from the given position.
 func StandsStill(w model.Work, position int64) bool {
 	return w.HasPosition && w.Position == position && w.BehindSeconds > 0
 }
@@ -44,7 +44,8 @@ func EndStalls(d *state.Draft, names []string) (rest []string) {
 	return nil
 }
 
-// endLeftStalls ends the stalls of the subscriptions that a peer no longer runs. p is nil if the peer was removed.
+// endLeftStalls clears the "stalled" mark of each subscription that the peer no longer runs. p is nil if the peer was
+// removed.
 func endLeftStalls(d *state.Draft, name string, p *state.Peer) {
 	var over []string
 	for key, s := range d.Stalls.All(name) {

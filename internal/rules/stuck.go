@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// MarkStuck records and emits that a peer has had work in flight for too long without progress.
+// MarkStuck marks a peer as stuck, and emits peer.stuck. A peer is stuck if it has had work in flight for too long
+// without progress.
 func MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time.Time) {
 	old := d.Peers.Get(name)
 	if old == nil || old.Stuck != nil ||

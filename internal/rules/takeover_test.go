@@ -29,7 +29,7 @@ func (w *world) claimOn(sub string) *state.Claim {
 	return w.draft.Claims.Get(state.Name(model.DefaultGroup, sub))
 }
 
-func TestClaim_OneWinsAndIsReadyAfterTheOwnerStops(t *testing.T) {
+func TestClaim_OnlyOneClaimantWins(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "old", 1, "s")
@@ -139,7 +139,7 @@ func TestReconcileClaims_EndsIfHolderLeavesOrOrphanIsResolved(t *testing.T) {
 	assert.Equal(t, model.ClaimRevoked, w.claimOn("s").State, "the old owner is back")
 }
 
-func TestReconcileClaims_AClaimEndsWhenItsHolderIsRemoved(t *testing.T) {
+func TestReconcileClaims_EndsClaimOfARemovedPeer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "holder", 0)
@@ -152,7 +152,7 @@ func TestReconcileClaims_AClaimEndsWhenItsHolderIsRemoved(t *testing.T) {
 	assert.Equal(t, model.ClaimExpired, w.claimOn("s").State)
 }
 
-func TestExpireClaims_UnknownHolderHasOneTimeout(t *testing.T) {
+func TestExpireClaims_UnknownPeerMustSendAHeartbeatInTime(t *testing.T) {
 	t.Parallel()
 	around(t, timeout, [3]model.ClaimState{
 		model.ClaimActive, model.ClaimExpired, model.ClaimExpired,
@@ -165,7 +165,7 @@ func TestExpireClaims_UnknownHolderHasOneTimeout(t *testing.T) {
 		})
 }
 
-func TestAssign_AnAssignmentIsDeliveredAndTakenOrExpires(t *testing.T) {
+func TestAssign_EndsWhenAcceptedOrExpired(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.beats(0, "a", 0)
@@ -272,7 +272,7 @@ func TestUpdateConflicts_EndsWhenTheGroupBecomesShared(t *testing.T) {
 	assert.Zero(t, w.draft.Conflicts.Len())
 }
 
-func TestAcquire_AnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
+func TestAcquire_GrantsOneLeaderWithGrowingEpochs(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.rules.MaxElections = 1
@@ -314,7 +314,7 @@ func TestAcquire_AnElectionHasOneHolderAndEpochsThatGrow(t *testing.T) {
 	}), model.ErrLimit)
 }
 
-func TestAcquire_OneGroupCannotUseUpAllNames(t *testing.T) {
+func TestAcquire_OneGroupCannotExhaustTheElectionLimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start, timeout)
 	w.rules.MaxElections = 200

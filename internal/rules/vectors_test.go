@@ -216,7 +216,7 @@ func (s seedState) equal(o seedState) bool {
 
 // The test replays the Python original's recorded steps. Its peer_shutdown callback is the event peer.draining. Its
 // timeout callbacks fire at every check, while peer.stale is emitted once.
-func TestRulesMatchTheRecordedPythonBehaviour(t *testing.T) {
+func TestRules_MatchTheRecordedPythonBehaviour(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/coordinator.jsonl")
 	require.NoError(t, err)

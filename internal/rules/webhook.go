@@ -30,8 +30,9 @@ const (
 	DeadGone      = "gone"
 )
 
-// Recipients returns the ids of the webhooks that must receive an event, by the current filters and silences. It omits
-// a webhook whose queue is full, and records a dead delivery for it if the ledger entry has room.
+// Recipients returns the ids of the webhooks that must receive an event. It applies their filters and the active
+// silences. A webhook with a full queue is left out. If the ledger entry has room, that refusal is recorded as a dead
+// delivery.
 func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
 		if wants(w, e) {
@@ -59,7 +60,7 @@ func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage,
 	})
 }
 
-// Waiting counts the events that wait for a first attempt or a retry to a webhook.
+// Waiting counts a webhook's events that still need a first attempt or a retry.
 func Waiting(s *state.State, webhook string) int {
 	return s.Unsent.Count(webhook) + s.Deliveries.Count(webhook, state.DeliveryPending)
 }
@@ -104,8 +105,8 @@ type AttemptResult struct {
 	// ID identifies the delivery. EventKey identifies its event in the journal, and is needed only for the first
 	// attempt.
 	ID, EventKey string
-	// Due is the scheduled time of this attempt. It is used to notice whether an operator has rescheduled the delivery
-	// meanwhile.
+	// Due is the time for which this attempt was scheduled. If the delivery's record has another time, an operator has
+	// rescheduled it meanwhile.
 	Due     time.Time
 	Attempt state.Attempt
 	// Success is true for a 2xx response. Gone is true for 410, which disables the webhook.
@@ -114,8 +115,8 @@ type AttemptResult struct {
 	Jitter float64
 }
 
-// RecordAttempt stores the result of an attempt, and updates its delivery and its webhook. It returns the delivery, or
-// nil if that or the webhook no longer exists.
+// RecordAttempt stores the result of an attempt, and updates its delivery and its webhook. It returns the delivery. It
+// returns nil if the delivery or the webhook has been deleted.
 func (r *Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	w := d.Webhooks.Get(s.Webhook)
 	one := deliveryOf(d, s)
@@ -151,7 +152,7 @@ func (r *Rules) trimLog(d *state.Draft, id string) {
 	}
 }
 
-// maxAttempts limits the attempts that one delivery's record keeps, because manual retries have no limit.
+// maxAttempts is how many past attempts a delivery's record lists. Manual retries have no limit, so the list needs one.
 const maxAttempts = 100
 
 // deliveryOf returns a copy of the delivery record for an attempt. If this was the first attempt, it creates the
@@ -223,8 +224,8 @@ func (r *Rules) updateEndpoint(d *state.Draft, old *state.Webhook, one *state.De
 	d.PutWebhook(&w)
 }
 
-// maxFailureGap returns the longest gap between two failures that still belong to one outage: twice the longest wait
-// between attempts, and at least two days.
+// maxFailureGap returns how far apart two failures may be, and still count as the same outage. It is twice the longest
+// retry wait, or two days if that is longer.
 func (s *DeliverySettings) maxFailureGap() time.Duration {
 	longest := 24 * time.Hour
 	for _, wait := range s.Schedule {

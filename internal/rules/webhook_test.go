@@ -110,7 +110,7 @@ func TestRecordAttempt_410DisablesAndSuccessClearsFailures(t *testing.T) {
 	assert.False(t, w.draft.Webhooks.Get("e").Enabled)
 }
 
-func TestTrimLog_QueueAndLogOfAnEndpointAreBounded(t *testing.T) {
+func TestTrimLog_BoundsAWebhooksQueueAndLog(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	for i := range 5 {
@@ -218,7 +218,7 @@ func TestWants_FiltersByTypeAndGroup(t *testing.T) {
 	}
 }
 
-func TestUpdateEndpoint_EndpointIsDisabledAfterFiveDaysOfFailures(t *testing.T) {
+func TestUpdateEndpoint_DisablesAfterFiveDaysOfFailures(t *testing.T) {
 	t.Parallel()
 	const fiveDays = 5 * 24 * time.Hour
 	type step struct {
@@ -265,7 +265,7 @@ func TestRecipients_RefusedDeliveriesRespectTheLogLimit(t *testing.T) {
 	assert.Equal(t, w.rules.Sending.Log, w.draft.Deliveries.Count("hangs", "dead"))
 }
 
-func TestFirstDeliveryDoesNotDecodeItsEvent(t *testing.T) {
+func TestFirstDelivery_DoesNotDecodeItsEvent(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"all": {"*"}})
 	w.beats(0, "a", 1)

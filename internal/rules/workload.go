@@ -66,8 +66,8 @@ func editPlacement(d *state.Draft, k model.SubscriptionKey, change func(*state.P
 	return nil
 }
 
-// Pause makes the owner stop a subscription, without causing subscription.unserved. If the end time is zero, the pause
-// lasts until an operator resumes the subscription.
+// Pause makes the owner stop a subscription. A paused subscription raises no alarm. If until is zero, the pause lasts
+// until an operator resumes the subscription.
 func Pause(d *state.Draft, k model.SubscriptionKey, reason string, until time.Time) error {
 	return editPlacement(d, k, func(x *state.Placement) error {
 		since := d.Now.UTC()
@@ -119,8 +119,8 @@ func ForceHandover(d *state.Draft, k model.SubscriptionKey) error {
 	})
 }
 
-// claimObstacle returns an error if the service itself manages the subscription, and a claim would interfere. That is
-// so while it is paused or withheld after crashes, has a healthy owner, or is being handed over.
+// claimObstacle returns an error if a claim would interfere with the service's own placement. A subscription cannot be
+// claimed while it is paused, is on hold after crashes, has a healthy owner, or is being handed over.
 func claimObstacle(s *state.State, k model.SubscriptionKey) error {
 	x := s.Placements.Get(state.Name(k.Group, k.Subscription))
 	switch {

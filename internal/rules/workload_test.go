@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestClaim_AGroupMovesFromClaimsToPlacementAndBack(t *testing.T) {
+func TestClaim_GroupMigratesToPlacementAndBack(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.beats(0, "old", 1, "s")
@@ -43,7 +43,7 @@ func TestClaim_AGroupMovesFromClaimsToPlacementAndBack(t *testing.T) {
 	assert.True(t, c.draft.Claims.Get(claim.Name()).Ready, "the orphan stays for the workers that claim")
 }
 
-func TestLost_RecoveredPeerLosesPlacedSubscriptions(t *testing.T) {
+func TestLostSubscriptions_RecoveredPeerLosesToNewOwner(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.beats(0, "old", 1, "s")
@@ -57,7 +57,7 @@ func TestLost_RecoveredPeerLosesPlacedSubscriptions(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("new"))
 }
 
-func TestServe_WithPlacementOffThereIsNoList(t *testing.T) {
+func TestServeList_IsNilIfPlacementIsOff(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	c.declare(func(w *model.Workload) { w.WatchOnly = true }, "s")

@@ -88,8 +88,7 @@ func newAssignments() Assignments {
 	return t
 }
 
-// Newest lists assignments, newest first. The scope and the states filter them. If no state is given, any state
-// matches.
+// Newest lists the assignments in the given scope and states, newest first. If no state is given, any state matches.
 func (t *Assignments) Newest(scope Scope, states ...model.AssignmentState) List[*Assignment] {
 	return inStates(t.span(t.byScope, string(scope)), states, t.readSortKey)
 }

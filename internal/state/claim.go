@@ -23,8 +23,8 @@ type Claim struct {
 	ReadyAt time.Time `json:"ready_at,omitzero"`
 	// OrphanID is the id of the claimed orphan, or "" if the subscription was not an orphan.
 	OrphanID string `json:"orphan_id,omitempty"`
-	// HeartbeatDeadline is set if a peer claims before it has sent any heartbeat. The claim expires at that time unless
-	// one has arrived.
+	// HeartbeatDeadline is set if the holder made this claim before it had ever sent a heartbeat. If no heartbeat
+	// arrives by this time, the claim expires.
 	HeartbeatDeadline time.Time `json:"until,omitzero"`
 }
 
@@ -82,12 +82,12 @@ func (t *Claims) OwnedBy(group, id string) iter.Seq[string] {
 // CountOwnedBy counts a peer's active claims.
 func (t *Claims) CountOwnedBy(group, id string) int { return t.span(t.byHolder, group, id).count() }
 
-// Newest lists claims, newest first. The scope and the states filter them. If no state is given, any state matches.
+// Newest lists the claims in the given scope and states, newest first. If no state is given, any state matches.
 func (t *Claims) Newest(scope Scope, states ...model.ClaimState) List[*Claim] {
 	return inStates(t.span(t.byScope, string(scope)), states, t.readSortKey)
 }
 
-// ByID returns the claim with an id. It returns nil if the id is unknown, or a newer claim has replaced it.
+// ByID looks up a claim by its id. It returns nil if the id is unknown, or a newer claim has replaced that claim.
 func (t *Claims) ByID(id string) *Claim {
 	for _, in := range t.span(t.byScope, "").branches() {
 		if name, found := in.under(SortKey(id)).first(""); found && t.Get(name).ID == id {
@@ -112,7 +112,7 @@ func (t *Claims) OldestEnded() *Claim { return firstRecord(&t.Table, t.byEnd) }
 // ForgetClaim removes a claim's record.
 func (d *Draft) ForgetClaim(name string) { put(d, &d.Claims.Table, name, nil) }
 
-// Expired yields the claims whose holders sent no first heartbeat before their deadline.
+// Expired yields the claims whose HeartbeatDeadline has passed.
 func (t *Claims) Expired(now time.Time) iter.Seq[*Claim] { return due(&t.Table, t.byDeadline, now) }
 
 // PutClaim writes a claim's record.

@@ -41,12 +41,12 @@ func newConflicts() Conflicts {
 	return t
 }
 
-// Unannounced yields the conflicts that are old enough for an event, and have not had one.
+// Unannounced yields the conflicts for which subscription.conflict must be emitted now.
 func (t *Conflicts) Unannounced(now time.Time) iter.Seq[*Conflict] {
 	return due(&t.Table, t.byDeadline, now)
 }
 
-// In counts the announced conflicts of a group.
+// In counts a group's conflicts for which an event was emitted.
 func (t *Conflicts) In(group string) int { return t.Announced(group).Len }
 
 // Announced lists a group's conflicts for which an event was emitted. An empty group selects all groups.
@@ -54,7 +54,7 @@ func (t *Conflicts) Announced(group string) List[*Conflict] {
 	return listOf(t.span(t.announced).inGroup(group), t.readName)
 }
 
-// Groups yields the groups that have an announced conflict.
+// Groups yields the groups with a conflict for which an event was emitted.
 func (t *Conflicts) Groups() iter.Seq[string] { return t.span(t.announced).parts() }
 
 // PutConflict writes a conflict's record.

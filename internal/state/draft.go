@@ -17,21 +17,21 @@ const (
 	MostBytes   = 360 << 10
 )
 
-// A ledger entry counts as full at this size. The margin below the store's limits is enough for one more step of any
-// rule.
+// A ledger entry counts as full at this size. That is well below the store's limits, so a rule that is already running
+// can still finish its writes.
 const (
 	fullRecords = 100
 	fullBytes   = 110 << 10
 )
 
-// Once a ledger entry has reached this size, the writer adds no more commands to it. The rest of the entry is reserved,
-// so that many commands cannot crowd out timeouts.
+// A ledger entry accepts commands until it has this many records or bytes. The remaining space is kept for background
+// writes, such as marking a peer stale. Otherwise a flood of commands would delay those writes.
 const (
 	commandRecords = 50
 	commandBytes   = 48 << 10
 )
 
-// Draft is the ledger's next entry while the writer builds it. It has the state with this entry's changes applied.
+// Draft is the ledger's next entry while it is being built. Its State already includes the entry's changes.
 type Draft struct {
 	State
 	entryChanges
@@ -40,8 +40,8 @@ type Draft struct {
 
 	// Now is the time of the ledger entry. The rules read no other clock.
 	Now time.Time
-	// QuietUntil is the end of the grace period after a failover or a pause. The rules emit no subscription.unserved
-	// before it.
+	// QuietUntil is the end of a grace period that follows a failover, or a freeze of the service's process. Until
+	// then, the rules emit no subscription.unserved event.
 	QuietUntil time.Time
 	// Epoch is the epoch of the leader that writes the ledger entry.
 	Epoch uint64
@@ -52,7 +52,8 @@ type Draft struct {
 	Cause string
 	// Actor is the name of the operator who sent the request that is being applied, or "". Emit copies it into events.
 	Actor string
-	// Recipients returns the ids of the webhooks that must receive an event. If it is nil, no webhook does.
+	// Recipients returns the ids of the webhooks that must receive an event. If this field is nil, events go to no
+	// webhook.
 	Recipients func(d *Draft, e *model.Event, text json.RawMessage, eventKey string) []string
 }
 
@@ -65,7 +66,7 @@ type entryChanges struct {
 	sideEffects
 }
 
-// sideEffects collects what must happen after a ledger entry is stored, such as events to log and requests to wake.
+// sideEffects collects the work to do after a ledger entry is stored, such as logging its events and waking long polls.
 type sideEffects struct {
 	bytes int
 	// emitted are the ledger entry's events.
@@ -78,14 +79,14 @@ type sideEffects struct {
 	assigned []*Assignment
 	// takeoverGroups lists the groups in which an orphan or a claim has changed.
 	takeoverGroups []string
-	// changedReplies names the peers whose heartbeat replies the ledger entry changed.
+	// changedReplies names the peers that get a different heartbeat reply because of this ledger entry.
 	changedReplies []string
-	// redeclared are the groups whose workloads the ledger entry changed.
+	// These groups had their workload settings changed by this ledger entry.
 	redeclared []string
-	// granted are the placements that the ledger entry gave to a worker.
+	// These placements got a new owner or a new token in this ledger entry.
 	granted []*Placement
-	// changedUnsent lists the Unsent records that have changed in memory. They are encoded once, when the ledger entry
-	// is closed.
+	// changedUnsent names the changed records of the webhook queue. Each is encoded only once, when the ledger entry is
+	// closed.
 	changedUnsent []string
 	// Silenced counts the webhook deliveries that a silence suppressed. Refused counts those that a full queue
 	// rejected.
@@ -99,16 +100,17 @@ type sideEffects struct {
 // dirty has the queues of records that the rules must evaluate again. Records that do not fit into one ledger entry
 // stay queued for the next.
 type dirty struct {
-	// dirtyOrphans queues the orphans to evaluate. A key is a peer's name, for all its orphans, or that name plus one
-	// subscription.
+	// dirtyOrphans queues the orphans that the rules must check again. A peer's name as the key stands for all its
+	// orphans. The peer's name joined with a subscription stands for one orphan.
 	dirtyOrphans btree.Set[string]
 	// dirtyPeers has the changed peers, in the order of their changes.
 	dirtyPeers []DirtyPeer
-	// dirtyClaims has the names of the claims whose holder, orphan or placement changed.
+	// dirtyClaims names the claims that the rules must check again, because a related record has changed.
 	dirtyClaims btree.Set[string]
 }
 
-// DirtyPeer is a peer whose record changed, with the subscriptions that it began or ceased to serve.
+// DirtyPeer is a queue element for a changed peer. It lists the subscriptions that the peer has started or stopped
+// serving.
 type DirtyPeer struct {
 	Name    string
 	Changed []string
@@ -131,12 +133,12 @@ func (d *Draft) DirtyPeers() iter.Seq[DirtyPeer] {
 	}
 }
 
-// maxChangedAtOnce limits the subscriptions in one DirtyPeer. Each subscription may cause a write, and those writes
-// must fit into one ledger entry.
+// maxChangedAtOnce is how many of a peer's changed subscriptions the rules process in one step. Each subscription may
+// cause a write, and the writes of one step must fit into one ledger entry.
 const maxChangedAtOnce = 20
 
-// MarkPeer queues a changed peer, so that the rules update the records that depend on it. The second parameter has the
-// subscriptions that the peer began or ceased to serve.
+// MarkPeer queues a changed peer, so that the rules update the records that depend on it. Pass in changed the
+// subscriptions that the peer has started or stopped serving.
 func (d *Draft) MarkPeer(name string, changed []string) {
 	for len(changed) > maxChangedAtOnce {
 		d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed[:maxChangedAtOnce]})
@@ -157,14 +159,14 @@ func (d *Draft) WrittenElections() []string { return d.writtenElections }
 // TakeoverGroups returns the groups whose orphans or claims the ledger entry changed. It may have duplicates.
 func (d *Draft) TakeoverGroups() []string { return d.takeoverGroups }
 
-// ChangedReplies returns the names of the peers whose claims, assignments, directives or placements the ledger entry
-// changed. It may have duplicates.
+// ChangedReplies names the peers that get a different heartbeat reply because of this ledger entry. A name may appear
+// more than once.
 func (d *Draft) ChangedReplies() []string { return d.changedReplies }
 
-// Redeclared returns the groups whose workloads the ledger entry changed.
+// Redeclared returns the groups whose workload settings were changed by this ledger entry.
 func (d *Draft) Redeclared() []string { return d.redeclared }
 
-// Granted returns the placements that the ledger entry gave to a worker.
+// Granted returns the placements that got a new owner or a new token in this ledger entry.
 func (d *Draft) Granted() []*Placement { return d.granted }
 
 // Assigned returns the assignments that the ledger entry created.
@@ -233,8 +235,8 @@ func (d *Draft) Open(now time.Time) {
 // Full reports whether the ledger entry is full. The rules then leave their remaining work for the next entry.
 func (d *Draft) Full() bool { return d.reaches(fullRecords, fullBytes) }
 
-// HalfFull reports whether the ledger entry is too large for another command. The remaining room is reserved for
-// timeouts and other background work.
+// HalfFull reports whether the ledger entry has used up its space for commands. The remaining space is kept for
+// background writes, such as marking a peer stale.
 func (d *Draft) HalfFull() bool { return d.reaches(commandRecords, commandBytes) }
 
 func (d *Draft) reaches(records, bytes int) bool {

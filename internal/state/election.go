@@ -6,7 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Election is the current or latest term of a leader election among workers.
+// Election records the current leader of an election among workers, or its last leader.
 type Election struct {
 	Group      string              `json:"group"`
 	Name       string              `json:"name"`
@@ -18,8 +18,8 @@ type Election struct {
 	// RenewedAt is when the leader last renewed its lease. It is stored only when the leadership ends.
 	RenewedAt time.Time `json:"renewed_at,omitzero"`
 	EndedAt   time.Time `json:"ended_at,omitzero"`
-	// Grouped is true if the election is stored under the group that its request named. The oldest release sometimes
-	// used the default group instead.
+	// Grouped is false only in records from the first version of coordsvc. That version sometimes ignored the requested
+	// group, and stored the election in the default group.
 	Grouped bool `json:"grouped,omitempty"`
 }
 
@@ -48,7 +48,7 @@ func newElections() Elections {
 	return t
 }
 
-// Count counts the elections in a state.
+// Count counts the elections in the given state.
 func (t *Elections) Count(s model.ElectionState) int { return t.span(t.byState, "", string(s)).count() }
 
 // Select lists a group's elections in the given states, sorted by name. An empty group selects all groups. If no state

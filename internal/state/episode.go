@@ -7,19 +7,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Episode holds the subscriptions that a peer has left behind. It begins when the peer leaves, or stops serving a
-// subscription that no other peer takes. It ends when the peer is healthy and all its orphans are resolved.
+// Episode is a period in which a peer has orphaned subscriptions. It begins when the peer drains or turns stale. It
+// also begins when a healthy peer drops a subscription, and no other peer takes it over. It ends once the peer is
+// healthy again and all its orphans are resolved.
 type Episode struct {
-	// Number is 1 for the peer's first absence, 2 for the second, and so on.
+	// Number is 1 for the peer's first episode, 2 for the second, and so on.
 	Number uint64 `json:"number"`
-	// Cause is why the subscriptions lost their owner: the peer is draining, terminated or stale, or a healthy peer
-	// "dropped" them.
+	// Cause says why the subscriptions lost their owner. It is the peer's status: draining, terminated or stale. If a
+	// healthy peer stopped serving them, it is model.CauseDropped.
 	Cause    model.Status `json:"cause"`
 	OpenedAt time.Time    `json:"opened_at"`
-	// Intent and Deadline are copies from the peer's drain, so that they outlive it. They are zero without a drain.
+	// Intent and Deadline are copied from the peer's drain, so that they remain after the drain has ended. They are
+	// zero if the peer did not drain.
 	Intent   model.Intent `json:"intent,omitempty"`
 	Deadline time.Time    `json:"deadline,omitzero"`
-	// LastSeen is the arrival of the peer's last heartbeat. It is updated only when the peer's status changes.
+	// LastSeen is when the peer's last heartbeat arrived. It is updated only when the peer's status changes.
 	LastSeen time.Time `json:"heard,omitzero"`
 	// DelayedUntil postpones the event orphan.detected until this time, unless it is zero. It is set if the peer is
 	// flapping, or if half of its group turned stale at once.
@@ -28,14 +30,14 @@ type Episode struct {
 	Orphans []Orphan `json:"orphans,omitempty"`
 }
 
-// Orphan is a subscription that a peer left behind.
-// The table of its states and transitions is at the top of rules/episode.go.
+// Orphan is a subscription whose peer has left or stopped serving it. The table of its states and transitions is at the
+// top of rules/episode.go.
 type Orphan struct {
 	ID           string `json:"id"`
 	Subscription string `json:"subscription"`
 	// Resolution says how the orphan ended. It is set if, and only if, the state is resolved.
 	Resolution model.Resolution `json:"resolution,omitempty"`
-	// OpenedAt is when the orphan was created. The end of a delay does not change it.
+	// OpenedAt is when the orphan was created, even if its orphan.detected event was sent later.
 	OpenedAt time.Time `json:"opened_at"`
 	// ResolvedAt is when the orphan ended. It is set together with Resolution.
 	ResolvedAt time.Time `json:"resolved_at,omitzero"`
@@ -85,7 +87,8 @@ const (
 	rankResolved = "2"
 )
 
-// rank sorts the orphans of one subscription by state, and then newest first.
+// rank returns the orphan's sort key. Open orphans sort first, then delayed ones, then resolved ones. Within a state,
+// the newest sorts first.
 func (o *Orphan) rank() string {
 	switch o.State {
 	case model.OrphanOpen:

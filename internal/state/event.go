@@ -16,7 +16,7 @@ type EntryEvents struct {
 	Events []Event `json:"events"`
 }
 
-// Event is a stored event. JSON has its public form, as webhooks and streams send it.
+// Event is a stored event. Its JSON field holds the exact text that webhooks and streams receive.
 type Event struct {
 	JSON json.RawMessage `json:"event"`
 
@@ -96,8 +96,8 @@ func (e *Events) Count() int { return e.counted(e.totals) }
 // Bytes returns the size of the journal's events as JSON.
 func (e *Events) Bytes() int { return e.counted(e.totals, "bytes") }
 
-// EventName formats a number with 20 digits, so that numbers sort as text. It names the record of a ledger entry's
-// events.
+// EventName pads a number to 20 digits, so that such names sort in numeric order. The events of a ledger entry are
+// stored under the EventName of its number.
 func EventName(number uint64) string { return padded(number, 20) }
 
 // EventNumber parses a name that EventName returned.
@@ -116,7 +116,7 @@ func parseEventKey(eventKey string) (entry string, i int) {
 	return entry, i
 }
 
-// Event returns the event with an EventKey, or nil if the journal has dropped it.
+// Event looks up an event by its EventKey. It returns nil if the journal has dropped the event.
 func (s *State) Event(eventKey string) *Event {
 	entry, i := parseEventKey(eventKey)
 	if r := s.Events.Get(entry); r != nil && i < len(r.Events) {

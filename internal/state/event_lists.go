@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// filterKeys generates the index keys of each event from its group, instance id and type. Extra keys with an empty
-// group or id serve queries that do not filter by those.
+// filterKeys generates the index keys of each event from its group, instance id and type. Each event is also indexed
+// with an empty group and an empty id, for queries without those filters.
 func (r *EntryEvents) filterKeys(list func(key ...string)) {
 	for i := range r.Events {
 		e := &r.Events[i]

@@ -5,23 +5,24 @@ import (
 	"time"
 )
 
-// Fleet tracks how recently a group's workers joined or left, because the rules rebalance only after a calm period. It
-// exists while the group has workers that send can_serve.
+// Fleet tracks how recently a group's workers joined or left, because the rules rebalance only after a calm period. The
+// record exists while the group has workers that let the service place their subscriptions.
 type Fleet struct {
 	Group string `json:"group"`
 	// ChangedAt is when a worker last joined, left or began to drain.
 	ChangedAt time.Time `json:"changed_at"`
-	// RestlessSince is when workers began to join and leave frequently. It is reset by a change that follows 30 quiet
-	// seconds.
+	// RestlessSince is when the current burst of joins and departures began. A burst ends after 30 seconds without
+	// either.
 	RestlessSince time.Time `json:"restless_since"`
-	// MixedSince is the time since which the workers run several versions, as in a rollout. It is zero otherwise.
+	// MixedSince is when the workers began to run different software versions, as in a rollout. It is zero while they
+	// all run the same version.
 	MixedSince time.Time `json:"mixed_since,omitzero"`
 	// GatheringSince is when the first worker joined. It is set only while placement waits for more workers to join.
 	GatheringSince time.Time `json:"gathering_since,omitzero"`
 	// NewestVersion is the version label of the worker that joined last.
 	NewestVersion string `json:"newest,omitempty"`
-	// Due is when the rules must look at this record again, or zero. That is when the wait before placing or
-	// rebalancing ends.
+	// Due is when the group's current wait ends, or zero if there is none. Placement and rebalancing both wait for the
+	// set of workers to settle.
 	Due time.Time `json:"due,omitzero"`
 	// VoidTokens is set after the store was restored from a backup. The group's fencing tokens up to this value must be
 	// replaced, because workers may have used higher tokens that the backup lacks.
@@ -45,7 +46,7 @@ func newFleets() Fleets {
 	return t
 }
 
-// Due yields the fleets whose deadline has come.
+// Due yields the fleets whose wait has ended.
 func (t *Fleets) Due(now time.Time) iter.Seq[*Fleet] { return due(&t.Table, t.byDue, now) }
 
 // PutFleet writes a fleet's record; nil removes it.
@@ -54,8 +55,8 @@ func (d *Draft) PutFleet(group string, f *Fleet) {
 	d.dirtyBalance.Insert(group)
 }
 
-// VoidTokens invalidates a group's fencing tokens up to a value, so that the rules replace them. The group must have a
-// Fleet.
+// VoidTokens invalidates a group's fencing tokens up to the given value, so that the rules replace them. The group must
+// have a Fleet.
 func (d *Draft) VoidTokens(group string, upTo uint64) {
 	f := *d.Fleets.Get(group)
 	f.VoidTokens = upTo

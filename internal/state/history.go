@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// StaleGroup records how many of a group's peers have turned stale recently. If that is half of the group, a network
-// fault is likely.
+// StaleGroup counts the peers of a group that turned stale within a short time window. If at least half of the group
+// did, a network fault is likely.
 type StaleGroup struct {
 	Group string `json:"group"`
-	// Until is when this count expires. A peer that turns stale after that starts a new count.
+	// Until is the end of the time window. A peer that turns stale after that opens a new window.
 	Until time.Time `json:"until"`
-	// GroupSize is the number of the group's peers that are healthy, or have just turned stale.
+	// GroupSize counts the group's healthy peers, plus those that turned stale in this time window.
 	GroupSize int `json:"peers"`
-	// StaleCount counts the peers that have turned stale since the record was created.
+	// StaleCount counts how often a peer of the group turned stale in this time window.
 	StaleCount int `json:"stale"`
-	// DelayedUntil is set once half of the group's peers are stale. It postpones their orphan.detected events until
-	// that time.
+	// DelayedUntil is zero until half of the group's peers are stale. From then on, the group's stale peers cause no
+	// orphan.detected event before DelayedUntil.
 	DelayedUntil time.Time `json:"held_until,omitzero"`
 }
 
@@ -41,7 +41,7 @@ func newStaleGroups() StaleGroups {
 // InMassStaleness yields the groups in which half of the peers have just turned stale.
 func (t *StaleGroups) InMassStaleness() iter.Seq[string] { return t.keysUnder(t.delayed) }
 
-// Expired yields the records that are too old to count further stale peers.
+// Expired yields the records whose time window has ended.
 func (t *StaleGroups) Expired(now time.Time) iter.Seq[*StaleGroup] {
 	return due(&t.Table, t.byEnd, now)
 }
@@ -52,8 +52,7 @@ func (d *Draft) PutStaleGroup(w *StaleGroup) { put(d, &d.StaleGroups.Table, w.Gr
 // ForgetStaleGroup deletes a group's count of recently stale peers.
 func (d *Draft) ForgetStaleGroup(group string) { put(d, &d.StaleGroups.Table, group, nil) }
 
-// PastEpisode is an absence of a peer that has ended. It is kept so that the peer's resolved orphans can still be
-// listed.
+// PastEpisode is an Episode that has ended. It is kept so that the API can still list its resolved orphans.
 type PastEpisode struct {
 	Group    string    `json:"group"`
 	ID       string    `json:"id"`

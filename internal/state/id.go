@@ -13,7 +13,8 @@ func (d *Draft) ID(kind string) string {
 	return fmt.Sprintf("%s_%d_%d", kind, d.Number, d.idsIssued)
 }
 
-// SortKey converts an id into a key that sorts the ids of newer ledger entries first. It returns "" if id is malformed.
+// SortKey converts an id into a key that sorts newer ids first. Ids from the same ledger entry keep their order. It
+// returns "" if the id is malformed.
 func SortKey(id string) string {
 	_, rest, _ := strings.Cut(id, "_")
 	entry, within, _ := strings.Cut(rest, "_")

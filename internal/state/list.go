@@ -14,8 +14,8 @@ type List[T any] struct {
 	From func(sortKey string) iter.Seq2[string, T]
 }
 
-// Ranked prefixes every sort key with rank, so that a Union of ranked lists is ordered by rank first. All ranks must
-// have the same length.
+// Ranked prefixes every sort key of a list with rank. If such lists are merged, all records of a lower rank come first.
+// All ranks must have the same length.
 func (l List[T]) Ranked(rank string) List[T] {
 	return List[T]{l.Len, func(from string) iter.Seq2[string, T] {
 		return func(yield func(string, T) bool) {
@@ -91,7 +91,7 @@ func merge[V any](a, b iter.Seq2[string, V]) iter.Seq2[string, V] {
 // Scope selects the records of one group, instance id or subscription. The zero value selects all.
 type Scope string
 
-// Narrowest returns the scope of the most selective filter that is not empty.
+// Narrowest returns the Scope for the most selective of the given filters. Empty filters are ignored.
 func Narrowest(group, instance, subscription string) Scope {
 	switch {
 	case subscription != "":

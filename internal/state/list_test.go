@@ -77,7 +77,7 @@ func checkOrphanFilters(t *rapid.T, d *Draft, group string) {
 	assert.ElementsMatch(t, unserved, collect(t, d.UnattendedOrphans(group), id))
 }
 
-func TestListsAgreeWithAScanOfTheRecords(t *testing.T) {
+func TestList_AgreesWithAFullScan(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		d := &Draft{State: New()}

@@ -18,7 +18,7 @@ func Name(parts ...string) string { return strings.Join(parts, sep) }
 // Parts splits a name into the parts that Name joined.
 func Parts(name string) []string { return strings.Split(name, sep) }
 
-// GroupOf returns the first part of a name, which is the group in every name that has one.
+// GroupOf returns the group from a record's name. The group is the first part of the name.
 func GroupOf(name string) string {
 	group, _, _ := strings.Cut(name, sep)
 	return group
@@ -43,7 +43,7 @@ func PeerName(k model.PeerKey) string { return Name(k.Group, k.InstanceID) }
 // LastPart returns the last part of a name.
 func LastPart(name string) string { return name[strings.LastIndex(name, sep)+1:] }
 
-// prefixOf joins parts and appends the separator. The result is a prefix of every longer name with these parts.
+// prefixOf joins parts and appends the separator. Every longer name that begins with these parts has this prefix.
 func prefixOf(parts []string) string {
 	if len(parts) == 0 {
 		return ""

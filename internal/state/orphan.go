@@ -10,11 +10,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// OrphanRef is an orphan together with its episode and the peer that left it behind.
+// OrphanRef is an orphan together with its episode and its former owner.
 type OrphanRef struct {
 	Group, InstanceID string
 	Episode           *Episode
-	// Peer is nil if the orphan is from the history, and no longer part of a peer's record.
+	// Peer is nil if the orphan belongs to a PastEpisode.
 	Peer *Peer
 	*Orphan
 }
@@ -63,7 +63,7 @@ func (s *State) IsPlanned(o OrphanRef) bool {
 		s.Assignments.counted(s.Assignments.plannedCounts, o.Group, o.Subscription) > 0
 }
 
-// takeoverFlags returns two digits for an orphan's index key: whether a peer has claimed it, and whether a plan has
+// takeoverFlags encodes two booleans for an orphan's index key: whether the orphan is claimed, and whether a plan has
 // assigned it.
 func (s *State) takeoverFlags(o OrphanRef) string { return flags(s.IsClaimed(o), s.IsPlanned(o)) }
 
@@ -93,13 +93,13 @@ func (o OrphanRef) indexKeys(name string, i int, taken string, list func(string)
 	list(anyGroup)
 }
 
-// orphansIn returns the range of index keys for the orphans of a subscription in a group. An empty subscription selects
-// the whole group. If both are empty, it selects all orphans.
+// orphansIn returns the range of index keys that has the orphans of the given subscription and group. An empty
+// subscription matches every subscription. If the group is empty too, the range has all orphans.
 func (s *State) orphansIn(subscription, group string) span {
 	return span{keys: s.orphans}.under(subscription, group)
 }
 
-// readOrphan returns a function that converts an index key into the orphan that it stands for.
+// readOrphan returns a function that looks up the orphan for an index key.
 func (s *State) readOrphan(class string) func(string) (string, OrphanRef) {
 	return func(key string) (string, OrphanRef) {
 		sortKey, rest, _ := strings.Cut(key, sep)
@@ -112,7 +112,7 @@ func (s *State) readOrphan(class string) func(string) (string, OrphanRef) {
 	}
 }
 
-// indexEpisode updates the index of orphans after a record with an episode was replaced.
+// indexEpisode updates the index of orphans after a write to a peer or to a past episode.
 func (s *State) indexEpisode(name string, old, now OrphanRef) {
 	for i := 0; ; i++ {
 		old = old.withOrphan(i)
@@ -162,10 +162,10 @@ func (s *State) indexTakeover(group, sub string) {
 	}
 }
 
-// Orphans lists a group's orphans that pass a filter, newest first. An empty group selects all groups.
+// Orphans lists a group's orphans for which keep returns true, newest first. An empty group selects all groups.
 //
-// The filter is applied to whole sections of the index, not to each orphan. So it may test only what the index key has:
-// the state, the cause, and whether the orphan is running, claimed or assigned.
+// For speed, keep is called for only one sample of each kind of orphan. So keep may test only the state, the cause,
+// Running, IsClaimed and IsPlanned.
 func (s *State) Orphans(group string, keep func(OrphanRef) bool) List[OrphanRef] {
 	return s.selectOrphans(s.orphansIn("", group), keep, listOf)
 }
@@ -217,7 +217,7 @@ func (s *State) oldestFirst(in span, read func(string) (string, OrphanRef)) List
 	}}
 }
 
-// Orphan returns the orphan with an id. It returns false if the id is unknown, or the history has dropped it.
+// Orphan looks up an orphan by its id. It returns false if the id is unknown, or the orphan's record has been deleted.
 func (s *State) Orphan(id string) (OrphanRef, bool) {
 	for class, in := range s.orphansIn("", "").branches() {
 		if key, found := in.first(SortKey(id)); found {
@@ -229,7 +229,8 @@ func (s *State) Orphan(id string) (OrphanRef, bool) {
 	return OrphanRef{}, false
 }
 
-// OrphansOfInstance lists the orphans that an instance id left behind in a group ("" for all), newest first.
+// OrphansOfInstance lists the orphans whose former owner had the given instance id, newest first. An empty group
+// selects all groups.
 func (s *State) OrphansOfInstance(group, id string) List[OrphanRef] {
 	found := map[string]OrphanRef{}
 	add := func(of OrphanRef) {

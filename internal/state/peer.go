@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Peer is a process of a group, with its drain and the orphans that it left behind.
-// The table of its statuses and transitions is at the top of rules/drain.go.
+// Peer is the stored record of one process in a group, including its drain and its orphans. The table of its statuses
+// and transitions is at the top of rules/drain.go.
 type Peer struct {
 	Group string `json:"group"`
 	ID    string `json:"id"`
@@ -19,8 +19,8 @@ type Peer struct {
 	Status model.Status `json:"status"`
 	// Since is when the peer entered its Status.
 	Since time.Time `json:"since"`
-	// LastSeen is the arrival of the peer's last heartbeat, as of the record's last change. Package presence has the
-	// current value. It is zero if the peer has never sent one.
+	// LastSeen is when the peer's last heartbeat arrived, or zero if it has never sent one. It is refreshed only when
+	// something else in the record changes. Package presence has the current value.
 	LastSeen time.Time `json:"heard,omitzero"`
 
 	// Incarnation identifies the current process under this instance id. It is "" if the peer sends none.
@@ -31,22 +31,22 @@ type Peer struct {
 	RestartStamp time.Time `json:"began,omitzero"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
 	StartedAt time.Time `json:"started_at,omitzero"`
-	// IDConflict is set once a replaced process has sent a heartbeat under this instance id. The next restart clears
-	// it.
+	// IDConflict is set if an old process keeps sending heartbeats after a new process has taken its instance id. The
+	// next restart clears it.
 	IDConflict *IDConflict `json:"id_conflict,omitempty"`
 
 	// Reported lists the subscriptions of the newest heartbeat.
 	Reported []string `json:"reported,omitempty"`
-	// Serves has the subscriptions that the peer is responsible for. While the peer is healthy, they follow its
-	// heartbeats. After it has left, they are the ones that it left behind.
+	// Serves has the subscriptions that the peer is responsible for. Heartbeats update it while the peer is healthy.
+	// Once the peer drains or turns stale, it lists the subscriptions that need a new owner.
 	Serves []string          `json:"serves,omitempty"`
 	Labels map[string]string `json:"labels,omitempty"`
 	// Pending lists the subscriptions that the peer is starting or stopping.
 	Pending []string `json:"pending,omitempty"`
 	// Drops lists the subscriptions that the peer no longer serves, and that are not orphans yet.
 	Drops []Drop `json:"drops,omitempty"`
-	// YieldRanks decides which peer keeps a subscription that several peers report. A peer that was replaced gets a
-	// rank of 1 or more for that subscription. The peer with the lowest rank keeps it, and a missing key means 0.
+	// YieldRanks decides who keeps a subscription if several peers report it: the peer with the lowest number does. The
+	// default is 0. A peer gets a higher number for a subscription that another peer has taken over from it.
 	YieldRanks map[string]int `json:"yields,omitempty"`
 	// Worker is set only if the peer lets the service choose its subscriptions, by sending the field can_serve.
 	Worker *Worker `json:"worker,omitempty"`
@@ -60,11 +60,12 @@ type Peer struct {
 	UndoneDrain *Drain `json:"undone,omitempty"`
 	// Overdue is true if the peer still reports work after its drain deadline. The status is then terminated.
 	Overdue bool `json:"overdue,omitempty"`
-	// WorkFinished is true once a terminated peer is known to have stopped, by its own report or by a heartbeat
-	// timeout. Its subscriptions' next owners wait for that. A later heartbeat with work clears the flag.
+	// WorkFinished is true once a terminated peer has reported that no work is left, or its heartbeats have timed out.
+	// Until then, the next owners of its subscriptions must not start. If the peer reports work again, the flag is
+	// cleared.
 	WorkFinished bool `json:"quiet,omitempty"`
-	// HandsOver is true if the draining peer reports which subscriptions it still runs. Other peers may then take over
-	// the rest without waiting for the drain to end.
+	// HandsOver is true if the draining peer reports which subscriptions it is still running. Other peers may then take
+	// over each stopped subscription before the drain ends.
 	HandsOver bool `json:"hands_over,omitempty"`
 
 	// RecoveryTimes has the last three times at which the peer went from stale to healthy, the newest last.
@@ -76,23 +77,24 @@ type Peer struct {
 	// Stuck is set once the peer has had work in flight for the group's StuckAfter without progress.
 	Stuck *Stuck `json:"stuck,omitempty"`
 
-	// EpisodeCount is how many times the peer has left subscriptions behind.
+	// EpisodeCount is the Number of the peer's newest Episode, or 0 if it has had none.
 	EpisodeCount uint64 `json:"episodes,omitempty"`
-	// Episode holds the subscriptions that the peer has left behind, or is nil.
+	// Episode holds the peer's orphans. It is nil if there are none.
 	Episode *Episode `json:"episode,omitempty"`
 }
 
 // Drop is a subscription that a peer stopped serving while no other peer served it. It becomes an orphan after a delay.
 type Drop struct {
 	Subscription string `json:"subscription"`
-	// Due is when the subscription becomes an orphan. Zero means: when the peer reports that its shutdown is finished.
+	// Due is when the subscription becomes an orphan. If Due is zero, that happens when the peer has finished its
+	// shutdown.
 	Due time.Time `json:"due,omitzero"`
 }
 
 // IDConflict records an earlier process that still sends heartbeats under the same instance id as the current one.
 type IDConflict struct {
 	Incarnation string `json:"incarnation"`
-	// LastSeen is the arrival of the earlier process's latest heartbeat.
+	// LastSeen is when the old process's most recent heartbeat arrived.
 	LastSeen time.Time `json:"heard"`
 	// Confirmed is true once it is certain that two processes use the id. A single heartbeat of the old process might
 	// only have been delayed.
@@ -112,21 +114,26 @@ type Drain struct {
 	Deadline time.Time `json:"deadline"`
 	// ReceivedAt is when the notification arrived.
 	ReceivedAt time.Time `json:"received_at"`
-	// InFlightCount is the work in flight at the time of the notification. It is 0 if Final is true.
+	// InFlightCount is how many messages the peer was processing when it announced its shutdown. It is 0 if the peer
+	// announced that it had already finished.
 	InFlightCount int64           `json:"in_flight_count"`
 	Metadata      json.RawMessage `json:"metadata,omitempty"`
-	// Incarnation is the process that is shutting down. A heartbeat from any other process makes the peer rejoin.
+	// Incarnation identifies the process that is shutting down. A heartbeat from a new process makes the peer healthy
+	// again.
 	Incarnation string `json:"incarnation,omitempty"`
 	// FinishedAt is when the process reported that it has no work left, or zero. If set, the status is terminated.
 	FinishedAt time.Time `json:"finished_at,omitzero"`
-	// Final is true if the peer sent a shutdown notification with "finished". FinishedAt is then set.
+	// Final is true if the peer has sent a shutdown notification with the field "finished": true. FinishedAt is not
+	// zero in that case.
 	Final bool `json:"final,omitempty"`
-	// Unconfirmed is true if the shutdown was announced on the peer's behalf, or possibly by its previous process. If
-	// the peer keeps working after the deadline, it becomes healthy again.
+	// Unconfirmed is true if the running process may not know of this shutdown. Either another caller announced it, or
+	// it may be meant for the peer's previous process. If the peer keeps working after the drain deadline, it becomes
+	// healthy again.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
-// Stuck records the progress count at which a peer stopped advancing, and since when.
+// Stuck records that the progress counter in a peer's heartbeats has stopped growing. It has the counter's value, and
+// the time of its last change.
 type Stuck struct {
 	Progress int64     `json:"progress"`
 	Since    time.Time `json:"since"`
@@ -151,14 +158,14 @@ func (p *Peer) Leaving() bool {
 	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated && !p.WorkFinished
 }
 
-// HasTimeout reports whether missing heartbeats can change the peer's record. That is not so for a stale or stopped
-// peer. A draining peer times out only if it sends can_serve.
+// HasTimeout reports whether the service must watch for missing heartbeats from this peer. Stale and stopped peers are
+// not watched. A draining peer is watched only if it sends can_serve.
 func (p *Peer) HasTimeout() bool {
 	return p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished || p.Placed()
 }
 
-// EndUncertain is true while it is unknown whether a terminated peer is still working, as just after its drain
-// deadline.
+// EndUncertain reports whether the peer's drain deadline has passed, but the service does not know yet whether its
+// process has stopped.
 func (p *Peer) EndUncertain() bool {
 	return p.Status == model.StatusTerminated && !p.WorkFinished && !p.Overdue
 }

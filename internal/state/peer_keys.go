@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// This file derives the keys of the indexes and tallies of Peers from a peer's record.
+// This file generates the index keys and the counter values for the table of peers.
 
-// The index byServed uses these key parts to separate the peers that serve a subscription from those that used to.
+// The index byServed uses these markers to tell a subscription's current peers from its former ones.
 const (
 	serving = ""
 	served  = "-"
@@ -20,8 +20,8 @@ func (p *Peer) servedKeys(list func(key ...string)) {
 	p.eachListed(func(sub, as string) { list(sub, as) })
 }
 
-// eachListed calls a function for each of the peer's subscriptions. It passes the constant serving for a current
-// subscription, and served for a former one.
+// eachListed calls list for each of the peer's subscriptions. The second argument marks the peer as a current or a
+// former owner.
 func (p *Peer) eachListed(list func(sub, as string)) {
 	as := serving
 	if p.Status != model.StatusHealthy {
@@ -207,9 +207,8 @@ func (s *State) indexPeer(name string, old, p *Peer) {
 	}
 }
 
-// narrowToResolved speeds up index updates when only a few of a peer's orphans have changed. It returns copies of the
-// old and the new record without the unchanged orphans. If anything else has changed, it returns the records as they
-// are.
+// narrowToResolved speeds up index updates when only a few of a peer's orphans have changed. It strips the unchanged
+// orphans from copies of the old and the new record. If other fields have changed too, it strips nothing.
 func narrowToResolved(old, p *Peer) (before, after *Peer) {
 	if old == nil || p == nil || old.Episode == nil || p.Episode == nil ||
 		len(old.Episode.Orphans) != len(p.Episode.Orphans) {

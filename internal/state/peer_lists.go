@@ -13,7 +13,8 @@ func (p *Peer) class() string {
 	return string(p.Status) + flags(p.Leaving(), p.Overdue, p.Stuck != nil, p.Flapping, p.HasOrphans())
 }
 
-// classKeys indexes a peer once for each of its labels, and once more for lists without a label filter.
+// classKeys indexes a peer by its status and flags. It generates one key for each of the peer's labels, and one for
+// queries without a label filter.
 func (p *Peer) classKeys(list func(key ...string)) {
 	class := p.class()
 	list("", "", class)
@@ -22,8 +23,8 @@ func (p *Peer) classKeys(list func(key ...string)) {
 	}
 }
 
-// Classes groups the peers by their status and flags, and yields one sorted list for each combination. The first result
-// is a representative peer of that list. The parameters filter by group and by label, unless they are empty.
+// Classes yields one sorted list of peers for each combination of status and flags. Each list comes with one of its
+// peers as a sample. The group and the label are filters, and an empty one matches every peer.
 func (t *Peers) Classes(group, label, value string) iter.Seq2[*Peer, List[*Peer]] {
 	return func(yield func(*Peer, List[*Peer]) bool) {
 		for _, in := range t.span(t.byClass, label, value).branches() {
@@ -35,8 +36,10 @@ func (t *Peers) Classes(group, label, value string) iter.Seq2[*Peer, List[*Peer]
 	}
 }
 
-// Select lists a group's peers that have a label's value and pass a filter, sorted by name. The filter is applied to
-// whole sections of the index, so it may test only a peer's status and flags.
+// Select lists the peers that match the given group and label, and for which keep returns true. They are sorted by
+// name.
+//
+// For speed, keep is called for only one sample of each kind of peer. So keep may test only the status and the flags.
 func (t *Peers) Select(group, label, value string, keep func(*Peer) bool) List[*Peer] {
 	var lists []List[*Peer]
 	for p, list := range t.Classes(group, label, value) {
@@ -50,7 +53,7 @@ func (t *Peers) Select(group, label, value string, keep func(*Peer) bool) List[*
 // LabelValues yields the distinct values that a label has in any group, sorted.
 func (t *Peers) LabelValues(label string) iter.Seq[string] { return t.span(t.byClass, label).parts() }
 
-// The ranks of Urgency, the most urgent first.
+// These are the ranks that Urgency returns, the most urgent first.
 const (
 	rankOrphaned   = "0"
 	rankLeaving    = "1"
@@ -60,8 +63,8 @@ const (
 	rankTerminated = "5"
 )
 
-// Urgency returns a peer's sort keys for the dashboard, where the most urgent peers come first. The second key is the
-// time of its drain deadline or departure, if it has one.
+// Urgency returns two sort keys for the dashboard, which shows the most urgent peers first. The first key ranks the
+// peer's condition. The second is a time that breaks ties, or "".
 func (p *Peer) Urgency() (rank, since string) {
 	switch {
 	case p.Leaving() && p.Drain != nil:

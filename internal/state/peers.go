@@ -13,8 +13,7 @@ import (
 type Peers struct {
 	Table[Peer]
 
-	// These indexes find the peers that serve, have orphaned, may still run, are starting, or have dropped a
-	// subscription.
+	// These indexes find peers by subscription name. Their key functions are in peer_keys.go.
 	byServed, byOrphan, byLeaving, byRun, byDrop indexID
 	// These indexes list peers by a point in time, the earliest first.
 	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue indexID
@@ -54,10 +53,10 @@ func newPeers() Peers {
 	return t
 }
 
-// Overdue counts the peers of a group that are past their deadline with work in flight.
+// Overdue counts a group's peers that still have work in flight after their drain deadline.
 func (t *Peers) Overdue(group string) int { return t.counted(t.conditionCounts, group, overdue) }
 
-// EndUncertain counts a group's peers that are past their drain deadline, and may or may not still work.
+// EndUncertain counts a group's peers that are past their drain deadline, and are not yet known to have stopped.
 func (t *Peers) EndUncertain(group string) int {
 	return t.counted(t.conditionCounts, group, endUncertain)
 }
@@ -76,7 +75,7 @@ func (t *Peers) ServedBy(group, subscription string) iter.Seq[string] {
 	return t.span(t.byServed, subscription, serving).inGroup(group).from("")
 }
 
-// Served reports whether a healthy peer serves a subscription. One peer can be excluded by its name.
+// Served reports whether a healthy peer serves a subscription. The peer with the given name is ignored.
 func (t *Peers) Served(group, subscription, except string) bool {
 	for name := range t.ServedBy(group, subscription) {
 		if name != except {
@@ -86,13 +85,13 @@ func (t *Peers) Served(group, subscription, except string) bool {
 	return false
 }
 
-// OrphanOwner returns the peer that left a subscription behind, or nil. If several peers did, it prefers the newest
-// unresolved orphan.
+// OrphanOwner returns the former owner of an orphaned subscription, or nil. If there are several, it prefers the one
+// whose orphan is the newest unresolved one.
 func (t *Peers) OrphanOwner(group, subscription string) *Peer {
 	return firstRecord(&t.Table, t.byOrphan, subscription, group)
 }
 
-// OpenOrphan reports whether the orphan with this id is the subscription's newest one, and may be claimed now.
+// OpenOrphan reports whether the given orphan may be claimed now. Only a subscription's newest orphan may.
 func (t *Peers) OpenOrphan(group, subscription, id string) bool {
 	left := t.span(t.byOrphan, subscription, group)
 	newest, _ := left.first("")
@@ -112,8 +111,8 @@ func (t *Peers) withOrphanOf(group, subscription string) iter.Seq[*Peer] {
 	}
 }
 
-// LastToLeave returns the peer whose drain ends last, among those that may still run a subscription. It considers only
-// one status, draining or terminated. It returns nil if there is no such peer.
+// LastToLeave looks at the peers with the given status, draining or terminated, that may still run a subscription. It
+// returns the one whose drain ends last, or nil.
 func (t *Peers) LastToLeave(group, subscription string, as model.Status) *Peer {
 	return firstRecord(&t.Table, t.byLeaving, group, subscription, string(as))
 }
@@ -123,7 +122,7 @@ func (t *Peers) DrainExpired(now time.Time) iter.Seq[*Peer] {
 	return due(&t.Table, t.byDeadline, now)
 }
 
-// DrainingBeyond yields the draining peers whose deadline is at or after an instant.
+// DrainingBeyond yields the draining peers whose deadline is at or after the given time.
 func (t *Peers) DrainingBeyond(at time.Time) iter.Seq[*Peer] {
 	return recordsBetween(&t.Table, t.byDeadline, timeKey(at), EventName(math.MaxUint64))
 }
@@ -134,7 +133,7 @@ func (t *Peers) OldestRemovable(group string) *Peer {
 	return firstRecord(&t.Table, t.byRemovable, group)
 }
 
-// DelayExpired yields the peers that have delayed orphans, and whose delay has ended.
+// DelayExpired yields the peers whose postponed orphan.detected event must be emitted now.
 func (t *Peers) DelayExpired(now time.Time) iter.Seq[*Peer] { return due(&t.Table, t.byDelayEnd, now) }
 
 // WithDueDrop yields the peers with a dropped subscription that must become an orphan now.
@@ -148,10 +147,10 @@ func (t *Peers) NoLongerFlapping(now time.Time) iter.Seq[*Peer] {
 // In counts the peers of a group. As with the other counts, the group "" stands for all groups.
 func (t *Peers) In(group string) int { return t.counted(t.statusCounts, group, "") }
 
-// CountIn counts a group's peers that have a status.
+// CountIn counts a group's peers with the given status.
 func (t *Peers) CountIn(group string, s model.Status) int {
 	return t.counted(t.statusCounts, group, string(s))
 }
 
-// Count counts the peers of all groups that have a status.
+// Count counts the peers with the given status, in all groups.
 func (t *Peers) Count(s model.Status) int { return t.CountIn("", s) }

@@ -23,34 +23,35 @@ type Placement struct {
 	// Since is the time of the latest transition into Phase.
 	Since time.Time `json:"since"`
 
-	// Owner is the only process that may run the subscription. It is zero if, and only if, the phase is free.
-	// While the phase is stopping, Owner may still run it, so no other worker gets it.
+	// Owner is the only process that may run the subscription. It is zero if, and only if, Phase is PhaseFree. In
+	// PhaseStopping the owner may still be running it, so no other worker gets it.
 	Owner Process `json:"owner,omitzero"`
 	// Last is the instance id of the most recent owner. It remains set while the subscription has no owner.
 	Last string `json:"last,omitempty"`
-	// Token is the fencing token of the most recent grant. It never decreases, and stays while the phase is free.
+	// Token is the fencing token of the current owner, or of the last owner if there is none now. It never decreases.
 	Token uint64 `json:"token,omitempty"`
-	// ListRevision is the version of the owner's subscription list that last added or removed this subscription. A
-	// heartbeat with an older version cannot confirm the start or the stop.
+	// ListRevision is the number of the ledger entry that last told the owner to start or to stop this subscription.
+	// The rules wait for a heartbeat which shows that the owner has seen this revision.
 	ListRevision uint64 `json:"listed,omitempty"`
-	// Next is the instance id of the worker that will get the subscription after the stop, or "" if none is chosen.
-	// The subscription already counts towards that worker's load. Next is always "" while starting and serving.
+	// Next is the instance id of the worker that gets the subscription once the owner has stopped, or "" if none is
+	// chosen. The subscription already counts towards that worker's load. Next is "" in PhaseStarting and PhaseServing.
 	Next string `json:"next,omitempty"`
-	// StoppedBy is when an unreachable owner can be assumed to have stopped by itself. It is set only in the phase
-	// stopping, and only for workers that are configured to stop when they lose contact.
+	// StoppedBy is when an unreachable owner can be assumed to have stopped by itself. It is set only in PhaseStopping,
+	// and only for workers that are configured to stop when they lose contact.
 	StoppedBy time.Time `json:"stopped_by,omitzero"`
 	// Abandoned lists the former owners that did not stop before an operator forced the handover, the newest last.
 	// The rules do not wait for these processes, even if they still report the subscription.
 	Abandoned []Process `json:"abandoned,omitempty"`
 
-	// NotBefore is the earliest time at which the subscription may get a new owner. Failed starts, repeated crashes and
-	// a wait for the old owner set it. It is zero in the phases starting and serving.
+	// NotBefore is the earliest time at which the subscription may get a new owner. It delays the next attempt after a
+	// failed start or repeated crashes, and gives a departed owner time to stop or return. It is zero in PhaseStarting
+	// and PhaseServing.
 	NotBefore time.Time `json:"not_before,omitzero"`
-	// AwaitsReturn is true while the subscription is reserved for its last owner, which is expected to restart. It is
-	// true only in the phase free.
+	// AwaitsReturn is true while the subscription is reserved for its last owner, which is expected to restart. If it
+	// is true, Phase is PhaseFree.
 	AwaitsReturn bool `json:"returns,omitempty"`
 	// Waiting is true if the subscription needs a new owner, but no worker can take it now. The rules try again when a
-	// worker joins or gets room. It is true only in the phase free, or while the owner drains.
+	// worker joins or has free capacity. If it is true, either Phase is PhaseFree or the owner is draining.
 	Waiting bool `json:"waiting,omitempty"`
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
@@ -64,23 +65,26 @@ type Placement struct {
 	// CrashedOwners lists the last three owners that crashed while they ran the subscription, the newest last. Crashes
 	// from over ten minutes ago are removed at the next grant or crash.
 	CrashedOwners []OwnerLoss `json:"losses,omitempty"`
-	// RestCount is how many times in a row the subscription was withheld from all workers after crashes. Each wait is
-	// twice as long as the last.
+	// RestCount is how many times in a row the subscription has been put on hold after crashes. Each hold lasts twice
+	// as long as the previous one.
 	RestCount int `json:"rests,omitempty"`
-	// Resting is true while the subscription is kept from all workers, because it may have crashed several owners. That
-	// ends at NotBefore. If NotBefore is zero, only an operator can end it.
+	// Resting is true while the subscription is on hold, because it may have crashed several owners. No worker gets it
+	// before NotBefore. If NotBefore is zero, the hold lasts until an operator ends it.
 	Resting bool `json:"resting,omitempty"`
-	// Crashed is true if the most recent owner ended without a drain. The next grant clears it.
+	// Crashed is true if the last owner disappeared without announcing a shutdown. It is cleared when the subscription
+	// gets a new owner.
 	Crashed bool `json:"crashed,omitempty"`
 	// Retired is true if the subscription should no longer run. The record is deleted as soon as the subscription's
 	// orphans are resolved.
 	Retired bool `json:"retired,omitempty"`
 
-	// DownSince is the time since which no worker serves the subscription. It is zero while it is served or paused.
+	// DownSince is when the subscription stopped being served. It is zero while the subscription is served or paused.
 	DownSince time.Time `json:"down_since,omitzero"`
-	// Unserved is true from the event subscription.unserved until subscription.served. DownSince is then set.
+	// Unserved is true if subscription.unserved has been emitted, and no subscription.served has followed yet. While it
+	// is true, DownSince is not zero.
 	Unserved bool `json:"unserved,omitempty"`
-	// Due is the earliest deadline that the record waits for, or zero. The rules evaluate it again at that time.
+	// Due is when the rules must evaluate this record again, because one of its deadlines passes. It is zero if there
+	// is no deadline.
 	Due time.Time `json:"due,omitzero"`
 }
 

@@ -17,8 +17,8 @@ type placementQueues struct {
 	// dirtyWorkers names the workers that may have room for more subscriptions now.
 	dirtyWorkers btree.Set[string]
 	fleetChanges []FleetChange
-	// Groups take turns in the queue of placements. turnOf is the current group, and turnLeft is how many placements it
-	// may still take.
+	// The queue of placements serves the groups round-robin. turnOf is the group being served, and turnLeft is how many
+	// more of its placements are dequeued before the next group's turn.
 	turnOf   string
 	turnLeft int
 }
@@ -29,8 +29,8 @@ type FleetChange struct {
 	Joined *Peer
 }
 
-// markPlacements queues the placement work that a change of a peer causes. changed lists the subscriptions that the
-// peer began or ceased to serve.
+// markPlacements queues the subscriptions and workers that placement must evaluate again after a peer has changed. The
+// parameter changed lists the subscriptions that the peer has started or stopped serving.
 func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	group := cmp.Or(p, old).Group
 	joined := p.Placed() && !p.Gone() && (!old.Placed() || old.Gone() || old.Incarnation != p.Incarnation)
@@ -94,8 +94,8 @@ func (d *Draft) markAllPlacements() {
 	for group := range d.Fleets.All() {
 		groups[group] = true
 	}
-	// After a failover, dead workers look healthy for one timeout. So count the failover as a change, which postpones
-	// rebalancing.
+	// After a failover, dead workers look healthy for one timeout. Treat the failover like a worker joining, so that
+	// rebalancing waits.
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
 	}
@@ -114,7 +114,7 @@ func (d *Draft) PopFleetChange() (c FleetChange, found bool) {
 	return c, true
 }
 
-// UnusedOffers pops and yields the offers that no healthy worker sends any more.
+// UnusedOffers pops and yields the stored can_serve lists that no healthy worker sends any more.
 func (d *Draft) UnusedOffers() iter.Seq[*Offer] {
 	return func(yield func(*Offer) bool) {
 		for name := range popAll(&d.dirtyOffers) {
@@ -188,8 +188,8 @@ func (d *Draft) DirtyPlacements() iter.Seq[string] {
 	}
 }
 
-// popPlacement takes from the groups in turn, so that 10,000 new subscriptions in one group do not delay a takeover in
-// another.
+// popPlacement dequeues placements round-robin by group. So 10,000 new subscriptions in one group do not delay a
+// takeover in another.
 func (d *Draft) popPlacement() (name string, found bool) {
 	const turn = 50
 	all := span{keys: &d.dirtyPlacements}
@@ -207,7 +207,8 @@ func (d *Draft) popPlacement() (name string, found bool) {
 	return name, found
 }
 
-// MarkOrphans queues a subscription's current and imminent orphans for evaluation. It reports whether there were any.
+// MarkOrphans makes the rules check a subscription's orphan again. That includes an orphan that is about to open,
+// because a peer has just dropped the subscription. It reports whether there was any.
 func (d *Draft) MarkOrphans(group, sub string) (found bool) {
 	for name := range d.Peers.keysUnder(d.Peers.byDrop, group, sub) {
 		d.dirtyOrphans.Insert(Name(name, sub))

@@ -10,7 +10,7 @@ type Placements struct {
 	conditionCounts, loadCounts                         tallyID
 }
 
-// The names of the counters in the tallies of Placements.
+// These are the names of the counters that the table keeps.
 const (
 	inTransition = "in transition"
 	suspects     = "suspects"
@@ -68,8 +68,8 @@ func newPlacements() Placements {
 	return t
 }
 
-// In counts a group's subscriptions in one condition. An empty group selects all groups, and an empty condition matches
-// any.
+// In counts a group's subscriptions with the given Condition. An empty group selects all groups, and an empty Condition
+// matches any.
 func (t *Placements) In(group string, c Condition) int {
 	return t.counted(t.conditionCounts, group, string(c))
 }
@@ -82,7 +82,8 @@ func (t *Placements) InTransition(group string) int {
 // Load counts the subscriptions that a worker serves, is starting, or will get in a handover.
 func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id) }
 
-// Suspects counts a worker's subscriptions that have had two or more owners crash.
+// Suspects counts a worker's subscriptions that are suspected of causing crashes: at least two of their earlier owners
+// have crashed.
 func (t *Placements) Suspects(group, id string) int {
 	return t.counted(t.loadCounts, group, id, suspects)
 }
@@ -101,14 +102,15 @@ func (t *Placements) OwnedBy(group, id string) (owned []*Placement) {
 	return owned
 }
 
-// ConfirmsChange reports whether the list versions after from, up to and including to, tell a worker to start or stop a
-// subscription. It counts only changes that the worker has not confirmed yet.
+// ConfirmsChange reports whether a heartbeat acknowledges a pending order to start or stop a subscription. It looks for
+// orders whose revision is in the range (from, to].
 func (t *Placements) ConfirmsChange(group, id string, from, to uint64) bool {
 	key, found := t.span(t.byUnconfirmed, group, id).first(EventName(from + 1))
 	return found && key < EventName(to+1)
 }
 
-// NextWaiting returns a group's next placement that waits for a worker, or nil. It starts after the given name.
+// NextWaiting iterates over a group's placements that wait for a worker. It returns the first one whose name sorts
+// after previous, or nil.
 func (t *Placements) NextWaiting(group, previous string) *Placement {
 	name, _ := t.span(t.waiting).inGroup(group).first(previous + sep)
 	return t.Get(name)

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Plan proposes a healthy peer for each orphaned subscription. Applying it creates the assignments. Plans are a legacy
-// feature that is no longer extended.
+// Plan proposes a healthy peer for each orphaned subscription. Applying the plan creates the assignments. Plans are a
+// frozen feature: they keep working, but new features go into placement.
 type Plan struct {
 	ID       string         `json:"id"`
 	Group    string         `json:"group"`

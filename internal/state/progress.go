@@ -11,14 +11,15 @@ import (
 // The iterators in this file always terminate, even if the loop's body leaves a record unchanged. An endless loop in
 // one rule would block all writes of the service.
 
-// timeKey formats a time so that times sort as text. All times before 1970 share the lowest key, and all after 2262 the
-// highest.
+// timeKey formats a time so that the strings sort chronologically. All times before 1970 share the lowest key, and all
+// after 2262 the highest.
 func timeKey(at time.Time) string { return EventName(unixNano(at)) }
 
 // unixNano is like time.Time.UnixNano, but saturates where that wraps around.
 func unixNano(at time.Time) uint64 { return uint64(max(0, at.Sub(time.Unix(0, 0)))) }
 
-// due yields the records whose deadline in an index is at or before now, the earliest first.
+// due yields the records whose deadline is at or before now, the earliest first. The index must be sorted by that
+// deadline.
 func due[R any](t *Table[R], index indexID, now time.Time) iter.Seq[*R] {
 	return recordsBetween(t, index, "", timeKey(now))
 }
@@ -49,8 +50,8 @@ func WhileRoom[R any](d *Draft, records iter.Seq[R]) iter.Seq[R] {
 	}
 }
 
-// Consume repeatedly yields the first element of a queue, which the caller must then remove. It stops when the ledger
-// entry is full, when the queue is empty, or when the caller did not remove the element.
+// Consume iterates over a queue by calling head repeatedly. The loop's body must remove each element from the queue.
+// The iteration stops when the ledger entry is full, the queue is empty, or the body has not removed the element.
 func Consume[R comparable](d *Draft, head func() R) iter.Seq[R] {
 	return func(yield func(R) bool) {
 		var none, previous R

@@ -23,7 +23,7 @@ func TestTimeKey_NeverWrapsAround(t *testing.T) {
 	assert.True(t, slices.IsSorted(keys), "%v", keys)
 }
 
-func TestDue_YieldsAnUnchangedRecordOnce(t *testing.T) {
+func TestDue_YieldsEachRecordOnlyOnce(t *testing.T) {
 	t.Parallel()
 	d := openDraft()
 	d.PutStaleGroup(&StaleGroup{Group: "stays", Until: d.Now.Add(-time.Second)})
@@ -37,7 +37,7 @@ func TestDue_YieldsAnUnchangedRecordOnce(t *testing.T) {
 	assert.Equal(t, []string{"stays", "now"}, seen)
 }
 
-func TestConsume_EndsAtAHeadThatIsNotRemoved(t *testing.T) {
+func TestConsume_StopsIfTheCallerKeepsTheElement(t *testing.T) {
 	t.Parallel()
 	assert.Equal(t, []string{"a"}, slices.Collect(Consume(openDraft(), func() string { return "a" })))
 	assert.Empty(t, slices.Collect(Consume(openDraft(), func() string { return "" })))

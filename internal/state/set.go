@@ -2,7 +2,7 @@ package state
 
 import "slices"
 
-// Set returns the names of some lists as a set.
+// Set returns the union of the given lists as a set.
 func Set[S ~string](lists ...[]S) map[S]bool {
 	set := map[S]bool{}
 	for _, list := range lists {

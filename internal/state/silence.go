@@ -20,7 +20,7 @@ type Silence struct {
 	EndedAt      time.Time `json:"ended_at,omitzero"`
 	// Silenced counts the deliveries that the silence has suppressed.
 	Silenced int `json:"silenced,omitempty"`
-	// Over is true once the silence has ended and its withheld events have been handled.
+	// Over is true once the silence has ended, and the events that it suppressed have been sent or dropped.
 	Over bool `json:"over,omitempty"`
 }
 
@@ -32,7 +32,7 @@ func (s *Silence) End() time.Time {
 	return s.Until
 }
 
-// Active reports whether the silence is in force at a time.
+// Active reports whether the silence is in force at the given time.
 func (s *Silence) Active(now time.Time) bool { return now.Before(s.End()) }
 
 // Silences is the table of active and recently ended silences, keyed by id.
@@ -81,7 +81,8 @@ type Withheld struct {
 	// ledger entry.
 	PendingWebhooks []string `json:"to,omitempty"`
 
-	// Peer and Orphans are derived from Event: the name of the peer, and the ids of its orphans.
+	// Peer is the name of the peer that the event is about. Orphans are the ids of the event's orphans. Both are parsed
+	// from Event.
 	Peer    string   `json:"-"`
 	Orphans []string `json:"-"`
 }
@@ -124,7 +125,7 @@ func (t *WithheldEvents) AboutPeer(peer string) (all []*Withheld) {
 	return all
 }
 
-// First returns the oldest event that a silence withholds, or nil.
+// First returns the oldest event that the given silence has suppressed, or nil.
 func (t *WithheldEvents) First(silence string) *Withheld {
 	for _, r := range t.All(silence) {
 		return r

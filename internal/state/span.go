@@ -9,14 +9,15 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// sortedKeys is a sorted set of keys: those of an index, or those of a tally.
+// sortedKeys is a sorted set of strings. It lets the same code iterate over an index and over the names of a table's
+// counters.
 type sortedKeys interface {
 	Len() int
 	GetAt(i int) (string, bool)
 	Ascend(from string, yield func(string) bool)
 }
 
-// tallyKeys adapts a tally to sortedKeys. A tally has a key only while its count is not zero.
+// tallyKeys adapts a map of counters to sortedKeys. The map has no entry for a counter that is zero.
 type tallyKeys struct{ *btree.Map[string, int] }
 
 // GetAt implements sortedKeys.
@@ -30,8 +31,8 @@ func (t tallyKeys) Ascend(from string, yield func(string) bool) {
 	t.Map.Ascend(from, func(key string, _ int) bool { return yield(key) })
 }
 
-// span is a range of index keys with a common prefix. That prefix has two halves: iterators strip the first from each
-// key, and keep the second.
+// span selects all keys of an index that start with prefix + keptPrefix. Its iterators return each key without prefix,
+// but with keptPrefix.
 type span struct {
 	keys               sortedKeys
 	prefix, keptPrefix string
@@ -45,9 +46,9 @@ func (t *Table[R]) countedKeys(tally tallyID) span {
 	return span{keys: tallyKeys{t.tallies[tally].counts}}
 }
 
-// under narrows a span to the keys whose next parts are the given ones.
+// under extends a span's prefix by the given key parts.
 func (s span) under(parts ...string) span {
-	// Filters come from users and are not validated like names. One that contains the separator must match nothing.
+	// The parts may be unvalidated filters from a request. A part that contains the separator must match nothing.
 	if slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(part, sep) }) {
 		s.keys = new(btree.Set[string])
 	}
@@ -55,7 +56,8 @@ func (s span) under(parts ...string) span {
 	return s
 }
 
-// inGroup narrows a span to the keys whose next part is the given group. An empty group selects all groups.
+// inGroup narrows a span to one group, whose name must directly follow the prefix in each key. An empty group selects
+// all groups.
 func (s span) inGroup(group string) span {
 	if group != "" {
 		s.keys = s.under(group).keys
@@ -88,8 +90,8 @@ func (s span) first(from string) (string, bool) {
 	return "", false
 }
 
-// branches splits a span into one smaller span for each value of the next key part. It does not read the keys within
-// those.
+// branches splits a span by the first key part after its prefix. It yields each distinct value of that part, with the
+// keys that have the value. It jumps from value to value, without visiting each key.
 func (s span) branches() iter.Seq2[string, span] {
 	return func(yield func(string, span) bool) {
 		for key, found := s.first(""); found; {
@@ -102,7 +104,7 @@ func (s span) branches() iter.Seq2[string, span] {
 	}
 }
 
-// parts yields the distinct values of the next part of the span's keys.
+// parts yields the distinct values of the first key part after the span's prefix.
 func (s span) parts() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		s.branches()(func(part string, _ span) bool { return yield(part) })
@@ -122,7 +124,7 @@ func listOf[T any](s span, read func(key string) (string, T)) List[T] {
 	}}
 }
 
-// readName looks up the record for an index key that is only the record's name. That name is also its sort key.
+// readName looks up a record by its name, for lists that are sorted by name. It returns the sort key and the record.
 func (t *Table[R]) readName(name string) (string, *R) { return name, t.Get(name) }
 
 // readSortKey splits an index key into its sort key and a record's name, and looks that record up.
@@ -140,8 +142,8 @@ func firstRecord[R any](t *Table[R], index indexID, parts ...string) *R {
 	return nil
 }
 
-// inStates lists the records of a span that are in the given states. The state must be the next part of the keys. If no
-// state is given, any state matches.
+// inStates lists the records of a span that are in one of the given states. If no state is given, it lists all records.
+// The keys must have the state directly after the span's prefix.
 func inStates[S ~string, T any](s span, states []S, read func(string) (string, T)) List[T] {
 	var lists []List[T]
 	for state, in := range s.branches() {
@@ -152,7 +154,7 @@ func inStates[S ~string, T any](s span, states []S, read func(string) (string, T
 	return Union(lists...)
 }
 
-// flags encodes booleans as one part of a key, such as "010".
+// flags encodes booleans as digits, for use in an index key. For example, false, true, false becomes "010".
 func flags(all ...bool) string {
 	text := make([]byte, len(all))
 	for i, set := range all {

@@ -2,7 +2,7 @@ package state
 
 import "time"
 
-// Stall records that a peer is behind with a subscription, and that its position has stopped advancing.
+// Stall records that a peer has a backlog on a subscription, but the position that it reports has stopped advancing.
 type Stall struct {
 	Group        string    `json:"group"`
 	InstanceID   string    `json:"instance_id"`

@@ -26,7 +26,7 @@ type State struct {
 
 	// This is the index of all orphans, current and past. It is kept here because it depends on several tables.
 	orphans *btree.Set[string]
-	// This is the set of subscriptions that no peer serves, and whose orphan an operator has dismissed.
+	// This set has the subscriptions that no peer serves, but whose alarm an operator has dismissed.
 	unattended *btree.Set[string]
 	// workersByLoad indexes the workers that may get more subscriptions, sorted by their current load.
 	workersByLoad *btree.Set[string]
@@ -44,7 +44,7 @@ type PlacementTables struct {
 	Stalls     Stalls
 }
 
-// ClaimTables record how peers take and give up work by themselves: claims, assignments, elections and more.
+// ClaimTables has the records of peers that choose their own subscriptions, and of elections and drain requests.
 type ClaimTables struct {
 	Claims      Claims
 	Assignments Assignments
@@ -129,7 +129,7 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 			return err
 		}
 		t := byFamily[family]
-		// Check for a kind of record with a two-part prefix, such as "secret/placement".
+		// Some key prefixes have two parts, such as "secret/placement". Prefer such a match.
 		if below, rest, is := strings.Cut(name, sep); is && byFamily[family+"/"+below] != nil {
 			t = byFamily[family+"/"+below]
 			name = rest

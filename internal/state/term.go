@@ -2,17 +2,18 @@ package state
 
 import "slices"
 
-// Gap is a range of ledger entry numbers that a new leader skipped. No entry in this store has such a number. If a
-// worker reports one, the store was restored from a backup that lacks that entry.
+// Gap is a range of ledger entry numbers that a new leader skipped, so this store has never used them. A worker can
+// know such a number only if the store was restored from a backup, and has lost entries.
 type Gap struct {
-	// LastStored is the number of the newest ledger entry that the new leader found in the store. The skipped range
-	// starts just above it.
+	// LastStored is the number of the newest ledger entry that the new leader found in the store. The skipped numbers
+	// start at LastStored + 1.
 	LastStored uint64 `json:"after"`
-	// LastSkipped is the last number in the gap. The new leader's first ledger entry has the next number.
+	// LastSkipped is the highest skipped entry number. The new leader's first ledger entry has the number LastSkipped +
+	// 1.
 	LastSkipped uint64 `json:"began"`
 }
 
-// Terms has one Gap for each recent change of leader, oldest first.
+// Terms lists the entry numbers that each recent leader skipped when it took over, oldest leader first.
 type Terms struct {
 	Gaps []Gap `json:"gaps"`
 }
@@ -34,7 +35,8 @@ func (t *TermLog) gaps() []Gap {
 	return nil
 }
 
-// LastSkipped returns the highest ledger entry number from before the current leader took over.
+// LastSkipped returns the highest entry number that the current leader skipped when it took over. All its own entries
+// have higher numbers.
 func (t *TermLog) LastSkipped() uint64 {
 	gaps := t.gaps()
 	if len(gaps) == 0 {
@@ -47,8 +49,8 @@ func (t *TermLog) LastSkipped() uint64 {
 // work, because the store might have been restored from a backup.
 func (t *TermLog) Inherited(token uint64) bool { return token <= t.LastSkipped() }
 
-// GapOf returns the range of skipped ledger entry numbers that contains a number. found is false if the number was not
-// skipped.
+// GapOf returns the range of skipped ledger entry numbers that contains the given number. found is false if the number
+// was not skipped.
 func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
 	for _, g := range slices.Backward(t.gaps()) {
 		if number > g.LastStored {
@@ -58,8 +60,8 @@ func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
 	return Gap{}, false
 }
 
-// NewestEntry returns the number of the newest ledger entry that is really stored. Right after a failover, State.Number
-// may already be higher.
+// NewestEntry returns the number of the newest ledger entry in the store. It differs from State.Number only after a
+// failover, when the new leader has skipped some numbers but has not written an entry yet.
 func (s *State) NewestEntry() uint64 {
 	if gap, within := s.Terms.GapOf(s.Number); within {
 		return gap.LastStored
@@ -67,14 +69,16 @@ func (s *State) NewestEntry() uint64 {
 	return s.Number
 }
 
-// BeginTerm adds a new leader's Gap to the state, in memory only.
+// BeginTerm records which entry numbers a new leader skips. It changes only the state in memory, and RecordTerm stores
+// it.
 func (d *Draft) BeginTerm(g Gap) {
 	earlier := d.Terms.gaps()
 	kept := earlier[max(0, len(earlier)-keptTerms+1):]
 	d.Terms.set(&d.State, termsName, &Terms{Gaps: append(slices.Clone(kept), g)})
 }
 
-// AddGap adds a Gap to a set of encoded records. It is used when a store is copied.
+// AddGap records a range of skipped entry numbers in the encoded records of a store. Copying a store uses it, because
+// the destination continues with higher numbers than the source.
 func AddGap(records map[string][]byte, g Gap) error {
 	d := Draft{State: New()}
 	stored := key(d.Terms.family, termsName)
@@ -88,5 +92,5 @@ func AddGap(records map[string][]byte, g Gap) error {
 	return nil
 }
 
-// RecordTerm adds the new leader's Gap to the ledger entry, so that it is stored.
+// RecordTerm stores which entry numbers the new leader has skipped.
 func (d *Draft) RecordTerm() { put(d, &d.Terms.Table, termsName, d.Terms.Get(termsName)) }

@@ -17,8 +17,8 @@ func (s *State) UnattendedOrphans(group string) List[OrphanRef] {
 	})
 }
 
-// IsUnattended reports whether an operator has dismissed a subscription's current orphan, although no peer works on
-// that subscription.
+// IsUnattended reports whether two things are true: an operator has dismissed this orphan, and its subscription is
+// still not running anywhere. Only the subscription's newest orphan counts.
 func (s *State) IsUnattended(o OrphanRef) bool {
 	return o.Resolution == model.ResolvedDismissed && o.Peer != nil && !o.Running() &&
 		s.Peers.OrphanOwner(o.Group, o.Subscription) == o.Peer && !s.Peers.Served(o.Group, o.Subscription, "")
@@ -46,7 +46,7 @@ func (s *State) indexUnattended(old, now *Peer) {
 	}
 }
 
-// allSubscriptions returns the subscriptions that a peer serves or has left behind. The result may have duplicates.
+// allSubscriptions returns the subscriptions that a peer serves or has orphaned. The result may have duplicates.
 func (p *Peer) allSubscriptions() []string {
 	if p == nil {
 		return nil

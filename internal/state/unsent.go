@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// Unsent records which webhooks still wait for a first delivery attempt of the events in one ledger entry.
+// Unsent is the webhook queue for the events of one ledger entry. An event stays queued for a webhook until the first
+// delivery attempt.
 type Unsent struct {
 	Number uint64 `json:"number"`
 	// To lists, for each event of the ledger entry, the ids of the webhooks that have yet to receive it. The key is the
@@ -44,7 +45,7 @@ func newUnsentEvents() UnsentEvents {
 	return t
 }
 
-// ForWebhook yields the keys of the events that wait for their first attempt to a webhook, oldest first.
+// ForWebhook yields the keys of the events that are queued for a webhook, oldest first.
 func (t *UnsentEvents) ForWebhook(webhook string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for entry := range t.keysUnder(t.byWebhook, webhook) {
@@ -55,7 +56,7 @@ func (t *UnsentEvents) ForWebhook(webhook string) iter.Seq[string] {
 	}
 }
 
-// OfEntry yields the keys of one ledger entry's events that have not been sent to all their webhooks yet.
+// OfEntry yields the keys of a ledger entry's events that are still queued for at least one webhook.
 func (t *UnsentEvents) OfEntry(number string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		r := t.Get(number)
@@ -80,7 +81,7 @@ func (t *UnsentEvents) WebhooksOf(eventKey string) iter.Seq[string] {
 	return slices.Values(r.To[at])
 }
 
-// Count counts the events that wait for their first attempt to a webhook. If webhook is "", it counts those of all.
+// Count counts the events that are queued for a webhook. An empty id selects all webhooks.
 func (t *UnsentEvents) Count(webhook string) int { return t.counted(t.counts, webhook) }
 
 // Before yields the keys of a webhook's unsent events that are older than eventKey, newest first.
@@ -116,8 +117,8 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 	if !slices.Contains(d.changedUnsent, number) {
 		d.changedUnsent = append(d.changedUnsent, number)
 		write(d, t, number, r)
-		// This record is stored compressed. Reserve room in case it later gets small enough to be stored as plain JSON,
-		// which is longer.
+		// Large records are compressed, and small ones are not. So this record can need more bytes after it shrinks.
+		// Reserve space for that.
 		if !json.Valid(d.writes[key(t.family, number)]) {
 			d.bytes += packAbove
 		}

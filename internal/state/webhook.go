@@ -28,8 +28,8 @@ type Webhook struct {
 	// OldSecret is the secret before the last rotation. Until OldSecretUntil, deliveries are signed with both secrets.
 	OldSecret      string    `json:"old_secret,omitempty"`
 	OldSecretUntil time.Time `json:"old_secret_until,omitzero"`
-	// FailingSince is the first failed attempt since the last success. LastFailureAt is updated at most once an hour,
-	// so that failures do not each write this record.
+	// FailingSince is the time of the first failure since the last success. LastFailureAt is updated at most once an
+	// hour, to save writes.
 	FailingSince  time.Time `json:"failing_since,omitzero"`
 	LastFailureAt time.Time `json:"last_failure_at,omitzero"`
 	// Deleted is true after an operator deleted the webhook. The record stays until the rules have removed its
@@ -68,7 +68,7 @@ func (d *Draft) ForgetWebhook(id string) { put(d, &d.Webhooks.Table, id, nil) }
 type Delivery struct {
 	ID        string `json:"id"`
 	WebhookID string `json:"webhook_id"`
-	// At is the EventKey of the event. It is "" for a test delivery.
+	// At is the event's position in the event log, as an EventKey. It is "" for a test delivery.
 	At             string          `json:"at,omitempty"`
 	EventID        string          `json:"event_id"`
 	EventType      model.EventType `json:"event_type"`
@@ -178,7 +178,7 @@ func (t *Deliveries) Newest(webhook string, statuses ...string) List[*Delivery] 
 	})
 }
 
-// Oldest returns a webhook's oldest delivery that has one of the statuses, or nil.
+// Oldest returns a webhook's oldest delivery with one of the given statuses, or nil.
 func (t *Deliveries) Oldest(webhook string, statuses ...string) *Delivery {
 	oldest := ""
 	for _, status := range statuses {
@@ -193,12 +193,12 @@ func (t *Deliveries) Oldest(webhook string, statuses ...string) *Delivery {
 	return t.Get(LastPart(oldest))
 }
 
-// Bytes returns the total size of the events in a webhook's deliveries that have a status.
+// Bytes returns the total payload size of a webhook's deliveries with the given status.
 func (t *Deliveries) Bytes(webhook, status string) int {
 	return t.counted(t.counts, webhook, status, "bytes")
 }
 
-// Count counts the deliveries of a webhook ("" for all) that have a status.
+// Count counts a webhook's deliveries with the given status. An empty webhook id selects all webhooks.
 func (t *Deliveries) Count(webhook, status string) int {
 	if webhook == "" {
 		return t.counted(t.counts, status)

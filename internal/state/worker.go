@@ -29,8 +29,8 @@ func (w *Worker) SameOffer(o *Worker) bool {
 // Placed is true if the peer lets the service choose its subscriptions, and has not stopped yet.
 func (p *Peer) Placed() bool { return p != nil && p.Worker != nil && (!p.Gone() || p.Leaving()) }
 
-// Eligible reports whether the service may give the peer more subscriptions. The peer must ask for that, be healthy,
-// and not be stuck.
+// Eligible reports whether the service may give the peer more subscriptions. That is true for a healthy peer that sends
+// can_serve and is not stuck.
 func (p *Peer) Eligible() bool { return p.Placed() && !p.Gone() && p.Stuck == nil }
 
 // Process returns the identity of the peer's current process.
@@ -53,12 +53,13 @@ func (t *Peers) Choosers(group string) int {
 	return t.CountIn(group, model.StatusHealthy) - t.counted(t.workerCounts, group, healthy)
 }
 
-// Mixed reports whether a group's placed workers run several versions.
+// Mixed reports whether a group's workers run several software versions.
 func (t *Peers) Mixed(group string) bool {
 	return t.countedKeys(t.workerCounts).under(group, versions).count() > 1
 }
 
-// Runners returns a limited number of the peers that may be running a subscription, whether they own it or not.
+// Runners returns the peers that may be running a subscription, with or without owning it. It stops after it has found
+// the given number.
 func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
 	add := func(p *Peer) bool {
 		if !slices.Contains(runners, p) {

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ranges"
 )
 
-// The prefix "secret/" marks all kinds of records that were added after the first release. They are not secret. That
-// release tolerates unknown keys only under this prefix, so it can still share a store with newer ones.
+// Every kind of record that was added after the first version has this key prefix, although it is not secret. The first
+// version refuses to load unknown keys, except under "secret/". So the prefix keeps rollbacks working.
 const extension = "secret/"
 
 // Workload is a group's declaration of the subscriptions that should run, and of how they are placed.
@@ -112,7 +112,7 @@ func (t *Offers) Has(group, id, sub string) bool {
 	return t.indexes[t.bySubscription].set.Contains(Name(group, sub, group, id))
 }
 
-// With yields the ids of the offers that name a subscription.
+// With yields the ids of the offers that include a subscription.
 func (t *Offers) With(group, sub string) iter.Seq[string] {
 	return t.keysUnder(t.bySubscription, group, sub, group)
 }

@@ -32,9 +32,9 @@ func stages() []stage {
 	// They send thousands of requests, one after the other. Other tests run the same calls with the race detector.
 	scale := "^(" + strings.Join([]string{
 		"TestEvents_SearchStopsAtItsLimitAndResumes",
-		"TestHeartbeat_ItsCostDoesNotGrowWithWorkersOrSubscriptions",
+		"TestHeartbeat_CostDoesNotGrowWithTheFleet",
 		"TestOrphans_FindsExactNameBeyondTheSearchLimit",
-		"TestPageCostDoesNotGrowWithTheRecords",
+		"TestPage_CostDoesNotGrowWithTheTable",
 		"TestPeers_SearchStopsAtItsLimitAndResumes",
 		"TestServeHTTP_NoExtremeValueInAnyFieldBreaksTheService",
 	}, "|") + ")$"
