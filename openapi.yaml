@@ -156,7 +156,7 @@ paths:
         `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 
         To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-        connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
+        connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
         After an error, retry at once without `seen`.
       parameters:
         - name: seen
@@ -202,6 +202,7 @@ paths:
                     revision: 58
                     when_cut_off: continue
                     etag: 3v1c8w2r5n0zd
+                    disconnect_timeout_seconds: 3
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -3227,7 +3228,9 @@ components:
         next_heartbeat_seconds:
           type: number
           format: double
-          description: The time until the next heartbeat is due. It is about a third of the timeout, with jitter.
+          description: |
+            The time until the next heartbeat is due. It is about a third of the timeout, with jitter. For placed work
+            with `when_cut_off: stop`, it is about a tenth.
         leader: {type: string, nullable: true, description: 'The identity of the replica that leads; null if there is no leader.'}
         claims:
           type: array
@@ -3261,6 +3264,12 @@ components:
           description: Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
         etag: {type: string, description: 'In the answer to a held heartbeat. Send it as `seen` with the next one.'}
+        disconnect_timeout_seconds:
+          type: number
+          format: double
+          description: |
+            In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if a
+            broken connection has no effect.
     Grant:
       type: object
       required: [subscription, fencing_token]

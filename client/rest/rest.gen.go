@@ -1024,6 +1024,10 @@ type HeartbeatReply struct {
 	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
 
+	// DisconnectTimeoutSeconds In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if a
+	// broken connection has no effect.
+	DisconnectTimeoutSeconds *float64 `json:"disconnect_timeout_seconds,omitempty"`
+
 	// Etag In the answer to a held heartbeat. Send it as `seen` with the next one.
 	Etag *string `json:"etag,omitempty"`
 
@@ -1037,7 +1041,8 @@ type HeartbeatReply struct {
 	// Absent if there are none.
 	Lost []Loss `json:"lost,omitempty"`
 
-	// NextHeartbeatSeconds The time until the next heartbeat is due. It is about a third of the timeout, with jitter.
+	// NextHeartbeatSeconds The time until the next heartbeat is due. It is about a third of the timeout, with jitter. For placed work
+	// with `when_cut_off: stop`, it is about a tenth.
 	NextHeartbeatSeconds float64 `json:"next_heartbeat_seconds"`
 
 	// Outcome With `accepted`, the service applied the whole heartbeat. With `ignored_older`, it refreshed liveness but
@@ -2917,7 +2922,7 @@ type ClientInterface interface {
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
 	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-	// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
+	// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
 	// After an error, retry at once without `seen`.
 	//
 	// Takes any type of body and a specified content type.
@@ -2931,7 +2936,7 @@ type ClientInterface interface {
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
 	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-	// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
+	// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
 	// After an error, retry at once without `seen`.
 	//
 	// Takes a body of the `application/json` content type.
@@ -3995,7 +4000,7 @@ func (c *Client) PostHeartbeatBatch(ctx context.Context, body PostHeartbeatBatch
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
 // To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
+// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
 // After an error, retry at once without `seen`.
 //
 // Takes any type of body and a specified content type.
@@ -4019,7 +4024,7 @@ func (c *Client) PostHeldHeartbeatWithBody(ctx context.Context, params *PostHeld
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
 // To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
+// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
 // After an error, retry at once without `seen`.
 //
 // Takes a body of the `application/json` content type.
@@ -8819,7 +8824,7 @@ type ClientWithResponsesInterface interface {
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
 	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-	// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
+	// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
 	// After an error, retry at once without `seen`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -8833,7 +8838,7 @@ type ClientWithResponsesInterface interface {
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
 	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-	// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
+	// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
 	// After an error, retry at once without `seen`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -17204,7 +17209,7 @@ func (c *ClientWithResponses) PostHeartbeatBatchWithResponse(ctx context.Context
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
 // To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
+// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
 // After an error, retry at once without `seen`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -17224,7 +17229,7 @@ func (c *ClientWithResponses) PostHeldHeartbeatWithBodyWithResponse(ctx context.
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
 // To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-// connection breaks, the peer must reconnect within `disconnect_timeout` (3 s), instead of the heartbeat timeout.
+// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
 // After an error, retry at once without `seen`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).

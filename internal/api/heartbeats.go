@@ -197,6 +197,9 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 		Lost:                    each(reply.Lost, loss),
 		Etag:                    orNull(reply.ETag),
 	}
+	if reply.DisconnectTimeout > 0 {
+		out.DisconnectTimeoutSeconds = new(reply.DisconnectTimeout.Seconds())
+	}
 	if list := reply.List; list != nil {
 		out.Serve = new(each(list.Grants, func(g model.Grant) apigen.Grant {
 			return apigen.Grant{Subscription: g.Subscription, FencingToken: signed(g.Token)}

@@ -90,7 +90,7 @@ func (c *Coordinator) receive(
 	now := c.opts.Now()
 	timeout := c.rules.Timeout(hb.Group)
 	reply = HeartbeatReply{
-		ReceivedAt: now, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(timeout),
+		ReceivedAt: now, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(&hb, timeout),
 		Leader: c.opts.Elector.CurrentLeader(), term: c.View().Terms.LastSkipped(),
 	}
 	name := state.Name(hb.Group, hb.InstanceID)

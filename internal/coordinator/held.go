@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -32,15 +33,22 @@ func (c *Coordinator) HeldHeartbeat(
 	name := state.Name(hb.Group, hb.InstanceID)
 	h := c.monitor.Held.Add(name, hb.Incarnation)
 	defer c.monitor.Held.Remove(name, h)
-	c.monitor.NoteReconnect(name)
+	if reply.Outcome != model.OutcomeIgnoredStale { // a replaced process says nothing about the current one
+		c.monitor.NoteReconnect(name)
+	}
+	reply.DisconnectTimeout = c.rules.DisconnectTimeout(hb.Group)
 	due := time.NewTimer(min(reply.NextHeartbeat, maxHold))
 	defer due.Stop()
 	waiting := true
 	for {
 		v := c.View()
-		if p := v.Peers.Get(name); p != nil {
+		p := v.Peers.Get(name)
+		if p != nil {
 			reply.Status = p.Status
 			reply.Lost = c.rules.LostSubscriptions(v, p, &hb)
+		}
+		if rules.IsEarlierIncarnation(p, hb.Incarnation) {
+			reply.Outcome = model.OutcomeIgnoredStale
 		}
 		c.addOrders(&reply, &hb)
 		reply.ETag = etag(&reply)

@@ -19,9 +19,11 @@ type HeartbeatReply struct {
 	Outcome          model.Outcome
 	ReceivedAt       time.Time
 	HeartbeatTimeout time.Duration
-	// NextHeartbeat is how long the worker should wait before its next heartbeat. It is about a third of the heartbeat
-	// timeout.
+	// NextHeartbeat is how long the worker should wait before its next heartbeat.
 	NextHeartbeat time.Duration
+	// DisconnectTimeout is how long the worker has to reconnect if a long poll breaks. It is zero for other heartbeats,
+	// and if that check is off.
+	DisconnectTimeout time.Duration
 	// Leader is the identity of the replica that leads, "" for none.
 	Leader string
 	// Claims are the peer's active claims. Assignments are its open assignments, highest priority first.
@@ -59,9 +61,14 @@ func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 
 // nextHeartbeat returns a third of the timeout, randomly shortened by up to 10%. That spreads the heartbeats of workers
 // that started together.
-func (c *Coordinator) nextHeartbeat(timeout time.Duration) time.Duration {
-	third := timeout / 3
-	return third - time.Duration(float64(third)*0.1*c.opts.Jitter())
+func (c *Coordinator) nextHeartbeat(hb *model.Heartbeat, timeout time.Duration) time.Duration {
+	interval := timeout / 3
+	// Such a worker stops one timeout after it sent the last heartbeat that was answered. With long polls, two
+	// intervals of that timeout may be used up before an outage begins.
+	if hb.CanServe != nil && c.View().Workloads.Of(hb.Group).StopWhenCutOff {
+		interval = timeout / 10
+	}
+	return interval - time.Duration(float64(interval)*0.1*c.opts.Jitter())
 }
 
 // activeClaimsOf returns a peer's active claims.
@@ -103,7 +110,7 @@ func (c *Coordinator) handOut(group, id string) []state.Assignment {
 func etag(r *HeartbeatReply) string {
 	h := fnv.New64a()
 	add := func(parts ...any) { _, _ = fmt.Fprintln(h, parts...) }
-	add(r.Status, r.Lost)
+	add(r.Status, r.Lost, r.Outcome == model.OutcomeIgnoredStale)
 	for i := range r.Claims {
 		add(r.Claims[i].ID, r.Claims[i].Ready)
 	}

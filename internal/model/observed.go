@@ -21,4 +21,6 @@ type Seen struct {
 	IdleSince, BusyAt time.Time
 	// Progressed: its progress count changed, or its work began.
 	Progressed bool
+	// Connected: the process that had this instance id so far sends held heartbeats, and its connection has not broken.
+	Connected bool
 }

@@ -128,6 +128,7 @@ func (m *Monitor) NoteBreak(name, incarnation string, received time.Time) {
 	if p == nil || incarnation != "" && incarnation != p.Incarnation {
 		return
 	}
+	m.Presence.SetConnected(name, false)
 	m.breaks.add(&linkBreak{
 		name: name, incarnation: incarnation, received: received, at: now, held: m.Held.Count() + 1,
 		until: now.Add(min(m.rules.Timeout(p.Group), maxBreakAge)),
@@ -153,4 +154,7 @@ func (m *Monitor) expireDisconnected(d *state.Draft) {
 }
 
 // NoteReconnect records that a peer has sent a held heartbeat again, so its last broken connection was no crash.
-func (m *Monitor) NoteReconnect(name string) { m.breaks.reconnected(name, m.opts.Now()) }
+func (m *Monitor) NoteReconnect(name string) {
+	m.Presence.SetConnected(name, true)
+	m.breaks.reconnected(name, m.opts.Now())
+}

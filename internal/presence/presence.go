@@ -123,7 +123,9 @@ func (p *Presence) Record(
 	defer p.mu.Unlock()
 	s := p.ensure(name)
 	a := Arrival{
-		Seen:           model.Seen{Worked: s.work.everWorked, IdleSince: s.work.idleSince, BusyAt: s.work.busyAt},
+		Seen: model.Seen{
+			Worked: s.work.everWorked, IdleSince: s.work.idleSince, BusyAt: s.work.busyAt, Connected: s.connected,
+		},
 		TimeoutRunning: s.timer.Running(),
 		TooOld:         now.Before(p.backlogUntil) && s.clock.late(now, hb.Timestamp, timeout),
 	}
@@ -145,6 +147,15 @@ func (p *Presence) Expire(name string, silentSince time.Time) {
 	defer p.mu.Unlock()
 	if s := p.peers[name]; s != nil && !s.lastSeen.After(silentSince) {
 		p.timeouts.Expire(&s.timer)
+	}
+}
+
+// SetConnected records whether a peer has a connection for held heartbeats.
+func (p *Presence) SetConnected(name string, connected bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s := p.peers[name]; s != nil {
+		s.connected = connected
 	}
 }
 

@@ -16,6 +16,8 @@ type sighting struct {
 
 	beat    Beat
 	overBus bool
+	// connected is true from a held heartbeat until the connection of one breaks.
+	connected bool
 	// stamped is true if the sender gave the newest heartbeat a timestamp.
 	stamped bool
 	// restartedForPause is true if this timeout was restarted because the service's process had been frozen. The peer's

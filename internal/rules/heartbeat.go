@@ -72,6 +72,7 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 		if alive {
 			r.noteIDConflict(d, old, hb)
 		}
+		r.noteReplacedHeartbeat(d, hb)
 		return model.OutcomeIgnoredStale, nil
 	}
 	p := *old
@@ -80,6 +81,9 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
 		p.StartedAt = d.Now.UTC()
+		if seen.Connected {
+			awaitReplaced(d, old, &p)
+		}
 		seen = model.Seen{Newest: true}
 	} else if hb.CanServe != nil && p.Worker != nil && uint64(hb.Follows) < p.Worker.SeenRevision {
 		// The worker has already acknowledged a newer revision of its subscription list. So this heartbeat is out of
@@ -183,6 +187,8 @@ func supersede(p *state.Peer, incarnation string, sent time.Time) {
 	p.Incarnation = incarnation
 	p.RestartStamp = sent
 	p.IDConflict = nil
+	p.Replaced = slices.DeleteFunc(slices.Clone(p.Replaced),
+		func(r state.Replaced) bool { return r.Incarnation == incarnation })
 }
 
 // ExpirePeer applies a heartbeat timeout. A healthy peer turns stale. A peer that was shutting down is assumed to have

@@ -22,9 +22,12 @@ import (
 //	owned*     stopping   it needs such a token, but its owner is leaving or another peer runs it too
 //	owned*     stopping   the owner refuses it or can no longer serve it, or it is paused or rebalanced
 //	owned*     stopping   the owner drains, and a successor is available or none is needed
+//	owned*     stopping   the owner has drained for 3 s, and no healthy worker can serve the subscription
+//	owned*     stopping   the owner was replaced under its id, and is still connected: see replaced.go
 //	any        stopping   the owner is lost**, and may need time to stop by itself (when_cut_off: stop)
 //	owned*     free       the owner is lost**
 //	stopping   free       the owner has seen the revocation, and no longer reports the subscription
+//	stopping   free       a replaced owner reports that it has stopped
 //	stopping   free       the owner is lost** and StoppedBy has passed, or an operator forces the handover
 //	any        free       the workload turns placement off
 //	free       (deleted)  no workload declares it, no worker offers it, and it is not paused
@@ -146,9 +149,12 @@ func (o *ownership) retire(events *batch) {
 // checkOwner applies the transitions of a subscription that has an owner.
 func (o *ownership) checkOwner() {
 	p := o.peer(o.Owner.ID)
-	switch {
+	switch replaced := p.FindReplaced(o.Owner.Incarnation); {
 	case o.workload.WatchOnly:
 		o.makeFree()
+		return
+	case replaced != nil:
+		o.followReplaced(p, replaced)
 		return
 	case !p.Placed() || p.Process() != o.Owner:
 		o.loseOwner(p)
@@ -176,7 +182,7 @@ func (o *ownership) checkOwner() {
 		o.replaceToken(p)
 	default:
 		if p.Gone() {
-			o.handOver()
+			o.handOver(p)
 		}
 		o.followReport(informed, reported)
 	}
@@ -216,15 +222,24 @@ func (o *ownership) ownerUnfit(p *state.Peer) bool {
 	return o.d.Peers.Choosers(o.Group) > 0 && slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight)
 }
 
-// handOver tells a draining owner to stop a subscription. If no other worker can take the subscription, the owner keeps
-// serving it for now.
-func (o *ownership) handOver() {
+// lastWorkerWait is how long a draining owner keeps a subscription that no healthy worker can serve. It leaves most of
+// the 10 s that Docker and supervisord wait before SIGKILL.
+const lastWorkerWait = 3 * time.Second
+
+// handOver tells a draining owner to stop a subscription. If the other workers that can serve it have no room, the
+// owner keeps serving it for now.
+func (o *ownership) handOver(owner *state.Peer) {
 	if o.workload.ReturnWithin > 0 || !o.wanted || o.d.Claims.Get(o.Name()).Active() {
 		o.revoke("")
-	} else if to := o.r.pick(o.d, o.Placement); to != nil {
+		return
+	}
+	switch to := o.r.pick(o.d, o.Placement); {
+	case to != nil:
 		o.revoke(to.ID)
-	} else {
+	case o.d.Offers.Any(o.Group, o.Subscription), o.waitsUntil(owner.Since.Add(lastWorkerWait)):
 		o.Waiting = true
+	default:
+		o.revoke("")
 	}
 }
 

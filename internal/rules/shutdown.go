@@ -42,6 +42,7 @@ func (r *Rules) Shutdown(
 	p := *old
 	drain := newDrain(d, &p, n, clock)
 	if r.isObsolete(&p, n, drain, alive, clock) {
+		noteReplacedShutdown(d, n)
 		return model.OutcomeIgnoredStale, nil
 	}
 	// Cap the deadline at --max-drain from now. The request's validation checks only the drain's length, not when it

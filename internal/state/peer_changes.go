@@ -15,6 +15,9 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	old := d.Peers.Get(name)
 	put(d, &d.Peers.Table, name, p)
 	d.writtenPeers = append(d.writtenPeers, name)
+	if old != nil && p != nil && old.Incarnation != p.Incarnation { // the old process must learn that it was replaced
+		d.changedReplies = append(d.changedReplies, name)
+	}
 	old, p = narrowToResolved(old, p)
 	d.markClaims(name, old, p)
 	changed := difference(old.served(), p.served())

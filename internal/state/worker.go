@@ -5,6 +5,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -154,4 +155,30 @@ func (s *State) Overloaded(group string) iter.Seq[*Peer] {
 			return key >= all.prefix+padded(uint64(least+2), 6) && yield(s.workerAt(group, key))
 		})
 	}
+}
+
+// Replaced is a process that was still connected when a new one took its instance id.
+type Replaced struct {
+	Incarnation string `json:"incarnation"`
+	// Revision is the first revision at which its subscription list was empty.
+	Revision uint64 `json:"revision"`
+	// Deadline is when it counts as crashed, unless it has stopped or sends another heartbeat.
+	Deadline time.Time `json:"deadline"`
+	// Stopping is true once it has sent a heartbeat after it was replaced.
+	Stopping bool `json:"stopping,omitempty"`
+	// Stopped is true once it runs nothing, and can start nothing any more.
+	Stopped bool `json:"stopped,omitempty"`
+}
+
+// FindReplaced looks up an element of p.Replaced. It returns nil for the current incarnation, and if p is nil.
+func (p *Peer) FindReplaced(incarnation string) *Replaced {
+	if p == nil || p.Incarnation == incarnation {
+		return nil
+	}
+	for i := range p.Replaced {
+		if p.Replaced[i].Incarnation == incarnation {
+			return &p.Replaced[i]
+		}
+	}
+	return nil
 }

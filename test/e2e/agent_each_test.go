@@ -49,8 +49,10 @@ func TestAProgramEndsBeforeTheNextOwnerStarts(t *testing.T) {
 
 func TestASecondSignalEndsTheWaitForASuccessor(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
-	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default", object{"subscriptions": []string{"s"}})
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", "10m")
+	s.post(http.StatusOK, "/v1/heartbeats", object{
+		"instance_id": "unable", "incarnation": "1", "can_serve": []string{"s"}, "cannot": object{"s": "no"},
+	})
 	last := wrap(t, s.url, "a", shard, "--each", "s", "--drain-timeout", "1h")
 	last.awaitLine("s  s")
 	last.signal(syscall.SIGTERM)

@@ -1024,6 +1024,10 @@ type HeartbeatReply struct {
 	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
 
+	// DisconnectTimeoutSeconds In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if a
+	// broken connection has no effect.
+	DisconnectTimeoutSeconds *float64 `json:"disconnect_timeout_seconds,omitempty"`
+
 	// Etag In the answer to a held heartbeat. Send it as `seen` with the next one.
 	Etag *string `json:"etag,omitempty"`
 
@@ -1037,7 +1041,8 @@ type HeartbeatReply struct {
 	// Absent if there are none.
 	Lost []Loss `json:"lost,omitempty"`
 
-	// NextHeartbeatSeconds The time until the next heartbeat is due. It is about a third of the timeout, with jitter.
+	// NextHeartbeatSeconds The time until the next heartbeat is due. It is about a third of the timeout, with jitter. For placed work
+	// with `when_cut_off: stop`, it is about a tenth.
 	NextHeartbeatSeconds float64 `json:"next_heartbeat_seconds"`
 
 	// Outcome With `accepted`, the service applied the whole heartbeat. With `ignored_older`, it refreshed liveness but

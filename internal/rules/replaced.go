@@ -1,0 +1,79 @@
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A new process may take the instance id of one that is still running, as in a reload. If the old process is still
+// connected, its subscriptions wait for it. Its next reply has an empty list, so it stops them.
+//
+//	from       to         when
+//	---------  ---------  ------------------------------------------------------------------
+//	(none)     notified   a new process takes the id of a connected owner
+//	notified   stopping   the old process sends a heartbeat
+//	any        stopped    the old process has seen its empty list and runs nothing, or has finished
+//
+// If the old process does not answer in time, it counts as crashed.
+
+// answerWithin is how long a replaced process has for its first heartbeat. A connected one needs milliseconds.
+const answerWithin = 3 * time.Second
+
+// awaitReplaced makes the subscriptions of the old process wait for it. p is the record of the new process.
+func awaitReplaced(d *state.Draft, old, p *state.Peer) {
+	if owned, _ := d.Placements.ListSize(old.Group, old.ID); owned == 0 || !old.Placed() {
+		return
+	}
+	all := slices.DeleteFunc(slices.Clone(p.Replaced), func(r state.Replaced) bool { return d.Now.After(r.Deadline) })
+	all = append(all, state.Replaced{
+		Incarnation: old.Incarnation, Revision: d.Number, Deadline: d.Now.Add(answerWithin).UTC(),
+	})
+	// Keep the oldest ones. Later processes cannot have got the subscriptions that still wait.
+	p.Replaced = all[:min(len(all), maxEarlier)]
+}
+
+// noteReplacedHeartbeat records how far a replaced process is with stopping.
+func (r *Rules) noteReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
+	editReplaced(d, hb.Key(), hb.Incarnation, func(replaced *state.Replaced) {
+		informed := uint64(hb.Follows) >= replaced.Revision
+		replaced.Stopping = true
+		replaced.Stopped = informed && len(hb.Subscriptions)+len(hb.Pending) == 0
+		replaced.Deadline = d.Now.Add(r.Timeout(hb.Group)).UTC()
+	})
+}
+
+// noteReplacedShutdown records that a replaced process has finished its drain.
+func noteReplacedShutdown(d *state.Draft, n *model.Shutdown) {
+	who := model.PeerKey{Group: n.Group, InstanceID: n.InstanceID}
+	if n.Finished {
+		editReplaced(d, who, n.Incarnation, func(replaced *state.Replaced) { replaced.Stopped = true })
+	}
+}
+
+// editReplaced changes the record of a replaced process, if the rules still wait for that process.
+func editReplaced(d *state.Draft, who model.PeerKey, incarnation string, change func(*state.Replaced)) {
+	old := d.Peers.Get(state.PeerName(who))
+	if replaced := old.FindReplaced(incarnation); replaced == nil || replaced.Stopped {
+		return
+	}
+	p := *old
+	p.Replaced = slices.Clone(old.Replaced)
+	change(p.FindReplaced(incarnation))
+	d.PutPeer(&p)
+}
+
+// followReplaced applies the transitions of a subscription whose owner was replaced while it was connected.
+func (o *ownership) followReplaced(p *state.Peer, replaced *state.Replaced) {
+	switch {
+	case replaced.Stopped:
+		o.awaitReturn()
+		o.makeFree()
+	case !o.waitsUntil(replaced.Deadline):
+		o.loseOwner(p)
+	case replaced.Stopping && o.Phase != model.PhaseStopping:
+		o.revoke("")
+	}
+}
