@@ -42,6 +42,10 @@ const patience, loadPatience = 2 * time.Second, 30 * time.Second
 // The SQLSTATE codes that need more than a retry.
 const noTable, noSchema, denied, readOnly = "42P01", "3F000", "42501", "25006"
 
+// If the role's default isolation is serializable, statements of different clusters can conflict. Such a statement was
+// rolled back, so it is repeated at once.
+const conflicted, maxRepeats = "40001", 10
+
 var errNoAnswer = errors.New("no answer")
 
 // Database is one cluster's part of a database. It is the ledger.Store of one writer, and Lease returns its lock.
@@ -114,7 +118,11 @@ func (d *Database) use(ctx context.Context, limit time.Duration, run func(contex
 	defer cancel()
 	conn, err := d.pool.Acquire(ctx)
 	if err == nil {
-		if err = run(ctx, conn.Conn()); conn.Conn().IsClosed() {
+		err = run(ctx, conn.Conn())
+		for i := 0; i < maxRepeats && code(err) == conflicted && !conn.Conn().IsClosed(); i++ {
+			err = run(ctx, conn.Conn())
+		}
+		if conn.Conn().IsClosed() {
 			conn.Hijack()  // or it keeps its place in the pool while pgx tries to cancel its statement
 			d.pool.Reset() // the others lead to the same server
 		}

@@ -136,6 +136,28 @@ func TestRenewAndAppendDoNotConflictUnderADatabasesStrictDefaults(t *testing.T) 
 	renewing.Wait()
 }
 
+func TestAppendRepeatsAStatementThatConflictsWithAnotherCluster(t *testing.T) {
+	t.Parallel()
+	strict := role(t, "SUPERUSER", "SET default_transaction_isolation = serializable", "SET enable_indexscan = off",
+		"SET enable_bitmapscan = off")
+	schema := "s" + strings.ToLower(rand.Text())
+	var writers []*writer
+	for range 2 {
+		p := newPlace(t, "").as(strict)
+		p.schema = schema
+		writers = append(writers, lead(t, p.open()))
+	}
+	var writing sync.WaitGroup
+	for _, w := range writers {
+		writing.Go(func() {
+			for range 100 {
+				assert.NoError(t, w.write("a"))
+			}
+		})
+	}
+	writing.Wait()
+}
+
 func TestOpenUsesARotatedPasswordForNewConnections(t *testing.T) {
 	t.Parallel()
 	name := role(t, "SUPERUSER")

@@ -19,6 +19,12 @@ import (
 // scheme takes the forms of JDBC and SQLAlchemy too, because teams copy the URL from their applications.
 var scheme = regexp.MustCompile(`^(jdbc:)?postgres(ql)?(\+\w+)?://`)
 
+// sslAsMode matches asyncpg's spelling of sslmode. userWithAt matches a user name such as Cloud SQL's sa@project.iam.
+var (
+	sslAsMode  = regexp.MustCompile(`([?&])ssl=(disable|allow|prefer|require|verify-ca|verify-full)\b`)
+	userWithAt = regexp.MustCompile(`([?&]user=[\w.+-]+)@([\w.-]+(&|$))`)
+)
+
 var errForm = errors.New("is not of the form postgres://user:password@host:5432/database; " +
 	"percent-encode characters such as @, / and % in the password")
 
@@ -27,8 +33,10 @@ var errForm = errors.New("is not of the form postgres://user:password@host:5432/
 const (
 	ignored = `keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout
 		fallback_application_name gssencmode sslcompression load_balance_hosts
-		currentSchema tcpKeepAlive prepareThreshold schema pgbouncer connection_limit`
-	unsupported = `hostaddr sslcrl sslcrldir requirepeer ssl_min_protocol_version
+		currentSchema tcpKeepAlive prepareThreshold ApplicationName targetServerType loadBalanceHosts socketTimeout
+		connectTimeout loginTimeout reWriteBatchedInserts
+		schema pgbouncer connection_limit pool_timeout socket_timeout prepared_statement_cache_size`
+	unsupported = `ssl hostaddr sslcrl sslcrldir requirepeer ssl_min_protocol_version
 		ssl_max_protocol_version`
 )
 
@@ -39,6 +47,8 @@ func parse(url string) (*pgxpool.Config, error) {
 		return nil, errForm
 	}
 	rest := scheme.ReplaceAllString(url, "")
+	rest = sslAsMode.ReplaceAllString(rest, "${1}sslmode=$2")
+	rest = userWithAt.ReplaceAllString(rest, "${1}%40$2")
 	if at := strings.LastIndex(rest, "@"); at >= 0 && strings.ContainsAny(rest[:at], "@/?#") {
 		return nil, errForm
 	}
