@@ -1,12 +1,10 @@
 package client
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"fmt"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -17,23 +15,73 @@ import (
 const (
 	// assumedInterval is that of the service's defaults, until it has advised one.
 	assumedInterval = 5 * time.Second
+	// assumedDisconnect is the default disconnect timeout, for services that do not send theirs.
+	assumedDisconnect = 3 * time.Second
+	// leeway is the least time that an answer may take beyond its hold.
+	leeway = 300 * time.Millisecond
 	// spacing is the least between two heartbeats, for hosts that change their subscriptions in a loop.
 	spacing = 100 * time.Millisecond
-	// firstRetry is the first wait after a failure; the next ones double.
-	firstRetry = 200 * time.Millisecond
+	// heldSpacing is the least between two held heartbeats. It gathers the changes of handlers that end together.
+	heldSpacing = 20 * time.Millisecond
 )
 
-// answer is one of the service's, with what the handlers need of it.
-type answer struct {
-	rest.HeartbeatReply
+// exchange is one heartbeat and what came of it.
+type exchange struct {
+	sent time.Time
+	// seen is the etag with which the service is asked to hold the heartbeat, or "".
+	seen string
+	// vacated is true if the worker knew that it was replaced, and reported that no handler runs.
+	vacated bool
+	reply   *rest.HeartbeatReply
+	err     error
 }
 
-// beat is the worker's own loop: it sends one heartbeat after the other until the work has ended, and
-// then the last notification.
+// beater sends a worker's heartbeats. Only its own goroutine uses it. A worker with handlers sends held heartbeats.
+type beater struct {
+	w     *Worker
+	held  bool
+	timer *time.Timer
+	retry *backoff.ExponentialBackOff
+	// interval and disconnect are from the newest answer.
+	interval, disconnect time.Duration
+
+	// newest is the heartbeat that was sent last, and open is true until it has ended.
+	newest exchange
+	open   bool
+	// seen is the etag for the next heartbeat.
+	seen string
+	// changed is true if the worker has something to report since the newest heartbeat.
+	changed bool
+	// failingSince is zero unless heartbeats have failed since the last answer.
+	failingSince, warnedAt time.Time
+	// replaced is true while the service answers that another process has this worker's id.
+	replaced bool
+}
+
+// beat sends heartbeats until the work has ended, and then the last notification.
 func (w *Worker) beat(life context.Context) {
-	retry := retries(assumedInterval)
-	timer := time.NewTimer(0)
-	defer timer.Stop()
+	select {
+	case <-w.joined:
+	case <-w.beating.Done():
+		if !w.hasJoined() {
+			return
+		}
+	}
+	b := &beater{
+		w: w, held: w.shares != nil, timer: time.NewTimer(0),
+		retry: retries(assumedInterval), interval: assumedInterval,
+	}
+	defer b.timer.Stop()
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	// A held heartbeat stays open until the last notification is sent, because a broken connection suggests a crash.
+	parent := w.beating
+	if b.held {
+		parent = life
+	}
+	ctx, cancel := context.WithCancel(parent)
+	defer cancel()
+	ended := make(chan exchange)
 	for {
 		select {
 		case <-life.Done():
@@ -42,119 +90,217 @@ func (w *Worker) beat(life context.Context) {
 			w.farewell(life)
 			return
 		case <-w.wake:
-			timer.Reset(max(0, spacing-time.Since(w.lastSent)))
-			continue
-		case <-timer.C:
+			b.changed = true
+			b.reportChange()
+		case <-b.timer.C:
+			send := b.next()
+			requests.Go(func() {
+				if x := send(ctx); ctx.Err() == nil {
+					select {
+					case ended <- x:
+					case <-ctx.Done():
+					}
+				}
+			})
+		case x := <-ended:
+			b.settle(x)
 		}
-		timer.Reset(w.beatOnce(life, retry))
 	}
 }
 
-// beatOnce sends one heartbeat and answers how long to wait for the next one.
-func (w *Worker) beatOnce(life context.Context, retry *backoff.ExponentialBackOff) time.Duration {
-	ctx, cancel := context.WithCancel(life)
-	defer cancel()
-	// The end of the work need not wait for a server that hangs.
-	defer context.AfterFunc(w.beating, cancel)()
-	reply, err := w.send(ctx, w.message())
-	if err != nil {
-		retry.MaxInterval = w.interval
-		wait := min(max(retry.NextBackOff(), retryAfter(err)), w.interval)
-		if ctx.Err() == nil {
-			w.opts.Logger.Warn("heartbeat not accepted", "instance_id", w.opts.InstanceID,
-				"retry_in", wait.String(), "error", err)
+// reportChange brings the next heartbeat forward, unless an answer or a retry is imminent.
+func (b *beater) reportChange() {
+	if b.changed && b.failingSince.IsZero() && (!b.open || b.newest.seen != "") {
+		b.sendSoon()
+	}
+}
+
+func (b *beater) sendSoon() {
+	least := spacing
+	if b.held {
+		least = heldSpacing
+	}
+	b.timer.Reset(time.Until(b.newest.sent.Add(least)))
+}
+
+// overdue is how long a heartbeat may stay unanswered before the next one is sent beside it.
+func (b *beater) overdue() time.Duration { return b.interval + max(b.interval/4, leeway) }
+
+// next builds the next heartbeat, and returns the function that sends it.
+func (b *beater) next() func(context.Context) exchange {
+	if b.open && time.Since(b.newest.sent) >= b.overdue() {
+		b.w.replicas.passOver()
+	}
+	m := b.w.message()
+	x := exchange{sent: time.Now(), seen: b.seen, vacated: b.replaced && reportsNothing(m)}
+	hold := b.overdue()
+	b.newest = x
+	b.open = true
+	b.seen = ""
+	b.changed = false
+	b.timer.Reset(b.overdue())
+	return func(ctx context.Context) exchange {
+		if b.held {
+			x.reply, x.err = b.w.sendHeld(ctx, m, x.seen, hold)
+		} else {
+			x.reply, x.err = b.w.sendPlain(ctx, m)
 		}
-		return wait
-	}
-	retry.Reset()
-	w.obey(reply)
-	return w.interval
-}
-
-// obey does what an answer asks of the worker itself.
-func (w *Worker) obey(reply *answer) {
-	if reply.Outcome == rest.HeartbeatReplyOutcomeIgnoredStale {
-		w.opts.Logger.Warn("another process sends heartbeats under this id", "group", w.opts.Group,
-			"instance_id", w.opts.InstanceID)
-	}
-	if asked := slices.ContainsFunc(reply.Directives, func(d Directive) bool { return d.Type == "drain" }); asked {
-		w.Drain(Departure{Intent: Maintenance, Within: w.opts.DrainTimeout})
+		return x
 	}
 }
 
-// send makes one call with a heartbeat and notes what came of it.
-func (w *Worker) send(ctx context.Context, m *rest.HeartbeatRequest) (*answer, error) {
-	text, err := json.Marshal(m)
-	if err != nil {
-		return nil, fmt.Errorf("write the heartbeat: %w", err)
+func reportsNothing(m *rest.HeartbeatRequest) bool {
+	return len(*m.Subscriptions) == 0 && (m.Pending == nil || len(*m.Pending) == 0)
+}
+
+func (w *Worker) sendPlain(ctx context.Context, m *rest.HeartbeatRequest) (*rest.HeartbeatReply, error) {
+	return ask[rest.HeartbeatReply](ctx, w.replicas,
+		func(ctx context.Context, at *rest.Client) (*http.Response, error) { return at.PostHeartbeat(ctx, *m) })
+}
+
+func (w *Worker) sendHeld(
+	ctx context.Context, m *rest.HeartbeatRequest, seen string, hold time.Duration,
+) (*rest.HeartbeatReply, error) {
+	if seen == "" {
+		hold = 0
 	}
-	w.lastSent = time.Now()
-	reply, err := ask[answer](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
-		return at.PostHeartbeatWithBody(ctx, "application/json", bytes.NewReader(text))
-	})
-	w.note(reply, err, w.lastSent)
+	reply, err := askAndWait[rest.HeartbeatReply](ctx, w.replicas, hold,
+		func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error) {
+			var params rest.PostHeldHeartbeatParams
+			if waits {
+				params.Seen = &seen
+			}
+			return at.PostHeldHeartbeat(ctx, &params, *m)
+		})
+	if refused := refusalOf(err); refused != nil && refused.Status == http.StatusNotFound { // version 4dae72d
+		return w.sendPlain(ctx, m)
+	}
 	return reply, err
 }
 
-// note keeps an answer for Snapshot and the handlers.
-func (w *Worker) note(reply *answer, err error, sent time.Time) {
-	if reply != nil {
-		timeout := seconds(reply.HeartbeatTimeoutSeconds)
-		// Whatever is advised, silence for a whole timeout is never right, and a loop without a pause neither.
-		w.interval = min(max(seconds(reply.NextHeartbeatSeconds), spacing), max(timeout, spacing))
+// settle handles the end of a heartbeat. Heartbeats may overtake one another.
+func (b *beater) settle(x exchange) {
+	before := b.w.Snapshot()
+	if x.sent.Before(before.AnsweredAt) {
+		return
 	}
-	w.mu.Lock()
-	w.state.seen.Err = err
-	if reply != nil {
-		w.state.newest = reply
-		w.state.timeout = seconds(reply.HeartbeatTimeoutSeconds)
-		w.state.seen.Status = reply.Status
-		w.state.seen.AnsweredAt = sent
-		w.state.seen.Server = w.replicas.answering()
-		if w.shares != nil {
-			w.applyList(reply)
+	b.w.note(x)
+	isNewest := x.sent.Equal(b.newest.sent)
+	b.open = b.open && !isNewest
+	if x.err != nil {
+		b.failed(x, isNewest)
+		if refused := refusalOf(x.err); refused != nil && b.held && before.Status == "" {
+			b.w.deliverRefusal(refused)
 		}
+		return
 	}
-	w.mu.Unlock()
-	if reply != nil {
-		poke(w.answered)
-		poke(w.claimed)
+	b.answered(x.reply)
+	if isNewest {
+		b.scheduleAfter(x)
+		b.checkID(x)
+	}
+	b.reportChange()
+}
+
+func (b *beater) answered(reply *rest.HeartbeatReply) {
+	// Whatever is advised, silence for a whole timeout is never right, and a loop without a pause neither.
+	b.interval = max(min(seconds(reply.NextHeartbeatSeconds), seconds(reply.HeartbeatTimeoutSeconds)), spacing)
+	b.disconnect = assumedDisconnect
+	if reply.DisconnectTimeoutSeconds != nil {
+		b.disconnect = seconds(*reply.DisconnectTimeoutSeconds)
+	}
+	b.failingSince = time.Time{}
+	b.retry.Reset()
+	if slices.ContainsFunc(reply.Directives, func(d Directive) bool { return d.Type == "drain" }) {
+		b.w.Drain(Departure{Intent: Maintenance, Within: b.w.opts.DrainTimeout})
 	}
 }
 
-// message is the next heartbeat. It never says that nothing is left while the worker drains: the service would take
-// that for the end.
-func (w *Worker) message() *rest.HeartbeatRequest {
+func (b *beater) scheduleAfter(x exchange) {
+	if x.reply.Etag == nil {
+		b.timer.Reset(time.Until(x.sent.Add(b.interval)))
+		return
+	}
+	b.seen = *x.reply.Etag
+	b.sendSoon()
+}
+
+func (b *beater) failed(x exchange, isNewest bool) {
+	first := b.failingSince.IsZero()
+	if first {
+		b.failingSince = time.Now()
+	}
+	if first && isNewest && x.seen != "" { // proxies close waiting requests, such as at a reload
+		b.sendSoon()
+		return
+	}
+	if time.Since(b.warnedAt) >= b.interval {
+		b.warnedAt = time.Now()
+		b.w.opts.Logger.Warn("heartbeat not accepted", "instance_id", b.w.InstanceID(), "error", x.err)
+	}
+	if !isNewest {
+		return
+	}
+	b.retry.MaxInterval = b.interval
+	wait := min(max(b.retry.NextBackOff(), retryAfter(x.err)), b.interval)
+	wait = beforeDeadline(wait, b.w.staleAt())
+	if b.held {
+		wait = beforeDeadline(wait, b.failingSince.Add(b.disconnect))
+	}
+	b.timer.Reset(wait)
+}
+
+// checkID gives the worker a new id if another process has taken its default one. Under the old id, it first reports
+// that its handlers have stopped, because their next owner waits for that.
+func (b *beater) checkID(x exchange) {
+	w := b.w
+	known := b.replaced
+	b.replaced = x.reply.Outcome == rest.HeartbeatReplyOutcomeIgnoredStale
+	switch {
+	case !b.replaced:
+	case w.opts.InstanceID != DefaultInstanceID() || w.staying.Err() != nil:
+		if !known {
+			w.opts.Logger.Warn("another process sends heartbeats under this id", "group", w.opts.Group,
+				"instance_id", w.InstanceID())
+		}
+	case x.vacated || !b.held:
+		w.rename()
+		b.replaced = false
+		b.seen = ""
+		b.sendSoon()
+	case reportsNothing(w.message()):
+		b.seen = "" // the answer to the next heartbeat must not wait
+	}
+}
+
+// note keeps the end of a heartbeat for Snapshot and the handlers.
+func (w *Worker) note(x exchange) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	// After a pause, the timer may not have fired yet. The heartbeat must not report work that is about to stop.
-	if w.shares != nil && w.shares.stopWhenCutOff && w.shares.listed != nil {
-		w.checkCutOff()
-	}
-	s := &w.state
-	m := &rest.HeartbeatRequest{Progress: s.progress}
-	m.Group = &w.opts.Group
-	m.InstanceID = w.opts.InstanceID
-	m.Incarnation = &w.opts.Incarnation
-	m.Timestamp = new(time.Now().UTC().Format(time.RFC3339Nano))
-	m.LoadFactor = s.loadFactor
-	m.IsLeader = s.isLeader
-	if len(s.labels) > 0 {
-		m.Labels = &s.labels
-	}
-	m.Subscriptions = new(slices.Clone(s.subscriptions))
-	m.InFlightCount = s.inFlight
-	if s.departure != nil {
-		s.stopping = unique(append(s.stopping, s.subscriptions...))
-		m.Pending = new(slices.Clone(s.stopping))
-		if len(s.subscriptions) == 0 && s.inFlight != nil && *s.inFlight == 0 {
-			m.InFlightCount = nil
-		}
-	}
+	w.state.seen.Err = x.err
 	if w.shares != nil {
-		w.shares.describe(m, w.opts.Capacity)
+		poke(w.shares.changed)
 	}
-	return m
+	if x.err != nil {
+		return
+	}
+	w.state.newest = x.reply
+	w.state.timeout = seconds(x.reply.HeartbeatTimeoutSeconds)
+	w.state.seen.Status = x.reply.Status
+	w.state.seen.AnsweredAt = x.sent
+	w.state.seen.Server = w.replicas.answering()
+	if w.shares != nil {
+		w.applyList(x.reply)
+	}
+	poke(w.answered)
+	poke(w.claimed)
+}
+
+// staleAt is the earliest time at which the service may consider this worker stale.
+func (w *Worker) staleAt() time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.state.seen.AnsweredAt.Add(w.state.timeout)
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

@@ -3,12 +3,9 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"math/rand/v2"
 	"net/http"
 	"time"
-
-	"github.com/cenkalti/backoff/v5"
 
 	"github.com/coordsvc/coordsvc/client/rest"
 )
@@ -22,7 +19,7 @@ func (w *Worker) Claim(ctx context.Context, subscription string) (Claim, error) 
 func (w *Worker) claim(ctx context.Context, subscription string, starting *bool) (Claim, error) {
 	made, err := ask[Claim](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.CreateClaim(ctx, rest.ClaimRequest{
-			Group: &w.opts.Group, InstanceID: w.opts.InstanceID, Subscription: subscription, Starting: starting,
+			Group: &w.opts.Group, InstanceID: w.InstanceID(), Subscription: subscription, Starting: starting,
 		})
 	})
 	if err != nil {
@@ -41,20 +38,15 @@ func (w *Worker) Release(ctx context.Context, id string) error {
 }
 
 const (
-	// longestWait is how long one waiting request stays open.
-	longestWait = 30 * time.Second
+	// longestWait is how long one waiting request stays open. Envoy ends a request after 15 s by default.
+	longestWait = 10 * time.Second
+	// pageSize is the most that the service lists at once.
+	pageSize = 1000
 	// poll is the pause between requests for claims: they do not wait while one claim is ready and not begun.
 	poll = 300 * time.Millisecond
 	// betweenClaims lets other survivors claim their share.
 	betweenClaims = 10 * time.Millisecond
 )
-
-// retries returns the waits after consecutive failures of a request. They double until they reach longest.
-func retries(longest time.Duration) *backoff.ExponentialBackOff {
-	return &backoff.ExponentialBackOff{
-		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: longest,
-	}
-}
 
 // takeOver claims what others leave.
 func (w *Worker) takeOver(ctx context.Context) {
@@ -67,7 +59,7 @@ func (w *Worker) takeOver(ctx context.Context) {
 			won, err = w.claimOrphans(ctx, list.Items)
 		}
 		if err != nil && ctx.Err() == nil {
-			w.opts.Logger.Warn("cannot list orphans", "instance_id", w.opts.InstanceID, "error", err)
+			w.opts.Logger.Warn("cannot list orphans", "instance_id", w.InstanceID(), "error", err)
 		}
 		pause := spacing
 		if err == nil && (won || list.Version != nil) {
@@ -97,12 +89,11 @@ func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won b
 			continue
 		}
 		_, err := w.Claim(ctx, name)
-		var refused *RefusedError
 		switch {
 		case err == nil:
 			won = true
 			wait(ctx, betweenClaims)
-		case !errors.As(err, &refused) || refused.elsewhere():
+		case refusalOf(err) == nil:
 			return won, err
 		} // somebody else was faster
 	}
@@ -119,11 +110,11 @@ func (w *Worker) awaitClaims(ctx context.Context) {
 			}
 			continue
 		}
-		list, err := askWithin[rest.ClaimList](ctx, w.replicas, longestWait+w.opts.RequestTimeout,
-			func(ctx context.Context, c *rest.Client) (*http.Response, error) {
+		list, err := askAndWait[rest.ClaimList](ctx, w.replicas, longestWait,
+			func(ctx context.Context, c *rest.Client, waits bool) (*http.Response, error) {
 				return c.ListClaims(ctx, &rest.ListClaimsParams{
-					Group: &w.opts.Group, InstanceID: &w.opts.InstanceID, Wait: new(longestWait.String()),
-					State: &[]rest.ClaimState{rest.ClaimStateActive}, Limit: new(1000),
+					Group: &w.opts.Group, InstanceID: new(w.InstanceID()), Wait: waitFor(longestWait, waits),
+					State: &[]rest.ClaimState{rest.ClaimStateActive}, Limit: new(pageSize),
 				})
 			})
 		if err != nil { // the regular heartbeats bring the same news, later
@@ -165,11 +156,31 @@ func (w *Worker) awaitWork(ctx context.Context, seen *rest.OrphanList) (*rest.Or
 	if len(seen.Items) > 0 { // the host may want later what it declined
 		longest = assumedInterval
 	}
-	return askWithin[rest.OrphanList](ctx, w.replicas, longest+w.opts.RequestTimeout,
-		func(ctx context.Context, c *rest.Client) (*http.Response, error) {
-			return c.ListOrphans(ctx, &rest.ListOrphansParams{
-				Group: &w.opts.Group, Claimable: new(true), Wait: new(longest.String()),
-				Version: cmp.Or(seen.Version, new("0")),
-			})
+	params := rest.ListOrphansParams{Group: &w.opts.Group, Claimable: new(true), Limit: new(pageSize)}
+	list, err := askAndWait[rest.OrphanList](ctx, w.replicas, longest,
+		func(ctx context.Context, c *rest.Client, waits bool) (*http.Response, error) {
+			first := params
+			first.Wait = waitFor(longest, waits)
+			first.Version = cmp.Or(seen.Version, new("0"))
+			return c.ListOrphans(ctx, &first)
 		})
+	for page := list; err == nil && page.NextCursor != nil; {
+		params.Cursor = page.NextCursor
+		page, err = ask[rest.OrphanList](ctx, w.replicas,
+			func(ctx context.Context, c *rest.Client) (*http.Response, error) {
+				return c.ListOrphans(ctx, &params)
+			})
+		if err == nil {
+			list.Items = append(list.Items, page.Items...)
+		}
+	}
+	return list, err
+}
+
+// waitFor returns the parameter wait of a request, or nil if it must not wait.
+func waitFor(d time.Duration, waits bool) *string {
+	if !waits {
+		return nil
+	}
+	return new(d.String())
 }

@@ -19,8 +19,8 @@
 //
 //   - Start and the setters never wait for the network. Claim, Release and the others that take a context wait at most
 //     Options.RequestTimeout for each server of the list.
-//   - No error of the service ends the worker. It asks the next server of the list, then waits with jitter and asks
-//     again.
+//   - No outage ends the worker, nor does a proxy's answer. It asks the next server of the list, then waits with jitter
+//     and asks again.
 //   - Handlers run on goroutines of their own: a slow one holds up no heartbeat, and a panic in one is logged and
 //     contained.
 //   - A claim is handed to OnClaim only when it may be started, an election's Lead runs only while the lease lasts by

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -44,7 +43,7 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 		s.failure = err
 	})
 	if err != nil {
-		w.opts.Logger.Warn("the work ended with an error", "instance_id", w.opts.InstanceID, "error", err)
+		w.opts.Logger.Warn("the work ended with an error", "instance_id", w.InstanceID(), "error", err)
 	}
 	// What is still to be said is tried for so long and no longer.
 	w.farewellBy = time.Now().Add(w.opts.FarewellTimeout)
@@ -93,6 +92,9 @@ func (w *Worker) departure() Departure {
 // announce tells that the worker leaves until somebody acknowledges it.
 func (w *Worker) announce(ctx context.Context, began time.Time) {
 	defer close(w.announced)
+	if !w.hasJoined() {
+		return
+	}
 	if w.departure().Within == 0 { // the work has usually ended already: one notification then says both
 		wait(ctx, 10*time.Millisecond)
 	}
@@ -104,8 +106,9 @@ func (w *Worker) announce(ctx context.Context, began time.Time) {
 			return
 		}
 		if ctx.Err() == nil {
-			w.opts.Logger.Warn("shutdown notification not accepted", "instance_id", w.opts.InstanceID,
+			w.opts.Logger.Warn("shutdown notification not accepted", "instance_id", w.InstanceID(),
 				"error", err)
+			w.stopShares() // no successor can be arranged
 		}
 		if !wait(ctx, max(retry.NextBackOff(), retryAfter(err))) {
 			return
@@ -130,7 +133,7 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	ended := w.state.workEnded
 	failure := w.state.failure
 	body := rest.ShutdownRequest{
-		Group: &w.opts.Group, InstanceID: w.opts.InstanceID, Incarnation: &w.opts.Incarnation,
+		Group: &w.opts.Group, InstanceID: w.InstanceID(), Incarnation: &w.opts.Incarnation,
 		Subscriptions: new(unique(slices.Concat(w.state.leftWith, w.state.subscriptions))),
 		InFlightCount: w.state.inFlight,
 	}
@@ -152,11 +155,9 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	}
 	body.Intent = d.Intent
 	body.DrainTimeoutSeconds = new(left.Seconds())
-	if len(d.Metadata) > 0 {
-		text, err := json.Marshal(d.Metadata)
-		if err != nil {
-			return fmt.Errorf("write the metadata: %w", err)
-		}
+	if text, err := json.Marshal(d.Metadata); err != nil {
+		w.opts.Logger.Warn("the departure's metadata is left out", "error", err)
+	} else if len(d.Metadata) > 0 {
 		body.Metadata = new(json.RawMessage(text))
 	}
 	_, err := ask[rest.ShutdownReply](ctx, w.replicas,
@@ -183,7 +184,7 @@ func (w *Worker) farewell(life context.Context) {
 	w.mu.Unlock()
 	switch {
 	case acknowledged == nil:
-		w.opts.Logger.Warn("final notification not sent: no server answered", "instance_id", w.opts.InstanceID)
+		w.opts.Logger.Warn("final notification not sent: no server answered", "instance_id", w.InstanceID())
 		return
 	case acknowledged.ended:
 		return
@@ -196,7 +197,7 @@ func (w *Worker) farewell(life context.Context) {
 			return
 		}
 		if !wait(ctx, retry.NextBackOff()) {
-			w.opts.Logger.Warn("final notification not accepted", "instance_id", w.opts.InstanceID, "error", err)
+			w.opts.Logger.Warn("final notification not accepted", "instance_id", w.InstanceID(), "error", err)
 			return
 		}
 	}
@@ -212,7 +213,7 @@ func (w *Worker) sendEmptyHeartbeat(ctx context.Context) {
 		m.Subscriptions = &[]string{}
 		m.Pending = nil
 		m.InFlightCount = new(int64(0))
-		_, _ = w.send(ctx, m) // without it, that version waits for a heartbeat timeout
+		_, _ = w.sendPlain(ctx, m) // without it, that version waits for a heartbeat timeout
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
@@ -21,9 +23,9 @@ type Candidacy struct {
 	// which is before another worker can lead. After a drain or Resign, the lease is renewed until it has returned.
 	// When it returns by itself, the term is given up.
 	Lead func(ctx context.Context, epoch int64)
-	// Once makes one attempt, for a job that cron starts on several machines. The candidacy ends if another process
-	// leads, if no server answers, or after one term. That term is not given up but runs out, so that a machine whose
-	// clock is late by less than two thirds of TTL does not run the job again.
+	// Once is for a job that cron starts on several machines. The candidacy ends if another process leads, if no server
+	// answers for half of TTL, or after one term. That term is not given up but runs out, so that a machine whose clock
+	// is late by less than two thirds of TTL does not run the job again.
 	Once bool
 }
 
@@ -34,8 +36,6 @@ type Election struct {
 	identity string
 	resign   context.CancelFunc
 	done     chan struct{}
-	// answered is when the newest request ended. Only run uses it.
-	answered time.Time
 
 	mu    sync.Mutex
 	epoch int64
@@ -54,7 +54,7 @@ func (w *Worker) Campaign(c Candidacy) (*Election, error) {
 	case c.Lead == nil:
 		return nil, errors.New("client: Candidacy.Lead is nil; give what the leader does")
 	}
-	e := &Election{w: w, c: c, identity: w.opts.InstanceID + "/" + w.opts.Incarnation, done: make(chan struct{})}
+	e := &Election{w: w, c: c, identity: w.InstanceID() + "/" + w.opts.Incarnation, done: make(chan struct{})}
 	if len(e.identity) > 255 {
 		e.identity = w.opts.Incarnation
 	}
@@ -127,71 +127,112 @@ type leadRun struct {
 	expiry *time.Timer
 }
 
-// run asks every third of the lease until the candidacy ends.
+// run stands for election until the candidacy ends.
 func (e *Election) run(ctx context.Context) {
+	giveUp := time.Now().Add(e.c.TTL / 2)
+	retry := retries(time.Second)
 	for ctx.Err() == nil {
-		if epoch, won := e.acquire(ctx); won {
-			e.hold(e.lead(ctx, epoch))
+		sent := time.Now()
+		attempt, err := e.request(ctx, e.w.opts.RequestTimeout, true)
+		if err != nil {
+			if e.c.Once && (refusalOf(err) != nil || time.Now().After(giveUp)) || !wait(ctx, e.untilRetry(retry, err)) {
+				e.withdraw(err)
+				return
+			}
+			continue
 		}
-		if e.c.Once || !wait(ctx, e.untilNextRequest()) {
+		retry.Reset()
+		if attempt.IsLeader {
+			e.set(attempt.Epoch, sent)
+		}
+		switch {
+		case e.Leads():
+			e.serveTerm(ctx, attempt.Epoch)
+		case attempt.IsLeader: // the answer took longer than the lease
+			continue
+		case !e.c.Once:
+			e.awaitChange(ctx, attempt.Version)
+		}
+		if e.c.Once {
 			return
 		}
 	}
 }
 
-func (e *Election) untilNextRequest() time.Duration { return time.Until(e.answered.Add(e.c.TTL / 3)) }
+// untilRetry returns the wait after an attempt to begin a term has failed.
+func (e *Election) untilRetry(retry *backoff.ExponentialBackOff, err error) time.Duration {
+	if refusalOf(err) != nil {
+		return e.c.TTL / 3
+	}
+	return min(retry.NextBackOff(), time.Second)
+}
 
-// hold renews the lease until Lead has returned, also after the candidacy has ended. Then it ends the term.
-func (e *Election) hold(leading *leadRun) {
-	for wait(leading.running, e.untilNextRequest()) && e.Leads() {
-		e.renew(leading)
+// awaitChange waits until another candidate's term has ended, or for a third of the lease.
+func (e *Election) awaitChange(ctx context.Context, version string) {
+	began := time.Now()
+	hold := min(e.c.TTL/3, longestWait)
+	now, err := askAndWait[rest.Election](ctx, e.w.replicas, hold,
+		func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error) {
+			return at.GetElection(ctx, e.c.Name,
+				&rest.GetElectionParams{Group: &e.w.opts.Group, Wait: waitFor(hold, waits), Version: &version})
+		})
+	if err != nil || now.Version == version { // an early answer must not cause a busy loop
+		wait(ctx, time.Until(began.Add(min(hold, time.Second/2))))
+	}
+}
+
+// serveTerm calls Lead, and renews the lease until Lead has returned, also after the candidacy has ended.
+func (e *Election) serveTerm(ctx context.Context, epoch int64) {
+	leading := e.lead(ctx, epoch)
+	// Frequent renewals leave most of the lease for an outage.
+	interval := e.c.TTL / 10
+	for pause := interval; wait(leading.running, pause) && e.Leads(); {
+		pause = interval
+		if !e.renew(leading) {
+			pause = beforeDeadline(interval, time.Now().Add(e.left()))
+		}
 	}
 	leading.stop()
 	<-leading.running.Done() // the next term must not begin before that, or two would run in this process
 	leading.expiry.Stop()
-	e.release(leading.epoch)
-}
-
-// acquire makes one attempt to begin a term.
-func (e *Election) acquire(ctx context.Context) (epoch int64, won bool) {
-	sent := time.Now()
-	attempt := e.request(ctx, true)
-	if attempt == nil || !attempt.IsLeader {
-		return 0, false
+	leads := e.Leads()
+	e.set(epoch, time.Time{})
+	if leads && !e.c.Once {
+		e.release(epoch)
+		wait(ctx, e.c.TTL/3) // lets another candidate have the next term
 	}
-	e.set(attempt.Epoch, sent)
-	return attempt.Epoch, e.Leads()
 }
 
 // renew extends the term, or ends it if the service has. Without an answer, the lease so far goes on.
-func (e *Election) renew(leading *leadRun) {
+func (e *Election) renew(leading *leadRun) (answered bool) {
 	sent := time.Now()
-	switch attempt := e.request(leading.running, false); {
-	case attempt == nil:
-	case attempt.IsLeader && attempt.Epoch == leading.epoch:
+	switch attempt, err := e.request(leading.running, min(e.w.opts.RequestTimeout, e.c.TTL/3), false); {
+	case err != nil:
+		return false
+	case attempt.IsLeader && attempt.Epoch == leading.epoch && e.Leads(): // a term that has ended never resumes
 		e.set(leading.epoch, sent)
 		leading.expiry.Reset(e.left())
 	default:
 		e.set(leading.epoch, time.Time{})
 		leading.stop()
 	}
+	return true
 }
 
-// request returns nil if no server answers.
-func (e *Election) request(ctx context.Context, starting bool) *rest.ElectionAttempt {
-	attempt, err := ask[rest.ElectionAttempt](ctx, e.w.replicas,
+// request acquires or renews the lease. It logs the first failure of a series.
+func (e *Election) request(ctx context.Context, limit time.Duration, starting bool) (*rest.ElectionAttempt, error) {
+	attempt, err := askWithin[rest.ElectionAttempt](ctx, e.w.replicas, limit,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.AcquireElection(ctx, e.c.Name, &rest.AcquireElectionParams{Group: &e.w.opts.Group},
 				rest.AcquireRequest{Identity: e.identity, TTLSeconds: e.c.TTL.Seconds(), Starting: &starting})
 		})
-	e.answered = time.Now()
-	if err != nil && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil && (e.Err() == nil || refusalOf(err) != nil) {
 		e.w.opts.Logger.Warn("election request failed", "election", e.c.Name, "error", err)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.err = err
-	return attempt
+	return attempt, err
 }
 
 // lead calls Lead on a goroutine of its own.
@@ -217,20 +258,22 @@ func (e *Election) lead(ctx context.Context, epoch int64) *leadRun {
 	return t
 }
 
-// release ends a term whose Lead has returned.
-func (e *Election) release(epoch int64) {
-	leads := e.Leads()
-	e.set(epoch, time.Time{})
-	if !leads || e.c.Once {
-		return
+// withdraw gives up a term that an unanswered attempt may have begun.
+func (e *Election) withdraw(failure error) {
+	if refusalOf(failure) == nil && e.w.life.Err() == nil {
+		e.release(0)
 	}
+}
+
+// release ends this candidate's term. The epoch 0 means any.
+func (e *Election) release(epoch int64) {
 	ctx, cancel := context.WithTimeout(context.Background(), e.w.opts.FarewellTimeout)
 	defer cancel()
 	_, err := ask[rest.Election](ctx, e.w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.ReleaseElection(ctx, e.c.Name, &rest.ReleaseElectionParams{Group: &e.w.opts.Group},
 			rest.ReleaseElectionJSONRequestBody{Identity: e.identity, Epoch: epoch})
 	})
-	if err != nil {
+	if err != nil && epoch != 0 {
 		e.w.opts.Logger.Warn("election not released; it ends with its lease", "election", e.c.Name, "error", err)
 	}
 }

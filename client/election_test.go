@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -44,6 +45,8 @@ func (u *urn) answer(r request) (int, any) {
 	case strings.HasSuffix(r.path, "/release"):
 		u.until = now
 		return http.StatusOK, object{"state": "released"}
+	case strings.HasPrefix(r.path, "/v1/elections/"):
+		return http.StatusOK, object{"state": "held"}
 	}
 	return serving(nil)(r)
 }
@@ -78,7 +81,7 @@ func TestCampaign_ALeaderStopsBeforeItsLeaseEndsWhateverTheServersDo(t *testing.
 				w, _ := n.worker(t, client.Options{RequestTimeout: 20 * time.Second}, "a")
 				e, err := w.Campaign(client.Candidacy{Name: "e", TTL: 6 * time.Second, Lead: l.lead})
 				require.NoError(t, err)
-				pass(20500 * time.Millisecond) // renewed at 20 s
+				pass(18500 * time.Millisecond) // renewed at 18 s
 				require.True(t, e.Leads())
 				assert.Equal(t, int64(1), e.Epoch())
 				if hangs {
@@ -86,12 +89,13 @@ func TestCampaign_ALeaderStopsBeforeItsLeaseEndsWhateverTheServersDo(t *testing.
 				} else {
 					n.set("a", nil)
 				}
-				pass(5 * time.Second) // until 25.5
+				pass(5 * time.Second) // until 23.5
 				assert.True(t, e.Leads())
-				pass(300 * time.Millisecond) // 25.8: the lease is over at 26, a twentieth before it is not relied on
+				pass(300 * time.Millisecond) // 23.8: the lease is over at 24, a twentieth before it is not relied on
 				assert.False(t, e.Leads())
-				assert.Len(t, l.ended, 1)
+				require.Len(t, l.ended, 1)
 				assert.True(t, l.ended[0].Before(u.until))
+				pass(time.Second)
 				n.hang("a", false)
 				n.set("a", u.answer)
 				pass(30 * time.Second)
@@ -249,6 +253,6 @@ func TestCampaign_OnlyACandidateThatDoesNotLeadIsStarting(t *testing.T) {
 		for _, r := range n.to("/v1/elections/e/acquire") {
 			starting = append(starting, r.body["starting"])
 		}
-		assert.Equal(t, []any{true, false, false, true}, starting)
+		assert.Equal(t, []any{true, false, true, false}, slices.Compact(starting))
 	})
 }

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -178,9 +177,8 @@ func (h *handling) over(ctx context.Context, known *ownClaim) bool {
 	record, err := ask[Claim](ctx, h.w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.GetClaim(ctx, known.ID)
 	})
-	var refused *RefusedError
-	switch {
-	case errors.As(err, &refused) && refused.Status == http.StatusNotFound:
+	switch refused := refusalOf(err); {
+	case refused != nil && refused.Status == http.StatusNotFound:
 		record = &known.Claim
 	case err != nil, record.State == rest.ClaimStateActive:
 		return false

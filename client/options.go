@@ -58,6 +58,9 @@ type Options struct {
 	// that a rollout moves each subscription once. Capacity is the most that it takes; 0 is the service's limit.
 	Handlers map[string]Handler
 	Capacity int
+	// JoinLater makes the worker send no heartbeat and no notification until Join is called. It can campaign meanwhile,
+	// so a short job leaves no peer behind.
+	JoinLater bool
 
 	// Token is sent as a bearer token. TokenFile is a file with one, read again for each request, so that it
 	// may be replaced.

@@ -2,17 +2,17 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -25,33 +25,13 @@ const maxAnswer = 8 << 20
 
 const connectTimeout = 30 * time.Second
 
-// RefusedError is an error response of the service.
-type RefusedError struct {
-	// Status is the HTTP status; Type one of the contract's urn:coordsvc:problem: names, where the answer has one.
-	Status       int
-	Type, Detail string
-	// Holder names the conflicting peer or identity of a 409.
-	Holder string
-	// RetryAfter is what the service asked to wait; 0: nothing.
-	RetryAfter time.Duration
-}
-
-func (r *RefusedError) Error() string {
-	return fmt.Sprintf("coordsvc answered %d %s: %s", r.Status, r.Type, r.Detail)
-}
-
-// elsewhere: another replica, or the same one later, may carry it out.
-func (r *RefusedError) elsewhere() bool {
-	return r.Status >= 500 || r.Status == http.StatusTooManyRequests
-}
-
 // replicas are the servers of the list. Every call of a worker may be repeated safely, so a server that gave no answer
 // is not asked what became of it: the next one is.
 type replicas struct {
-	names   []string
-	servers []*rest.Client
-	timeout time.Duration
-	http    *http.Client
+	names, routes []string
+	servers       []*rest.Client
+	timeout       time.Duration
+	http          *http.Client
 	// current is the server that answered last.
 	current atomic.Int64
 }
@@ -86,6 +66,7 @@ func newReplicas(o Options) (*replicas, error) {
 			return nil, fmt.Errorf("client: %s: %w", server, err)
 		}
 		r.servers = append(r.servers, c)
+		r.routes = append(r.routes, route(server, base))
 	}
 	return r, nil
 }
@@ -127,7 +108,14 @@ func authorize(token, file string) rest.RequestEditorFn {
 // answering is the server that answered last.
 func (r *replicas) answering() string { return r.names[r.current.Load()] }
 
-type call func(ctx context.Context, at *rest.Client) (*http.Response, error)
+// passOver makes the next call begin at the next server, because the current one has not answered in time.
+func (r *replicas) passOver() { r.current.Store((r.current.Load() + 1) % int64(len(r.servers))) }
+
+type (
+	call func(ctx context.Context, at *rest.Client) (*http.Response, error)
+	// waitingCall asks the server to delay its answer if waits is true.
+	waitingCall func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error)
+)
 
 // ask makes a call at the server that answered last, and at each other one of the list until one answers.
 func ask[T any](ctx context.Context, r *replicas, do call) (*T, error) {
@@ -136,80 +124,64 @@ func ask[T any](ctx context.Context, r *replicas, do call) (*T, error) {
 
 // askWithin is ask with another limit for each server.
 func askWithin[T any](ctx context.Context, r *replicas, limit time.Duration, do call) (*T, error) {
+	return askInTurn[T](ctx, r, limit, 0, func(ctx context.Context, at *rest.Client, _ bool) (*http.Response, error) {
+		return do(ctx, at)
+	})
+}
+
+// askAndWait is ask for a long poll. Only the first server is asked to wait.
+func askAndWait[T any](ctx context.Context, r *replicas, hold time.Duration, do waitingCall) (*T, error) {
+	return askInTurn[T](ctx, r, r.timeout, hold, do)
+}
+
+func askInTurn[T any](ctx context.Context, r *replicas, limit, hold time.Duration, do waitingCall) (*T, error) {
 	first := r.current.Load()
 	var failed error
 	for i := range int64(len(r.servers)) {
 		at := (first + i) % int64(len(r.servers))
-		answer, err := askOne[T](ctx, r.servers[at], limit, do)
-		var refused *RefusedError
-		if err == nil || errors.As(err, &refused) && !refused.elsewhere() {
+		answer, err := askOne[T](ctx, r.servers[at], limit+hold, hold > 0, do)
+		if err == nil || refusalOf(err) != nil {
 			r.current.Store(at)
 			return answer, err
 		}
-		failed = errors.Join(failed, fmt.Errorf("%s: %w", r.names[at], err))
+		if _, answered := errors.AsType[*RefusedError](err); answered { // the name may lead to another address by now
+			r.http.CloseIdleConnections()
+		}
+		failed = errors.Join(failed, fmt.Errorf("%s: %w", r.routes[at], err))
 		if ctx.Err() != nil {
 			break
 		}
+		hold = 0
 	}
 	return nil, failed
 }
 
-func askOne[T any](ctx context.Context, server *rest.Client, limit time.Duration, do call) (*T, error) {
+func askOne[T any](
+	ctx context.Context, server *rest.Client, limit time.Duration, waits bool, do waitingCall,
+) (*T, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %s", limit))
 	defer cancel()
-	resp, err := do(ctx, server)
+	resp, err := do(ctx, server, waits)
 	if err != nil {
-		return nil, causeOf(ctx, err)
+		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	if err != nil {
-		return nil, causeOf(ctx, err)
+		return nil, cmp.Or(context.Cause(ctx), err)
 	}
-	if resp.StatusCode >= 300 {
-		return nil, refusal(resp, text)
-	}
-	answer := new(T)
-	if len(text) == 0 {
-		return answer, nil
-	}
-	if err := json.Unmarshal(text, answer); err != nil {
-		return nil, fmt.Errorf("read the answer: %w", err)
-	}
-	return answer, nil
+	return readAnswer[T](resp, text)
 }
 
-func causeOf(ctx context.Context, err error) error {
-	if cause := context.Cause(ctx); cause != nil {
-		return cause
+// route names a server for errors, with the proxy that the environment sets for it.
+func route(server string, through *http.Client) string {
+	transport, standard := through.Transport.(*http.Transport)
+	target, err := url.Parse(server)
+	if !standard || transport.Proxy == nil || err != nil {
+		return server
 	}
-	return err
-}
-
-func refusal(resp *http.Response, text []byte) *RefusedError {
-	refused := &RefusedError{Status: resp.StatusCode, Detail: http.StatusText(resp.StatusCode)}
-	var problem rest.Problem
-	if json.Unmarshal(text, &problem) == nil && problem.Type != "" {
-		refused.Type = problem.Type
-		refused.Detail = problem.Title
-		if problem.Detail != nil {
-			refused.Detail = *problem.Detail
-		}
-		if problem.Holder != nil {
-			refused.Holder = *problem.Holder
-		}
+	if proxy, _ := transport.Proxy(&http.Request{URL: target}); proxy != nil {
+		return server + " through the proxy " + proxy.Host
 	}
-	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && seconds > 0 {
-		refused.RetryAfter = time.Duration(seconds) * time.Second
-	}
-	return refused
-}
-
-// retryAfter is how long the service asked to wait, 0 if it did not.
-func retryAfter(err error) time.Duration {
-	var refused *RefusedError
-	if errors.As(err, &refused) {
-		return refused.RetryAfter
-	}
-	return 0
+	return server
 }

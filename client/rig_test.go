@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -26,6 +27,7 @@ type object = map[string]any
 type request struct {
 	at                 time.Duration // since the network began
 	host, method, path string
+	query              url.Values
 	body               object
 	authorization      string
 }
@@ -79,7 +81,7 @@ func serving(more func() object) func(request) (int, any) {
 
 func (n *network) RoundTrip(req *http.Request) (*http.Response, error) {
 	r := request{
-		at: time.Since(n.began), host: req.URL.Host, method: req.Method, path: req.URL.Path,
+		at: time.Since(n.began), host: req.URL.Host, method: req.Method, path: req.URL.Path, query: req.URL.Query(),
 		authorization: req.Header.Get("Authorization"),
 	}
 	if req.Body != nil {

@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 	"log/slog"
-	"os"
-	"strconv"
 	"time"
 
 	"github.com/coordsvc/coordsvc/client/rest"
@@ -49,7 +47,7 @@ func (s *Share) Report(position int64, behind time.Duration) {
 // The keys of handlers are names, or ranges such as "invoices-{0..15}". Start the program as often as you like: each
 // name has one owner at a time.
 //
-// InstanceID defaults to the host's name and the process id, Logger to slog's default. Run returns an error only for
+// InstanceID defaults to DefaultInstanceID, Logger to slog's default. Run returns an error only for
 // wrong options, and if the service refuses the first heartbeat.
 func Run(ctx context.Context, o Options, handlers map[string]Handler) error {
 	o.Handlers = handlers
@@ -77,8 +75,9 @@ func Run(ctx context.Context, o Options, handlers map[string]Handler) error {
 // token. The worker keeps trying all the same.
 func (w *Worker) Refused() <-chan error { return w.refused }
 
-// DefaultInstanceID is the host's name with the process id.
-func DefaultInstanceID() string {
-	host, _ := os.Hostname()
-	return orElse(host, "worker") + "-" + strconv.Itoa(os.Getpid())
+func (w *Worker) deliverRefusal(refused error) {
+	select {
+	case w.refused <- refused:
+	default:
+	}
 }

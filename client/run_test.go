@@ -140,21 +140,6 @@ func TestRun_RefusesWhatFailsUntilItIsOffTheList(t *testing.T) {
 	})
 }
 
-func TestRun_StopsByItsOwnClockOnlyIfTheWorkloadSaysSo(t *testing.T) {
-	for when, left := range map[string]int{"continue": 1, "stop": 0} {
-		synctest.Test(t, func(t *testing.T) {
-			p := newPlacer()
-			defer p.run(t, map[string]client.Handler{"s": p.handler(0)})()
-			p.give(2, when, tokens{"s": 2})
-			p.hang("a", true)
-			assert.Len(t, p.after(13*time.Second), 1)
-			assert.Len(t, p.after(2*time.Second), left, when)
-			p.hang("a", false)
-			assert.Len(t, p.after(15*time.Second), 1)
-		})
-	}
-}
-
 func TestRun_LogsAServerThatHangsThoughEachHeartbeatIsOvertaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, log := newPlacer(), &bytes.Buffer{}
@@ -219,7 +204,9 @@ func TestRun_KeepsItsWorkInADrainUntilThereIsASuccessorOrHalfTheWindowIsOver(t *
 func TestRun_ReturnsWhatKeepsItFromStarting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPlacer()
-		p.set("a", func(request) (int, any) { return http.StatusUnauthorized, object{} })
+		p.set("a", func(request) (int, any) {
+			return http.StatusUnauthorized, object{"type": "urn:coordsvc:problem:unauthenticated"}
+		})
 		h := p.handler(0)
 		for want, handlers := range map[string]map[string]client.Handler{
 			"there is no handler": nil, "write it like {0..15}": {"p{0-3}": h}, "two handlers": {"p{0..3}": h, "p2": h},

@@ -112,7 +112,7 @@ func (s *shares) describe(m *rest.HeartbeatRequest, capacity int) {
 }
 
 // applyList takes the list of an answer. The lock is held, and the answer is noted.
-func (w *Worker) applyList(reply *answer) {
+func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 	s := w.shares
 	if reply.Serve != nil && reply.Revision != nil && *reply.Revision >= s.follows { // answers may overtake
 		s.follows = *reply.Revision
@@ -203,6 +203,16 @@ func (w *Worker) startHandler(name string, token int64) {
 
 var errReturned = errors.New("the handler returned before its context ended")
 
+// stopShares stops all handlers of a worker that is leaving, without waiting for successors.
+func (w *Worker) stopShares() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.shares != nil && !w.shares.closed {
+		w.shares.closed = true
+		w.followList()
+	}
+}
+
 // drainShares waits until all handlers have stopped. The service takes each off the list when another worker has room.
 // If it does not answer, or half of the window is over, the worker stops the rest by itself.
 func (w *Worker) drainShares(within time.Duration) {
@@ -211,12 +221,11 @@ func (w *Worker) drainShares(within time.Duration) {
 	slow := time.NewTimer(time.Second)
 	defer half.Stop()
 	defer slow.Stop()
-	for overdue := false; ; {
-		w.mu.Lock()
-		if !s.closed && (overdue || w.state.seen.Err != nil) {
-			s.closed = true
-			w.followList()
+	for {
+		if w.Snapshot().Err != nil {
+			w.stopShares()
 		}
+		w.mu.Lock()
 		done := len(s.running) == 0
 		kept := len(w.state.subscriptions)
 		w.mu.Unlock()
@@ -231,7 +240,7 @@ func (w *Worker) drainShares(within time.Duration) {
 					"subscriptions", kept, "at_most", within/2)
 			}
 		case <-half.C:
-			overdue = true
+			w.stopShares()
 		}
 	}
 }

@@ -2,12 +2,13 @@ package client
 
 import (
 	"context"
-	"crypto/rand"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/coordsvc/coordsvc/client/rest"
 )
 
 // Worker is one process' part in its group. Its methods may be called from any goroutine.
@@ -19,9 +20,7 @@ type Worker struct {
 	// farewellBy is set when ended is closed.
 	farewellBy time.Time
 	running    sync.WaitGroup
-	// These two belong to the beat's goroutine.
-	interval time.Duration
-	lastSent time.Time
+	id         atomic.Pointer[string]
 
 	mu    sync.Mutex
 	state state
@@ -36,14 +35,16 @@ type signals struct {
 	// ended is closed when OnDrain has returned, announced when the departure was acknowledged or need not be any more,
 	// done at the end.
 	ended, announced, done chan struct{}
-	refused                chan error
+	// joined is closed when heartbeats begin.
+	joined  chan struct{}
+	refused chan error
 }
 
-// spans are those of a worker's goroutines. abandon ends everything. beating ends with the work, and with it whatever
-// is not the last message; staying ends when the drain begins.
+// spans are the lifetimes of a worker's goroutines. abandon ends life, and so everything. beating ends with the work,
+// and with it every request but the last. staying ends when the drain begins.
 type spans struct {
 	abandon, stopBeating, leave context.CancelFunc
-	beating, staying            context.Context //nolint:containedctx // of goroutines, not of a call
+	life, beating, staying      context.Context //nolint:containedctx // of goroutines, not of a call
 }
 
 // state is what the heartbeats say, and what was answered.
@@ -60,7 +61,7 @@ type state struct {
 	changed chan struct{}
 	leaving
 
-	newest  *answer
+	newest  *rest.HeartbeatReply
 	seen    Snapshot
 	timeout time.Duration
 }
@@ -108,11 +109,11 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	}
 	life, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	w := &Worker{
-		opts: o, replicas: at, interval: assumedInterval, spans: spans{abandon: abandon},
+		opts: o, replicas: at, spans: spans{abandon: abandon, life: life},
 		signals: signals{
 			wake: make(chan struct{}, 1), answered: make(chan struct{}, 1), claimed: make(chan struct{}, 1),
 			ended: make(chan struct{}), announced: make(chan struct{}), done: make(chan struct{}),
-			refused: make(chan error, 1),
+			joined: make(chan struct{}), refused: make(chan error, 1),
 		},
 		state: state{
 			subscriptions: unique(o.Subscriptions), labels: maps.Clone(o.Labels), changed: make(chan struct{}),
@@ -123,10 +124,12 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	w.staying, w.leave = context.WithCancel(w.beating)
 	if o.Handlers != nil {
 		w.shares, _ = newShares(o.Handlers) // withDefaults has checked them
-		w.running.Go(func() { w.beatHeld(life) })
-	} else {
-		w.running.Go(func() { w.beat(life) })
 	}
+	w.id.Store(&o.InstanceID)
+	if !o.JoinLater {
+		close(w.joined)
+	}
+	w.running.Go(func() { w.beat(life) })
 	w.running.Go(func() { w.handle(life) })
 	w.running.Go(func() { w.drain(life, ctx.Done()) })
 	if o.OnClaim != nil {
@@ -142,6 +145,24 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 		close(w.done)
 	}()
 	return w, nil
+}
+
+// Join begins the heartbeats of a worker with Options.JoinLater. It does nothing once the worker is leaving.
+func (w *Worker) Join() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.state.departure == nil && !w.hasJoined() {
+		close(w.joined)
+	}
+}
+
+func (w *Worker) hasJoined() bool {
+	select {
+	case <-w.joined:
+		return true
+	default:
+		return false
+	}
 }
 
 // Done is closed when the worker has ended, its last message included.
@@ -249,16 +270,16 @@ func (w *Worker) AddInFlight(n int64) {
 
 // setInFlight needs the lock.
 func (s *state) setInFlight(n int64) {
-	s.inFlight = new(max(n, 0))
+	s.inFlight = count(n)
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
 
 // SetProgress sets a count of finished work. The service uses it to detect a stuck worker.
-func (w *Worker) SetProgress(n int64) { w.edit(func(s *state) { s.progress = new(n) }) }
+func (w *Worker) SetProgress(n int64) { w.edit(func(s *state) { s.progress = count(n) }) }
 
-// SetLoadFactor sets the worker's load; 1 is full.
-func (w *Worker) SetLoadFactor(f float64) { w.edit(func(s *state) { s.loadFactor = new(f) }) }
+// SetLoadFactor sets the worker's load; 1 is full. After a value that is negative or not finite, none is reported.
+func (w *Worker) SetLoadFactor(f float64) { w.edit(func(s *state) { s.loadFactor = loadFactor(f) }) }
 
 // SetIsLeader sets whether the worker leads its own group. The service only shows it.
 func (w *Worker) SetIsLeader(leads bool) { w.edit(func(s *state) { s.isLeader = new(leads) }) }
@@ -295,9 +316,4 @@ func unique(names []string) []string {
 		}
 	}
 	return kept
-}
-
-// madeUp is new for every start.
-func madeUp() string {
-	return time.Now().UTC().Format("20060102T150405Z") + "-" + strings.ToLower(rand.Text()[:10])
 }

@@ -1,0 +1,107 @@
+package client
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+)
+
+const problemPrefix = "urn:coordsvc:problem:"
+
+// RefusedError is an error response. If its Type is empty, it came from something else than coordsvc, such as a proxy.
+// The worker treats that as an outage.
+type RefusedError struct {
+	// Status is the HTTP status; Type one of the contract's urn:coordsvc:problem: names, where the answer has one.
+	Status       int
+	Type, Detail string
+	// Holder names the conflicting peer or identity of a 409.
+	Holder string
+	// RetryAfter is what the service asked to wait; 0: nothing.
+	RetryAfter time.Duration
+}
+
+func (r *RefusedError) Error() string {
+	if r.Type == "" {
+		return fmt.Sprintf("the answer %d %s is not from coordsvc; check the URL and the proxy", r.Status, r.Detail)
+	}
+	return fmt.Sprintf("coordsvc answered %d %s: %s", r.Status, r.Type, r.Detail)
+}
+
+// refusalOf returns the service's own refusal of a call. It returns nil for an outage: another replica, or the same one
+// later, may then carry the call out.
+func refusalOf(err error) *RefusedError {
+	r, is := errors.AsType[*RefusedError](err)
+	if !is || r.Type == "" || r.Status >= 500 || r.Status == http.StatusTooManyRequests ||
+		r.Status == http.StatusRequestTimeout {
+		return nil
+	}
+	return r
+}
+
+// retryAfter is how long the service asked to wait, 0 if it did not.
+func retryAfter(err error) time.Duration {
+	if refused, is := errors.AsType[*RefusedError](err); is {
+		return refused.RetryAfter
+	}
+	return 0
+}
+
+// readAnswer decodes a response. A proxy's page may have any status, so a success must look like one of coordsvc.
+func readAnswer[T any](resp *http.Response, text []byte) (*T, error) {
+	if resp.StatusCode >= 300 {
+		return nil, readProblem(resp, text)
+	}
+	answer := new(T)
+	if json.Unmarshal(text, answer) != nil || !complete(answer) {
+		return nil, &RefusedError{Status: resp.StatusCode, Detail: http.StatusText(resp.StatusCode)}
+	}
+	return answer, nil
+}
+
+// complete reports whether an answer has a field that coordsvc always sends.
+func complete(answer any) bool {
+	switch a := answer.(type) {
+	case *rest.HeartbeatReply:
+		return a.HeartbeatTimeoutSeconds > 0
+	case *rest.ShutdownReply:
+		return a.Outcome != ""
+	case *rest.ElectionAttempt:
+		return a.Epoch > 0
+	case *rest.Election:
+		return a.State != ""
+	case *rest.Claim:
+		return a.ID != ""
+	case *rest.Assignment:
+		return a.State != ""
+	case *rest.ClaimList:
+		return a.Items != nil
+	case *rest.OrphanList:
+		return a.Items != nil
+	}
+	return false
+}
+
+func readProblem(resp *http.Response, text []byte) *RefusedError {
+	refused := &RefusedError{Status: resp.StatusCode, Detail: http.StatusText(resp.StatusCode)}
+	var problem rest.Problem
+	if json.Unmarshal(text, &problem) == nil && strings.HasPrefix(problem.Type, problemPrefix) {
+		refused.Type = problem.Type
+		refused.Detail = problem.Title
+		if problem.Detail != nil {
+			refused.Detail = *problem.Detail
+		}
+		if problem.Holder != nil {
+			refused.Holder = *problem.Holder
+		}
+	}
+	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && seconds > 0 {
+		refused.RetryAfter = time.Duration(seconds) * time.Second
+	}
+	return refused
+}

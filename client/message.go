@@ -1,0 +1,58 @@
+package client
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+)
+
+// message is the next heartbeat. It never says that nothing is left while the worker drains: the service would take
+// that for the end.
+func (w *Worker) message() *rest.HeartbeatRequest {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	// After a pause, the timer may not have fired yet. The heartbeat must not report work that is about to stop.
+	if w.shares != nil && w.shares.stopWhenCutOff && w.shares.listed != nil {
+		w.checkCutOff()
+	}
+	s := &w.state
+	m := &rest.HeartbeatRequest{Progress: s.progress}
+	m.Group = &w.opts.Group
+	m.InstanceID = w.InstanceID()
+	m.Incarnation = &w.opts.Incarnation
+	m.Timestamp = new(time.Now().UTC().Format(time.RFC3339Nano))
+	m.LoadFactor = s.loadFactor
+	m.IsLeader = s.isLeader
+	if len(s.labels) > 0 {
+		m.Labels = &s.labels
+	}
+	m.Subscriptions = new(slices.Clone(s.subscriptions))
+	m.InFlightCount = s.inFlight
+	if s.departure != nil {
+		s.stopping = unique(append(s.stopping, s.subscriptions...))
+		m.Pending = new(slices.Clone(s.stopping))
+		if len(s.subscriptions) == 0 && s.inFlight != nil && *s.inFlight == 0 {
+			m.InFlightCount = nil
+		}
+	}
+	if w.shares != nil {
+		w.shares.describe(m, w.opts.Capacity)
+	}
+	return m
+}
+
+// The service refuses a whole heartbeat for one number out of range, and the worker would turn stale. So the worker
+// limits its numbers itself.
+
+// count limits a counter to what every JSON reader can hold exactly.
+func count(n int64) *int64 { return new(min(max(n, 0), 1<<53-1)) }
+
+// loadFactor returns nil for a value that is no load, such as the result of 0/0.
+func loadFactor(f float64) *float64 {
+	if math.IsNaN(f) || math.IsInf(f, 0) || f < 0 {
+		return nil
+	}
+	return &f
+}

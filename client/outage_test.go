@@ -1,0 +1,114 @@
+package client_test
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/client"
+)
+
+// outages are the ways in which the host "a" can fail. Each returns when the outage is over.
+var outages = map[string]func(n *network, d time.Duration){
+	"refuses": func(n *network, d time.Duration) { answering(n, d, nil) },
+	"is a proxy's page": func(n *network, d time.Duration) {
+		answering(n, d, func(request) (int, any) { return http.StatusOK, object{"status": "ok"} })
+	},
+	"hangs": func(n *network, d time.Duration) {
+		n.hang("a", true)
+		pass(d)
+		n.hang("a", false)
+	},
+}
+
+func answering(n *network, d time.Duration, with func(request) (int, any)) {
+	before := n.answers["a"]
+	n.set("a", with)
+	pass(d)
+	n.set("a", before)
+}
+
+func TestCampaign_SurvivesAnOutageOfNineSecondsWheneverItBegins(t *testing.T) {
+	for name, outage := range outages {
+		synctest.Test(t, func(t *testing.T) {
+			n, u, l := newNetwork(), &urn{}, &leading{}
+			n.set("a", u.answer)
+			w, _ := n.worker(t, client.Options{}, "a")
+			_, err := w.Campaign(client.Candidacy{Name: "e", Lead: l.lead})
+			require.NoError(t, err)
+			for phase := range 50 {
+				pass(5*time.Second + time.Duration(phase)*100*time.Millisecond)
+				outage(n, 9*time.Second)
+			}
+			pass(time.Minute)
+			assert.Empty(t, l.ended, "the service %s", name)
+		})
+	}
+}
+
+func TestCampaign_OnceRetriesForHalfOfTheLeaseAndThenWithdraws(t *testing.T) {
+	for away, want := range map[time.Duration][]int64{6 * time.Second: {1}, 9 * time.Second: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newNetwork()
+			w, _ := n.worker(t, client.Options{JoinLater: true}, "a")
+			var terms []int64
+			e, err := w.Campaign(client.Candidacy{
+				Name: "e", Once: true, Lead: func(_ context.Context, epoch int64) { terms = append(terms, epoch) },
+			})
+			require.NoError(t, err)
+			pass(away)
+			n.set("a", (&urn{}).answer)
+			<-e.Done()
+			w.Drain(client.Departure{})
+			<-w.Done()
+			assert.Equal(t, want, terms)
+			assert.Len(t, n.to("/v1/elections/e/release"), 1-len(want))
+			assert.Empty(t, n.beats())
+			assert.Empty(t, n.to("/v1/shutdowns"))
+		})
+	}
+}
+
+func TestBeat_NumbersOutOfRangeDoNotStopHeartbeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork("a")
+		w, _ := n.worker(t, client.Options{}, "a")
+		w.SetProgress(-1)
+		w.SetInFlight(math.MaxInt64)
+		for _, f := range []float64{math.NaN(), math.Inf(1), -1} {
+			w.SetLoadFactor(f)
+			pass(5 * time.Second)
+			assert.NotContains(t, n.last(t, "/v1/heartbeats").body, "load_factor")
+		}
+		assert.Len(t, n.beats(), 4)
+		assert.InDelta(t, 0, n.last(t, "/v1/heartbeats").body["progress"], 0)
+		assert.InDelta(t, 1<<53-1, n.last(t, "/v1/heartbeats").body["in_flight_count"], 0)
+	})
+}
+
+func TestTakeOver_ReadsEveryPageOfOrphans(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		n.set("a", func(r request) (int, any) {
+			if r.path != "/v1/orphans" {
+				return serving(nil)(r)
+			}
+			page := len(r.query.Get("cursor"))
+			list := object{"items": []object{{"subscription": fmt.Sprint("page ", page)}}}
+			if page < 2 {
+				list["next_cursor"] = r.query.Get("cursor") + "+"
+			}
+			return http.StatusOK, list
+		})
+		n.worker(t, client.Options{TakeOver: func(s string) bool { return s == "page 2" }}, "a")
+		pass(50 * time.Millisecond)
+		assert.Equal(t, "page 2", n.last(t, "/v1/claims").body["subscription"])
+	})
+}

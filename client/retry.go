@@ -1,0 +1,29 @@
+package client
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+)
+
+// firstRetry is the first wait after a failure; the next ones double.
+const firstRetry = 200 * time.Millisecond
+
+// retries returns the waits after consecutive failures of a request. They double until they reach longest.
+func retries(longest time.Duration) *backoff.ExponentialBackOff {
+	return &backoff.ExponentialBackOff{
+		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: longest,
+	}
+}
+
+// beforeDeadline shortens a wait to at most a third of the time until a deadline, unless that has passed. So an outage
+// that ends shortly before the deadline is still followed by an attempt.
+func beforeDeadline(wait time.Duration, deadline time.Time) time.Duration {
+	left := time.Until(deadline)
+	if left <= 0 {
+		return wait
+	}
+	share := left/4 + rand.N(left/12+1) //nolint:gosec // jitter
+	return min(wait, max(share, spacing))
+}
