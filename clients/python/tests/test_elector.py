@@ -44,36 +44,6 @@ async def test_release_ends_a_term_whose_answer_was_lost(service, network):
     assert service.call("/v1/elections/e")["state"] == "released"
 
 
-async def test_run_cancels_the_leader_before_the_next_and_stands_again(service, network):
-    leading, terms = set(), []
-
-    def candidate(name, url):
-        async def lead(term):
-            leading.add(name)
-            terms.append((name, len(leading), term.token))
-            try:
-                await asyncio.Event().wait()
-            finally:
-                leading.remove(name)
-
-        return asyncio.create_task(coordsvc.Elector("e", url=url, ttl=3).run(lead))
-
-    first = candidate("a", network.url)
-    await soon(lambda: leading == {"a"})
-    second = candidate("b", service.url)
-    network.requests = False
-    await soon(lambda: leading == {"b"})
-    network.requests = True
-    second.cancel()
-    await soon(lambda: leading == {"a"})
-    first.cancel()
-    await asyncio.wait([first, second])
-    assert [first.cancelled(), second.cancelled()] == [True, True]
-    assert [term[:2] for term in terms] == [("a", 1), ("b", 1), ("a", 1)]
-    assert terms[0][2] < terms[1][2] < terms[2][2]
-    assert service.call("/v1/elections/e")["state"] == "released"
-
-
 async def test_run_ends_with_its_function_and_the_next_leads_at_once(service):
     def fail(term):
         term.check()

@@ -82,9 +82,10 @@ def test_run_takes_over_after_kill_and_after_sigterm(service, python, kind):
 
 
 def test_run_stops_at_a_second_signal_when_there_is_no_successor(service, python):
-    service.call("/v1/workloads/default", {"subscriptions": ["p-7"]}, "PUT")
     worker = python(WORKER, "a", "coroutine")
     worker.expect("start")
+    unable = {"instance_id": "unable", "incarnation": "1", "can_serve": ["p-7"], "cannot": {"p-7": "no"}}
+    service.call("/v1/heartbeats", unable)
     worker.signal(signal.SIGINT)
     worker.expect("no other worker has room")
     began = time.monotonic()
@@ -171,20 +172,14 @@ async def test_serve_reports_progress_and_returns_when_an_operator_asks(service,
     assert (fleet.running, service.peer("a")["status"]) == ({}, "terminated")
 
 
-@timeout_of("3s")
-@pytest.mark.parametrize(("when_cut_off", "at_once"), [("stop", 1), ("continue", 2)])
-async def test_serve_when_cut_off(service, network, fleet, caplog, when_cut_off, at_once):
-    service.call("/v1/workloads/default", {"subscriptions": ["s"], "when_cut_off": when_cut_off}, "PUT")
-    await fleet.start("a", url=network.url)
-    await fleet.runs("a")
-    await fleet.start("b")
-    network.requests = network.answers = False
-    await fleet.runs("b")
-    assert fleet.starts == [("a", 1), ("b", at_once)]
-    await soon(lambda: "does not take heartbeats" in caplog.text)
-    network.requests = network.answers = True
-    await soon(lambda: list(fleet.running) == [("b", "s")] and "answers again" in caplog.text)
-    assert caplog.text.count("does not take heartbeats") == 1
+async def test_run_in_a_thread_drains_when_its_event_is_set(service):
+    stop = threading.Event()
+    options = {"url": service.url, "instance_id": "a", "signals": (), "stop": stop}
+    running = asyncio.create_task(asyncio.to_thread(coordsvc.run, lambda share: share.lost.wait(), "s", **options))
+    await soon(lambda: service.peer("a"))
+    stop.set()
+    await running
+    assert service.peer("a")["status"] == "terminated"
 
 
 @timeout_of("3s")

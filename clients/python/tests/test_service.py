@@ -24,7 +24,7 @@ def test_call_gives_up_all_silent_connections_after_one_timeout():
             if self.path == "/together":
                 together.wait()
                 self.silent = True
-            self.wfile.write(b'HTTP/1.1 200 OK\r\nContent-Length: 7\r\n\r\n{"a":1}')
+            self.wfile.write(b'HTTP/1.1 200 OK\r\nContent-Length: 11\r\n\r\n{"epoch":1}')
 
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server, contextlib.ExitStack() as stack:
         threading.Thread(target=server.serve_forever).start()
@@ -35,4 +35,4 @@ def test_call_gives_up_all_silent_connections_after_one_timeout():
             list(pool.map(lambda _: service.call("/together", timeout=30), range(3)))
         with pytest.raises(Unreachable):
             service.call("/", timeout=0.1)
-        assert service.call("/", timeout=10) == {"a": 1}
+        assert service.call("/", timeout=10) == {"epoch": 1}

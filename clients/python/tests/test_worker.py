@@ -55,16 +55,13 @@ def test_worker_a_forked_child_says_nothing_in_its_parents_name(service, python)
 
 
 @timeout_of("3s")
-def test_worker_learns_what_it_lost(service, network):
-    with coordsvc.Worker(url=network.url, instance_id="a", serves="s") as worker:
+def test_worker_logs_an_outage_once(network, caplog):
+    with coordsvc.Worker(url=network.url):
         network.requests = False
-        eventually(lambda: service.peer("a")["status"] == "stale")
-        with coordsvc.Worker(url=service.url, instance_id="b") as successor:
-            service.call("/v1/claims", {"instance_id": "b", "subscription": "s"})
-            successor.serves = "s"
-            network.requests = True
-            eventually(lambda: worker.lost == {"s"})
-            assert not successor.lost
+        eventually(lambda: "does not take heartbeats" in caplog.text)
+        network.requests = True
+        eventually(lambda: "answers again" in caplog.text)
+    assert caplog.text.count("does not take heartbeats") == 1
 
 
 def test_worker_passes_replicas_that_are_down_or_hang(service, network, closing, caplog):
@@ -115,6 +112,11 @@ def test_worker_uses_tls_and_a_token_from_the_environment(closing, tmp_path, mon
     assert caplog.text == ""
     with coordsvc.Worker(url=url):
         assert "CERTIFICATE_VERIFY_FAILED" in caplog.text
+    (token_file := tmp_path / "token").write_text(f"\ufeff{token}\r\n")
+    with coordsvc.Worker(url=url, ca_file=certificate, token_file=os.fspath(token_file)) as worker:
+        token_file.write_text("replaced")
+        worker.serves = "s"
+        eventually(lambda: "401 unauthenticated" in caplog.text)
 
 
 def test_worker_logs_a_refusal_that_comes_after_the_start_and_retries(service, network, caplog):

@@ -9,9 +9,12 @@ from urllib.parse import quote
 
 from ._errors import Error, Lost, Refused, Unreachable
 from ._member import log
-from ._service import TIMEOUT, Json, Service, default_instance_id
+from ._service import TIMEOUT, Json, Service, before_deadline, default_instance_id
 from ._share import Handler, Share, start_handler
 from ._threads import call_soon, clock, in_thread, outlast_cancellation
+
+# Envoy ends a request after 15 s by default.
+LONGEST_WAIT = 10.0
 
 Callback = Callable[[bool], Awaitable[None]]
 
@@ -48,13 +51,14 @@ class Elector:
         url: str | Sequence[str] | None = None,
         instance_id: str | None = None,
         token: str | None = None,
+        token_file: str | None = None,
         ca_file: str | None = None,
     ) -> None:
         if not name:
             raise ValueError("name is empty; name the election")
         if not 1 <= ttl <= 3600:
             raise ValueError(f"ttl is {ttl}; give 1 to 3600 seconds")
-        self._name, self._ttl, self._service = name, ttl, Service(url, token, ca_file)
+        self._name, self._ttl, self._service = name, ttl, Service(url, token, ca_file, token_file)
         self._path, self._query = f"/v1/elections/{quote(name, safe='')}", f"?group={quote(group, safe='')}"
         self._identity = f"{instance_id or default_instance_id()}/{secrets.token_hex(8)}"
         self._term = _Term(0, 0.0)
@@ -165,7 +169,7 @@ class Elector:
                 if not away:
                     log.warning("coordsvc does not answer the candidate for %s; retrying: %s", self._name, error)
                 away = True
-                await asyncio.sleep(random.uniform(0.25, 1))
+                await asyncio.sleep(random.uniform(0.25, 0.75))
 
     async def _lead(self, lead: Handler, term: _Term) -> bool:
         """Return whether `lead` ended by itself."""
@@ -203,8 +207,10 @@ class Elector:
         return self.is_leader
 
     def _watch(self) -> None:
+        hold = min(self._ttl / 3, LONGEST_WAIT)
+        held = f"&wait={hold:.3f}s&version={quote(self._version)}"
         try:
-            self._service.call(self._path + self._query, hold=30, held=f"&wait=30&version={quote(self._version)}")
+            self._service.call(self._path + self._query, hold=hold, held=held)
         except Refused as refused:
             if refused.status != 404:
                 raise
@@ -237,9 +243,13 @@ class Elector:
             term.deadline = max(term.deadline, self._lease_from(sent))
         return term.left() > 0
 
+    def _until_renewal(self, term: _Term, failing: bool) -> float:
+        interval = min(self._ttl / 10, term.left())  # frequent renewals leave most of the lease for an outage
+        return before_deadline(interval, term.left()) if failing else interval
+
     def _keep(self, term: _Term, loop: asyncio.AbstractEventLoop) -> None:
         failing = False
-        while not term.ended.wait(min(self._ttl / (15 if failing else 3), term.left())) and term.left() > 0:
+        while not term.ended.wait(self._until_renewal(term, failing)) and term.left() > 0:
             try:
                 in_thread("renew", lambda: self._renew(term)).result(term.left())
                 failing = False

@@ -3,7 +3,7 @@ class Error(Exception):
 
 
 class Unreachable(Error, ConnectionError):
-    """No replica answered, or all answered 5xx or 429. Background heartbeats retry instead of raising it."""
+    """No replica answered, or only with 5xx, 429 or a proxy's page. Heartbeats retry instead of raising it."""
 
 
 class Refused(Error):

@@ -8,13 +8,14 @@ import logging
 import math
 import queue
 import random
+import secrets
 import uuid
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from urllib.parse import quote
 
 from ._errors import Refused
-from ._service import Json, Service, default_instance_id
+from ._service import Json, Service, before_deadline, default_instance_id
 from ._threads import clock, in_thread
 
 log = logging.getLogger("coordsvc")
@@ -23,6 +24,10 @@ log = logging.getLogger("coordsvc")
 SPACING = 0.02
 # How long the last notification is tried.
 FAREWELL = 1.0
+# The least time that an answer may take beyond its hold.
+LEEWAY = 0.3
+# The default, for services that do not send theirs.
+DISCONNECT_TIMEOUT = 3.0
 
 Answer = concurrent.futures.Future[Json]
 
@@ -52,10 +57,16 @@ class Member(ABC):
         self.leaving_since: float | None = None
         self.intent = "graceful"
         self._inbox: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
-        self._seen, self._sent, self._beat_due, self._holds = "", -math.inf, 0.0, True
+        self.announcement_failed = False
+        self._default_id = None if instance_id else self.who["instance_id"]
+        self._seen, self._sent, self._beat_due = "", -math.inf, 0.0
+        self._open = False  # the newest heartbeat has not ended
+        self._interval = 5.0
+        self._disconnect_timeout = DISCONNECT_TIMEOUT
+        self._failing_since = math.inf
         self._left_with: list[str] = []
         self._notify_due, self._notifying, self._give_up = math.inf, False, math.inf
-        self._ended = self._duplicate = self._refused = self._overdue = False
+        self._ended = self._replaced = self._refused = self._overdue = False
         self._refusal: Refused | None = None
 
     @abstractmethod
@@ -69,6 +80,10 @@ class Member(ABC):
     @abstractmethod
     def idle(self) -> bool:
         """Whether all work has stopped."""
+
+    def vacated(self) -> bool:
+        """Whether the worker runs nothing that the service gave to it."""
+        return True
 
     def can_raise(self) -> bool:
         """Whether the caller still waits, and so can receive a refusal."""
@@ -122,57 +137,97 @@ class Member(ABC):
     def _beat(self, now: float) -> float:
         if self._give_up < math.inf:  # a heartbeat after "finished" would make the next owner wait
             return math.inf
-        if now >= self._beat_due:
-            stamp = datetime.datetime.now(datetime.UTC).isoformat()
-            body = {**self.who, "timestamp": stamp, "labels": self._labels, **self.describe()}
-            path = "/v1/heartbeats/held" if self._holds else "/v1/heartbeats"
-            hold, held = (self.timeout / 3, f"?seen={quote(self._seen)}") if self._seen else (0.0, "")
-            # An open heartbeat is never cancelled: a broken connection suggests a crash. The service answers the older
-            # one when the next arrives.
-            self._send(lambda: self.service.call(path, body, hold=hold, held=held), lambda a: self._answered(now, a))
-            self._seen, self._sent, self._beat_due = "", now, now + self.timeout * 0.4
+        if now < self._beat_due:
+            return self._beat_due
+        overdue = self._interval + max(self._interval / 4, LEEWAY)
+        if self._open and now >= self._sent + overdue:
+            self.service.pass_over()
+        stamp = datetime.datetime.now(datetime.UTC).isoformat()
+        body = {**self.who, "timestamp": stamp, "labels": self._labels, **self.describe()}
+        seen = self._seen
+        vacated = self._replaced and self.vacated()
+        # An open heartbeat is never cancelled: a broken connection suggests a crash. The service answers the older
+        # one when the next arrives.
+        self._send(lambda: self._heartbeat(body, seen, overdue), lambda answer: self._answered(now, vacated, answer))
+        self._seen = ""
+        self._sent = now
+        self._open = True
+        self._beat_due = now + overdue
         return self._beat_due
 
-    def _answered(self, sent: float, answer: Answer) -> None:
+    def _heartbeat(self, body: Json, seen: str, hold: float) -> Json:
+        try:
+            if seen:
+                return self.service.call("/v1/heartbeats/held", body, hold=hold, held=f"?seen={quote(seen)}")
+            return self.service.call("/v1/heartbeats/held", body)
+        except Refused as refused:
+            if refused.status != 404:
+                raise
+        return self.service.call("/v1/heartbeats", body)  # an older service
+
+    def _answered(self, sent: float, vacated: bool, answer: Answer) -> None:
         if sent < self.answered_at:
             return
+        newest = sent == self._sent
+        self._open = self._open and not newest
         if error := answer.exception():
-            self._unanswered(error, newest=sent == self._sent)
+            self._unanswered(error, newest)
             return
         reply = answer.result()
         if self.failures > 1 or self._refused:
             log.warning("coordsvc answers again")
         self._refused = False
-        self.timeout, self.answered_at, self.failures = reply.get("heartbeat_timeout_seconds", self.timeout), sent, 0
-        if sent == self._sent:
-            self._seen = reply.get("etag", "")
-            self._beat_due = min(self._beat_due, sent + (SPACING if self._seen else self.timeout / 3))
-        duplicate = reply.get("outcome") == "ignored_stale"
-        if duplicate and not self._duplicate and sent == self._sent:
-            log.warning("another worker sends heartbeats as %s; give each its own id", self.who["instance_id"])
-            self._duplicate = True
+        self.failures = 0
+        self._failing_since = math.inf
+        self.answered_at = sent
+        self.timeout = reply.get("heartbeat_timeout_seconds", self.timeout)
+        self._interval = max(min(reply.get("next_heartbeat_seconds", math.inf), self.timeout / 3), 0.1)
+        self._disconnect_timeout = reply.get("disconnect_timeout_seconds", DISCONNECT_TIMEOUT)
         self.apply(reply)
+        if newest:
+            self._seen = reply.get("etag", "")
+            self._beat_due = min(self._beat_due, sent + (SPACING if self._seen else self._interval))
+            self._check_id(reply["outcome"] == "ignored_stale", vacated)
         if any(directive["type"] == "drain" for directive in reply.get("directives", [])):
             self.leave("maintenance")
         if not self.first_answer.done():
             self.first_answer.set_result(None)
 
-    def _unanswered(self, error: BaseException, newest: bool) -> None:
-        if isinstance(error, Refused) and error.status == 404 and self._holds:  # an older service
-            self._holds, self._beat_due = False, 0.0
+    def _check_id(self, replaced: bool, vacated: bool) -> None:
+        """Take a new id if another process has the default one, once the service knows that the handlers stopped."""
+        known = self._replaced
+        self._replaced = replaced
+        if not replaced:
             return
+        if self._default_id is None or self.leaving_since is not None:
+            if not known:
+                log.warning("another worker sends heartbeats as %s; give each its own id", self.who["instance_id"])
+            return
+        if vacated:
+            self.who["instance_id"] = f"{self._default_id}-{secrets.token_hex(3)}"
+            self._replaced = False
+            log.warning("another process has the same default id; changing it to %s", self.who["instance_id"])
+        if self.vacated():
+            self._seen = ""  # the answer to the next heartbeat must not wait
+            self.hurry()
+
+    def _unanswered(self, error: BaseException, newest: bool) -> None:
         if isinstance(error, Refused) and self.answered_at == -math.inf and self.can_raise():
             self._refusal, self._ended = error, True
             return
+        now = clock()
         self.failures += 1
+        self._failing_since = min(self._failing_since, now)
         refused, self._refused = isinstance(error, Refused) and not self._refused, isinstance(error, Refused)
         if self.failures == 2 or refused:
             log.warning("coordsvc does not take heartbeats; retrying: %s", error)
             if not self.first_answer.done():
                 self.first_answer.set_result(None)
         if newest:
-            wait = min(self.timeout / 3, 0.05 * 2 ** min(self.failures, 10)) * random.uniform(0.5, 1)
-            self._beat_due = clock() + (wait if self.failures > 1 else SPACING)
+            wait = min(self._interval, 0.05 * 2 ** min(self.failures, 10)) * random.uniform(0.5, 1)
+            wait = before_deadline(wait, self.answered_at + self.timeout - now)
+            wait = before_deadline(wait, self._failing_since + self._disconnect_timeout - now)
+            self._beat_due = now + (wait if self.failures > 1 else SPACING)
 
     def _depart(self, now: float) -> float:
         if self.leaving_since is None:
@@ -201,6 +256,7 @@ class Member(ABC):
     def _notified(self, finished: bool, answer: Answer) -> None:
         self._notifying = False
         if answer.exception():
+            self.announcement_failed = True
             self._notify_due = min(self._notify_due, clock() + random.uniform(0.2, 0.5))
         else:
             self._ended = finished

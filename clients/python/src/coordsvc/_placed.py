@@ -84,6 +84,9 @@ class Placed(Member):
     def idle(self) -> bool:
         return not self._running
 
+    def vacated(self) -> bool:
+        return not self._running
+
     def stop_all(self) -> None:
         self.leave()
         self._closed = True
@@ -106,10 +109,10 @@ class Placed(Member):
         if self.leaving_since is not None and not self._closed:
             # The service takes each name off the list when another worker has room.
             half = self.leaving_since + self.drain_seconds / 2
-            self._closed = now >= half or self.failures > 1
+            self._closed = now >= half or self.failures > 1 or self.announcement_failed
             deadlines.append(half)
             if now >= self.leaving_since + 1 and self._listed and not self._warned:
-                log.warning("no other worker has room; serving for %.0f s more, or until a second signal", half - now)
+                log.warning("no other worker has room; serving for at most %.0f s more", half - now)
                 self._warned = True
         self._follow()
         return min(deadlines)

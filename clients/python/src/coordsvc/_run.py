@@ -10,7 +10,7 @@ from types import FrameType
 from ._placed import Placed
 from ._service import Service
 from ._share import Handler
-from ._threads import outlast_cancellation
+from ._threads import in_thread, outlast_cancellation
 
 
 def run(
@@ -24,8 +24,10 @@ def run(
     capacity: int | None = None,
     drain: float = 30.0,
     token: str | None = None,
+    token_file: str | None = None,
     ca_file: str | None = None,
     signals: Sequence[signal.Signals] = (SIGTERM, SIGINT),
+    stop: threading.Event | None = None,
 ) -> None:
     """Call `work(share)` for each subscription that the service gives to this process, until SIGTERM or SIGINT.
 
@@ -36,14 +38,16 @@ def run(
     names: what this process can serve: names, or ranges such as "invoices-{0..15}".
     group: the processes that share the work.
     url: one or several replicas. Default: COORDSVC_SERVER, else http://127.0.0.1:8080.
-    instance_id: unique in the group. Default: the host's name and the process id, numbered from the second worker on.
+    instance_id: unique in the group. Default: the host's name and the process id, with a suffix if that is taken.
     labels: shown on the dashboard. Set "version" to something that changes with each rollout.
     capacity: the most subscriptions that this process takes.
-    drain: seconds from the signal until the work should have stopped. If no other process has room, the work goes on
-        for half of them, or until a second signal.
+    drain: seconds from the signal until the work should have stopped. While the other processes have no room, the
+        work goes on for half of them, or until a second signal.
     token: the bearer token. Default: COORDSVC_TOKEN.
+    token_file: a file with the token. It is read for each request, so it may be replaced.
     ca_file: PEM certificates for https. Default: COORDSVC_TLS_CA_FILE, else the system's.
     signals: those that begin the drain. Pass () outside the main thread.
+    stop: an event that begins the drain too, for a worker in another thread.
 
     Raises Refused if the service refuses the first heartbeat. While the service is unavailable, it waits and retries.
     """
@@ -61,8 +65,10 @@ def run(
             capacity=capacity,
             drain=drain,
             token=token,
+            token_file=token_file,
             ca_file=ca_file,
             signals=signals,
+            stop=stop,
         )
     )
 
@@ -78,8 +84,10 @@ async def serve(
     capacity: int | None = None,
     drain: float = 30.0,
     token: str | None = None,
+    token_file: str | None = None,
     ca_file: str | None = None,
     signals: Sequence[signal.Signals] = (),
+    stop: threading.Event | None = None,
 ) -> None:
     """`run` inside a running event loop. It leaves signals alone by default.
 
@@ -90,7 +98,7 @@ async def serve(
         raise TypeError(f"work is {work!r}; give the function itself, without calling it")
     if not (offered := list_of(names)):
         raise ValueError("names is empty; give the subscriptions that this process can serve")
-    service = Service(url, token, ca_file)
+    service = Service(url, token, ca_file, token_file)
     worker = Placed(work, offered, capacity, service, group, instance_id, dict(labels or {}), drain)
 
     def leave() -> None:
@@ -98,11 +106,20 @@ async def serve(
 
     with _handling(signals, worker, leave):
         left = asyncio.wrap_future(worker.start())
+        if stop is not None:
+            in_thread("stop", lambda: _await_stop(stop, left, worker))
         try:
             await outlast_cancellation(left, leave)
         finally:
             await worker.abandon()
         left.result()
+
+
+def _await_stop(stop: threading.Event, left: asyncio.Future[None], worker: Placed) -> None:
+    while not left.done():
+        if stop.wait(0.5):
+            worker.post(worker.leave)
+            return
 
 
 def list_of(names: Iterable[str]) -> list[str]:

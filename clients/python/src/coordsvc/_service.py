@@ -4,11 +4,13 @@ import contextlib
 import http.client
 import json
 import os
+import random
 import socket
 import ssl
 import threading
 import weakref
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -17,6 +19,7 @@ from ._errors import Refused, Unreachable
 Json = dict[str, Any]
 
 TIMEOUT = 2.0
+PROBLEM_PREFIX = "urn:coordsvc:problem:"
 
 _sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
 
@@ -36,6 +39,14 @@ if hasattr(os, "register_at_fork"):
 
 def default_instance_id() -> str:
     return f"{socket.gethostname()}-{os.getpid()}"
+
+
+def before_deadline(wait: float, left: float) -> float:
+    """Shorten a wait to at most a third of the time that is left until a deadline, unless that has passed.
+
+    So an outage that ends shortly before the deadline is still followed by an attempt.
+    """
+    return wait if left <= 0 else min(wait, max(left * random.uniform(1 / 4, 1 / 3), 0.1))
 
 
 class _Replica:
@@ -67,7 +78,7 @@ class _Replica:
         except (OSError, http.client.HTTPException) as error:
             connection.close()
             if isinstance(error, TimeoutError):  # the idle ones may be as silent, and each would cost a timeout
-                self._close_idle()
+                self.close_idle()
             elif reused:  # the server had closed the idle connection
                 return self.request(method, path, body, headers, hold, timeout)
             raise
@@ -84,9 +95,9 @@ class _Replica:
 
     def close(self) -> None:
         self._closed = True
-        self._close_idle()
+        self.close_idle()
 
-    def _close_idle(self) -> None:
+    def close_idle(self) -> None:
         with contextlib.suppress(IndexError):
             while True:
                 self._idle.pop().close()
@@ -95,16 +106,18 @@ class _Replica:
 class Service:
     """Every call of a worker may be repeated, so each tries all replicas, the last one that answered first."""
 
-    def __init__(self, url: str | Sequence[str] | None, token: str | None, ca_file: str | None) -> None:
+    def __init__(
+        self, url: str | Sequence[str] | None, token: str | None, ca_file: str | None, token_file: str | None = None
+    ) -> None:
         url = url or os.environ.get("COORDSVC_SERVER") or "http://127.0.0.1:8080"
         urls = [each.strip() for each in (url.split(",") if isinstance(url, str) else url) if each.strip()]
         ca_file = ca_file or os.environ.get("COORDSVC_TLS_CA_FILE") or None
         self._replicas = [_Replica(each, ca_file) for each in urls or [""]]
-        self._headers = {"Content-Type": "application/json", "User-Agent": "coordsvc-python"}
-        if token := (token or os.environ.get("COORDSVC_TOKEN", "")).strip():
-            if not (token.isascii() and token.isprintable()):
-                raise ValueError("the token has a line break or a character that is not ASCII")
-            self._headers["Authorization"] = f"Bearer {token}"
+        if token and token_file:
+            raise ValueError("token and token_file are both set; give one of them")
+        self._token = token or os.environ.get("COORDSVC_TOKEN", "")
+        self._token_file = token_file
+        self._headers()  # a wrong token or file is reported at once
         self._order = threading.Lock()
         self._pid = os.getpid()
         self.close = weakref.finalize(self, _close, list(self._replicas))
@@ -124,23 +137,38 @@ class Service:
         failures = []
         for replica in self._replicas:
             try:
-                status, text = replica.request(method, path + held, data, self._headers, hold, timeout)
-            except (OSError, http.client.HTTPException) as error:
+                status, text = replica.request(method, path + held, data, self._headers(), hold, timeout)
+            except (OSError, ValueError, http.client.HTTPException) as error:
                 failures.append(f"{replica.url}: {str(error) or type(error).__name__}")
             else:
                 answer = _object(text)
-                if status < 300 and answer:
+                # A proxy's page may have any status. Every answer that this package needs has one of these keys.
+                if status < 300 and ("outcome" in answer or "epoch" in answer):
                     self._prefer(replica)
                     return answer
-                if 300 <= status < 500 and status not in (408, 429):
-                    raise _refusal(status, answer)
-                failures.append(f"{replica.url}: {status} {answer.get('detail', 'without an answer of coordsvc')}")
+                failures.append(f"{replica.url}: {_outage(status, answer)}")
+                replica.close_idle()  # the name may lead to another address by now
             hold, held = 0.0, ""
         raise Unreachable("; ".join(failures))
+
+    def pass_over(self) -> None:
+        """Make the next call begin at the next replica, because the current one has not answered in time."""
+        with self._order:
+            self._replicas = self._replicas[1:] + self._replicas[:1]
 
     def _prefer(self, replica: _Replica) -> None:
         with self._order:
             self._replicas = sorted(self._replicas, key=lambda other: other is not replica)
+
+    def _headers(self) -> dict[str, str]:
+        headers = {"Content-Type": "application/json", "User-Agent": "coordsvc-python"}
+        token = Path(self._token_file).read_text("utf-8-sig") if self._token_file else self._token
+        token = token.strip()
+        if not (token.isascii() and token.isprintable()):
+            raise ValueError("the token has a line break or a character that is not ASCII")
+        if token:
+            headers["Authorization"] = f"Bearer {token}"
+        return headers
 
 
 def _close(replicas: list[_Replica]) -> None:
@@ -156,7 +184,12 @@ def _object(text: bytes) -> Json:
     return value if isinstance(value, dict) else {}
 
 
-def _refusal(status: int, problem: Json) -> Refused:
-    kind = str(problem.get("type", "unknown")).rpartition(":")[2]
-    detail = problem.get("detail") or problem.get("title") or "the answer is not from coordsvc; check the URL"
-    return Refused(status, kind, detail, problem.get("holder"))
+def _outage(status: int, problem: Json) -> str:
+    """Describe an answer after which another replica is asked. Raises Refused for the service's own refusal."""
+    kind = str(problem.get("type"))
+    if not kind.startswith(PROBLEM_PREFIX):
+        return f"the answer {status} is not from coordsvc; check the URL and the proxy"
+    detail = problem.get("detail") or problem.get("title", "")
+    if status < 500 and status not in (408, 429):
+        raise Refused(status, kind.removeprefix(PROBLEM_PREFIX), detail, problem.get("holder"))
+    return f"{status} {detail}"

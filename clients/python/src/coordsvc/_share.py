@@ -42,7 +42,7 @@ class Share:
         The next heartbeat carries both, so call it as often as you like. The service raises an alarm for a
         subscription that is behind and makes no progress.
         """
-        self._position += int(n)
+        self._position = min(max(0, self._position + int(n)), 2**53 - 1)
         if behind is not None:
             self._behind = min(max(0.0, float(behind)), 1e9)
 

@@ -65,9 +65,11 @@ class Worker:
         labels: Mapping[str, str] | None = None,
         drain: float = 30.0,
         token: str | None = None,
+        token_file: str | None = None,
         ca_file: str | None = None,
     ) -> None:
-        self._member = _Reporting(Service(url, token, ca_file), group, instance_id, dict(labels or {}), drain)
+        service = Service(url, token, ca_file, token_file)
+        self._member = _Reporting(service, group, instance_id, dict(labels or {}), drain)
         self._member.serves = list_of(serves)
         self._left: concurrent.futures.Future[None] | None = None
 
