@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Refused, Unreachable } from "./errors.js";
-import { clock, type Options, Service } from "./service.js";
+import { beforeDeadline, clock, type Options, Service } from "./service.js";
 import { type Handler, isStop, Share } from "./share.js";
 
 export interface ElectorOptions extends Options {
@@ -14,6 +14,9 @@ interface Attempt {
   epoch: number;
   version: string;
 }
+
+/** Envoy ends a request after 15 s by default. */
+const LONGEST_WAIT = 10;
 
 /** One candidate in an election. */
 export class Elector {
@@ -87,15 +90,24 @@ export class Elector {
           this.#deadline = this.#leaseFrom(sent);
           if (this.isLeader) return attempt.epoch;
         } else {
-          const held = `&wait=30&version=${encodeURIComponent(attempt.version)}`;
-          await this.#service.call(this.#path(), undefined, { hold: 30, held, signal });
+          await this.#awaitChange(attempt.version, signal);
         }
       } catch (error) {
         if (!(error instanceof Unreachable)) throw error;
         if (!away) this.#service.logger.warn(`coordsvc does not answer the candidate; retrying: ${error.message}`);
         away = true;
-        await sleep(250 + Math.random() * 750, undefined, { signal });
+        await sleep(250 + Math.random() * 500, undefined, { signal });
       }
+    }
+  }
+
+  async #awaitChange(version: string, signal: AbortSignal | undefined): Promise<void> {
+    const hold = Math.min(this.#ttl / 3, LONGEST_WAIT);
+    const held = `&wait=${hold.toFixed(3)}s&version=${encodeURIComponent(version)}`;
+    try {
+      await this.#service.call(this.#path(), undefined, { hold, held, signal });
+    } catch (error) {
+      if (!(error instanceof Refused && error.status === 404)) throw error; // the service has a new store
     }
   }
 
@@ -121,12 +133,14 @@ export class Elector {
   }
 
   async #keep(term: Share, settled: AbortSignal): Promise<void> {
+    const interval = this.#ttl / 10; // frequent renewals leave most of the lease for an outage
     let expiry: NodeJS.Timeout | undefined;
     for (let failing = false; this.isLeader && !settled.aborted;) {
       clearTimeout(expiry);
       expiry = setTimeout(() => term.end(), (this.#deadline - clock()) * 1000);
       try {
-        await sleep((this.#ttl / (failing ? 15 : 3)) * 1000, undefined, { signal: settled });
+        const wait = failing ? beforeDeadline(interval, this.#deadline - clock()) : interval;
+        await sleep(wait * 1000, undefined, { signal: settled });
         const sent = clock();
         await this.#call("renew", { epoch: term.token }, settled);
         if (this.isLeader) this.#deadline = this.#leaseFrom(sent); // a term that has ended never resumes

@@ -3,7 +3,7 @@ export class CoordsvcError extends Error {
   override name = this.constructor.name;
 }
 
-/** No replica answered, or all answered 5xx or 429. Background heartbeats retry instead of throwing it. */
+/** No replica answered, or only with 5xx, 429 or a proxy's page. Heartbeats retry instead of throwing it. */
 export class Unreachable extends CoordsvcError {}
 
 /** The service refused a request, such as for a wrong token or name. `type` is the kind, such as "unauthenticated". */

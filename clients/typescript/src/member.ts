@@ -1,6 +1,6 @@
-import { randomUUID } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { Refused } from "./errors.js";
-import { clock, type Options, Service } from "./service.js";
+import { beforeDeadline, clock, type Options, Service } from "./service.js";
 
 export interface MemberOptions extends Options {
   /** Shown on the dashboard. Set `version` to something that changes with each rollout. */
@@ -11,6 +11,8 @@ export interface MemberOptions extends Options {
 
 export interface Reply {
   heartbeat_timeout_seconds: number;
+  next_heartbeat_seconds: number;
+  disconnect_timeout_seconds?: number;
   etag?: string;
   outcome: string;
   directives: { type: string }[];
@@ -23,6 +25,10 @@ export interface Reply {
 /** The least between two heartbeats, and how long the last notification is tried. */
 const SPACING = 0.02;
 const FAREWELL = 1;
+/** The least time that an answer may take beyond its hold. */
+const LEEWAY = 0.3;
+/** The default, for services that do not send theirs. */
+const DISCONNECT_TIMEOUT = 3;
 
 /** A lone string is one name, not its letters. */
 export const listOf = (names: string | Iterable<string>): string[] =>
@@ -49,12 +55,17 @@ export abstract class Member {
   protected timeout = 15;
   protected answeredAt = -Infinity;
   protected failures = 0;
+  protected announcementFailed = false;
   protected leavingSince: number | undefined;
   readonly #who: { group: string; instance_id: string; incarnation: string };
   readonly #labels: object;
   readonly #ended = new AbortController();
   #timer: NodeJS.Timeout | undefined;
-  #beat = { seen: "", sent: -Infinity, due: 0, path: "/v1/heartbeats/held", duplicate: false, refused: false };
+  readonly #defaultId: string | undefined;
+  /** `open`: the newest heartbeat has not ended. `replaced`: the service answers that another process has this id. */
+  #beat = { seen: "", sent: -Infinity, due: 0, open: false, replaced: false, refused: false, failingSince: Infinity };
+  #interval = 5;
+  #disconnectTimeout = DISCONNECT_TIMEOUT;
   #notice = { subscriptions: [] as string[], due: Infinity, open: false, giveUp: Infinity, overdue: false };
   #started = false;
 
@@ -64,6 +75,7 @@ export abstract class Member {
       throw new RangeError(`drain is ${this.drain}; give 0 to 86400 seconds`);
     this.service = new Service(options);
     const id = options.instanceId || distinct(this.service);
+    this.#defaultId = options.instanceId ? undefined : id;
     this.#who = { group: this.service.group, instance_id: id, incarnation: randomUUID() };
     this.#labels = { ...options.labels };
   }
@@ -73,6 +85,11 @@ export abstract class Member {
   protected abstract apply(reply: Reply): void;
   /** Whether all work has stopped. */
   protected abstract idle(): boolean;
+
+  /** Whether the worker runs nothing that the service gave to it. */
+  protected vacated(): boolean {
+    return true;
+  }
 
   /** Does what is due, and returns the next deadline. */
   protected advance(_now: number): number {
@@ -117,56 +134,92 @@ export abstract class Member {
   #send(now: number): number {
     const beat = this.#beat;
     if (this.#notice.giveUp < Infinity) return Infinity; // a heartbeat after "finished" would make the next owner wait
-    if (now >= beat.due) {
-      const body = { ...this.#who, timestamp: new Date().toISOString(), labels: this.#labels, ...this.describe() };
-      const waiting = beat.seen ? { hold: this.timeout / 3, held: `?seen=${encodeURIComponent(beat.seen)}` } : {};
-      // An open heartbeat is not cancelled: a broken connection suggests a crash. The next one makes the service answer.
-      void this.service
-        .call<Reply>(beat.path, body, { ...waiting, signal: this.#ended.signal })
-        .then(
-          (reply) => now >= this.answeredAt && this.#answered(now, reply),
-          (error: Error) => now >= this.answeredAt && !this.#ended.signal.aborted && this.#unanswered(now, error),
-        )
-        .finally(() => this.wake());
-      Object.assign(beat, { seen: "", sent: now, due: now + this.timeout * 0.4 });
-    }
+    if (now < beat.due) return beat.due;
+    const overdue = this.#interval + Math.max(this.#interval / 4, LEEWAY);
+    if (beat.open && now >= beat.sent + overdue) this.service.passOver();
+    const vacated = beat.replaced && this.vacated();
+    // An open heartbeat is not cancelled: a broken connection suggests a crash. The next one makes the service answer.
+    void this.#heartbeat(beat.seen ? { hold: overdue, held: `?seen=${encodeURIComponent(beat.seen)}` } : {})
+      .then(
+        (reply) => now >= this.answeredAt && this.#answered(now, vacated, reply),
+        (error: Error) => now >= this.answeredAt && !this.#ended.signal.aborted && this.#unanswered(now, error),
+      )
+      .finally(() => this.wake());
+    Object.assign(beat, { seen: "", sent: now, open: true, due: now + overdue });
     return beat.due;
   }
 
-  #answered(sent: number, reply: Reply): void {
+  async #heartbeat(waiting: { hold?: number; held?: string }): Promise<Reply> {
+    const { signal } = this.#ended;
+    const body = { ...this.#who, timestamp: new Date().toISOString(), labels: this.#labels, ...this.describe() };
+    try {
+      return await this.service.call("/v1/heartbeats/held", body, { ...waiting, signal });
+    } catch (error) {
+      if (!(error instanceof Refused && error.status === 404)) throw error;
+      return this.service.call("/v1/heartbeats", body, { signal }); // an older service
+    }
+  }
+
+  #answered(sent: number, vacated: boolean, reply: Reply): void {
     const beat = this.#beat;
     if (this.failures > 1 || beat.refused) this.service.logger.warn("coordsvc answers again");
     beat.refused = false;
-    [this.timeout, this.answeredAt, this.failures] = [reply.heartbeat_timeout_seconds ?? this.timeout, sent, 0];
-    if (sent === beat.sent) {
-      beat.seen = reply.etag ?? "";
-      beat.due = Math.min(beat.due, sent + (beat.seen ? SPACING : this.timeout / 3));
-      if (reply.outcome === "ignored_stale" && !beat.duplicate) {
-        this.service.logger.warn(`another worker sends heartbeats as ${this.#who.instance_id}; give each its own id`);
-        beat.duplicate = true;
-      }
-    }
+    beat.failingSince = Infinity;
+    this.failures = 0;
+    this.answeredAt = sent;
+    this.timeout = reply.heartbeat_timeout_seconds ?? this.timeout;
+    this.#interval = Math.max(Math.min(reply.next_heartbeat_seconds ?? Infinity, this.timeout / 3), 0.1);
+    this.#disconnectTimeout = reply.disconnect_timeout_seconds ?? DISCONNECT_TIMEOUT;
     this.apply(reply);
+    if (sent === beat.sent) {
+      beat.open = false;
+      beat.seen = reply.etag ?? "";
+      beat.due = Math.min(beat.due, sent + (beat.seen ? SPACING : this.#interval));
+      this.#checkId(reply.outcome === "ignored_stale", vacated);
+    }
     if (reply.directives?.some(({ type }) => type === "drain")) this.leave("maintenance");
     this.onFirst();
   }
 
+  /** Takes a new id if another process has the default one, once the service knows that the handlers have stopped. */
+  #checkId(replaced: boolean, vacated: boolean): void {
+    const { logger } = this.service;
+    const known = this.#beat.replaced;
+    this.#beat.replaced = replaced;
+    if (!replaced) return;
+    if (this.#defaultId === undefined || this.leavingSince !== undefined) {
+      if (!known) logger.warn(`another worker sends heartbeats as ${this.#who.instance_id}; give each its own id`);
+      return;
+    }
+    if (vacated) {
+      this.#who.instance_id = `${this.#defaultId}-${randomBytes(3).toString("hex")}`;
+      this.#beat.replaced = false;
+      logger.warn(`another process has the same default id; changing it to ${this.#who.instance_id}`);
+    }
+    if (this.vacated()) {
+      this.#beat.seen = ""; // the answer to the next heartbeat must not wait
+      this.hurry();
+    }
+  }
+
   #unanswered(sent: number, error: Error): void {
     const beat = this.#beat;
-    if (error instanceof Refused && error.status === 404 && beat.path.endsWith("/held")) {
-      Object.assign(beat, { path: "/v1/heartbeats", due: 0 }); // an older service
-    } else if (error instanceof Refused && this.answeredAt === -Infinity && this.awaited) {
-      this.#ended.abort(error);
-    } else {
-      const refused = error instanceof Refused && !beat.refused;
-      beat.refused = error instanceof Refused;
-      if (++this.failures === 2 || refused) {
-        this.service.logger.warn(`coordsvc does not take heartbeats; retrying: ${error.message}`);
-        this.onFirst();
-      }
-      const wait = (Math.min(this.timeout / 3, 0.05 * 2 ** this.failures) * (1 + Math.random())) / 2;
-      if (sent === beat.sent) beat.due = clock() + (this.failures > 1 ? wait : SPACING);
+    if (error instanceof Refused && this.answeredAt === -Infinity && this.awaited) return this.#ended.abort(error);
+    const now = clock();
+    const refused = error instanceof Refused && !beat.refused;
+    beat.refused = error instanceof Refused;
+    beat.failingSince = Math.min(beat.failingSince, now);
+    this.failures++;
+    if (this.failures === 2 || refused) {
+      this.service.logger.warn(`coordsvc does not take heartbeats; retrying: ${error.message}`);
+      this.onFirst();
     }
+    if (sent !== beat.sent) return;
+    let wait = (Math.min(this.#interval, 0.05 * 2 ** this.failures) * (1 + Math.random())) / 2;
+    wait = beforeDeadline(wait, this.answeredAt + this.timeout - now);
+    wait = beforeDeadline(wait, beat.failingSince + this.#disconnectTimeout - now);
+    beat.open = false;
+    beat.due = now + (this.failures > 1 ? wait : SPACING);
   }
 
   #depart(now: number): number {
@@ -191,7 +244,10 @@ export abstract class Member {
         .call("/v1/shutdowns", { ...this.#who, ...body }, { signal: this.#ended.signal })
         .then(
           () => finished && this.#ended.abort(),
-          () => (notice.due = Math.min(notice.due, clock() + 0.2 + Math.random() * 0.3)),
+          () => {
+            this.announcementFailed = true;
+            notice.due = Math.min(notice.due, clock() + 0.2 + Math.random() * 0.3);
+          },
         )
         .finally(() => {
           notice.open = false;

@@ -98,6 +98,10 @@ class Placed extends Member {
     return this.#running.size === 0;
   }
 
+  protected override vacated(): boolean {
+    return this.#running.size === 0;
+  }
+
   protected override advance(now: number): number {
     let deadline = Infinity;
     if (this.#listed.size > 0 && this.#cutOff()) {
@@ -109,12 +113,10 @@ class Placed extends Member {
     if (this.leavingSince !== undefined && !this.#closed) {
       // The service takes each name off the list when another worker has room.
       const half = this.leavingSince + this.drain / 2;
-      this.#closed = now >= half || this.failures > 1;
+      this.#closed = now >= half || this.failures > 1 || this.announcementFailed;
       deadline = Math.min(deadline, half);
       if (now >= this.leavingSince + 1 && this.#listed.size > 0) {
-        this.#warnOnce(
-          `no other worker has room; serving for ${Math.ceil(half - now)} s more, or until a second signal`,
-        );
+        this.#warnOnce(`no other worker has room; serving for at most ${Math.ceil(half - now)} s more`);
       }
     }
     for (const [name, share] of this.#running) {

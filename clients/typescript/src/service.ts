@@ -12,10 +12,12 @@ export interface Options {
   group?: string;
   /** One or several replicas. Default: COORDSVC_SERVER, else http://127.0.0.1:8080. */
   url?: string | readonly string[];
-  /** Unique in the group. Default: the host's name and the process id, numbered from the second worker on. */
+  /** Unique in the group. Default: the host's name and the process id, with a suffix if that is taken. */
   instanceId?: string;
   /** The bearer token. Default: COORDSVC_TOKEN. */
   token?: string;
+  /** A file with the token. It is read for each request, so it may be replaced. */
+  tokenFile?: string;
   /** PEM certificates for https. Default: COORDSVC_TLS_CA_FILE, else Node's own. */
   caFile?: string;
   /** Gets failed handlers, and the beginning and end of an outage. Default: the console. */
@@ -32,13 +34,24 @@ interface Call {
 
 export const clock = (): number => performance.now() / 1000;
 
+/**
+ * Shortens a wait to at most a third of the time that is left until a deadline, unless that has passed. So an outage
+ * that ends shortly before the deadline is still followed by an attempt.
+ */
+export const beforeDeadline = (wait: number, left: number): number =>
+  left <= 0 ? wait : Math.min(wait, Math.max((left * (3 + Math.random())) / 12, 0.1));
+
+const PROBLEM_PREFIX = "urn:coordsvc:problem:";
+
+type Answer = Record<string, unknown> | undefined;
+
 /** Every call of a worker may be repeated, so each tries all replicas, the last one that answered first. */
 export class Service {
   readonly group: string;
   readonly instanceId: string;
   readonly logger: NonNullable<Options["logger"]>;
   #replicas: string[];
-  readonly #headers: Record<string, string> = { "Content-Type": "application/json", "User-Agent": "coordsvc-node" };
+  readonly #token: () => string | undefined;
   readonly #ca: Buffer | undefined;
 
   constructor(options: Options) {
@@ -50,8 +63,11 @@ export class Service {
         throw new TypeError(`"${each}" is not a URL such as http://127.0.0.1:8080`);
       }
     }
-    const token = (options.token ?? process.env.COORDSVC_TOKEN)?.trim();
-    if (token) http.validateHeaderValue("Authorization", (this.#headers.Authorization = `Bearer ${token}`));
+    const { tokenFile } = options;
+    const token = options.token ?? process.env.COORDSVC_TOKEN;
+    if (options.token && tokenFile) throw new TypeError("token and tokenFile are both set; give one of them");
+    this.#token = () => (tokenFile ? readFileSync(tokenFile, "utf8") : token);
+    this.#headers(); // a wrong token or file is reported at once
     const caFile = options.caFile || process.env.COORDSVC_TLS_CA_FILE;
     this.#ca = caFile ? readFileSync(caFile) : undefined;
     this.group = options.group ?? "default";
@@ -65,15 +81,11 @@ export class Service {
     for (const replica of this.#replicas) {
       try {
         const [status, answer] = await this.#request(replica + path + held, body, timeout + hold, signal);
-        if (status < 300 && answer) {
+        if (isResult(status, answer)) {
           this.#replicas = [replica, ...this.#replicas.filter((other) => other !== replica)];
           return answer as T;
         }
-        const detail = String(answer?.detail ?? answer?.title ?? "the answer is not from coordsvc");
-        if (status >= 300 && status < 500 && status !== 408 && status !== 429) {
-          throw new Refused(status, String(answer?.type ?? "unknown").replace(/.*:/, ""), detail);
-        }
-        failures.push(`${replica}: ${status} ${detail}`);
+        failures.push(`${replica}: ${outage(status, answer)}`);
       } catch (error) {
         if (error instanceof Refused) throw error;
         signal?.throwIfAborted();
@@ -85,13 +97,28 @@ export class Service {
     throw new Unreachable(failures.join("; "));
   }
 
+  /** Makes the next call begin at the next replica, because the current one has not answered in time. */
+  passOver(): void {
+    this.#replicas = [...this.#replicas.slice(1), ...this.#replicas.slice(0, 1)];
+  }
+
+  #headers(): Record<string, string> {
+    const headers: Record<string, string> = { "Content-Type": "application/json", "User-Agent": "coordsvc-node" };
+    const token = this.#token()?.trim();
+    if (token) {
+      headers.Authorization = `Bearer ${token}`;
+      http.validateHeaderValue("Authorization", headers.Authorization);
+    }
+    return headers;
+  }
+
   async #request(
     url: string,
     body: object | undefined,
     seconds: number,
     signal: AbortSignal | undefined,
-  ): Promise<[number, Record<string, unknown> | undefined]> {
-    const options = { method: body ? "POST" : "GET", headers: this.#headers, ca: this.#ca, signal };
+  ): Promise<[number, Answer]> {
+    const options = { method: body ? "POST" : "GET", headers: this.#headers(), ca: this.#ca, signal };
     const request = (url.startsWith("https:") ? https : http).request(url, options);
     const timer = setTimeout(() => {
       closeIdleBeside(request.socket);
@@ -104,7 +131,13 @@ export class Service {
           .on("error", reject)
           .end(body && JSON.stringify(body));
       });
-      return [response.statusCode ?? 0, parse(await text(response))];
+      const { socket, statusCode: status = 0 } = response;
+      const answer = parse(await text(response));
+      if (!isResult(status, answer) && !isRefusal(status, answer)) {
+        closeIdleBeside(socket); // the name may lead to another address by now
+        socket.destroy();
+      }
+      return [status, answer];
     } catch (error) {
       if (request.reusedSocket && (error as NodeJS.ErrnoException).code === "ECONNRESET") {
         return this.#request(url, body, seconds, signal); // the server had closed the idle connection
@@ -116,6 +149,23 @@ export class Service {
   }
 }
 
+/** A proxy's page may have any status. Every answer that this package needs has one of these keys. */
+const isResult = (status: number, answer: Answer): boolean =>
+  status < 300 && answer !== undefined && ("outcome" in answer || "epoch" in answer);
+
+const isProblem = (answer: Answer): boolean => String(answer?.type).startsWith(PROBLEM_PREFIX);
+
+const isRefusal = (status: number, answer: Answer): boolean =>
+  isProblem(answer) && status < 500 && status !== 408 && status !== 429;
+
+/** Describes an answer after which another replica is asked. Throws Refused for the service's own refusal. */
+function outage(status: number, answer: Answer): string {
+  if (!isProblem(answer)) return `the answer ${status} is not from coordsvc; check the URL and the proxy`;
+  const detail = String(answer?.detail ?? answer?.title);
+  if (isRefusal(status, answer)) throw new Refused(status, String(answer?.type).slice(PROBLEM_PREFIX.length), detail);
+  return `${status} ${detail}`;
+}
+
 /** The idle connections to the server of a silent one may be as silent, and each would cost a timeout. */
 function closeIdleBeside(silent: Socket | null): void {
   const pools = [http.globalAgent, https.globalAgent].flatMap((agent) => Object.values(agent.freeSockets));
@@ -124,7 +174,7 @@ function closeIdleBeside(silent: Socket | null): void {
   }
 }
 
-function parse(answer: string): Record<string, unknown> | undefined {
+function parse(answer: string): Answer {
   try {
     return answer.startsWith("{") ? JSON.parse(answer) : undefined;
   } catch {

@@ -30,7 +30,7 @@ export class Share {
   /** Count handled messages. `behind` is the age in seconds of the oldest one that is not handled, 0 for none. */
   progress(n = 1, behind?: number): void {
     this.work ??= { position: 0 };
-    this.work.position += Math.trunc(n);
+    this.work.position = Math.min(Math.max(this.work.position + (Math.trunc(n) || 0), 0), Number.MAX_SAFE_INTEGER);
     if (behind !== undefined) this.work.behind_seconds = Math.min(Math.max(behind || 0, 0), 1e9);
   }
 

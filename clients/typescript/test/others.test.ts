@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import http from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -97,8 +97,16 @@ describe("Worker", { concurrency: true }, () => {
     const service = await serve(t, "--tls-cert-file", certificate, "--tls-key-file", key, "--auth-file", tokens);
     const options = { url: service.url.replace("http:", "https:"), caFile: certificate, logger: recorder() };
     await assert.rejects(Worker.start(options), { status: 401, type: "unauthenticated" });
-    await (await Worker.start({ ...options, token: `${printed.toString().trim().split(/\s/).pop()}\r\n` })).close();
-    assert.deepEqual(options.logger.lines, []);
+    const token = `${printed.toString().trim().split(/\s/).pop()}\r\n`;
+    await (await Worker.start({ ...options, token })).close();
+    const tokenFile = join(directory(), "token");
+    writeFileSync(tokenFile, `\ufeff${token}`);
+    const worker = await Worker.start({ ...options, tokenFile });
+    assert.equal(options.logger.lines.length, 0);
+    writeFileSync(tokenFile, "replaced");
+    worker.serves = ["s"];
+    await eventually(() => options.logger.lines.some((line) => line.includes("401 unauthenticated")));
+    await worker.close();
   });
 });
 

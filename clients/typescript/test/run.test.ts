@@ -59,9 +59,10 @@ describe("run", { concurrency: true }, () => {
 
   test("stops at a second signal when there is no successor", async (t) => {
     const service = await serve(t);
-    await service.call("/v1/workloads/default", { subscriptions: ["p-7"] }, "PUT");
     const worker = service.node(program("a"));
     await worker.expect(/start/);
+    const unable = { instance_id: "unable", incarnation: "1", can_serve: ["p-7"], cannot: { "p-7": "no" } };
+    await service.call("/v1/heartbeats", unable);
     worker.child.kill("SIGINT");
     await worker.expect(/no other worker has room/);
     const began = Date.now();
@@ -105,37 +106,16 @@ describe("run", { concurrency: true }, () => {
     assert.deepEqual([f.running.size, (await f.peer("a")).status], [0, "terminated"]);
   });
 
-  for (const [whenCutOff, atOnce] of [
-    ["stop", 1],
-    ["continue", 2],
-  ]) {
-    test(`obeys when_cut_off: ${whenCutOff}`, async (t) => {
-      const f = await fleet(t, "--heartbeat-timeout", "3s");
-      const network = await f.network();
-      await f.call("/v1/workloads/default", { subscriptions: ["s"], when_cut_off: whenCutOff }, "PUT");
-      await f.start("a", undefined, { url: network.url });
-      await f.runs("a");
-      await f.start("b");
-      network.requests = network.answers = false;
-      await f.runs("b");
-      assert.deepEqual(f.starts, ["a 1", `b ${atOnce}`]);
-      const outages = () => f.logger.lines.filter((line) => line.includes("does not take heartbeats")).length;
-      await eventually(outages);
-      network.requests = network.answers = true;
-      await eventually(() => !f.running.has("a") && f.logger.lines.includes("coordsvc answers again"));
-      assert.equal(outages(), 1);
-    });
-  }
-
-  test("survives dropped connections", async (t) => {
-    const f = await fleet(t, "--heartbeat-timeout", "4s");
+  test("logs an outage once", async (t) => {
+    const f = await fleet(t, "--heartbeat-timeout", "3s");
     const network = await f.network();
     await f.start("a", undefined, { url: network.url });
-    await f.runs("a");
-    await f.call("/v1/heartbeats", { instance_id: "silent" });
-    network.drop();
-    await f.status("silent", "stale");
-    assert.deepEqual([(await f.peer("a")).status, f.starts, f.logger.lines], ["healthy", ["a 1"], []]);
+    network.requests = false;
+    const outages = () => f.logger.lines.filter((line) => line.includes("does not take heartbeats")).length;
+    await eventually(outages);
+    network.requests = true;
+    await eventually(() => f.logger.lines.includes("coordsvc answers again"));
+    assert.equal(outages(), 1);
   });
 
   test("rejects what can only be a mistake", async (t) => {

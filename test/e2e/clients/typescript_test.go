@@ -30,6 +30,16 @@ func TestTheTypeScriptPackageInstallsFromItsArchive(t *testing.T) {
 	in(t, dir, "npm", "pack", "--ignore-scripts", "--pack-destination", project)
 	in(t, project, "sh", "-c", "echo {} >package.json && npm install --no-audit --no-fund ./coordsvc-*.tgz")
 
+	// A CommonJS project, by both of TypeScript's rules for finding modules, and without Node's require of ES modules.
+	require.NoError(t, os.WriteFile(project+"/main.ts", []byte(`import { run } from "coordsvc"; console.log(typeof run);`), 0o600))
+	tools := program.Built(t, "node/node_modules")
+	for _, module := range []string{"commonjs", "node16"} {
+		in(t, project, "node", tools+"/typescript/bin/tsc", "--module", module, "--target", "es2022", "--strict",
+			"--skipLibCheck", "--typeRoots", tools+"/@types", "main.ts")
+		require.Equal(t, "function\n", in(t, project, "node", "main.js"))
+	}
+	require.Contains(t, in(t, project, "node", "-p", `require.resolve("coordsvc")`), "/commonjs/")
+
 	for _, example := range blocks(t, dir+"/README.md", "js")[:2] { // run, and a Worker
 		t.Run("", func(t *testing.T) {
 			file, err := os.CreateTemp(project, "*.mjs")
