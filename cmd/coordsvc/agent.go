@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/agent"
@@ -36,10 +37,10 @@ const (
 
 // agentFlags are those of the agent.
 type agentFlags struct {
-	server, logLevel string
-	labels           []string
-	clouds           string
-	options          agent.Options
+	server, logLevel   string
+	labels             []string
+	clouds, stopSignal string
+	options            agent.Options
 }
 
 func agentCommand(s *streams) *cobra.Command {
@@ -48,7 +49,8 @@ func agentCommand(s *streams) *cobra.Command {
 		Use:   "agent [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a program as a worker: send its heartbeats, and drain before it stops",
 		Long: `Run a program as a worker. The agent sends heartbeats while it runs. On SIGTERM or SIGINT, the agent announces the
-shutdown and then forwards the signal. The program has the drain window to finish, and its exit ends the drain.
+shutdown and then forwards the signal. The program has the drain window to finish, and the exit of its last
+process ends the drain.
 If it exits by itself with a code other than 0, the agent reports a failure. The agent forwards all other signals.
 
 The program can report its work to the URL in ` + agent.EnvEndpoint + `:
@@ -102,6 +104,9 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 		"PEM file of the CAs that verify an https:// server ["+envCAFile+"] (default the system's)")
 	flags.DurationVar(&o.Worker.DrainTimeout, "drain-timeout", o.Worker.DrainTimeout,
 		"the time that the program has to finish")
+	flags.StringVar(&f.stopSignal, "stop-signal", "",
+		"the signal that asks the program to stop, such as QUIT (default TERM, or the one that the agent got)")
+	flags.BoolVar(&o.Recycle, "recycle", false, "start the program again in place when it exits with 0")
 	flags.BoolVar(&o.StopOnLost, "stop-on-lost", false,
 		"stop the program when another process has taken over one of its subscriptions")
 	flags.BoolVar(&o.Overstay, "overstay", false,
@@ -132,8 +137,11 @@ func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
 		return err
 	}
 	signals := make(chan os.Signal, 64)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1,
-		syscall.SIGUSR2, syscall.SIGALRM, syscall.SIGCONT, syscall.SIGWINCH)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2,
+		syscall.SIGALRM, syscall.SIGCONT, syscall.SIGWINCH)
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, the program must ignore it too
+		signal.Notify(signals, syscall.SIGHUP)
+	}
 	defer signal.Stop(signals)
 	o.Signals = signals
 	code, err := agent.Run(cmd.Context(), *o)
@@ -178,6 +186,9 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	if err := f.fillPreemption(s); err != nil {
 		return err
 	}
+	if err := f.fillStopSignal(); err != nil {
+		return err
+	}
 	labels, err := keyValues("label", f.labels)
 	if err != nil {
 		return err
@@ -194,6 +205,23 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	o.Stdin = os.Stdin
 	o.Stdout = s.out
 	o.Stderr = s.err
+	return nil
+}
+
+// fillStopSignal takes a name with or without SIG, in any case, or a number.
+func (f *agentFlags) fillStopSignal() error {
+	name := strings.ToUpper(strings.TrimSpace(f.stopSignal))
+	if name == "" {
+		return nil
+	}
+	s := unix.SignalNum("SIG" + strings.TrimPrefix(name, "SIG"))
+	if number, err := strconv.Atoi(name); err == nil {
+		s = syscall.Signal(number)
+	}
+	if unix.SignalName(s) == "" {
+		return usageError("--stop-signal: %q is not a signal; give a name such as QUIT, INT or USR1", f.stopSignal)
+	}
+	f.options.StopSignal = s
 	return nil
 }
 

@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
 // version and revision are set by the build (-ldflags "-X main.version=v1.2.3"); a release is built from sources
@@ -49,6 +51,10 @@ func (e *exitError) Error() string {
 func (e *exitError) Unwrap() error { return e.err }
 
 func main() {
+	if keeper.IsKeeper() {
+		keeper.Main()
+		return
+	}
 	os.Exit(run())
 }
 

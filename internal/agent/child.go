@@ -1,13 +1,15 @@
 package agent
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
-	"strconv"
+	"sync/atomic"
 	"syscall"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
 // exit is how a child ended.
@@ -45,72 +47,80 @@ func (e exit) Metadata() map[string]any {
 	return m
 }
 
-// child is the wrapped process.
+// Finished tells the worker that the child runs no more, although it failed.
+func (failedError) Finished() bool { return true }
+
+// child is the wrapped program, with all processes that it starts.
 type child struct {
-	cmd    *exec.Cmd
+	program    *keeper.Program
+	stopSignal syscall.Signal
+	// stoppedWith is the signal that asked it to stop, or 0.
+	stoppedWith atomic.Int32
+	// exited receives a value when its last process has ended.
 	exited chan exit
 }
 
-// startChild starts it in a process group of its own, so that a terminal's Ctrl-C reaches it through the agent, once.
+// afterAgent is how long a managed child may outlive a killed agent. Its next owner starts after 3 s.
+const afterAgent = time.Second
+
 func startChild(o *Options, environ []string) (*child, error) {
-	c := &child{exited: make(chan exit, 1)}
-	c.cmd = exec.Command(o.Command[0], o.Command[1:]...) //nolint:gosec,noctx // what it is for; it ends by signals, not with a context
-	c.cmd.Env = environ
-	c.cmd.Stdin = o.Stdin
-	c.cmd.Stdout = o.Stdout
-	c.cmd.Stderr = o.Stderr
-	c.cmd.SysProcAttr = attributes(o.Stdin)
-	started := make(chan error)
-	go func() {
-		// The kernel's signal at the agent's end is bound to the thread that started the child.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		err := c.cmd.Start()
-		started <- err
-		if err == nil {
-			c.exited <- c.wait()
-		}
-	}()
-	return c, <-started
+	path, err := exec.LookPath(o.Command[0])
+	if err != nil {
+		return nil, err
+	}
+	spec := keeper.Spec{
+		Path: path, Args: o.Command, Environ: (&exec.Cmd{Env: environ}).Environ(), Recycle: o.Recycle,
+		StopSignal: cmp.Or(o.StopSignal, syscall.SIGTERM), DrainTimeout: o.Worker.DrainTimeout, AfterAgent: afterAgent,
+	}
+	if o.Overstay {
+		spec.DrainTimeout = -1
+	}
+	if !o.Managed() {
+		spec.AfterAgent = spec.DrainTimeout
+	}
+	program, err := keeper.Start(spec, keeper.Streams{In: o.Stdin, Out: o.Stdout, Err: o.Stderr}, o.Logger)
+	if err != nil {
+		return nil, err
+	}
+	c := &child{program: program, stopSignal: o.StopSignal, exited: make(chan exit, 1)}
+	go func() { c.exited <- c.wait() }()
+	return c, nil
 }
 
 func (c *child) wait() exit {
-	err := c.cmd.Wait()
-	state := c.cmd.ProcessState
-	if state == nil {
-		return exit{code: 1}
+	end := c.program.Wait()
+	// systemd and supervisord may signal all processes at once. The agent must see its own signal first, or it would
+	// report a failure.
+	if stops(end.Signal) && c.stoppedWith.Load() == 0 {
+		<-time.After(signalLag)
 	}
-	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-		return exit{signal: status.Signal()}
-	}
-	var failed *exec.ExitError
-	if err != nil && !errors.As(err, &failed) && state.ExitCode() == 0 {
-		return exit{code: 1} // its output could not be handed on
-	}
-	return exit{code: state.ExitCode()}
+	return exit{code: end.Code, signal: end.Signal}
 }
 
-// signal reaches the child and whatever it started; a group that is gone needs none.
+// stops reports whether a signal to the agent asks it to leave.
+func stops(s os.Signal) bool { return s == syscall.SIGTERM || s == syscall.SIGINT }
+
+// signal sends SIGKILL, and the signals that ask for a stop, to all of the child's processes. Other signals reach only
+// its process group.
 func (c *child) signal(s os.Signal) {
-	if number, ok := s.(syscall.Signal); ok {
-		_ = syscall.Kill(-c.cmd.Process.Pid, number)
+	number, _ := s.(syscall.Signal)
+	switch {
+	case stops(s):
+		number = cmp.Or(c.stopSignal, number)
+		c.stoppedWith.CompareAndSwap(0, int32(number))
+		c.program.Stop(number)
+	case number == syscall.SIGKILL:
+		c.program.Stop(number)
+	default:
+		c.program.Signal(number)
 	}
 }
 
-// guard starts a shell that kills the child's group a second after the agent has died, which it learns from the end of
-// a pipe. The kernel's own signal reaches only the child, and can be ignored.
-func (c *child) guard() (dismiss func(), err error) {
-	const script = `read -r line; sleep 1; kill -s KILL -- "-$1"`
-	shell := exec.Command("/bin/sh", "-c", script, "coordsvc-guard", strconv.Itoa(c.cmd.Process.Pid)) //nolint:gosec,noctx // it must outlive the agent
-	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if _, err = shell.StdinPipe(); err == nil {
-		err = shell.Start()
+// failure returns nil if the child exited with 0, or because of the signal that asked it to stop.
+func (c *child) failure(end exit) error {
+	asked := exit{signal: syscall.Signal(c.stoppedWith.Load())}
+	if end.passed() == 0 || end.passed() == asked.passed() { // a JVM or a shell exits with 143 after SIGTERM
+		return nil
 	}
-	if err != nil {
-		return func() {}, fmt.Errorf("start a guard: %w", err)
-	}
-	return func() {
-		_ = shell.Process.Kill()
-		_ = shell.Wait()
-	}, nil
+	return failedError{end}
 }

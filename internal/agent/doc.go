@@ -10,11 +10,11 @@
 //     slow or failing changes nothing.
 //   - Every signal reaches the child, also one that came before the child was there. The one that ends it (SIGTERM,
 //     SIGINT) is preceded by the shutdown notification.
-//   - The agent ends as its child did: with its exit code, or 128 and the number of the signal.
-//   - The child does not outlive an agent that was killed: on Linux it gets a SIGTERM then, for the service would hand
-//     its work to somebody else while it goes on.
+//   - The child has ended when its last descendant has: see the package keeper. The agent ends as the first process
+//     did: with its exit code, or 128 and the number of the signal.
+//   - The child does not outlive an agent that was killed, for the service would hand its work to another worker while
+//     it goes on.
 //
 // With Options.Each or Options.Elect the service comes first instead: a child runs only while it has a subscription or
-// leads. Without them the agent never starts the child again, and claims nothing. It does not collect the zombies of a
-// container: run an init for that.
+// leads. Without them the agent claims nothing.
 package agent

@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -17,13 +17,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/agent/preemption"
 )
 
-// ErrUnanswered says that no server answered the one attempt of Options.Once.
-var ErrUnanswered = errors.New("no server answered")
-
 // managed is a run in which the service decides when the command runs: see Options.Each and Options.Elect.
 type managed struct {
 	opts   Options
 	worker *client.Worker
+
+	// signalled is true once SIGTERM or SIGINT has arrived.
+	signalled atomic.Bool
+	// campaigned is closed when the candidacy has ended. failure is then why its last child failed, or nil.
+	campaigned chan struct{}
+	failure    error
 
 	mu       sync.Mutex
 	children map[*child]bool
@@ -33,7 +36,7 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	if _, err := exec.LookPath(o.Command[0]); err != nil && !strings.Contains(o.Command[0], "{") {
 		return 0, fmt.Errorf("%w: %w", ErrNotStarted, err)
 	}
-	m := &managed{opts: o, children: map[*child]bool{}}
+	m := &managed{opts: o, children: map[*child]bool{}, campaigned: make(chan struct{})}
 	if len(o.Each) > 0 {
 		// Several children cannot share a terminal.
 		m.opts.Stdin = nil
@@ -46,12 +49,16 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	defer beside.Wait()
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
+	if o.Elect != "" {
+		o.Worker.OnDrain = m.awaitCampaign
+		o.Worker.JoinLater = o.Once
+	}
 	var err error
 	if m.worker, err = client.Start(life, o.Worker); err != nil {
 		return 0, err
 	}
-	ctx, leave := context.WithCancel(ctx)
-	defer leave()
+	leave := func() { m.worker.Drain(client.Departure{Within: o.Worker.DrainTimeout}) }
+	defer context.AfterFunc(ctx, leave)()
 	beside.Go(func() { m.forwardSignals(life, leave) })
 	beside.Go(func() { m.watchPreemption(life) })
 	code := 0
@@ -59,26 +66,24 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 		code, err = m.campaign(ctx)
 	} else {
 		select {
-		case <-ctx.Done():
 		case <-m.worker.Draining():
 		case err = <-m.worker.Refused():
 			m.worker.Abandon()
 		}
 	}
-	m.worker.Drain(client.Departure{Within: o.Worker.DrainTimeout})
 	<-m.worker.Done()
 	return code, err
 }
 
 // forwardSignals hands signals to all children. The first SIGTERM or SIGINT makes the agent leave instead.
 func (m *managed) forwardSignals(ctx context.Context, leave func()) {
-	for leaving := false; ; {
+	for {
 		select {
 		case <-ctx.Done():
 			return
 		case s := <-m.opts.Signals:
-			if !leaving && (s == syscall.SIGTERM || s == syscall.SIGINT) {
-				leaving = true
+			if stops(s) && !m.signalled.Load() {
+				m.signalled.Store(true)
 				leave()
 			} else {
 				m.signalAll(s)
@@ -127,13 +132,7 @@ func (m *managed) start(values map[string]string) (*child, error) {
 // await waits for a child. When ctx ends it sends SIGTERM, and SIGKILL after the drain timeout, or once mayRun is
 // false. It asks that at an interval.
 func (m *managed) await(ctx context.Context, c *child, mayRun func() bool, every time.Duration) exit {
-	dismiss, err := c.guard()
-	if err != nil {
-		m.opts.Logger.Info("no process guard: the child's processes would outlive a killed agent", "error", err)
-	}
 	defer func() {
-		c.signal(syscall.SIGKILL) // what it started must not run beside the next owner
-		dismiss()
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		delete(m.children, c)
@@ -151,7 +150,7 @@ func (m *managed) await(ctx context.Context, c *child, mayRun func() bool, every
 			return end
 		case now := <-ticks:
 			if !mayRun() || !m.opts.Overstay && now.After(deadline) {
-				m.opts.Logger.Warn("the child did not stop in time, and is killed", "pid", c.cmd.Process.Pid)
+				m.opts.Logger.Warn("the child did not stop in time, and is killed", "pid", c.program.Pid())
 				c.signal(syscall.SIGKILL)
 				return <-c.exited
 			}
@@ -167,7 +166,7 @@ func (m *managed) serve(ctx context.Context, share *client.Share) error {
 	if err != nil {
 		return err
 	}
-	m.opts.Logger.Info("child started", "subscription", share.Subscription, "pid", c.cmd.Process.Pid)
+	m.opts.Logger.Info("child started", "subscription", share.Subscription, "pid", c.program.Pid())
 	const every = 100 * time.Millisecond
 	mayRun := func() bool {
 		deadline, cutOff := share.Deadline()
@@ -177,42 +176,4 @@ func (m *managed) serve(ctx context.Context, share *client.Share) error {
 		return failedError{end}
 	}
 	return nil
-}
-
-// campaign runs the command in each term, until it ends by itself or the agent leaves. The client renews the lease
-// while the child stops, so it has the whole drain timeout.
-func (m *managed) campaign(ctx context.Context) (code int, err error) {
-	var e *client.Election
-	ready := make(chan struct{})
-	lead := func(leading context.Context, epoch int64) {
-		<-ready
-		if leading.Err() != nil {
-			return
-		}
-		c, failed := m.start(map[string]string{"fencing_token": strconv.FormatInt(epoch, 10)})
-		if err = failed; err == nil {
-			// The client gives a twentieth of the lease back, and the child is killed within half of that.
-			code = m.await(leading, c, e.Leads, m.opts.Lease/40).passed()
-		}
-		if leading.Err() == nil {
-			e.Resign()
-		} else if ctx.Err() == nil && !m.opts.Once {
-			code = 0 // it lost the lease or was asked to drain, which is no failure of the program
-		}
-	}
-	candidacy := client.Candidacy{Name: m.opts.Elect, TTL: m.opts.Lease, Once: m.opts.Once, Lead: lead}
-	e, refused := m.worker.Campaign(candidacy)
-	close(ready)
-	if refused != nil {
-		return 0, refused
-	}
-	defer context.AfterFunc(ctx, e.Resign)()
-	<-e.Done()
-	if m.opts.Once && e.Epoch() == 0 {
-		if e.Err() != nil {
-			return 0, fmt.Errorf("%w: %w", ErrUnanswered, e.Err())
-		}
-		m.opts.Logger.Info("another agent was elected, so the program was not run", "election", m.opts.Elect)
-	}
-	return code, err
 }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"syscall"
 	"time"
 
 	"github.com/coordsvc/coordsvc/client"
@@ -38,6 +39,10 @@ type Options struct {
 	// Overstay: a child that is still there at the end of its drain window goes on, and is reported as overdue.
 	// Else it is killed.
 	Overstay bool
+	// StopSignal, if set, asks the child to stop in place of SIGTERM and SIGINT.
+	StopSignal syscall.Signal
+	// Recycle starts a child again in place when it exits with 0.
+	Recycle bool
 	// StopOnLost stops the child as SIGTERM does when another process has taken over one of its subscriptions.
 	StopOnLost bool
 	// Each has names and ranges. The command runs once for each of them that the service gives to this agent.
@@ -69,6 +74,8 @@ func (o *Options) validateManaged() error {
 		return errors.New("--each and --elect are both set; give one of them")
 	case o.Once && o.Elect == "":
 		return errors.New("--once needs --elect")
+	case o.Once && o.Recycle:
+		return errors.New("--once and --recycle are both set; give one of them")
 	case o.Worker.Capacity != 0 && len(o.Each) == 0:
 		return errors.New("--capacity needs --each")
 	case o.Elect != "" && (o.Lease < time.Second || o.Lease > time.Hour):

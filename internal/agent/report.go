@@ -10,14 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/client"
-)
-
-// The service's limits: a heartbeat beyond them is refused, and a worker whose heartbeats are refused is
-// taken for dead.
-const (
-	maxNames   = 1000
-	maxName    = 255
-	maxAllOfIt = 64 << 10
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // report is what a child says of itself. What is absent stays as it was.
@@ -94,23 +87,25 @@ func readNames(text []byte) ([]string, error) {
 	return names, checkNames(names)
 }
 
+// checkNames applies the service's limits. A worker whose heartbeats are refused would turn stale.
 func checkNames(names []string) error {
-	if len(names) > maxNames {
-		return fmt.Errorf("%d subscriptions; the service accepts %d", len(names), maxNames)
+	limits := model.DefaultLimits()
+	if len(names) > limits.Subscriptions {
+		return fmt.Errorf("%d subscriptions; the service accepts %d", len(names), limits.Subscriptions)
 	}
 	total := 0
 	for _, name := range names {
 		total += len(name)
 		switch {
-		case name == "" || len(name) > maxName || !utf8.ValidString(name):
-			return fmt.Errorf("the subscription %.40q: a name has 1 to %d bytes of UTF-8", name, maxName)
+		case name == "" || len(name) > limits.IDBytes || !utf8.ValidString(name):
+			return fmt.Errorf("the subscription %.40q: a name has 1 to %d bytes of UTF-8", name, limits.IDBytes)
 		case strings.ContainsFunc(name, unicode.IsControl):
 			return fmt.Errorf("the subscription %.40q holds a control character", name)
 		}
 	}
-	if total > maxAllOfIt {
+	if total > limits.SubscriptionsBytes {
 		return fmt.Errorf("the names of the subscriptions have %d bytes together; the service accepts %d", total,
-			maxAllOfIt)
+			limits.SubscriptionsBytes)
 	}
 	return nil
 }

@@ -157,7 +157,7 @@ func (a *agent) supervise(ctx context.Context) {
 		case <-a.due.C:
 			a.send()
 		case <-a.killed.C:
-			a.opts.Logger.Warn("the drain window has ended; killing the child", "pid", a.child.cmd.Process.Pid)
+			a.opts.Logger.Warn("the drain window has ended; killing the child", "pid", a.child.program.Pid())
 			a.child.signal(syscall.SIGKILL)
 		}
 	}
@@ -166,7 +166,7 @@ func (a *agent) supervise(ctx context.Context) {
 // signalled hands a signal on. The first one that ends the child begins the drain, and follows when that
 // was acknowledged.
 func (a *agent) signalled(s os.Signal) (announced <-chan struct{}) {
-	if a.leaving != nil || s != syscall.SIGTERM && s != syscall.SIGINT {
+	if a.leaving != nil || !stops(s) {
 		a.send() // what came first goes first
 		a.child.signal(s)
 		return nil
@@ -214,14 +214,11 @@ func (a *agent) send() {
 // drained is the worker's OnDrain: it ends with the child, and fails as the child does.
 func (a *agent) drained(context.Context, client.Departure) error {
 	<-a.ended
-	if a.end.passed() == 0 || a.leaving != nil && a.end.signal == a.leaving {
+	if a.leaving != nil && a.end.signal == a.leaving { // a supervisor may have sent it before the agent did
 		return nil
 	}
-	return failedError{a.end}
+	return a.child.failure(a.end)
 }
-
-// Finished tells the worker that the child runs no more, although it failed.
-func (failedError) Finished() bool { return true }
 
 // goodbye is how long the last message may take where the service answered before; where it did not, hardly at all.
 const goodbye, shortGoodbye = time.Second, 100 * time.Millisecond

@@ -46,6 +46,12 @@ func (w *wrapped) Write(p []byte) (int, error) {
 	return w.said.Write(p)
 }
 
+func (w *wrapped) stderr() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.said.String()
+}
+
 // wrap runs a shell script as the child of an agent.
 func wrap(t *testing.T, server, id, script string, args ...string) *wrapped {
 	t.Helper()

@@ -30,8 +30,6 @@ spec:
       enableServiceLinks: false
       # The drain window is 45 s; at its end the agent kills the program, and needs up to two seconds for its final notification.
       terminationGracePeriodSeconds: 60
-      # The agent is not an init. With this, the pod's first process reaps the program's zombies.
-      shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532

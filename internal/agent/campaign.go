@@ -1,0 +1,99 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/internal/agent/keeper"
+)
+
+// ErrUnanswered says that no server answered the attempts of Options.Once.
+var ErrUnanswered = errors.New("no server answered")
+
+// joinAfter is how long a job of Options.Once runs before it becomes a peer. Cron starts the agent with a new id each
+// time, and their peers and events would push everything else out of the journal.
+const joinAfter = 5 * time.Second
+
+// term is the outcome of one run of the command.
+type term struct {
+	end exit
+	// notStarted and failure are nil if the command started, and ended in order.
+	notStarted, failure error
+	// interrupted is true if the agent stopped the command.
+	interrupted bool
+}
+
+// campaign runs the command in each term, until it ends by itself or the agent leaves. The client renews the lease
+// while the child stops, so it has the whole drain timeout.
+func (m *managed) campaign(ctx context.Context) (code int, err error) {
+	defer close(m.campaigned)
+	var e *client.Election
+	var last term
+	ready := make(chan struct{})
+	lead := func(leading context.Context, epoch int64) {
+		<-ready
+		last = m.runTerm(leading, epoch, e)
+		switch {
+		case !last.interrupted:
+			e.Resign()
+		case !m.opts.Once && !m.worker.Snapshot().Draining: // it has lost the lease, and stands again
+			last = term{}
+		}
+	}
+	candidacy := client.Candidacy{Name: m.opts.Elect, TTL: m.opts.Lease, Once: m.opts.Once, Lead: lead}
+	e, err = m.worker.Campaign(candidacy)
+	close(ready)
+	if err != nil { // the agent is leaving already
+		return 0, nil
+	}
+	<-e.Done()
+	m.reportEnd(last)
+	switch {
+	case m.opts.Once && e.Epoch() == 0 && e.Err() != nil:
+		return 0, fmt.Errorf("%w: %w", ErrUnanswered, e.Err())
+	case m.opts.Once && e.Epoch() == 0:
+		m.opts.Logger.Info("another agent was elected, so the program was not run", "election", m.opts.Elect)
+	case last.interrupted && !m.opts.Once && !m.signalled.Load() && ctx.Err() == nil:
+		return 0, nil // it was asked to drain, which is no failure of the program
+	}
+	return last.end.passed(), last.notStarted
+}
+
+func (m *managed) runTerm(leading context.Context, epoch int64, e *client.Election) term {
+	if leading.Err() != nil {
+		return term{interrupted: true}
+	}
+	c, err := m.start(map[string]string{"fencing_token": strconv.FormatInt(epoch, 10)})
+	if err != nil {
+		return term{notStarted: err, failure: failedError{exit{code: keeper.ExitNotStarted}}}
+	}
+	defer time.AfterFunc(joinAfter, m.worker.Join).Stop()
+	// The client gives a twentieth of the lease back, and the child is killed within half of that.
+	end := m.await(leading, c, e.Leads, m.opts.Lease/40)
+	t := term{end: end, failure: c.failure(end), interrupted: leading.Err() != nil}
+	if m.opts.Once && t.interrupted && end.passed() != 0 { // the job is not done, and no other agent will run it
+		t.failure = failedError{end}
+	}
+	return t
+}
+
+// reportEnd makes the worker leave, as failed if the command failed.
+func (m *managed) reportEnd(last term) {
+	m.failure = last.failure
+	departure := client.Departure{}
+	if failed, is := errors.AsType[failedError](last.failure); is {
+		departure = client.Departure{Intent: client.HealthFailure, Metadata: failed.Metadata()}
+		m.worker.Join()
+	}
+	m.worker.Drain(departure)
+}
+
+// awaitCampaign is the worker's OnDrain.
+func (m *managed) awaitCampaign(context.Context, client.Departure) error {
+	<-m.campaigned
+	return m.failure
+}

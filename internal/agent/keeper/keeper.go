@@ -1,0 +1,249 @@
+package keeper
+
+import (
+	"encoding/gob"
+	"errors"
+	"os"
+	"os/signal"
+	"runtime"
+	"strconv"
+	"syscall"
+	"time"
+)
+
+const (
+	// linger is how long processes may outlive the first one before they are asked to stop. A logger in a pipeline
+	// needs that time to write its last lines.
+	linger = 500 * time.Millisecond
+	// recycleEvery is the least time between two starts of a recycled program.
+	recycleEvery = time.Second
+	// poll is how often the keeper checks, and kills again, while a program is ending.
+	poll = 20 * time.Millisecond
+)
+
+// IsKeeper reports whether this process was started as a keeper. It must then call Main, and exit.
+func IsKeeper() bool { return len(os.Args) == 2 && os.Args[0] == name }
+
+// Main keeps one program, and returns when that has ended.
+func Main() {
+	fd, _ := strconv.Atoi(os.Args[1])
+	syscall.CloseOnExec(fd)
+	socket := os.NewFile(uintptr(fd), "agent")
+	k := &keeper{reports: gob.NewEncoder(socket), orders: make(chan order), exits: make(chan os.Signal, 1)}
+	messages := gob.NewDecoder(socket)
+	if messages.Decode(&k.spec) == nil {
+		go k.receive(messages)
+		k.run()
+	}
+}
+
+type keeper struct {
+	spec    Spec
+	reports *gob.Encoder
+	// orders is closed when the agent has died.
+	orders chan order
+	exits  chan os.Signal
+
+	// pid is that of the program's first process. exit is nil until that has ended.
+	pid  int
+	exit *Exit
+	// ordered is true once the agent has ordered a stop, or has died.
+	ordered bool
+	// stopAt and killAt are when the keeper will send these signals, or zero.
+	stopAt, killAt time.Time
+	// sent is the last signal for all processes, or 0. reached has the strays that got it.
+	sent    syscall.Signal
+	reached map[int]bool
+}
+
+func (k *keeper) receive(messages *gob.Decoder) {
+	defer close(k.orders)
+	for {
+		var o order
+		if messages.Decode(&o) != nil {
+			return
+		}
+		k.orders <- o
+	}
+}
+
+func (k *keeper) report(r report) { _ = k.reports.Encode(r) } // it fails only if the agent has died
+
+func (k *keeper) run() {
+	runtime.LockOSThread() // the kernel signals the program when the thread that started it ends
+	outliveSignals()
+	signal.Notify(k.exits, syscall.SIGCHLD)
+	adoptOrphans()
+	terminal := findTerminal(!k.spec.Recycle) // a program that exits with 0 on Ctrl-C would only be started again
+	var last report
+	for last == (report{}) {
+		last = k.runOnce(terminal)
+	}
+	terminal.giveBack()
+	k.report(last)
+}
+
+// outliveSignals keeps the keeper alive if a supervisor signals all processes. signal.Ignore would be inherited by the
+// program. A SIGHUP that is ignored already, as under nohup, must be.
+func outliveSignals() {
+	unread := make(chan os.Signal, 1)
+	signal.Notify(unread, syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT)
+	if !signal.Ignored(syscall.SIGHUP) {
+		signal.Notify(unread, syscall.SIGHUP)
+	}
+}
+
+// runOnce runs the program to its end. It returns the last report, or an empty one if the program must start again.
+func (k *keeper) runOnce(t terminal) report {
+	next := time.After(recycleEvery)
+	if err := k.start(t); err != nil {
+		errno, _ := errors.AsType[syscall.Errno](err)
+		return report{Failed: max(errno, 1)}
+	}
+	k.report(report{Started: k.pid})
+	k.awaitEnd()
+	for k.spec.Recycle && *k.exit == (Exit{}) && !k.ordered {
+		select {
+		case o, alive := <-k.orders:
+			k.ordered = o.Stop || !alive
+		case <-next:
+			return report{}
+		}
+	}
+	return report{Ended: k.exit}
+}
+
+func (k *keeper) start(t terminal) (err error) {
+	k.exit = nil
+	k.sent = 0
+	k.stopAt = time.Time{}
+	k.killAt = time.Time{}
+	attributes := &syscall.SysProcAttr{Setpgid: true, Foreground: t.owned}
+	signalAtParentsDeath(attributes, k.spec.StopSignal)
+	k.pid, err = syscall.ForkExec(k.spec.Path, k.spec.Args, //nolint:gosec // what it is for
+		&syscall.ProcAttr{Env: k.spec.Environ, Files: []uintptr{0, 1, 2}, Sys: attributes})
+	return err
+}
+
+// awaitEnd returns when the program's last process has ended.
+func (k *keeper) awaitEnd() {
+	for k.reap() {
+		k.sendDueSignals()
+		var again <-chan time.Time
+		if k.exit != nil || !k.killAt.IsZero() {
+			again = time.After(poll)
+		}
+		select {
+		case <-k.exits:
+		case <-again:
+		case o, alive := <-k.orders:
+			if !alive {
+				k.orders = nil
+				o = k.orphaned()
+			}
+			k.obey(o)
+		}
+	}
+}
+
+// reap collects the processes that have ended. It reports whether any is left.
+func (k *keeper) reap() bool {
+	for collected := false; ; collected = true {
+		var status syscall.WaitStatus
+		switch pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); {
+		case errors.Is(err, syscall.ECHILD):
+			return outlivesChildren(k.pid)
+		case pid == 0:
+			if collected {
+				k.signalAdopted()
+			}
+			return true
+		case pid == k.pid && k.exit == nil:
+			k.firstEnded(status)
+		}
+	}
+}
+
+func (k *keeper) firstEnded(status syscall.WaitStatus) {
+	k.exit = &Exit{Code: status.ExitStatus()}
+	if status.Signaled() {
+		k.exit = &Exit{Signal: status.Signal()}
+	}
+	if !k.ordered {
+		k.stopAt = time.Now().Add(linger)
+	}
+}
+
+// orphaned returns the order that the agent's death stands for.
+func (k *keeper) orphaned() order {
+	k.killWithin(k.spec.AfterAgent)
+	if k.ordered {
+		return order{} // many programs take a second signal for "stop now"
+	}
+	return order{Signal: k.spec.StopSignal, Stop: true}
+}
+
+func (k *keeper) obey(o order) {
+	switch {
+	case o.Signal == syscall.SIGKILL:
+		k.killWithin(0)
+	case o.Stop:
+		k.signalAll(o.Signal)
+	case o.Signal != 0:
+		_ = syscall.Kill(-k.pid, o.Signal) // the group may be empty
+	}
+	if o.Stop {
+		k.ordered = true
+		k.stopAt = time.Time{}
+	}
+}
+
+func (k *keeper) killWithin(d time.Duration) {
+	if at := time.Now().Add(d); d >= 0 && (k.killAt.IsZero() || at.Before(k.killAt)) {
+		k.killAt = at
+	}
+}
+
+func (k *keeper) sendDueSignals() {
+	due := func(at time.Time) bool { return !at.IsZero() && !time.Now().Before(at) }
+	if due(k.stopAt) {
+		k.stopAt = time.Time{}
+		k.report(report{Leftovers: true})
+		k.signalAll(k.spec.StopSignal)
+		k.killWithin(k.spec.DrainTimeout)
+	}
+	if due(k.killAt) { // again and again, because a process may have forked meanwhile
+		k.signalAll(syscall.SIGKILL)
+	}
+}
+
+// stray is a descendant outside the program's process group.
+type stray struct{ pid, parent int }
+
+// signalAll looks for the processes first. So it does not hit those that a program starts in order to clean up.
+func (k *keeper) signalAll(s syscall.Signal) {
+	strays := findStrays(k.pid)
+	_ = syscall.Kill(-k.pid, s) // the group may be empty
+	k.sent = s
+	k.reached = map[int]bool{}
+	for _, p := range strays {
+		k.reach(p)
+	}
+}
+
+// signalAdopted reaches the strays that began just after signalAll had looked, once their parents have ended.
+func (k *keeper) signalAdopted() {
+	if k.sent == 0 {
+		return
+	}
+	for _, p := range findStrays(k.pid) {
+		if p.parent == os.Getpid() && !k.reached[p.pid] {
+			k.reach(p)
+		}
+	}
+}
+
+func (k *keeper) reach(p stray) {
+	k.reached[p.pid] = true
+	_ = syscall.Kill(p.pid, k.sent) // it may have ended
+}

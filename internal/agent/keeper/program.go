@@ -1,0 +1,140 @@
+package keeper
+
+import (
+	"cmp"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"os/exec"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"syscall"
+)
+
+// Streams are a program's standard input, output and error.
+type Streams struct {
+	In       io.Reader
+	Out, Err io.Writer
+}
+
+// Program is the agent's handle on a running program. It is safe for concurrent use.
+type Program struct {
+	keeper  *exec.Cmd
+	socket  *os.File
+	reports *gob.Decoder
+	orders  *gob.Encoder
+	log     *slog.Logger
+	pid     atomic.Int64
+}
+
+// Start starts a keeper, and returns once that has started the program. The executable must check IsKeeper.
+func Start(spec Spec, streams Streams, log *slog.Logger) (*Program, error) {
+	p := &Program{log: log}
+	if err := p.startKeeper(streams); err != nil {
+		return nil, fmt.Errorf("start a keeper: %w", err)
+	}
+	p.reports = gob.NewDecoder(p.socket)
+	var first report
+	p.orders = gob.NewEncoder(p.socket)
+	err := p.orders.Encode(spec)
+	if err == nil {
+		err = p.reports.Decode(&first)
+	}
+	if first.Failed != 0 {
+		err = &fs.PathError{Op: "exec", Path: spec.Path, Err: first.Failed}
+	}
+	if err != nil {
+		_ = p.socket.Close()
+		_ = p.keeper.Wait()
+		return nil, err
+	}
+	p.pid.Store(int64(first.Started))
+	return p, nil
+}
+
+// starting is held while a keeper's end of the socket pair can be inherited.
+var starting sync.Mutex //nolint:gochecknoglobals // file descriptors belong to the whole process
+
+// startKeeper leaves the socket at its own descriptor. exec.Cmd.ExtraFiles would overwrite descriptor 3, which the
+// program may expect to inherit.
+func (p *Program) startKeeper(streams Streams) error {
+	starting.Lock()
+	defer starting.Unlock()
+	syscall.ForkLock.RLock()
+	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+	if err == nil {
+		syscall.CloseOnExec(pair[0])
+	}
+	syscall.ForkLock.RUnlock()
+	if err != nil {
+		return err
+	}
+	defer syscall.Close(pair[1])           //nolint:errcheck // the keeper has its own copy
+	_ = syscall.SetNonblock(pair[0], true) // without it, each program would occupy a thread
+	p.socket = os.NewFile(uintptr(pair[0]), name)
+	p.keeper = &exec.Cmd{
+		Path: executable(), Args: []string{name, strconv.Itoa(pair[1])}, Env: []string{"GOMAXPROCS=1"},
+		Stdin: streams.In, Stdout: streams.Out, Stderr: streams.Err,
+		SysProcAttr: &syscall.SysProcAttr{Setpgid: true}, // it survives a signal to the agent's group
+	}
+	if err := p.keeper.Start(); err != nil {
+		return errors.Join(err, p.socket.Close())
+	}
+	return nil
+}
+
+// executable prefers the name that still works after an upgrade has replaced the file.
+func executable() string {
+	const running = "/proc/self/exe"
+	if _, err := os.Stat(running); err == nil {
+		return running
+	}
+	path, _ := os.Executable()
+	return cmp.Or(path, os.Args[0])
+}
+
+// Pid returns the id of the program's first process, which is also that of its process group.
+func (p *Program) Pid() int { return int(p.pid.Load()) }
+
+// Signal sends a signal to the program's process group.
+func (p *Program) Signal(s syscall.Signal) { p.send(order{Signal: s}) }
+
+// Stop sends a signal to all of the program's processes.
+func (p *Program) Stop(s syscall.Signal) { p.send(order{Signal: s, Stop: true}) }
+
+func (p *Program) send(o order) {
+	_ = p.orders.Encode(o) // it fails only if the program has ended
+}
+
+// Wait returns when the program's last process has ended. Call it once.
+func (p *Program) Wait() Exit {
+	defer p.keeper.Wait()  //nolint:errcheck // the report says more than its exit code
+	defer p.socket.Close() //nolint:errcheck // nothing is left to send
+	for {
+		var r report
+		switch err := p.reports.Decode(&r); {
+		case err != nil:
+			p.log.Warn("the program's keeper was killed; killing the program", "pid", p.Pid())
+			_ = syscall.Kill(-p.Pid(), syscall.SIGKILL) // it may have ended
+			return Exit{Signal: syscall.SIGKILL}
+		case r.Ended != nil:
+			return *r.Ended
+		case r.Leftovers:
+			p.log.Warn("the program has left processes behind; stopping them", "pid", p.Pid())
+		case r.Failed != 0:
+			p.log.Warn("the program could not be started again", "error", r.Failed)
+			return Exit{Code: ExitNotStarted}
+		default:
+			p.pid.Store(int64(r.Started))
+			p.log.Info("the program exited with 0, and was started again", "pid", r.Started)
+		}
+	}
+}
+
+// ExitNotStarted is the exit code of shells for a program that cannot be run.
+const ExitNotStarted = 126

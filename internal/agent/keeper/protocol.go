@@ -1,0 +1,47 @@
+package keeper
+
+import (
+	"syscall"
+	"time"
+)
+
+// name is the keeper's argv[0]. It lacks "coordsvc", so that pkill -f coordsvc leaves the keeper to clean up.
+const name = "agent-keeper"
+
+// Spec describes a program. It is the agent's first message.
+type Spec struct {
+	Path          string
+	Args, Environ []string
+	// StopSignal asks the program to stop, if the keeper does so on its own.
+	StopSignal syscall.Signal
+	// DrainTimeout is how long the other processes may take to stop after the first has ended by itself. AfterAgent is
+	// how long the program may take after the agent has died. Then they are killed. A negative value means never.
+	DrainTimeout, AfterAgent time.Duration
+	// Recycle starts the program again whenever it exits with 0 by itself.
+	Recycle bool
+}
+
+// Exit is how a program's first process ended.
+type Exit struct {
+	Code int
+	// Signal is 0 if the process exited by itself.
+	Signal syscall.Signal
+}
+
+// order is a later message of the agent.
+type order struct {
+	Signal syscall.Signal
+	// Stop sends the signal to all descendants, and ends recycling. Otherwise only the program's process group gets it.
+	Stop bool
+}
+
+// report is a message of the keeper. One field is set.
+type report struct {
+	// Started is the id of the program's first process.
+	Started int
+	// Failed is why the program could not be started.
+	Failed syscall.Errno
+	// Leftovers is true if the keeper is stopping processes that the first one has left behind.
+	Leftovers bool
+	Ended     *Exit
+}

@@ -1,0 +1,49 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/test/engine"
+)
+
+func TestACronJobRunsOnceDespiteAnOutageAndLeavesNoPeer(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	before := len(s.events())
+	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+	proxy.Cut()
+	var machines []*wrapped
+	for _, id := range []string{"a", "b", "c"} {
+		w := wrap(t, "http://"+proxy.Addr(), id, "echo ran", "--elect", "nightly", "--once", "--lease", "1m")
+		eventually(t, "an attempt has failed",
+			func() bool { return strings.Contains(w.stderr(), "election request failed") })
+		machines = append(machines, w)
+	}
+	proxy.Restore()
+	ran := 0
+	for _, w := range machines {
+		code, _ := w.awaitExit()
+		assert.Zero(t, code)
+		ran += len(w.lines)
+	}
+	assert.Equal(t, 1, ran)
+	assert.Zero(t, s.get("/v1/peers")["total"])
+	assert.Len(t, s.events(), before)
+}
+
+func TestAFailedJobIsReportedAsFailed(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	for id, flags := range map[string][]string{"once": {"--elect", "a", "--once"}, "elect": {"--elect", "b"}} {
+		code, _ := wrap(t, s.url, id, "exit 3", flags...).awaitExit()
+		assert.Equal(t, 3, code)
+		shutdown := shutdownOf(t, s.get("/v1/peers/"+id))
+		assert.Equal(t, "health_failure", shutdown["intent"], id)
+		assert.Equal(t, object{"exit_code": 3.0}, shutdown["metadata"], id)
+	}
+}
