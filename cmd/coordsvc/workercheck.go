@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,37 +15,59 @@ import (
 )
 
 func workerCheckCommand(s *streams) *cobra.Command {
-	return &cobra.Command{
-		Use:   "worker-check -- COMMAND [ARGUMENT...]",
-		Short: "Test a worker against timeouts, an outage, a drain, a restart and a takeover",
-		Long: `Test a worker against timeouts, an outage, a drain, a restart and a takeover.
+	var o workercheck.Options
+	cmd := &cobra.Command{
+		Use:   "worker-check [flags] -- COMMAND [ARGUMENT...]",
+		Short: "Test a worker against outages, bad proxies, drains, takeovers and elections",
+		Long: `Test a worker against outages, bad proxies, drains, takeovers and elections.
 
-It starts a service of its own. The program finds the URL in COORDSVC_SERVER, and in place of {server} in its
-arguments. The program really runs, so give it a test database. A check takes about half a minute.
+Each story starts a service and a process of the program. The program finds the URL in COORDSVC_SERVER, and in place of
+{server} in its arguments. The program really runs, so give it a test database. A check takes about half a minute.
 
 The report goes to standard output, and the program's own output to standard error.
-Exit code: 0 if no rule was broken, else 1. The rules are in docs/worker.md.`,
+Exit code: 1 if a story has the result FAIL, else 0. The rules and the stories are in docs/worker.md.`,
 		Example: `  coordsvc worker-check -- python3 worker.py
-  coordsvc worker-check -- ./worker --coordsvc {server}`,
+  coordsvc worker-check --strict --story 'short cut' -- ./worker --coordsvc {server}`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return usageError("no command to check; give it after --, as in: coordsvc worker-check -- ./worker")
-			}
-			options := app.Defaults()
-			options.Listen = "127.0.0.1:0"
-			options.HeartbeatTimeout = workercheck.Timeout
-			options.DataDir = ""
-			options.LogLevel = slog.LevelError
-			err := withService(cmd.Context(), s, options, func(ctx context.Context, url string) error {
-				return workercheck.Run(ctx, workercheck.Options{
-					Service: url, Command: args, Environ: s.environ, Report: s.out, Output: s.err,
-				})
-			})
-			if errors.Is(err, workercheck.ErrFailed) {
-				return &exitError{code: 1}
-			}
-			return err
+			o.Command = args
+			return runWorkerCheck(cmd.Context(), s, o)
 		},
 	}
+	flags := cmd.Flags()
+	flags.BoolVar(&o.Strict, "strict", false, "fail for every broken rule, and not only for the six basic ones")
+	flags.StringSliceVar(&o.Stories, "story", nil, "run only these comma-separated stories, after the story start")
+	flags.IntVar(&o.Parallel, "parallel", 0, "the most copies of the program that run at once; 0: no limit")
+	return cmd
+}
+
+func runWorkerCheck(ctx context.Context, s *streams, o workercheck.Options) error {
+	if len(o.Command) == 0 {
+		return usageError("no command to check; give it after --, as in: coordsvc worker-check -- ./worker")
+	}
+	if o.Parallel < 0 {
+		return usageError("--parallel is %d; give 0 or more", o.Parallel)
+	}
+	for i, given := range o.Stories {
+		o.Stories[i] = strings.Join(strings.Fields(strings.ToLower(strings.ReplaceAll(given, "-", " "))), " ")
+		if !slices.Contains(workercheck.Names(), o.Stories[i]) {
+			return usageError("--story: %q is none of: %s", given, strings.Join(workercheck.Names(), ", "))
+		}
+	}
+	o.Environ = s.environ
+	o.Report = s.out
+	o.Output = s.err
+	o.WithService = func(ctx context.Context, timeout time.Duration, use func(context.Context, string) error) error {
+		options := app.Defaults()
+		options.Listen = "127.0.0.1:0"
+		options.HeartbeatTimeout = timeout
+		options.DataDir = ""
+		options.LogLevel = slog.LevelError
+		return withService(ctx, s, options, use)
+	}
+	err := workercheck.Run(ctx, o)
+	if errors.Is(err, workercheck.ErrFailed) {
+		return &exitError{code: 1}
+	}
+	return err
 }

@@ -1,4 +1,6 @@
-// Package workercheck runs a program through the rules of docs/worker.md. The program talks to a real service through
-// a proxy, which records its messages and loses, refuses or repeats answers. Only the messages are judged: whether a
-// handler has really stopped cannot be seen from here.
+// Package workercheck runs a program through the rules of docs/worker.md, as stories.
+//
+// Each story has a scene of its own: a real service, a proxy, and a process of the program. The proxy records the
+// program's messages, and loses, delays or replaces answers. Messages cannot show whether work has really stopped. So
+// the program may also print when its work starts and stops, and those lines are then judged too.
 package workercheck

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"syscall"
 	"time"
 )
@@ -12,15 +13,49 @@ import (
 // inTransit is how much later than "finished" a heartbeat may arrive that was sent before it.
 const inTransit = 250 * time.Millisecond
 
-func (c *check) drain(ctx context.Context) error {
+func (s *scene) drain(ctx context.Context) error {
+	if err := s.begin(ctx); err != nil {
+		return err
+	}
+	// A program may set up its handling of signals after its first heartbeat.
+	if err := s.until(ctx, s.first.at.Add(Timeout)); err != nil {
+		return skipError(err.Error())
+	}
+	return s.terminate(ctx)
+}
+
+// terminate sends SIGTERM, and judges the drain.
+func (s *scene) terminate(ctx context.Context) error {
 	began := time.Now()
-	if err := c.program.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := s.process.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return skipError(errEnded.Error())
 	}
-	if err := c.await(ctx, drainWithin, func() bool { return false }); !errors.Is(err, errEnded) {
+	if err := s.awaitExit(ctx, drainWithin); err != nil {
 		return fmt.Errorf("it did not end after SIGTERM: %w", err)
 	}
-	return judgeDrain(&c.first, c.proxy.since(began), began, time.Now())
+	if err := judgeDrain(&s.first, s.peerMessages(began), began, time.Now()); err != nil || !s.program.prints {
+		return err
+	}
+	finished, _ := s.find(began, isFinal)
+	return s.stoppedBy(finished.at, "", `"finished": true. Send that when the work has stopped`)
+}
+
+func isFinal(m *message) bool { return m.kind == shutdown && m.Finished }
+
+func (s *scene) directive(ctx context.Context) error {
+	if err := s.begin(ctx); err != nil {
+		return err
+	}
+	asked := time.Now()
+	s.post(ctx, "/v1/peers/"+url.PathEscape(s.first.InstanceID)+"/directives?group="+url.QueryEscape(s.first.Group),
+		object{"type": "drain"})
+	if _, err := s.awaitMessage(ctx, asked, Timeout, func(m *message) bool { return m.kind == shutdown }); err != nil {
+		return fmt.Errorf("it did not announce a shutdown: %w. Drain if the answer's directives have one of the type drain", err)
+	}
+	if _, err := s.awaitMessage(ctx, asked, drainWithin, isFinal); err != nil {
+		return fmt.Errorf(`it did not send "finished": true after a request to drain: %w`, err)
+	}
+	return nil
 }
 
 // judgeDrain names the first mistake in the messages between SIGTERM and the end of the program.
@@ -29,20 +64,20 @@ func judgeDrain(first *message, messages []message, signalled, ended time.Time) 
 	last := signalled
 	for _, m := range messages {
 		switch {
-		case m.shutdown && (m.InstanceID != first.InstanceID || cmp.Or(m.Group, "default") != first.Group):
+		case m.kind == shutdown && (m.InstanceID != first.InstanceID || m.Group != first.Group):
 			return errors.New("the notification has another instance_id or group than the heartbeats")
-		case m.shutdown && m.Incarnation != first.Incarnation:
+		case m.kind == shutdown && m.Incarnation != first.Incarnation:
 			return errors.New("the notification has another incarnation than the heartbeats")
 		case announced.IsZero() && m.at.Sub(signalled) > Timeout:
 			return fmt.Errorf("it sent no notification within %s of SIGTERM. Announce the drain before it", Timeout)
 		case m.at.Sub(last) > Timeout:
 			return fmt.Errorf("it sent nothing for %s of its drain. Keep sending heartbeats", Timeout)
-		case !m.shutdown && !finished.IsZero() && m.at.Sub(finished) > inTransit &&
+		case m.kind == heartbeat && !finished.IsZero() && m.at.Sub(finished) > inTransit &&
 			len(m.Subscriptions)+len(m.Pending) > 0:
 			return errors.New(`it reported work after "finished": true. Send that last`)
 		}
 		last = m.at
-		if m.shutdown {
+		if m.kind == shutdown {
 			announced = m.at
 		}
 		if m.Finished {

@@ -16,7 +16,7 @@ func TestJudgeDrain(t *testing.T) {
 	}
 	notice := func(second int, finished bool, change ...func(*message)) message {
 		m := beat(second)
-		m.shutdown, m.Finished = true, finished
+		m.kind, m.Finished = shutdown, finished
 		for _, f := range change {
 			f(&m)
 		}

@@ -2,18 +2,32 @@ package workercheck
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 )
 
-// message is a heartbeat or a shutdown notification of the program.
+type kind int
+
+const (
+	heartbeat kind = iota
+	shutdown
+	acquire
+	renew
+	release
+	otherCall
+)
+
+// message is a request of the program.
 type message struct {
 	Group         string   `json:"group"`
 	InstanceID    string   `json:"instance_id"`
@@ -22,11 +36,19 @@ type message struct {
 	Pending       []string `json:"pending"`
 	CanServe      []string `json:"can_serve"`
 	Finished      bool     `json:"finished"`
+	TTLSeconds    float64  `json:"ttl_seconds"`
 
-	shutdown bool
-	at       time.Time
-	fault    fault
-	// status is 0 until the service has answered.
+	kind     kind
+	held     bool
+	election string
+	// replica is the index of the URL that it used, connection the address that it came from.
+	replica    int
+	connection string
+	at         time.Time
+	// fault is what the proxy did to it, and hit when.
+	fault fault
+	hit   time.Time
+	// status is 0 until the service's answer has been forwarded.
 	status int
 	answer []byte
 }
@@ -35,30 +57,104 @@ func (m *message) runs(sub string) bool {
 	return slices.Contains(m.Subscriptions, sub) || slices.Contains(m.Pending, sub)
 }
 
+// vital reports whether the program's work depends on the answers to such messages.
+func (m *message) vital() bool { return m.kind == heartbeat || m.kind == acquire || m.kind == renew }
+
+func readMessage(r *http.Request) *message {
+	m := &message{kind: otherCall, connection: r.RemoteAddr}
+	body, _ := io.ReadAll(r.Body) // the service refuses what is cut or malformed, and the check shows its answer
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	_ = json.Unmarshal(body, m)
+	m.Group = cmp.Or(r.URL.Query().Get("group"), m.Group, "default")
+	switch rest, inElection := strings.CutPrefix(r.URL.Path, "/v1/elections/"); {
+	case strings.HasPrefix(r.URL.Path, "/v1/heartbeats"):
+		m.kind = heartbeat
+		m.held = path.Base(r.URL.Path) == "held"
+	case r.URL.Path == "/v1/shutdowns":
+		m.kind = shutdown
+	case inElection && r.Method == http.MethodPost:
+		verbs := map[string]kind{"acquire": acquire, "renew": renew, "release": release}
+		m.kind = cmp.Or(verbs[path.Base(rest)], otherCall)
+		m.election = strings.TrimSuffix(rest, "/"+path.Base(rest))
+	}
+	return m
+}
+
 type fault int
 
 const (
 	noFault fault = iota
-	// loseAnswer and repeatAnswer hit one heartbeat, unavailable all requests.
+	// These hit one heartbeat, or one attempt to lead.
 	loseAnswer
 	repeatAnswer
+	loseWin
+	// These hit every new request.
 	unavailable
+	foreign
+	foreignSuccess
+	late
+	// hanging hits the new requests of one replica: the next one that the program uses.
+	hanging
+	// These hit open requests too. silent withholds the answers, and cut closes the connections.
+	silent
+	cut
 )
 
+// lateBy is the delay of a late answer. It is below the timeout of a request.
+const lateBy = 700 * time.Millisecond
+
+type page struct {
+	status     int
+	kind, body string
+}
+
+// foreignPages are what proxies, gateways and other services answer in place of coordsvc. The last is a success.
+func foreignPages() []page {
+	return []page{
+		{http.StatusNotFound, "text/plain", "404 page not found"},
+		{http.StatusForbidden, "application/problem+json", `{"type": "about:blank", "title": "Forbidden"}`},
+		{http.StatusOK, "text/html", "<html>Down for maintenance</html>"},
+		{http.StatusOK, "application/json", `{"status": "ok"}`},
+	}
+}
+
+// proxy stands for all replicas of one service.
 type proxy struct {
-	service *url.URL
+	service   *url.URL
+	transport *http.Transport
 
 	mu       sync.Mutex
 	messages []*message
 	fault    fault
+	// repeated is the answer of repeatAnswer, and hung the replica of hanging.
 	repeated []byte
+	hung     int
+	pages    int
+	open     map[*message]context.CancelFunc
 }
 
-func (p *proxy) set(f fault, repeated []byte) {
+func (p *proxy) set(f fault) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.fault = f
-	p.repeated = repeated
+	p.hung = -1
+	if f == cut {
+		for m, cancel := range p.open {
+			m.suffer(cut)
+			cancel()
+		}
+	}
+}
+
+func (p *proxy) edit(change func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change()
+}
+
+func (m *message) suffer(f fault) {
+	m.fault = f
+	m.hit = time.Now()
 }
 
 // since copies the messages that arrived after an instant.
@@ -73,62 +169,94 @@ func (p *proxy) since(t time.Time) (list []message) {
 	return list
 }
 
-// admit records a request if it is a message, and decides its fault.
-func (p *proxy) admit(r *http.Request) (m *message, repeated []byte) {
-	m = &message{shutdown: r.URL.Path == "/v1/shutdowns"}
-	heartbeat := strings.HasPrefix(r.URL.Path, "/v1/heartbeats")
-	if heartbeat || m.shutdown {
-		body, _ := io.ReadAll(r.Body) // the service refuses what is cut or malformed, and the check shows its answer
-		_ = json.Unmarshal(body, m)
-		r.Body = io.NopCloser(bytes.NewReader(body))
-	}
+// admit records a request, and decides its fault. It returns the page if the proxy answers by itself.
+func (p *proxy) admit(m *message, cancel context.CancelFunc) (fault, page) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	m.at = time.Now()
-	if heartbeat || m.shutdown {
-		p.messages = append(p.messages, m)
+	p.messages = append(p.messages, m)
+	p.open[m] = cancel
+	if p.fault == hanging && p.hung < 0 {
+		p.hung = m.replica
 	}
-	if p.fault == unavailable {
-		m.fault = unavailable
-	} else if heartbeat {
-		m.fault = p.fault
+	switch f := p.fault; {
+	case f == loseWin && m.kind == acquire, (f == loseAnswer || f == repeatAnswer) && m.kind == heartbeat:
+		m.suffer(f)
 		p.fault = noFault
+	case f == hanging && m.replica != p.hung:
+	case f >= unavailable:
+		m.suffer(f)
 	}
-	return m, p.repeated
-}
-
-// ServeHTTP implements http.Handler.
-func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	m, repeated := p.admit(r)
-	switch m.fault {
+	pages := foreignPages()
+	switch m.fault { //nolint:exhaustive // the others have no page
 	case unavailable:
-		http.Error(w, "no replica is available", http.StatusServiceUnavailable)
+		return m.fault, page{http.StatusServiceUnavailable, "text/plain", "no replica is available"}
 	case repeatAnswer:
-		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(repeated) //nolint:gosec // the service's own JSON, for the program
-	case noFault, loseAnswer:
-		forward := httputil.ReverseProxy{
-			Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(p.service) },
-			ModifyResponse: func(resp *http.Response) error { return p.record(m, resp) },
-			ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
-				w.WriteHeader(http.StatusBadGateway)
-			},
+		return m.fault, page{http.StatusOK, "application/json", string(p.repeated)}
+	case foreignSuccess:
+		return m.fault, pages[len(pages)-1]
+	case foreign:
+		p.pages++
+		return m.fault, pages[(p.pages-1)%len(pages)]
+	}
+	return m.fault, page{}
+}
+
+// replica returns the handler of one URL.
+func (p *proxy) replica(index int) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		m := readMessage(r)
+		m.replica = index
+		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
+		defer p.edit(func() { delete(p.open, m) })
+		switch f, own := p.admit(m, cancel); {
+		case own.status != 0:
+			w.Header().Set("Content-Type", own.kind)
+			w.WriteHeader(own.status)
+			_, _ = io.WriteString(w, own.body) // the program may have gone
+		case f == hanging || f == silent:
+			<-ctx.Done()
+			panic(http.ErrAbortHandler)
+		case f == cut:
+			panic(http.ErrAbortHandler)
+		default:
+			forward := httputil.ReverseProxy{
+				Transport:      p.transport,
+				Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(p.service) },
+				ModifyResponse: func(resp *http.Response) error { return p.record(ctx, m, resp) },
+				ErrorHandler:   func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
+			}
+			forward.ServeHTTP(w, r.WithContext(ctx))
 		}
-		forward.ServeHTTP(w, r)
 	}
 }
 
-func (p *proxy) record(m *message, resp *http.Response) error {
+// record keeps the service's answer, unless a fault withholds it.
+func (p *proxy) record(ctx context.Context, m *message, resp *http.Response) error {
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(resp.Body)
-	if m.fault == loseAnswer {
-		<-resp.Request.Context().Done()
-		return resp.Request.Context().Err()
+	var f fault
+	p.edit(func() {
+		if p.fault == silent {
+			m.suffer(silent)
+		}
+		f = m.fault
+	})
+	switch f { //nolint:exhaustive // the others never reach the service
+	case loseAnswer, loseWin, silent, cut:
+		<-ctx.Done()
+		return ctx.Err()
+	case late:
+		select {
+		case <-time.After(lateBy):
+		case <-ctx.Done():
+		}
 	}
 	resp.Body = io.NopCloser(bytes.NewReader(answer))
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	m.status = resp.StatusCode
-	m.answer = answer
+	p.edit(func() {
+		m.status = resp.StatusCode
+		m.answer = answer
+	})
 	return err
 }

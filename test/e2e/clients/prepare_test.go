@@ -42,14 +42,15 @@ var (
 		npx openapi-typescript "$ROOT/openapi.yaml" --default-non-nullable false --output coordsvc.d.ts
 		npx tsc`}
 	typeScriptPackage = &preparation{script: `
-		cp -R "$ROOT"/clients/typescript/{src,test,package.json,package-lock.json,tsconfig.json,README.md} .
+		cp -R "$ROOT"/clients/typescript/{src,test,package.json,package-lock.json,tsconfig*.json,README.md} .
 		ln -s "$ROOT/bin/node/node_modules" .
 		npm run pretest`}
 	javaGuide = &preparation{script: `
 		cp "$ROOT"/test/e2e/clients/java/* "$ROOT"/deploy/examples/java/* .
 		javac -cp .:` + jackson + ` Handover.java`}
 	goWorker = &preparation{script: `
-		go -C "$ROOT" build -buildvcs=false -o "$PWD/worker" ./test/e2e/clients/testdata/goworker`}
+		go -C "$ROOT" build -buildvcs=false -o "$PWD/worker" ./test/e2e/clients/testdata/goworker
+		go -C "$ROOT" build -buildvcs=false -o "$PWD/stories" ./test/e2e/clients/testdata/stories/goworker`}
 )
 
 // prepared is the directory above those of the preparations.

@@ -5,6 +5,7 @@ package clients_test
 import (
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,25 +14,33 @@ import (
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-// workerCheck makes the test parallel, so the checks wait until the handovers are measured.
-func workerCheck(t *testing.T, worker ...string) (report string, code int) {
+func workerCheck(t *testing.T, flags, worker []string) (report string, code int) {
 	t.Helper()
-	t.Parallel()
-	cmd := exec.CommandContext(t.Context(), program.Current(t), append([]string{"worker-check", "--"}, worker...)...)
+	args := slices.Concat([]string{"worker-check"}, flags, []string{"--"}, worker)
+	cmd := exec.CommandContext(t.Context(), program.Current(t), args...)
 	cmd.Stderr = t.Output()
 	out, _ := cmd.Output() // the code tells
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
+// basicCheck makes the test parallel, so the checks wait until the handovers are measured.
+func basicCheck(t *testing.T, worker ...string) (report string, code int) {
+	t.Helper()
+	t.Parallel()
+	return workerCheck(t, []string{"--story", "lost answer,outage,drain,restart,loss"}, worker)
+}
+
 func passesWorkerCheck(t *testing.T, worker ...string) {
 	t.Helper()
-	report, code := workerCheck(t, worker...)
+	report, code := basicCheck(t, worker...)
 	assert.Equal(t, "ok    start\nok    lost answer\nok    outage\nok    drain\nok    restart\nok    loss\n", report)
 	assert.Zero(t, code)
 }
 
-func TestWorkerCheckPassesTheAgentAndSoTheGoClientWithHandlers(t *testing.T) {
-	passesWorkerCheck(t, program.Current(t), "agent", "--each", "bot-{0..3}", "--", "sleep", "600")
+func TestWorkerCheckPassesAWorkerOfWhichOnlyOneCopyCanRun(t *testing.T) {
+	program.Need(t, "flock")
+	lock := t.TempDir() + "/lock"
+	passesWorkerCheck(t, "flock", "--nonblock", "--no-fork", lock, goWorker.path(t, "stories"), "reporting")
 }
 
 func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
@@ -48,7 +57,7 @@ func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 	} {
 		t.Run(mistakes, func(t *testing.T) {
 			args := append([]string{program.SystemPython(t), "testdata/careless.py"}, strings.Fields(mistakes)...)
-			report, code := workerCheck(t, args...)
+			report, code := basicCheck(t, args...)
 			assert.Equal(t, 1, code)
 			for _, line := range want {
 				assert.Contains(t, report, "FAIL  "+line)

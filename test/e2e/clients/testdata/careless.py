@@ -33,7 +33,7 @@ while True:
     try:
         reply = post("/v1/heartbeats", state)
     except OSError:
-        time.sleep(0.005 if "no-backoff" in wrong else 0.5)
+        time.sleep(0 if "no-backoff" in wrong else 0.5)
         continue
     if "refused-later" in wrong:
         state["timestamp"] = "yesterday"

@@ -1,0 +1,105 @@
+package workercheck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+)
+
+// succession is how soon after a release the next candidate must lead.
+const succession = time.Second
+
+func isLease(m *message) bool { return m.kind == acquire || m.kind == renew }
+
+func answeredLease(m *message) bool { return isLease(m) && m.status != 0 }
+
+// standby lets the program wait for another leader, through a proxy's pages, and then releases the election.
+func (s *scene) standby(ctx context.Context) error {
+	candidacy := s.program.candidacy
+	rival := s.post(ctx, electionPath(candidacy, "/acquire"), object{"identity": "worker-check", "ttl_seconds": 600})
+	if err := s.launch(ctx, startWithin, answeredLease); err != nil {
+		return err
+	}
+	if err := s.until(ctx, time.Now().Add(secondLook)); err != nil {
+		return skipError("it does not wait for another leader")
+	}
+	s.proxy.set(cut) // ends its waiting request
+	s.proxy.set(foreign)
+	err := s.until(ctx, time.Now().Add(outage))
+	s.proxy.set(noFault)
+	if err == nil {
+		_, err = s.awaitMessage(ctx, time.Now(), max(s.program.lease(), Timeout), answeredLease)
+	}
+	if err == nil {
+		err = s.until(ctx, time.Now().Add(succession/2))
+	}
+	if err != nil {
+		return fmt.Errorf("%w after a proxy's pages. Treat them as an outage", err)
+	}
+	if w, runs := s.process.runningAt(time.Now()); runs {
+		return fmt.Errorf("it runs %q although another candidate leads", w.name)
+	}
+	released := time.Now()
+	s.post(ctx, electionPath(candidacy, "/release"), object{"identity": "worker-check", "epoch": rival.Epoch})
+	attempt, err := s.awaitMessage(ctx, released, succession+lineLag, isLease)
+	if err != nil || attempt.at.Sub(released) > succession {
+		return fmt.Errorf("it did not try to lead within %s of a release. Wait with GET /v1/elections/NAME?wait=&version=", succession)
+	}
+	return s.awaitWork(ctx, &s.program)
+}
+
+// lostWin loses the answer with which the program wins.
+func (s *scene) lostWin(ctx context.Context) error {
+	s.proxy.set(loseWin)
+	if err := s.launch(ctx, startWithin, isLease); err != nil {
+		return err
+	}
+	if _, err := s.awaitMessage(ctx, s.first.at, s.program.lease()/2+outage, answeredLease); err != nil {
+		return fmt.Errorf("it did not repeat an attempt without an answer: %w. It may have won, so repeat it soon", err)
+	}
+	return s.awaitWork(ctx, &s.program)
+}
+
+func (s *scene) lostLease(ctx context.Context) error {
+	if err := s.begin(ctx); err != nil {
+		return err
+	}
+	if _, err := s.inflict(ctx, foreignSuccess, isLease); err != nil {
+		return fmt.Errorf("it did not renew its lease: %w", err)
+	}
+	expiry := s.newest(answeredLease).at.Add(s.program.lease())
+	ended := s.until(ctx, expiry)
+	if w, runs := s.process.runningAt(expiry); runs && ended == nil {
+		return fmt.Errorf("%q still ran when its lease ended. Count the lease from the last request that coordsvc answered", w.name)
+	}
+	if errors.Is(ended, errEnded) { // a program may leave its restart to a supervisor
+		return nil
+	}
+	s.proxy.set(noFault)
+	return s.awaitWork(ctx, &s.program)
+}
+
+func (s *scene) slowLeader(ctx context.Context) error {
+	s.stopTakes = (s.program.lease()/3 + slowly).Truncate(time.Second)
+	if err := s.begin(ctx); err != nil {
+		return err
+	}
+	signalled := time.Now()
+	_ = s.process.cmd.Process.Signal(syscall.SIGTERM) // if it has ended, it has released nothing
+	if err := s.awaitExit(ctx, drainWithin); err != nil {
+		return fmt.Errorf("it did not end after SIGTERM: %w", err)
+	}
+	released, found := s.find(signalled, func(m *message) bool { return m.kind == release })
+	if !found {
+		return errors.New("it ended without a release, so the next leader waits for the lease")
+	}
+	if err := s.stoppedBy(released.at, "", "the release. Release when the work has ended"); err != nil {
+		return err
+	}
+	if gap := released.at.Sub(s.newest(answeredLease).at); gap > s.program.lease()/3+time.Second {
+		return fmt.Errorf("it did not renew its lease for %s while it stopped. Renew until the work has ended", gap.Round(time.Second))
+	}
+	return nil
+}

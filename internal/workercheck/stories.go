@@ -1,0 +1,99 @@
+package workercheck
+
+import (
+	"context"
+	"time"
+)
+
+// The heartbeat timeouts of the scenes. Timeout leaves room for a request that times out after 2 s.
+const (
+	Timeout = 6 * time.Second
+	// defaultTimeout is the service's default, for stories about the times that the manual promises.
+	defaultTimeout = 15 * time.Second
+	// shortestTimeout is the shortest with which one hanging replica must do no harm.
+	shortestTimeout = 5 * time.Second
+)
+
+type story struct {
+	name string
+	// basic stories fail the check. The others only warn, unless the check is strict.
+	basic   bool
+	timeout time.Duration
+	needs   []need
+	run     func(*scene, context.Context) error
+}
+
+// need returns why a story does not apply to a program, or "".
+type need func(*profile) string
+
+func unless(reason string, has func(*profile) bool) need {
+	return func(p *profile) string {
+		if has(p) {
+			return ""
+		}
+		return reason
+	}
+}
+
+// stories returns all stories, in the order of the report. The first one finds out what the program uses.
+func stories() []story {
+	beats := unless("it sends no heartbeats", func(p *profile) bool { return p.beats != nil })
+	holds := unless("it sends no held heartbeats", func(p *profile) bool { return p.beats != nil && p.beats.held })
+	placed := unless("it sends no can_serve", (*profile).placed)
+	elects := unless("it stands in no election", func(p *profile) bool { return p.candidacy != nil })
+	stops := unless("it has no placed work and no election",
+		func(p *profile) bool { return p.placed() || p.candidacy != nil })
+	brief := unless("its lease is over 30 s", func(p *profile) bool { return p.lease() <= 30*time.Second })
+	prints := unless("it does not print when its work starts", func(p *profile) bool { return p.prints })
+	return []story{
+		{"start", true, Timeout, nil, (*scene).start},
+		{"lost answer", true, Timeout, []need{beats}, (*scene).lostAnswer},
+		{"outage", true, Timeout, []need{beats}, (*scene).outage},
+		{"drain", true, Timeout, []need{beats}, (*scene).drain},
+		{"restart", true, Timeout, []need{beats}, (*scene).restart},
+		{"loss", true, Timeout, []need{beats}, (*scene).loss},
+		{"directive", false, Timeout, []need{beats}, (*scene).directive},
+		{"late answers", false, Timeout, []need{brief}, (*scene).lateAnswers},
+		{"foreign answers", false, Timeout, []need{brief}, (*scene).foreignAnswers},
+		{"hanging replica", false, shortestTimeout, []need{brief}, (*scene).hangingReplica},
+		{"hanging replica and stop", false, shortestTimeout, []need{placed}, (*scene).hangingReplicaAndStop},
+		{"short cut", false, defaultTimeout, []need{holds}, (*scene).shortCut},
+		{"long outage", false, defaultTimeout, []need{stops, brief}, (*scene).longOutage},
+		{"cut off and continue", false, Timeout, []need{placed}, (*scene).cutOffAndContinue},
+		{"cut off and stop", false, Timeout, []need{placed}, (*scene).cutOffAndStop},
+		{"slow stop", false, Timeout, []need{placed, prints}, (*scene).slowStop},
+		{"last worker", false, defaultTimeout, []need{placed}, (*scene).lastWorker},
+		{"same id", false, Timeout, []need{placed, holds}, (*scene).sameID},
+		{"standby", false, Timeout, []need{elects}, (*scene).standby},
+		{"lost win", false, Timeout, []need{elects, brief}, (*scene).lostWin},
+		{"lost lease", false, Timeout, []need{elects, brief, prints}, (*scene).lostLease},
+		{"slow leader", false, Timeout, []need{elects, brief, prints}, (*scene).slowLeader},
+	}
+}
+
+// Names returns the names of all stories.
+func Names() (names []string) {
+	for _, s := range stories() {
+		names = append(names, s.name)
+	}
+	return names
+}
+
+// profile is what a program has shown of itself after its start.
+type profile struct {
+	// beats is its first heartbeat, and candidacy its first attempt to lead. Either may be nil.
+	beats, candidacy *message
+	// prints is true if it prints when its work starts.
+	prints bool
+	// startup is the time from its launch to its first message.
+	startup time.Duration
+}
+
+func (p *profile) placed() bool { return p.beats != nil && p.beats.CanServe != nil }
+
+func (p *profile) lease() time.Duration {
+	if p.candidacy == nil {
+		return 0
+	}
+	return time.Duration(p.candidacy.TTLSeconds * float64(time.Second))
+}
