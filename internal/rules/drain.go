@@ -16,7 +16,7 @@ import (
 //	-----------  -----------  -----------------------------------------------------------  ---------------
 //	(no record)  healthy      a heartbeat arrives                                          peer.joined
 //	healthy      stale        no heartbeat arrives for the group's timeout                 peer.stale
-//	healthy      stale        its long poll disconnects, and it does not reconnect         peer.stale
+//	healthy      stale        its connection breaks, and it does not reconnect in time     peer.stale
 //	(no record)  stale        it claimed a subscription, and sent no heartbeat in time     peer.stale
 //	stale        healthy      a heartbeat arrives                                          peer.recovered
 //	any          draining     a notification begins a new drain: see shutdown.go           peer.draining
