@@ -64,9 +64,22 @@ func (c *Coordinator) HeldHeartbeat(
 			return reply, nil
 		case <-ctx.Done():
 			if c.monitor.Held.Remove(name, h) {
-				c.monitor.NoteBreak(name, hb.Incarnation, reply.ReceivedAt)
+				c.noteBreak(context.WithoutCancel(ctx), hb.Key(), hb.Incarnation, reply.ReceivedAt)
 			}
 			return reply, ctx.Err()
 		}
 	}
+}
+
+// noteBreak handles a long poll whose connection closed. received is when its heartbeat arrived.
+func (c *Coordinator) noteBreak(ctx context.Context, who model.PeerKey, incarnation string, received time.Time) {
+	name := state.PeerName(who)
+	c.monitor.NoteBreak(name, incarnation, received)
+	if c.View().Peers.Get(name).FindReplaced(incarnation) == nil {
+		return
+	}
+	_, _ = do(ctx, c, who.Group, func(d *state.Draft) (struct{}, error) { // if it fails, the heartbeat timeout applies
+		c.rules.NoteReplacedBreak(d, who, incarnation)
+		return struct{}{}, nil
+	})
 }

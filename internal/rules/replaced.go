@@ -27,12 +27,26 @@ func awaitReplaced(d *state.Draft, old, p *state.Peer) {
 	if owned, _ := d.Placements.ListSize(old.Group, old.ID); owned == 0 || !old.Placed() {
 		return
 	}
-	all := slices.DeleteFunc(slices.Clone(p.Replaced), func(r state.Replaced) bool { return d.Now.After(r.Deadline) })
+	all := slices.DeleteFunc(slices.Clone(p.Replaced),
+		func(r state.Replaced) bool { return d.Now.After(deadlineOf(d, &r)) })
 	all = append(all, state.Replaced{
 		Incarnation: old.Incarnation, Revision: d.Number, Deadline: d.Now.Add(answerWithin).UTC(),
 	})
 	// Keep the oldest ones. Later processes cannot have got the subscriptions that still wait.
 	p.Replaced = all[:min(len(all), maxEarlier)]
+}
+
+// deadlineOf allows for an outage of the service, during which the process could not send heartbeats.
+func deadlineOf(d *state.Draft, r *state.Replaced) time.Time { return later(r.Deadline, d.QuietUntil) }
+
+// NoteReplacedBreak records that the connection of a replaced process broke. It has the disconnect timeout to return.
+func (r *Rules) NoteReplacedBreak(d *state.Draft, who model.PeerKey, incarnation string) {
+	within := r.DisconnectTimeout(who.Group)
+	if within > 0 && !d.Workloads.Of(who.Group).StopWhenCutOff {
+		editReplaced(d, who, incarnation, func(replaced *state.Replaced) {
+			replaced.Deadline = earlier(replaced.Deadline, d.Now.Add(within)).UTC()
+		})
+	}
 }
 
 // noteReplacedHeartbeat records how far a replaced process is with stopping.
@@ -71,7 +85,7 @@ func (o *ownership) followReplaced(p *state.Peer, replaced *state.Replaced) {
 	case replaced.Stopped:
 		o.awaitReturn()
 		o.makeFree()
-	case !o.waitsUntil(replaced.Deadline):
+	case !o.waitsUntil(deadlineOf(o.d, replaced)):
 		o.loseOwner(p)
 	case replaced.Stopping && o.Phase != model.PhaseStopping:
 		o.revoke("")

@@ -116,3 +116,46 @@ func TestHandOver_WaitsLongerOnlyForAWorkerWithoutRoom(t *testing.T) {
 		})
 	}
 }
+
+func TestFollowReplaced_AllowsForAnOutageAndABrokenConnection(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		event func(*crew, *model.Heartbeat)
+		after time.Duration
+	}{
+		"an outage of the service": {func(c *crew, _ *model.Heartbeat) {
+			c.draft.QuietUntil = c.now.Add(time.Minute)
+		}, time.Minute},
+		"a broken connection": {func(c *crew, old *model.Heartbeat) {
+			c.rules.Default.DisconnectTimeout = time.Second
+			require.NoError(c.t, c.entry(func(d *state.Draft) error {
+				c.rules.NoteReplacedBreak(d, old.Key(), old.Incarnation)
+				return nil
+			}))
+		}, time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			workers, old := replace(t, true, nil)
+			workers.beat(&old)
+			c.event(workers, &old)
+			workers.wait(c.after - 1)
+			require.Equal(t, old.Incarnation, workers.record("s").Owner.Incarnation)
+			workers.wait(1)
+			assert.NotEqual(t, old.Incarnation, workers.record("s").Owner.Incarnation)
+		})
+	}
+}
+
+func TestServeList_IsEmptyForADrainingWorkerIfPlacementIsOff(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.declare(func(w *model.Workload) { w.WatchOnly = true }, "s")
+	a := c.beating["a"]
+	c.announce(&model.Shutdown{
+		Group: a.Group, InstanceID: "a", Incarnation: a.Incarnation, DrainTimeout: time.Minute, HasDrainTimeout: true,
+	})
+	list := c.rules.ServeList(&c.draft.State, c.now, a.Key(), a.Incarnation)
+	require.NotNil(t, list)
+	assert.Empty(t, list.Grants)
+}

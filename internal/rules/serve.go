@@ -66,10 +66,16 @@ func newOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
 func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incarnation string) *model.ServeList {
 	w := s.Workloads.Of(who.Group)
 	p := s.Peers.Get(state.Name(who.Group, who.InstanceID))
-	if w.WatchOnly || p == nil {
+	if p == nil {
 		return nil
 	}
 	list := &model.ServeList{Revision: s.NewestEntry(), StopWhenCutOff: w.StopWhenCutOff}
+	if w.WatchOnly {
+		if p.Drain != nil && !p.Drain.Unconfirmed && p.Drain.Incarnation == incarnation {
+			return list // the worker is leaving, and must not wait for a successor
+		}
+		return nil
+	}
 	if !p.Placed() || p.Incarnation != incarnation {
 		return list
 	}

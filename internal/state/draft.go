@@ -41,7 +41,7 @@ type Draft struct {
 	// Now is the time of the ledger entry. The rules read no other clock.
 	Now time.Time
 	// QuietUntil is the end of a grace period that follows a failover, or a freeze of the service's process. Until
-	// then, the rules emit no subscription.unserved event.
+	// then, the rules emit no subscription.unserved event, and keep waiting for replaced processes.
 	QuietUntil time.Time
 	// Epoch is the epoch of the leader that writes the ledger entry.
 	Epoch uint64

@@ -15,7 +15,8 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	old := d.Peers.Get(name)
 	put(d, &d.Peers.Table, name, p)
 	d.writtenPeers = append(d.writtenPeers, name)
-	if old != nil && p != nil && old.Incarnation != p.Incarnation { // the old process must learn that it was replaced
+	// A process that was replaced, or has begun to drain, may have to stop its work.
+	if old != nil && p != nil && (old.Incarnation != p.Incarnation || old.Drains != p.Drains) {
 		d.changedReplies = append(d.changedReplies, name)
 	}
 	old, p = narrowToResolved(old, p)
