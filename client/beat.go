@@ -138,7 +138,7 @@ func (b *beater) next() func(context.Context) exchange {
 	b.open = true
 	b.seen = ""
 	b.changed = false
-	b.timer.Reset(b.overdue())
+	b.timer.Reset(b.beforeDeadlines(b.overdue()))
 	return func(ctx context.Context) exchange {
 		if b.held {
 			x.reply, x.err = b.w.sendHeld(ctx, m, x.seen, hold)
@@ -243,11 +243,19 @@ func (b *beater) failed(x exchange, isNewest bool) {
 	}
 	b.retry.MaxInterval = b.interval
 	wait := min(max(b.retry.NextBackOff(), retryAfter(x.err)), b.interval)
-	wait = beforeDeadline(wait, b.w.staleAt())
+	b.timer.Reset(b.beforeDeadlines(wait))
+}
+
+// beforeDeadlines shortens the wait for the next heartbeat during an outage. A request that gets lost must not hold up
+// the next one either.
+func (b *beater) beforeDeadlines(wait time.Duration) time.Duration {
+	if b.failingSince.IsZero() {
+		return wait
+	}
 	if b.held {
 		wait = beforeDeadline(wait, b.failingSince.Add(b.disconnect))
 	}
-	b.timer.Reset(wait)
+	return beforeDeadline(wait, b.w.staleAt())
 }
 
 // checkID gives the worker a new id if another process has taken its default one. Under the old id, it first reports

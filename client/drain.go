@@ -160,7 +160,11 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	} else if len(d.Metadata) > 0 {
 		body.Metadata = new(json.RawMessage(text))
 	}
-	_, err := ask[rest.ShutdownReply](ctx, w.replicas,
+	limit := w.opts.RequestTimeout
+	if ended {
+		limit = w.farewellLimit()
+	}
+	_, err := askWithin[rest.ShutdownReply](ctx, w.replicas, limit,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.PostShutdown(ctx, body)
 		})
@@ -168,6 +172,11 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 		w.edit(func(s *state) { s.acknowledged = &acknowledgedDeparture{ended: ended} })
 	}
 	return err
+}
+
+// farewellLimit is how long one server has for a last message. If one hangs, time is left for the next.
+func (w *Worker) farewellLimit() time.Duration {
+	return min(w.opts.RequestTimeout, w.opts.FarewellTimeout/time.Duration(min(len(w.opts.Servers), 2)))
 }
 
 // acknowledgedDeparture is what was acknowledged of a departure.

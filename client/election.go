@@ -129,11 +129,20 @@ type leadRun struct {
 
 // run stands for election until the candidacy ends.
 func (e *Election) run(ctx context.Context) {
-	giveUp := time.Now().Add(e.c.TTL / 2)
+	began := time.Now()
+	giveUp := began.Add(e.c.TTL / 2)
 	retry := retries(time.Second)
 	for ctx.Err() == nil {
+		missed, err := e.missedTerm(ctx, began)
+		if missed {
+			e.noteErr(nil)
+			return
+		}
 		sent := time.Now()
-		attempt, err := e.request(ctx, e.w.opts.RequestTimeout, true)
+		var attempt *rest.ElectionAttempt
+		if err == nil {
+			attempt, err = e.request(ctx, e.w.opts.RequestTimeout, true)
+		}
 		if err != nil {
 			if e.c.Once && (refusalOf(err) != nil || time.Now().After(giveUp)) || !wait(ctx, e.untilRetry(retry, err)) {
 				e.withdraw(err)
@@ -159,6 +168,33 @@ func (e *Election) run(ctx context.Context) {
 	}
 }
 
+// missedTerm reports whether another candidate has led since began, while this one's attempts for Once failed. That
+// term may be over by now, and a new attempt would then run the job again.
+func (e *Election) missedTerm(ctx context.Context, began time.Time) (bool, error) {
+	if !e.c.Once || e.Err() == nil {
+		return false, nil
+	}
+	now, err := e.read(ctx, 0, "")
+	switch {
+	case err != nil && refusalOf(err) == nil:
+		return false, err
+	case now == nil: // the election is new
+		return false, nil
+	case now.CurrentLeader != nil:
+		return *now.CurrentLeader != e.identity, nil
+	}
+	return now.EndedAt != nil && now.EndedAt.After(began), nil
+}
+
+// read returns the election. It waits for up to hold while that has the given version.
+func (e *Election) read(ctx context.Context, hold time.Duration, version string) (*rest.Election, error) {
+	return askAndWait[rest.Election](ctx, e.w.replicas, hold,
+		func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error) {
+			return at.GetElection(ctx, e.c.Name,
+				&rest.GetElectionParams{Group: &e.w.opts.Group, Wait: waitFor(hold, waits), Version: &version})
+		})
+}
+
 // untilRetry returns the wait after an attempt to begin a term has failed.
 func (e *Election) untilRetry(retry *backoff.ExponentialBackOff, err error) time.Duration {
 	if refusalOf(err) != nil {
@@ -171,11 +207,7 @@ func (e *Election) untilRetry(retry *backoff.ExponentialBackOff, err error) time
 func (e *Election) awaitChange(ctx context.Context, version string) {
 	began := time.Now()
 	hold := min(e.c.TTL/3, longestWait)
-	now, err := askAndWait[rest.Election](ctx, e.w.replicas, hold,
-		func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error) {
-			return at.GetElection(ctx, e.c.Name,
-				&rest.GetElectionParams{Group: &e.w.opts.Group, Wait: waitFor(hold, waits), Version: &version})
-		})
+	now, err := e.read(ctx, hold, version)
 	if err != nil || now.Version == version { // an early answer must not cause a busy loop
 		wait(ctx, time.Until(began.Add(min(hold, time.Second/2))))
 	}
@@ -229,10 +261,14 @@ func (e *Election) request(ctx context.Context, limit time.Duration, starting bo
 	if err != nil && ctx.Err() == nil && (e.Err() == nil || refusalOf(err) != nil) {
 		e.w.opts.Logger.Warn("election request failed", "election", e.c.Name, "error", err)
 	}
+	e.noteErr(err)
+	return attempt, err
+}
+
+func (e *Election) noteErr(err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.err = err
-	return attempt, err
 }
 
 // lead calls Lead on a goroutine of its own.
@@ -269,10 +305,11 @@ func (e *Election) withdraw(failure error) {
 func (e *Election) release(epoch int64) {
 	ctx, cancel := context.WithTimeout(context.Background(), e.w.opts.FarewellTimeout)
 	defer cancel()
-	_, err := ask[rest.Election](ctx, e.w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
-		return at.ReleaseElection(ctx, e.c.Name, &rest.ReleaseElectionParams{Group: &e.w.opts.Group},
-			rest.ReleaseElectionJSONRequestBody{Identity: e.identity, Epoch: epoch})
-	})
+	_, err := askWithin[rest.Election](ctx, e.w.replicas, e.w.farewellLimit(),
+		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
+			return at.ReleaseElection(ctx, e.c.Name, &rest.ReleaseElectionParams{Group: &e.w.opts.Group},
+				rest.ReleaseElectionJSONRequestBody{Identity: e.identity, Epoch: epoch})
+		})
 	if err != nil && epoch != 0 {
 		e.w.opts.Logger.Warn("election not released; it ends with its lease", "election", e.c.Name, "error", err)
 	}

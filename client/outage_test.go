@@ -76,6 +76,27 @@ func TestCampaign_OnceRetriesForHalfOfTheLeaseAndThenWithdraws(t *testing.T) {
 	}
 }
 
+func TestCampaign_OnceDoesNotRepeatAJobThatRanDuringItsOutage(t *testing.T) {
+	for ended, attempts := range map[time.Duration]int{3 * time.Second: 0, -time.Second: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			n, u, endedAt := newNetwork(), &urn{}, time.Now().Add(ended)
+			w, _ := n.worker(t, client.Options{JoinLater: true}, "a")
+			e, err := w.Campaign(client.Candidacy{Name: "e", Once: true, Lead: func(context.Context, int64) {}})
+			require.NoError(t, err)
+			pass(6 * time.Second)
+			n.set("a", func(r request) (int, any) {
+				if r.method == http.MethodGet {
+					return http.StatusOK, object{"state": "expired", "ended_at": endedAt}
+				}
+				return u.answer(r)
+			})
+			<-e.Done()
+			require.NoError(t, e.Err())
+			assert.Equal(t, attempts, u.epoch)
+		})
+	}
+}
+
 func TestBeat_NumbersOutOfRangeDoNotStopHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")

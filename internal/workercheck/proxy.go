@@ -100,6 +100,9 @@ const (
 	cut
 )
 
+// refusedFor is how long a cut refuses new requests. After that, it loses them.
+const refusedFor = 1200 * time.Millisecond
+
 // lateBy is the delay of a late answer. It is below the timeout of a request.
 const lateBy = 700 * time.Millisecond
 
@@ -126,6 +129,7 @@ type proxy struct {
 	mu       sync.Mutex
 	messages []*message
 	fault    fault
+	began    time.Time
 	// repeated is the answer of repeatAnswer, and hung the replica of hanging.
 	repeated []byte
 	hung     int
@@ -138,6 +142,7 @@ func (p *proxy) set(f fault) {
 	defer p.mu.Unlock()
 	p.fault = f
 	p.hung = -1
+	p.began = time.Now()
 	if f == cut {
 		for m, cancel := range p.open {
 			m.suffer(cut)
@@ -184,6 +189,8 @@ func (p *proxy) admit(m *message, cancel context.CancelFunc) (fault, page) {
 		m.suffer(f)
 		p.fault = noFault
 	case f == hanging && m.replica != p.hung:
+	case f == cut && time.Since(p.began) > refusedFor:
+		m.suffer(silent)
 	case f >= unavailable:
 		m.suffer(f)
 	}

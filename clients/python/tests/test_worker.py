@@ -1,3 +1,4 @@
+import asyncio
 import contextlib
 import os
 import subprocess
@@ -5,7 +6,7 @@ import threading
 import time
 
 import pytest
-from conftest import BINARY, PACKAGE, Network, Service, eventually, timeout_of
+from conftest import BINARY, PACKAGE, Network, Service, eventually, soon, timeout_of
 
 import coordsvc
 
@@ -117,6 +118,21 @@ def test_worker_uses_tls_and_a_token_from_the_environment(closing, tmp_path, mon
         token_file.write_text("replaced")
         worker.serves = "s"
         eventually(lambda: "401 unauthenticated" in caplog.text)
+
+    async def stand_by():
+        token_file.write_text(token)
+        options = {"url": url, "ca_file": certificate, "token_file": os.fspath(token_file), "ttl": 1}
+        leader, standby = coordsvc.Elector("e", **options), coordsvc.Elector("e", **options)
+        assert await leader.try_acquire()
+        standing = asyncio.create_task(standby.run(lambda _: None))
+        await soon(lambda: standby.current_leader)
+        token_file.write_text("")
+        await soon(lambda: "candidate for e; retrying: 401" in caplog.text)
+        token_file.write_text(token)
+        await leader.release()
+        await standing
+
+    asyncio.run(stand_by())
 
 
 def test_worker_logs_a_refusal_that_comes_after_the_start_and_retries(service, network, caplog):

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Refused, Unreachable } from "./errors.js";
-import { beforeDeadline, clock, type Options, Service } from "./service.js";
+import { beforeDeadline, clock, type Options, Service, TIMEOUT } from "./service.js";
 import { type Handler, isStop, Share } from "./share.js";
 
 export interface ElectorOptions extends Options {
@@ -26,6 +26,7 @@ export class Elector {
   readonly #ttl: number;
   #deadline = 0;
   #running = false;
+  #answered = false;
 
   constructor(
     readonly name: string,
@@ -47,7 +48,7 @@ export class Elector {
    * Calls `lead(term)` in each term of this candidate, until it settles by itself or `signal` is aborted.
    *
    * The token of `term` is the epoch, and its signal is aborted before another candidate can lead. After a lost term,
-   * the candidate stands again. Rejects with the error of `lead`, or with Refused.
+   * the candidate stands again. Rejects with the error of `lead`, or with Refused for a refused first attempt.
    */
   async run(lead: Handler, { signal }: { signal?: AbortSignal } = {}): Promise<void> {
     if (this.#running) throw new TypeError("this Elector is running; create another one");
@@ -68,7 +69,7 @@ export class Elector {
   }
 
   #call(verb: string, body: object, signal?: AbortSignal): Promise<Attempt> {
-    const timeout = Math.min(2, this.#ttl / 3);
+    const timeout = Math.min(verb === "release" ? this.#service.farewellTimeout : TIMEOUT, this.#ttl / 3);
     return this.#service.call(this.#path(`/${verb}`), { identity: this.identity, ...body }, { timeout, signal });
   }
 
@@ -85,6 +86,7 @@ export class Elector {
         const attempt = await this.#call("acquire", { ttl_seconds: this.#ttl, starting: true });
         if (away) this.#service.logger.warn("coordsvc answers again");
         away = false;
+        this.#answered = true;
         signal?.throwIfAborted();
         if (attempt.is_leader) {
           this.#deadline = this.#leaseFrom(sent);
@@ -93,7 +95,8 @@ export class Elector {
           await this.#awaitChange(attempt.version, signal);
         }
       } catch (error) {
-        if (!(error instanceof Unreachable)) throw error;
+        // A refusal after the first answer may pass, as with a new token.
+        if (!(error instanceof Unreachable || (error instanceof Refused && this.#answered))) throw error;
         if (!away) this.#service.logger.warn(`coordsvc does not answer the candidate; retrying: ${error.message}`);
         away = true;
         await sleep(250 + Math.random() * 500, undefined, { signal });
@@ -105,7 +108,10 @@ export class Elector {
     const hold = Math.min(this.#ttl / 3, LONGEST_WAIT);
     const held = `&wait=${hold.toFixed(3)}s&version=${encodeURIComponent(version)}`;
     try {
-      await this.#service.call(this.#path(), undefined, { hold, held, signal });
+      const earliest = clock() + Math.min(hold, 0.5); // an early answer must not cause a busy loop
+      const now = await this.#service.call<Attempt>(this.#path(), undefined, { hold, held, signal });
+      if (now.version === version && clock() < earliest)
+        await sleep((earliest - clock()) * 1000, undefined, { signal });
     } catch (error) {
       if (!(error instanceof Refused && error.status === 404)) throw error; // the service has a new store
     }

@@ -145,8 +145,15 @@ export abstract class Member {
         (error: Error) => now >= this.answeredAt && !this.#ended.signal.aborted && this.#unanswered(now, error),
       )
       .finally(() => this.wake());
-    Object.assign(beat, { seen: "", sent: now, open: true, due: now + overdue });
+    Object.assign(beat, { seen: "", sent: now, open: true, due: now + this.#beforeDeadlines(overdue, now) });
     return beat.due;
+  }
+
+  /** Shortens the wait for the next heartbeat during an outage. A lost request must not hold it up either. */
+  #beforeDeadlines(wait: number, now: number): number {
+    if (this.failures === 0) return wait;
+    const connected = beforeDeadline(wait, this.#beat.failingSince + this.#disconnectTimeout - now);
+    return beforeDeadline(connected, this.answeredAt + this.timeout - now);
   }
 
   async #heartbeat(waiting: { hold?: number; held?: string }): Promise<Reply> {
@@ -215,11 +222,9 @@ export abstract class Member {
       this.onFirst();
     }
     if (sent !== beat.sent) return;
-    let wait = (Math.min(this.#interval, 0.05 * 2 ** this.failures) * (1 + Math.random())) / 2;
-    wait = beforeDeadline(wait, this.answeredAt + this.timeout - now);
-    wait = beforeDeadline(wait, beat.failingSince + this.#disconnectTimeout - now);
+    const wait = (Math.min(this.#interval, 0.05 * 2 ** this.failures) * (1 + Math.random())) / 2;
     beat.open = false;
-    beat.due = now + (this.failures > 1 ? wait : SPACING);
+    beat.due = now + (this.failures > 1 ? this.#beforeDeadlines(wait, now) : SPACING);
   }
 
   #depart(now: number): number {
@@ -240,8 +245,9 @@ export abstract class Member {
       const left = finished ? 0 : Math.max(0, this.leavingSince + this.drain - now);
       const body = { intent: this.intent, drain_timeout_seconds: left, finished, subscriptions: notice.subscriptions };
       Object.assign(notice, { open: true, due: Infinity });
+      const timeout = finished ? this.service.farewellTimeout : undefined;
       void this.service
-        .call("/v1/shutdowns", { ...this.#who, ...body }, { signal: this.#ended.signal })
+        .call("/v1/shutdowns", { ...this.#who, ...body }, { timeout, signal: this.#ended.signal })
         .then(
           () => finished && this.#ended.abort(),
           () => {

@@ -41,6 +41,8 @@ export const clock = (): number => performance.now() / 1000;
 export const beforeDeadline = (wait: number, left: number): number =>
   left <= 0 ? wait : Math.min(wait, Math.max((left * (3 + Math.random())) / 12, 0.1));
 
+export const TIMEOUT = 2;
+
 const PROBLEM_PREFIX = "urn:coordsvc:problem:";
 
 type Answer = Record<string, unknown> | undefined;
@@ -76,11 +78,15 @@ export class Service {
   }
 
   /** POST a body, or GET. */
-  async call<T>(path: string, body?: object, { hold = 0, held = "", timeout = 2, signal }: Call = {}): Promise<T> {
+  async call<T>(
+    path: string,
+    body?: object,
+    { hold = 0, held = "", timeout = TIMEOUT, signal }: Call = {},
+  ): Promise<T> {
     const failures = [];
     for (const replica of this.#replicas) {
       try {
-        const [status, answer] = await this.#request(replica + path + held, body, timeout + hold, signal);
+        const [status, answer] = await this.#request(replica + path + held, body, { hold, timeout, signal });
         if (isResult(status, answer)) {
           this.#replicas = [replica, ...this.#replicas.filter((other) => other !== replica)];
           return answer as T;
@@ -95,6 +101,11 @@ export class Service {
       [hold, held] = [0, ""];
     }
     throw new Unreachable(failures.join("; "));
+  }
+
+  /** How long one replica has for a last message. If one hangs, time must be left for the next. */
+  get farewellTimeout(): number {
+    return this.#replicas.length > 1 ? 0.5 : TIMEOUT;
   }
 
   /** Makes the next call begin at the next replica, because the current one has not answered in time. */
@@ -115,15 +126,17 @@ export class Service {
   async #request(
     url: string,
     body: object | undefined,
-    seconds: number,
-    signal: AbortSignal | undefined,
+    call: Call & { hold: number; timeout: number },
   ): Promise<[number, Answer]> {
-    const options = { method: body ? "POST" : "GET", headers: this.#headers(), ca: this.#ca, signal };
+    const options = { method: body ? "POST" : "GET", headers: this.#headers(), ca: this.#ca, signal: call.signal };
     const request = (url.startsWith("https:") ? https : http).request(url, options);
-    const timer = setTimeout(() => {
-      closeIdleBeside(request.socket);
-      request.destroy(new Error("timed out"));
-    }, seconds * 1000);
+    const timer = setTimeout(
+      () => {
+        closeIdleBeside(request.socket);
+        request.destroy(new Error("timed out"));
+      },
+      (call.timeout + call.hold) * 1000,
+    );
     try {
       const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
         request
@@ -139,8 +152,9 @@ export class Service {
       }
       return [status, answer];
     } catch (error) {
-      if (request.reusedSocket && (error as NodeJS.ErrnoException).code === "ECONNRESET") {
-        return this.#request(url, body, seconds, signal); // the server had closed the idle connection
+      // The server had closed the idle connection. A broken hold must not be hidden.
+      if (request.reusedSocket && !call.hold && (error as NodeJS.ErrnoException).code === "ECONNRESET") {
+        return this.#request(url, body, call);
       }
       throw error;
     } finally {

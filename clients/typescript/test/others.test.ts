@@ -107,6 +107,17 @@ describe("Worker", { concurrency: true }, () => {
     worker.serves = ["s"];
     await eventually(() => options.logger.lines.some((line) => line.includes("401 unauthenticated")));
     await worker.close();
+    writeFileSync(tokenFile, token);
+    const candidate = new Elector("e", { ...options, tokenFile, ttl: 1 });
+    const terms: number[] = [];
+    const standing = candidate.run(async (term) => {
+      if (terms.push(term.token) > 1) return;
+      writeFileSync(tokenFile, "");
+      await aborted(term.signal);
+    });
+    await eventually(() => options.logger.lines.some((line) => line.includes("candidate; retrying: 401")));
+    writeFileSync(tokenFile, token);
+    await standing;
   });
 });
 

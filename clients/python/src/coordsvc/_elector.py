@@ -4,6 +4,7 @@ import contextlib
 import random
 import secrets
 import threading
+import time
 from collections.abc import Awaitable, Callable, Sequence
 from urllib.parse import quote
 
@@ -140,6 +141,7 @@ class Elector:
 
         `term` is a Share whose token is the epoch. A coroutine is cancelled before another candidate can lead, and a
         plain function must return when `term.lost` is set. After a lost term, the candidate stands again.
+        Raises Refused if the service refuses the first attempt.
         """
         if self._running:
             raise RuntimeError("run() is active; create another Elector")
@@ -151,7 +153,7 @@ class Elector:
                     return
         finally:
             self._running = False
-            with contextlib.suppress(Unreachable):
+            with contextlib.suppress(Unreachable, Refused):
                 await self.release()
 
     async def _win(self) -> None:
@@ -165,7 +167,9 @@ class Elector:
                     return
                 away = False
                 await asyncio.wrap_future(in_thread("watch", self._watch))
-            except Unreachable as error:
+            except (Unreachable, Refused) as error:
+                if isinstance(error, Refused) and not self._version:  # a later one may pass, as with a new token
+                    raise
                 if not away:
                     log.warning("coordsvc does not answer the candidate for %s; retrying: %s", self._name, error)
                 away = True
@@ -195,7 +199,8 @@ class Elector:
 
     def _call(self, verb: str, body: Json) -> Json:
         path = f"{self._path}/{verb}{self._query}"
-        return self._service.call(path, {"identity": self._identity, **body}, timeout=min(TIMEOUT, self._ttl / 3))
+        timeout = self._service.farewell_timeout if verb == "release" else TIMEOUT
+        return self._service.call(path, {"identity": self._identity, **body}, timeout=min(timeout, self._ttl / 3))
 
     async def _acquire(self, starting: bool) -> bool:
         """Return whether it leads afterwards."""
@@ -209,8 +214,10 @@ class Elector:
     def _watch(self) -> None:
         hold = min(self._ttl / 3, LONGEST_WAIT)
         held = f"&wait={hold:.3f}s&version={quote(self._version)}"
+        began = clock()
         try:
-            self._service.call(self._path + self._query, hold=hold, held=held)
+            if self._service.call(self._path + self._query, hold=hold, held=held).get("version") == self._version:
+                time.sleep(max(0.0, began + min(hold, 0.5) - clock()))  # an early answer must not cause a busy loop
         except Refused as refused:
             if refused.status != 404:
                 raise

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from urllib.parse import quote
 
 from ._errors import Refused
-from ._service import Json, Service, before_deadline, default_instance_id
+from ._service import TIMEOUT, Json, Service, before_deadline, default_instance_id
 from ._threads import clock, in_thread
 
 log = logging.getLogger("coordsvc")
@@ -152,8 +152,15 @@ class Member(ABC):
         self._seen = ""
         self._sent = now
         self._open = True
-        self._beat_due = now + overdue
+        self._beat_due = now + self._before_deadlines(overdue, now)
         return self._beat_due
+
+    def _before_deadlines(self, wait: float, now: float) -> float:
+        """Shorten the wait for the next heartbeat during an outage. A lost request must not hold it up either."""
+        if self.failures == 0:
+            return wait
+        wait = before_deadline(wait, self._failing_since + self._disconnect_timeout - now)
+        return before_deadline(wait, self.answered_at + self.timeout - now)
 
     def _heartbeat(self, body: Json, seen: str, hold: float) -> Json:
         try:
@@ -225,9 +232,7 @@ class Member(ABC):
                 self.first_answer.set_result(None)
         if newest:
             wait = min(self._interval, 0.05 * 2 ** min(self.failures, 10)) * random.uniform(0.5, 1)
-            wait = before_deadline(wait, self.answered_at + self.timeout - now)
-            wait = before_deadline(wait, self._failing_since + self._disconnect_timeout - now)
-            self._beat_due = now + (wait if self.failures > 1 else SPACING)
+            self._beat_due = now + (self._before_deadlines(wait, now) if self.failures > 1 else SPACING)
 
     def _depart(self, now: float) -> float:
         if self.leaving_since is None:
@@ -250,7 +255,10 @@ class Member(ABC):
             body = {**self.who, "intent": self.intent, "drain_timeout_seconds": left, "finished": finished}
             body["subscriptions"] = self._left_with
             self._notifying, self._notify_due = True, math.inf
-            self._send(lambda: self.service.call("/v1/shutdowns", body), lambda a: self._notified(finished, a))
+            timeout = self.service.farewell_timeout if finished else TIMEOUT
+            self._send(
+                lambda: self.service.call("/v1/shutdowns", body, timeout=timeout), lambda a: self._notified(finished, a)
+            )
         return min(self._notify_due, self._give_up)
 
     def _notified(self, finished: bool, answer: Answer) -> None:

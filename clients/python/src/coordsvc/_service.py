@@ -79,7 +79,7 @@ class _Replica:
             connection.close()
             if isinstance(error, TimeoutError):  # the idle ones may be as silent, and each would cost a timeout
                 self.close_idle()
-            elif reused:  # the server had closed the idle connection
+            elif reused and not hold:  # the server had closed the idle connection. A broken hold must not be hidden.
                 return self.request(method, path, body, headers, hold, timeout)
             raise
         if connection.sock is not None:
@@ -150,6 +150,11 @@ class Service:
                 replica.close_idle()  # the name may lead to another address by now
             hold, held = 0.0, ""
         raise Unreachable("; ".join(failures))
+
+    @property
+    def farewell_timeout(self) -> float:
+        """How long one replica has for a last message. If one hangs, time must be left for the next."""
+        return 0.5 if len(self._replicas) > 1 else TIMEOUT
 
     def pass_over(self) -> None:
         """Make the next call begin at the next replica, because the current one has not answered in time."""
