@@ -72,23 +72,25 @@ func startChild(o *Options, environ []string) (*child, error) {
 		Path: path, Args: o.Command, Environ: (&exec.Cmd{Env: environ}).Environ(), Recycle: o.Recycle,
 		StopSignal: cmp.Or(o.StopSignal, syscall.SIGTERM), DrainTimeout: o.Worker.DrainTimeout, AfterAgent: afterAgent,
 	}
-	if o.Overstay {
-		spec.DrainTimeout = -1
-	}
+	spec.AfterKeeper = syscall.SIGKILL
 	if !o.Managed() {
+		spec.AfterKeeper = spec.StopSignal
 		spec.AfterAgent = spec.DrainTimeout
+		if o.Overstay {
+			spec.AfterAgent = -1
+		}
 	}
 	program, err := keeper.Start(spec, keeper.Streams{In: o.Stdin, Out: o.Stdout, Err: o.Stderr}, o.Logger)
 	if err != nil {
 		return nil, err
 	}
 	c := &child{program: program, stopSignal: o.StopSignal, exited: make(chan exit, 1)}
-	go func() { c.exited <- c.wait() }()
+	go func() { c.exited <- c.wait(o.terminate) }()
 	return c, nil
 }
 
-func (c *child) wait() exit {
-	end := c.program.Wait()
+func (c *child) wait(terminate func()) exit {
+	end := c.program.Wait(terminate)
 	// systemd and supervisord may signal all processes at once. The agent must see its own signal first, or it would
 	// report a failure.
 	if stops(end.Signal) && c.stoppedWith.Load() == 0 {
@@ -100,8 +102,8 @@ func (c *child) wait() exit {
 // stops reports whether a signal to the agent asks it to leave.
 func stops(s os.Signal) bool { return s == syscall.SIGTERM || s == syscall.SIGINT }
 
-// signal sends SIGKILL, and the signals that ask for a stop, to all of the child's processes. Other signals reach only
-// its process group.
+// signal sends SIGKILL, and the signals that ask for a stop, to the whole child. Other signals reach only its process
+// group.
 func (c *child) signal(s os.Signal) {
 	number, _ := s.(syscall.Signal)
 	switch {

@@ -54,6 +54,9 @@ type Options struct {
 	// Preemption is what is watched for the notice that the machine will be taken away.
 	Preemption preemption.Options
 	Logger     *slog.Logger
+
+	// terminate acts like a first SIGTERM. Run sets it.
+	terminate func()
 }
 
 // DefaultOptions are those of `coordsvc agent`.

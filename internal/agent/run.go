@@ -45,6 +45,8 @@ func Run(ctx context.Context, o Options) (int, error) {
 	if err := o.Validate(); err != nil {
 		return 0, err
 	}
+	ctx, o.terminate = context.WithCancel(ctx)
+	defer o.terminate()
 	if o.Managed() {
 		return runManaged(ctx, o)
 	}
@@ -67,12 +69,9 @@ func Run(ctx context.Context, o Options) (int, error) {
 	// What is wrong with the worker's options is said before there is a child; nothing is sent before there is one.
 	o.Worker.OnDrain = a.drained
 	if o.StopOnLost { // the agent cannot stop a part of the child, so it stops all of it
-		var lose context.CancelFunc
-		ctx, lose = context.WithCancel(ctx)
-		defer lose()
 		o.Worker.OnClaimLost = func(_ context.Context, c client.Claim) {
 			if c.ID == "" { // not a claim that the child made and never began
-				lose()
+				o.terminate()
 			}
 		}
 	}

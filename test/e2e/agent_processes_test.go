@@ -66,21 +66,58 @@ func TestNoProcessOutlivesItsAgent(t *testing.T) {
 	for name, c := range map[string]struct {
 		then   string
 		signal syscall.Signal
+		drain  string
 	}{
-		"the drain timeout ends": {"sleep 300", syscall.SIGTERM},
-		"the agent is killed":    {"sleep 300", syscall.SIGKILL},
-		"the program crashes":    {"exit 3", syscall.SIGWINCH},
+		"the drain timeout ends": {"sleep 300", syscall.SIGTERM, "1s"},
+		"the agent is killed":    {"sleep 300", syscall.SIGKILL, "1s"},
+		"the program crashes":    {"exit 3", syscall.SIGWINCH, "1h"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			program.Need(t, "setsid")
-			w := wrap(t, serve(t, t.TempDir()).url, "a", stubborn+c.then, "--drain-timeout", "1s")
+			w := wrap(t, serve(t, t.TempDir()).url, "a", stubborn+c.then, "--drain-timeout", c.drain)
 			w.awaitLine("up")
 			w.signal(c.signal)
 			code, _ := w.awaitExit()
 			assert.NotZero(t, code)
 		})
 	}
+}
+
+func TestNoProcessOutlivesAKilledKeeper(t *testing.T) {
+	t.Parallel()
+	for name, job := range map[string]string{
+		"alone": `setsid -f sleep 300; echo up; kill -9 $PPID; sleep 300`,
+		"with its agent": `echo up; read -r _ _ _ agent _ < /proc/$PPID/stat; ` +
+			`kill -STOP $agent $PPID; kill -9 $PPID $agent; sleep 300; true`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			program.Need(t, "setsid")
+			w := wrap(t, serve(t, t.TempDir()).url, "a", `trap "" TERM HUP; `+job, "--elect", "chief")
+			w.awaitLine("up")
+			code, _ := w.awaitExit()
+			assert.NotZero(t, code)
+		})
+	}
+}
+
+func TestAForwardingParentDoesNotDoubleTheSignal(t *testing.T) {
+	t.Parallel()
+	program.Need(t, "setsid")
+	const job = `trap "echo signal" TERM; sleep 120 & echo up; wait; sleep 1; kill $!`
+	parent := `setsid sh -c '` + job + `' & trap 'sleep 0.3; kill $!' TERM; wait || wait $!; echo end`
+	w := wrap(t, serve(t, t.TempDir()).url, "a", parent)
+	w.awaitLine("up")
+	w.signal(syscall.SIGTERM)
+	w.awaitExit()
+	assert.Equal(t, []string{"signal", "end"}, []string{<-w.lines, <-w.lines})
+}
+
+func TestAProgramCanMakeItsAgentLeave(t *testing.T) {
+	t.Parallel()
+	w := wrap(t, serve(t, t.TempDir()).url, "a", `trap "echo stopping; exit 0" TERM; sleep 120 & kill $PPID; wait`)
+	w.awaitLine("stopping")
 }
 
 func TestAProgramGetsItsOwnStopSignalAndIsRecycled(t *testing.T) {

@@ -6,5 +6,6 @@
 // subreapers, and there the keeper sees only the program's process group.
 //
 // The agent and the keeper talk over a socket pair, in gob, because arguments need not be UTF-8. If the socket closes,
-// the agent has died, and the keeper stops the program.
+// the agent has died, and the keeper stops the program. If the keeper dies, the agent kills the program. If both die,
+// the kernel signals the program's process group.
 package keeper

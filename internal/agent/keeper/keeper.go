@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"os/signal"
-	"runtime"
 	"strconv"
 	"syscall"
 	"time"
@@ -17,6 +16,11 @@ const (
 	linger = 500 * time.Millisecond
 	// recycleEvery is the least time between two starts of a recycled program.
 	recycleEvery = time.Second
+	// afterCrash is how long the other processes may take to stop after the first has crashed. Meanwhile the work seems
+	// to run.
+	afterCrash = time.Second
+	// search is how often the keeper looks for orphaned processes during a stop, unless the end of a child prompts it.
+	search = time.Second
 	// poll is how often the keeper checks, and kills again, while a program is ending.
 	poll = 20 * time.Millisecond
 )
@@ -29,7 +33,10 @@ func Main() {
 	fd, _ := strconv.Atoi(os.Args[1])
 	syscall.CloseOnExec(fd)
 	socket := os.NewFile(uintptr(fd), "agent")
-	k := &keeper{reports: gob.NewEncoder(socket), orders: make(chan order), exits: make(chan os.Signal, 1)}
+	k := &keeper{
+		reports: gob.NewEncoder(socket), orders: make(chan order), exits: make(chan os.Signal, 1),
+		terminations: make(chan os.Signal, 1),
+	}
 	messages := gob.NewDecoder(socket)
 	if messages.Decode(&k.spec) == nil {
 		go k.receive(messages)
@@ -41,8 +48,9 @@ type keeper struct {
 	spec    Spec
 	reports *gob.Encoder
 	// orders is closed when the agent has died.
-	orders chan order
-	exits  chan os.Signal
+	orders              chan order
+	exits, terminations chan os.Signal
+	fuse                fuse
 
 	// pid is that of the program's first process. exit is nil until that has ended.
 	pid  int
@@ -51,9 +59,10 @@ type keeper struct {
 	ordered bool
 	// stopAt and killAt are when the keeper will send these signals, or zero.
 	stopAt, killAt time.Time
-	// sent is the last signal for all processes, or 0. reached has the strays that got it.
-	sent    syscall.Signal
-	reached map[int]bool
+	// sent is the last signal that asked the program to stop, or 0. reached has the process groups that got it.
+	sent       syscall.Signal
+	reached    map[int]bool
+	searchedAt time.Time
 }
 
 func (k *keeper) receive(messages *gob.Decoder) {
@@ -70,8 +79,7 @@ func (k *keeper) receive(messages *gob.Decoder) {
 func (k *keeper) report(r report) { _ = k.reports.Encode(r) } // it fails only if the agent has died
 
 func (k *keeper) run() {
-	runtime.LockOSThread() // the kernel signals the program when the thread that started it ends
-	outliveSignals()
+	k.catchSignals()
 	signal.Notify(k.exits, syscall.SIGCHLD)
 	adoptOrphans()
 	terminal := findTerminal(!k.spec.Recycle) // a program that exits with 0 on Ctrl-C would only be started again
@@ -83,11 +91,12 @@ func (k *keeper) run() {
 	k.report(last)
 }
 
-// outliveSignals keeps the keeper alive if a supervisor signals all processes. signal.Ignore would be inherited by the
+// catchSignals keeps the keeper alive if a supervisor signals all processes. signal.Ignore would be inherited by the
 // program. A SIGHUP that is ignored already, as under nohup, must be.
-func outliveSignals() {
+func (k *keeper) catchSignals() {
+	signal.Notify(k.terminations, syscall.SIGTERM, syscall.SIGINT)
 	unread := make(chan os.Signal, 1)
-	signal.Notify(unread, syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT)
+	signal.Notify(unread, syscall.SIGQUIT)
 	if !signal.Ignored(syscall.SIGHUP) {
 		signal.Notify(unread, syscall.SIGHUP)
 	}
@@ -119,9 +128,11 @@ func (k *keeper) start(t terminal) (err error) {
 	k.stopAt = time.Time{}
 	k.killAt = time.Time{}
 	attributes := &syscall.SysProcAttr{Setpgid: true, Foreground: t.owned}
-	signalAtParentsDeath(attributes, k.spec.StopSignal)
 	k.pid, err = syscall.ForkExec(k.spec.Path, k.spec.Args, //nolint:gosec // what it is for
 		&syscall.ProcAttr{Env: k.spec.Environ, Files: []uintptr{0, 1, 2}, Sys: attributes})
+	if err == nil {
+		k.fuse.arm(k.pid, k.spec.AfterKeeper)
+	}
 	return err
 }
 
@@ -129,13 +140,11 @@ func (k *keeper) start(t terminal) (err error) {
 func (k *keeper) awaitEnd() {
 	for k.reap() {
 		k.sendDueSignals()
-		var again <-chan time.Time
-		if k.exit != nil || !k.killAt.IsZero() {
-			again = time.After(poll)
-		}
 		select {
 		case <-k.exits:
-		case <-again:
+		case <-k.nextLook():
+		case <-k.terminations:
+			k.report(report{Terminated: true})
 		case o, alive := <-k.orders:
 			if !alive {
 				k.orders = nil
@@ -146,6 +155,17 @@ func (k *keeper) awaitEnd() {
 	}
 }
 
+// nextLook returns a timer if the keeper must act without an event, and nil otherwise.
+func (k *keeper) nextLook() <-chan time.Time {
+	switch {
+	case k.exit != nil || !k.killAt.IsZero():
+		return time.After(poll)
+	case k.sent != 0:
+		return time.After(search)
+	}
+	return nil
+}
+
 // reap collects the processes that have ended. It reports whether any is left.
 func (k *keeper) reap() bool {
 	for collected := false; ; collected = true {
@@ -154,7 +174,7 @@ func (k *keeper) reap() bool {
 		case errors.Is(err, syscall.ECHILD):
 			return outlivesChildren(k.pid)
 		case pid == 0:
-			if collected {
+			if collected || time.Since(k.searchedAt) >= search {
 				k.signalAdopted()
 			}
 			return true
@@ -172,78 +192,4 @@ func (k *keeper) firstEnded(status syscall.WaitStatus) {
 	if !k.ordered {
 		k.stopAt = time.Now().Add(linger)
 	}
-}
-
-// orphaned returns the order that the agent's death stands for.
-func (k *keeper) orphaned() order {
-	k.killWithin(k.spec.AfterAgent)
-	if k.ordered {
-		return order{} // many programs take a second signal for "stop now"
-	}
-	return order{Signal: k.spec.StopSignal, Stop: true}
-}
-
-func (k *keeper) obey(o order) {
-	switch {
-	case o.Signal == syscall.SIGKILL:
-		k.killWithin(0)
-	case o.Stop:
-		k.signalAll(o.Signal)
-	case o.Signal != 0:
-		_ = syscall.Kill(-k.pid, o.Signal) // the group may be empty
-	}
-	if o.Stop {
-		k.ordered = true
-		k.stopAt = time.Time{}
-	}
-}
-
-func (k *keeper) killWithin(d time.Duration) {
-	if at := time.Now().Add(d); d >= 0 && (k.killAt.IsZero() || at.Before(k.killAt)) {
-		k.killAt = at
-	}
-}
-
-func (k *keeper) sendDueSignals() {
-	due := func(at time.Time) bool { return !at.IsZero() && !time.Now().Before(at) }
-	if due(k.stopAt) {
-		k.stopAt = time.Time{}
-		k.report(report{Leftovers: true})
-		k.signalAll(k.spec.StopSignal)
-		k.killWithin(k.spec.DrainTimeout)
-	}
-	if due(k.killAt) { // again and again, because a process may have forked meanwhile
-		k.signalAll(syscall.SIGKILL)
-	}
-}
-
-// stray is a descendant outside the program's process group.
-type stray struct{ pid, parent int }
-
-// signalAll looks for the processes first. So it does not hit those that a program starts in order to clean up.
-func (k *keeper) signalAll(s syscall.Signal) {
-	strays := findStrays(k.pid)
-	_ = syscall.Kill(-k.pid, s) // the group may be empty
-	k.sent = s
-	k.reached = map[int]bool{}
-	for _, p := range strays {
-		k.reach(p)
-	}
-}
-
-// signalAdopted reaches the strays that began just after signalAll had looked, once their parents have ended.
-func (k *keeper) signalAdopted() {
-	if k.sent == 0 {
-		return
-	}
-	for _, p := range findStrays(k.pid) {
-		if p.parent == os.Getpid() && !k.reached[p.pid] {
-			k.reach(p)
-		}
-	}
-}
-
-func (k *keeper) reach(p stray) {
-	k.reached[p.pid] = true
-	_ = syscall.Kill(p.pid, k.sent) // it may have ended
 }

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 )
 
 // Streams are a program's standard input, output and error.
@@ -49,22 +50,27 @@ func Start(spec Spec, streams Streams, log *slog.Logger) (*Program, error) {
 		err = &fs.PathError{Op: "exec", Path: spec.Path, Err: first.Failed}
 	}
 	if err != nil {
-		_ = p.socket.Close()
-		_ = p.keeper.Wait()
+		p.awaitKeeper()
 		return nil, err
 	}
 	p.pid.Store(int64(first.Started))
 	return p, nil
 }
 
-// starting is held while a keeper's end of the socket pair can be inherited.
-var starting sync.Mutex //nolint:gochecknoglobals // file descriptors belong to the whole process
+// keepers has the process ids of the running keepers. Its lock is also held while a keeper's end of the socket pair can
+// be inherited.
+var keepers = struct { //nolint:gochecknoglobals // children and descriptors belong to the whole process
+	sync.Mutex
+
+	pids map[int]bool
+}{pids: map[int]bool{}}
 
 // startKeeper leaves the socket at its own descriptor. exec.Cmd.ExtraFiles would overwrite descriptor 3, which the
 // program may expect to inherit.
 func (p *Program) startKeeper(streams Streams) error {
-	starting.Lock()
-	defer starting.Unlock()
+	adoptOrphans() // those of a keeper that is killed
+	keepers.Lock()
+	defer keepers.Unlock()
 	syscall.ForkLock.RLock()
 	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
 	if err == nil {
@@ -85,7 +91,33 @@ func (p *Program) startKeeper(streams Streams) error {
 	if err := p.keeper.Start(); err != nil {
 		return errors.Join(err, p.socket.Close())
 	}
+	keepers.pids[p.keeper.Process.Pid] = true
 	return nil
+}
+
+func (p *Program) awaitKeeper() {
+	_ = p.socket.Close()
+	_ = p.keeper.Wait() // its reports say more than its exit code
+	keepers.Lock()
+	defer keepers.Unlock()
+	delete(keepers.pids, p.keeper.Process.Pid)
+}
+
+// killUnkept kills the descendants that have no keeper any more, and waits until they have ended.
+func killUnkept() {
+	for left := true; left; {
+		left = false
+		keepers.Lock()
+		for _, p := range descendants() {
+			if !keepers.pids[p.top] {
+				left = true
+				_ = syscall.Kill(p.pid, syscall.SIGKILL)
+				_, _ = syscall.Wait4(p.pid, nil, syscall.WNOHANG, nil) // it fails for a grandchild
+			}
+		}
+		keepers.Unlock()
+		<-time.After(poll)
+	}
 }
 
 // executable prefers the name that still works after an upgrade has replaced the file.
@@ -104,26 +136,30 @@ func (p *Program) Pid() int { return int(p.pid.Load()) }
 // Signal sends a signal to the program's process group.
 func (p *Program) Signal(s syscall.Signal) { p.send(order{Signal: s}) }
 
-// Stop sends a signal to all of the program's processes.
+// Stop asks the whole program to stop, with the given signal. SIGKILL reaches every process at once.
 func (p *Program) Stop(s syscall.Signal) { p.send(order{Signal: s, Stop: true}) }
 
 func (p *Program) send(o order) {
 	_ = p.orders.Encode(o) // it fails only if the program has ended
 }
 
-// Wait returns when the program's last process has ended. Call it once.
-func (p *Program) Wait() Exit {
-	defer p.keeper.Wait()  //nolint:errcheck // the report says more than its exit code
-	defer p.socket.Close() //nolint:errcheck // nothing is left to send
+// Wait returns when the program's last process has ended. Call it once. It calls terminated if the keeper gets SIGTERM
+// or SIGINT.
+func (p *Program) Wait(terminated func()) Exit {
+	defer p.awaitKeeper()
 	for {
 		var r report
 		switch err := p.reports.Decode(&r); {
 		case err != nil:
 			p.log.Warn("the program's keeper was killed; killing the program", "pid", p.Pid())
 			_ = syscall.Kill(-p.Pid(), syscall.SIGKILL) // it may have ended
+			_, _ = p.keeper.Process.Wait()              // only then are its children adopted
+			killUnkept()
 			return Exit{Signal: syscall.SIGKILL}
 		case r.Ended != nil:
 			return *r.Ended
+		case r.Terminated:
+			terminated()
 		case r.Leftovers:
 			p.log.Warn("the program has left processes behind; stopping them", "pid", p.Pid())
 		case r.Failed != 0:

@@ -14,9 +14,12 @@ type Spec struct {
 	Args, Environ []string
 	// StopSignal asks the program to stop, if the keeper does so on its own.
 	StopSignal syscall.Signal
-	// DrainTimeout is how long the other processes may take to stop after the first has ended by itself. AfterAgent is
-	// how long the program may take after the agent has died. Then they are killed. A negative value means never.
-	DrainTimeout, AfterAgent time.Duration
+	// DrainTimeout is how long the other processes may take to stop after the first has ended in order by itself.
+	DrainTimeout time.Duration
+	// AfterAgent is how long the program may take to stop after the agent has died. A negative value means for ever.
+	AfterAgent time.Duration
+	// AfterKeeper is the signal that the program's process group gets if the keeper is killed.
+	AfterKeeper syscall.Signal
 	// Recycle starts the program again whenever it exits with 0 by itself.
 	Recycle bool
 }
@@ -31,7 +34,7 @@ type Exit struct {
 // order is a later message of the agent.
 type order struct {
 	Signal syscall.Signal
-	// Stop sends the signal to all descendants, and ends recycling. Otherwise only the program's process group gets it.
+	// Stop is true if the signal asks the whole program to stop. Otherwise only its process group gets the signal.
 	Stop bool
 }
 
@@ -43,5 +46,7 @@ type report struct {
 	Failed syscall.Errno
 	// Leftovers is true if the keeper is stopping processes that the first one has left behind.
 	Leftovers bool
-	Ended     *Exit
+	// Terminated is true if the keeper got SIGTERM or SIGINT. A program may send that to its parent, to make it leave.
+	Terminated bool
+	Ended      *Exit
 }

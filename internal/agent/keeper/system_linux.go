@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"cmp"
 	"os"
 	"syscall"
 
@@ -11,14 +12,32 @@ import (
 // adoptOrphans makes this process the parent of every descendant whose own parent ends.
 func adoptOrphans() { _ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) } // Linux has had it since 3.4
 
-// signalAtParentsDeath covers the case that the agent and the keeper are killed together.
-func signalAtParentsDeath(a *syscall.SysProcAttr, s syscall.Signal) { a.Pdeathsig = s }
+// fuse makes the kernel signal a process group when this process dies, as when the agent and the keeper are killed
+// together. It is a pipe with O_ASYNC: closing either end signals the owner of the other. The parent-death signal would
+// reach only the first process, and is cleared when that changes its user.
+type fuse struct {
+	ends  [2]int
+	ready bool
+}
+
+func (f *fuse) arm(group int, s syscall.Signal) {
+	f.ready = f.ready || unix.Pipe2(f.ends[:], unix.O_CLOEXEC) == nil
+	if !f.ready {
+		return
+	}
+	for _, end := range f.ends {
+		// If these fail, the agent still cleans up after a keeper that dies alone.
+		_, _ = unix.FcntlInt(uintptr(end), unix.F_SETOWN, -group)
+		_, _ = unix.FcntlInt(uintptr(end), unix.F_SETSIG, int(s))
+		_, _ = unix.FcntlInt(uintptr(end), unix.F_SETFL, unix.O_ASYNC)
+	}
+}
 
 // outlivesChildren is false, because a subreaper without children has no descendants.
 func outlivesChildren(int) bool { return false }
 
-// findStrays returns this process's descendants that are not in the given process group.
-func findStrays(group int) (strays []stray) {
+// descendants returns this process's descendants, parents before their children.
+func descendants() (found []process) {
 	self, err := procfs.Self()
 	if err != nil || self.PID != os.Getpid() { // the numbers in /proc belong to another namespace
 		return nil
@@ -30,13 +49,15 @@ func findStrays(group int) (strays []stray) {
 			children[stat.PPID] = append(children[stat.PPID], stat)
 		}
 	}
-	for queue := children[self.PID]; len(queue) > 0; queue = queue[1:] {
-		p := queue[0]
-		queue = append(queue, children[p.PID]...)
-		delete(children, p.PID) // a reused number must not make a cycle
-		if p.PGRP != group {
-			strays = append(strays, stray{p.PID, p.PPID})
+	add := func(parent, top int) {
+		for _, p := range children[parent] {
+			found = append(found, process{pid: p.PID, parent: parent, group: p.PGRP, top: cmp.Or(top, p.PID)})
 		}
+		delete(children, parent) // a reused number must not make a cycle
 	}
-	return strays
+	add(self.PID, 0)
+	for i := 0; i < len(found); i++ { //nolint:intrange // the list grows
+		add(found[i].pid, found[i].top)
+	}
+	return found
 }

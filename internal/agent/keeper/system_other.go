@@ -6,9 +6,11 @@ import "syscall"
 
 func adoptOrphans() {}
 
-func signalAtParentsDeath(*syscall.SysProcAttr, syscall.Signal) {}
+type fuse struct{}
+
+func (fuse) arm(int, syscall.Signal) {}
 
 // outlivesChildren reports whether the program's process group still has a member.
 func outlivesChildren(group int) bool { return syscall.Kill(-group, 0) == nil }
 
-func findStrays(int) []stray { return nil }
+func descendants() []process { return nil }

@@ -1,0 +1,89 @@
+package keeper
+
+import (
+	"os"
+	"syscall"
+	"time"
+)
+
+// orphaned returns the order that the agent's death stands for.
+func (k *keeper) orphaned() order {
+	k.killWithin(k.spec.AfterAgent)
+	if k.ordered {
+		return order{} // many programs take a second signal for "stop now"
+	}
+	return order{Signal: k.spec.StopSignal, Stop: true}
+}
+
+func (k *keeper) obey(o order) {
+	switch {
+	case o.Signal == syscall.SIGKILL:
+		k.killWithin(0)
+	case o.Stop && !k.ordered && k.sent != 0: // the keeper has just sent that signal itself
+	case o.Stop:
+		k.askToStop(o.Signal)
+	case o.Signal != 0:
+		_ = syscall.Kill(-k.pid, o.Signal) // the group may be empty
+	}
+	if o.Stop {
+		k.ordered = true
+		k.stopAt = time.Time{}
+	}
+}
+
+func (k *keeper) killWithin(d time.Duration) {
+	if at := time.Now().Add(d); d >= 0 && (k.killAt.IsZero() || at.Before(k.killAt)) {
+		k.killAt = at
+	}
+}
+
+func (k *keeper) sendDueSignals() {
+	due := func(at time.Time) bool { return !at.IsZero() && !time.Now().Before(at) }
+	if due(k.stopAt) {
+		k.stopAt = time.Time{}
+		k.report(report{Leftovers: true})
+		k.askToStop(k.spec.StopSignal)
+		k.killWithin(k.graceOfLeftovers())
+	}
+	if due(k.killAt) { // again and again, because a process may have forked meanwhile
+		_ = syscall.Kill(-k.pid, syscall.SIGKILL) // the group may be empty
+		for _, p := range descendants() {
+			_ = syscall.Kill(p.pid, syscall.SIGKILL) // it may have ended
+		}
+	}
+}
+
+// graceOfLeftovers is how long the other processes may take to stop after the first has ended by itself.
+func (k *keeper) graceOfLeftovers() time.Duration {
+	if *k.exit == (Exit{}) || k.exit.Signal == syscall.SIGTERM || k.exit.Signal == syscall.SIGINT {
+		return k.spec.DrainTimeout
+	}
+	return min(afterCrash, k.spec.DrainTimeout)
+}
+
+// askToStop signals the program's process group, and the groups of orphaned descendants. A process in another group is
+// left to its parent while that lives. Parents such as dumb-init forward the signal, and many programs take a second
+// one for "stop now".
+func (k *keeper) askToStop(s syscall.Signal) {
+	k.sent = s
+	k.reached = map[int]bool{k.pid: true}
+	_ = syscall.Kill(-k.pid, s) // the group may be empty
+	k.signalAdopted()
+}
+
+func (k *keeper) signalAdopted() {
+	if k.sent == 0 {
+		return
+	}
+	k.searchedAt = time.Now()
+	agent, _ := syscall.Getpgid(os.Getppid())
+	for _, p := range descendants() {
+		if p.parent == os.Getpid() && !k.reached[p.group] && p.group != agent {
+			k.reached[p.group] = true
+			_ = syscall.Kill(-p.group, k.sent) // it may have ended
+		}
+	}
+}
+
+// process is a descendant. top is its ancestor among this process's children, or itself.
+type process struct{ pid, parent, group, top int }
