@@ -48,7 +48,7 @@ func TestAgentCommand_WhatTheAgentWatchesMayComeFromTheEnvironment(t *testing.T)
 }
 
 func TestAgentAndHeartbeatIgnoreSpaceAroundTokenAndListedNames(t *testing.T) {
-	s := newFakeService(t, answer{status: 200, body: `{}`})
+	s := newFakeService(t, answer{status: 200, body: `{"outcome": "accepted", "heartbeat_timeout_seconds": 15}`})
 	for _, args := range [][]string{
 		{"heartbeat", "--server", s.URL, "--instance-id", "w1"},
 		{"agent", "--server", s.URL, "--instance-id", "w1", "--subscriptions", "invoices, shipping,", "--", "true"},

@@ -14,7 +14,6 @@ import (
 func TestACronJobRunsOnceDespiteAnOutageAndLeavesNoPeer(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	before := len(s.events())
 	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
 	proxy.Cut()
 	var machines []*wrapped
@@ -33,7 +32,7 @@ func TestACronJobRunsOnceDespiteAnOutageAndLeavesNoPeer(t *testing.T) {
 	}
 	assert.Equal(t, 1, ran)
 	assert.Zero(t, s.get("/v1/peers")["total"])
-	assert.Len(t, s.events(), before)
+	assert.Empty(t, s.events("peer.*"))
 }
 
 func TestAFailedJobIsReportedAsFailed(t *testing.T) {

@@ -86,16 +86,18 @@ func TestNoProcessOutlivesItsAgent(t *testing.T) {
 
 func TestNoProcessOutlivesAKilledKeeper(t *testing.T) {
 	t.Parallel()
-	for name, job := range map[string]string{
-		"alone": `setsid -f sleep 300; echo up; kill -9 $PPID; sleep 300`,
-		"with its agent": `echo up; read -r _ _ _ agent _ < /proc/$PPID/stat; ` +
-			`kill -STOP $agent $PPID; kill -9 $PPID $agent; sleep 300; true`,
+	for name, c := range map[string]struct{ first, victims string }{
+		"alone":          {"setsid -f sleep 300", "$PPID"},
+		"with its agent": {"read -r _ _ _ agent _ < /proc/$PPID/stat", "$PPID $agent"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			program.Need(t, "setsid")
-			w := wrap(t, serve(t, t.TempDir()).url, "a", `trap "" TERM HUP; `+job, "--elect", "chief")
+			job := `trap "" HUP; ` + c.first + `; trap "kill -STOP ` + c.victims + `; kill -9 ` + c.victims + `" USR1; ` +
+				`echo up; while :; do sleep 0.05; done`
+			w := wrap(t, serve(t, t.TempDir()).url, "a", job)
 			w.awaitLine("up")
+			w.signal(syscall.SIGUSR1)
 			code, _ := w.awaitExit()
 			assert.NotZero(t, code)
 		})

@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"os/signal"
 	"sync"
 	"syscall"
 	"testing"
@@ -39,6 +40,9 @@ var fullForm = os.Getenv("COORDSVC_FULL") != ""
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
+	if signal.Ignored(syscall.SIGHUP) { // under nohup, agents would inherit that
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	}
 	var err error
 	if binary, err = program.Coordsvc(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
