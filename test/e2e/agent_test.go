@@ -333,12 +333,13 @@ func TestAnAgentNeedsLittleMemory(t *testing.T) {
 	for i := range 1000 {
 		many = append(many, fmt.Sprintf("subscription-%d", i))
 	}
-	w := wrap(t, s.url, "w1", "echo up; exec sleep 60", "--subscriptions", strings.Join(many, ","))
-	w.awaitLine("up")
+	w := wrap(t, s.url, "w1", "echo $PPID; exec sleep 600", "--subscriptions", strings.Join(many, ","))
+	keeper, err := strconv.Atoi(<-w.lines)
+	require.NoError(t, err)
 	most := 0
 	for deadline := time.Now().Add(time.Duration(times(5,
 		60)) * time.Second); time.Now().Before(deadline); <-time.After(100 * time.Millisecond) {
-		most = max(most, rssAnon(t, w.cmd.Process.Pid))
+		most = max(most, rssAnon(t, w.cmd.Process.Pid)+rssAnon(t, keeper))
 	}
 	require.Len(t, s.get("/v1/peers/w1")["subscriptions"], 1000)
 	t.Logf("RssAnon at most %d KiB", most)
