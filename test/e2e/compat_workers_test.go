@@ -132,6 +132,11 @@ func TestCompatReleasedWorkersRunThroughAnUpgradeAndHandOver(t *testing.T) {
 			f := newReleasedFleet(t, s.url, command)
 			endFirst := f.start()
 			token := f.awaitTokensAbove(0)
+			// A start that the worker has not reported yet gets a new token from the next leader.
+			eventually(t, "the service knows that the work runs", func() bool {
+				all := items(t, s.get("/v1/workloads/default/subscriptions"))
+				return !slices.ContainsFunc(all, func(x object) bool { return x["phase"] != "serving" })
+			})
 
 			s.terminate()
 			s = serve(t, dir, "--heartbeat-timeout", "8s", "--listen", strings.TrimPrefix(s.url, "http://"))
