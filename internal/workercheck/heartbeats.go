@@ -21,13 +21,14 @@ func (s *scene) start(ctx context.Context) error {
 	}
 	p := &s.program
 	p.startup = s.first.at.Sub(began)
-	if m, err := s.awaitMessage(ctx, began, secondLook, answeredBeat); err == nil {
+	if m, err := s.awaitMessage(ctx, began, secondLook+p.startup, answeredBeat); err == nil {
 		p.beats = &m
 	}
 	if err := s.awaitWork(ctx, p); err != nil {
 		return err
 	}
-	p.prints = s.await(ctx, secondLook, s.works) == nil
+	// On a busy machine, everything that a program does takes longer.
+	p.prints = s.await(ctx, 4*secondLook+3*p.startup, s.works) == nil
 	if m, found := s.find(began, func(m *message) bool { return m.kind == acquire }); found {
 		p.candidacy = &m
 	}

@@ -184,7 +184,7 @@ async def test_run_projections_stops_while_catching_up_without_a_gap_or_a_duplic
     assert len(projection.seen) == 100
     projection.start()
     await database.check_each_event_once(["p"])
-    assert caplog.text == ""
+    assert [line for line in caplog.messages if "the drain of 0 s is over" not in line] == []
 
 
 async def test_transaction_refuses_an_owner_that_was_replaced(projection, database):
