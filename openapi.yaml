@@ -3268,8 +3268,8 @@ components:
           type: number
           format: double
           description: |
-            In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if a
-            broken connection has no effect.
+            In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if
+            the service ignores all broken connections.
     Grant:
       type: object
       required: [subscription, fencing_token]

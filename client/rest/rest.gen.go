@@ -1024,8 +1024,8 @@ type HeartbeatReply struct {
 	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
 
-	// DisconnectTimeoutSeconds In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if a
-	// broken connection has no effect.
+	// DisconnectTimeoutSeconds In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if
+	// the service ignores all broken connections.
 	DisconnectTimeoutSeconds *float64 `json:"disconnect_timeout_seconds,omitempty"`
 
 	// Etag In the answer to a held heartbeat. Send it as `seen` with the next one.
