@@ -169,6 +169,17 @@ func TestAuthorize_AReplacedTokenFileIsUsedWithTheNextRequest(t *testing.T) {
 	})
 }
 
+func TestAuthorize_ATokenFileMayHaveAByteOrderMark(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "token")
+	require.NoError(t, os.WriteFile(file, []byte("\ufeffone\r\n"), 0o600))
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork("a")
+		n.worker(t, client.Options{TokenFile: file}, "a")
+		pass(time.Second)
+		assert.Equal(t, "Bearer one", n.last(t, "/v1/heartbeats").authorization)
+	})
+}
+
 func TestStartTakesNoTokenFromTheEnvironment(t *testing.T) {
 	t.Setenv("COORDSVC_TOKEN", "secret")
 	synctest.Test(t, func(t *testing.T) {

@@ -96,6 +96,7 @@ func authorize(token, file string) rest.RequestEditorFn {
 			if err != nil {
 				return fmt.Errorf("read the token: %w", err)
 			}
+			text = bytes.TrimPrefix(text, []byte("\ufeff")) // some editors on Windows write a byte order mark
 			value = string(bytes.TrimSpace(text))
 		}
 		if value != "" {
