@@ -78,8 +78,8 @@ func (c *Coordinator) noteBreak(ctx context.Context, who model.PeerKey, incarnat
 	if c.View().Peers.Get(name).FindReplaced(incarnation) == nil {
 		return
 	}
-	_, _ = do(ctx, c, who.Group, func(d *state.Draft) (struct{}, error) { // if it fails, the heartbeat timeout applies
+	_ = c.changeIn(ctx, who.Group, func(d *state.Draft) error { // if it fails, the heartbeat timeout applies
 		c.rules.NoteReplacedBreak(d, who, incarnation)
-		return struct{}{}, nil
+		return nil
 	})
 }

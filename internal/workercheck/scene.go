@@ -76,11 +76,8 @@ func (s *scene) close() {
 	s.proxy.transport.CloseIdleConnections()
 }
 
-// launch starts the program, and waits for its first message that passes a test.
+// launch starts the program, and waits for its first message that passes a test. A story calls it once.
 func (s *scene) launch(ctx context.Context, within time.Duration, is func(*message) bool) (err error) {
-	if s.process != nil {
-		s.process.kill()
-	}
 	s.launching <- struct{}{}
 	launched := sync.OnceFunc(func() { <-s.launching })
 	defer launched()
@@ -104,7 +101,7 @@ func (s *scene) launch(ctx context.Context, within time.Duration, is func(*messa
 
 func answered(m *message) bool { return m.vital() && m.status != 0 }
 
-func answeredBeat(m *message) bool { return m.kind == heartbeat && m.status != 0 }
+func answeredBeat(m *message) bool { return isBeat(m) && m.status != 0 }
 
 // begin starts the program, and waits until it works.
 func (s *scene) begin(ctx context.Context) error {
