@@ -33,6 +33,9 @@ type Options struct {
 // trust is how long a leader answers after a renewal: it stops a fifth of the lease before a follower may take it.
 func (o Options) trust() time.Duration { return o.Lease * 4 / 5 }
 
+// statementLimit bounds one statement.
+func (o Options) statementLimit() time.Duration { return max(patience, o.trust()) }
+
 // maxConnections are the writer's, the elector's, and one for a release.
 const maxConnections = 3
 
@@ -41,10 +44,6 @@ const patience, loadPatience = 2 * time.Second, 30 * time.Second
 
 // The SQLSTATE codes that need more than a retry.
 const noTable, noSchema, denied, readOnly = "42P01", "3F000", "42501", "25006"
-
-// If the role's default isolation is serializable, statements of different clusters can conflict. Such a statement was
-// rolled back, so it is repeated at once.
-const conflicted, maxRepeats = "40001", 10
 
 var errNoAnswer = errors.New("no answer")
 
@@ -119,9 +118,6 @@ func (d *Database) use(ctx context.Context, limit time.Duration, run func(contex
 	conn, err := d.pool.Acquire(ctx)
 	if err == nil {
 		err = run(ctx, conn.Conn())
-		for i := 0; i < maxRepeats && code(err) == conflicted && !conn.Conn().IsClosed(); i++ {
-			err = run(ctx, conn.Conn())
-		}
 		if conn.Conn().IsClosed() {
 			conn.Hijack()  // or it keeps its place in the pool while pgx tries to cancel its statement
 			d.pool.Reset() // the others lead to the same server
@@ -148,19 +144,34 @@ func code(err error) string {
 	return ""
 }
 
+// readCommitted overrides the role's default isolation. Under serializable, the statements of different clusters
+// conflict, and a busy cluster starves the others. The setting ends with its transaction, so it suits PgBouncer.
+const readCommitted = "SET transaction_isolation = 'read committed'"
+
+// send runs one statement as a transaction of its own, in one round trip. read says how to read its result.
+func (d *Database) send(
+	ctx context.Context, limit time.Duration, sql string, args []any, read func(*pgx.QueuedQuery),
+) error {
+	var batch pgx.Batch
+	batch.Queue(readCommitted)
+	read(batch.Queue(d.names.Replace(sql), args...))
+	return d.use(ctx, limit, func(ctx context.Context, c *pgx.Conn) error { return c.SendBatch(ctx, &batch).Close() })
+}
+
 // query reads one row.
 func (d *Database) query(ctx context.Context, sql string, args []any, into ...any) error {
-	return d.use(ctx, max(patience, d.opts.trust()), func(ctx context.Context, c *pgx.Conn) error {
-		return c.QueryRow(ctx, d.names.Replace(sql), args...).Scan(into...)
+	return d.send(ctx, d.opts.statementLimit(), sql, args, func(statement *pgx.QueuedQuery) {
+		statement.QueryRow(func(row pgx.Row) error { return row.Scan(into...) })
 	})
 }
 
 // exec reports whether a statement changed a row.
 func (d *Database) exec(ctx context.Context, sql string, args ...any) (changed bool, err error) {
-	err = d.use(ctx, max(patience, d.opts.trust()), func(ctx context.Context, c *pgx.Conn) error {
-		tag, err := c.Exec(ctx, d.names.Replace(sql), args...)
-		changed = tag.RowsAffected() > 0
-		return err
+	err = d.send(ctx, d.opts.statementLimit(), sql, args, func(statement *pgx.QueuedQuery) {
+		statement.Exec(func(tag pgconn.CommandTag) error {
+			changed = tag.RowsAffected() > 0
+			return nil
+		})
 	})
-	return changed, err
+	return changed && err == nil, err // the commit can fail after the statement has reported its rows
 }

@@ -75,7 +75,11 @@ func (d *Database) create(ctx context.Context) error {
 		statements = createSchema + createTables
 	}
 	// Without the lock, IF NOT EXISTS fails on the catalogue's unique index when replicas start together.
-	_, err := d.exec(ctx, "SELECT pg_advisory_xact_lock(hashtext('coordsvc schema'));\n"+statements)
+	script := "SELECT pg_advisory_xact_lock(hashtext('coordsvc schema'));\n" + d.names.Replace(statements)
+	err := d.use(ctx, d.opts.statementLimit(), func(ctx context.Context, c *pgx.Conn) error {
+		_, err := c.Exec(ctx, script)
+		return err
+	})
 	if err != nil {
 		return fmt.Errorf("create the tables: %w", err)
 	}

@@ -74,10 +74,10 @@ func (d *Database) page(
 	ctx context.Context, after string, records map[string][]byte,
 ) (last string, more bool, err error) {
 	before := len(records)
-	err = d.use(ctx, loadPatience, func(ctx context.Context, c *pgx.Conn) error {
-		found, _ := c.Query(ctx, d.names.Replace(`SELECT key, value FROM (
+	const sql = `SELECT key, value FROM (
 			SELECT * FROM {records} WHERE (cluster, key) > ($1, $2) ORDER BY cluster, key LIMIT $3
-		) page WHERE cluster = $1`), d.opts.Cluster, after, pageSize)
+		) page WHERE cluster = $1`
+	read := func(found pgx.Rows) error {
 		var key string
 		var value []byte
 		_, err := pgx.ForEachRow(found, []any{&key, &value}, func() error {
@@ -86,7 +86,9 @@ func (d *Database) page(
 			return nil
 		})
 		return err
-	})
+	}
+	args := []any{d.opts.Cluster, after, pageSize}
+	err = d.send(ctx, loadPatience, sql, args, func(statement *pgx.QueuedQuery) { statement.Query(read) })
 	return last, len(records)-before == pageSize, err
 }
 

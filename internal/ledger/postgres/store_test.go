@@ -136,10 +136,12 @@ func TestRenewAndAppendDoNotConflictUnderADatabasesStrictDefaults(t *testing.T) 
 	renewing.Wait()
 }
 
-func TestAppendRepeatsAStatementThatConflictsWithAnotherCluster(t *testing.T) {
+// Under serializable isolation, a scan of a table conflicts with every write to it. The delay stands for a slow disk:
+// one cluster is then always committing, and each retry of the other would fail.
+func TestAppendDoesNotConflictWithAnotherCluster(t *testing.T) {
 	t.Parallel()
 	strict := role(t, "SUPERUSER", "SET default_transaction_isolation = serializable", "SET enable_indexscan = off",
-		"SET enable_bitmapscan = off")
+		"SET enable_bitmapscan = off", "SET commit_delay = 50000", "SET commit_siblings = 0")
 	schema := "s" + strings.ToLower(rand.Text())
 	var writers []*writer
 	for range 2 {
@@ -150,7 +152,7 @@ func TestAppendRepeatsAStatementThatConflictsWithAnotherCluster(t *testing.T) {
 	var writing sync.WaitGroup
 	for _, w := range writers {
 		writing.Go(func() {
-			for range 100 {
+			for range 10 {
 				assert.NoError(t, w.write("a"))
 			}
 		})
