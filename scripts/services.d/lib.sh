@@ -44,8 +44,8 @@ with_lock() {
 
 # free_port sets `free` to a port that nobody listens on and that no other instance has taken, not even for a node that
 # is down at the moment, below the range from which the system takes ports for outgoing connections. The instance's
-# name stands in a file named after the port, until release_ports.
-taken_ports=${TMPDIR:-/tmp}/coordsvc-ports-$(id -u)
+# name stands in a file named after the port, until release_ports. Ports belong to the machine, so TMPDIR does not count.
+taken_ports=/tmp/coordsvc-ports-$(id -u)
 free_port() {
 	local p holder
 	while :; do

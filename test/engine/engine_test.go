@@ -3,12 +3,15 @@
 package engine_test
 
 import (
+	"bufio"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -77,9 +80,13 @@ func childStarts(t *testing.T, temp string, then func(*exec.Cmd)) string {
 	require.NoError(t, err)
 	require.NoError(t, child.Start())
 	defer func() { _ = child.Wait() }() // it was killed
-	var addr string
-	_, err = fmt.Fscanf(out, "started %s\n", &addr)
-	require.NoError(t, err)
+	printed := bufio.NewReader(out)
+	first, _ := printed.ReadString('\n')
+	addr, started := strings.CutPrefix(strings.TrimSpace(first), "started ")
+	if !started {
+		rest, _ := io.ReadAll(printed)
+		require.Fail(t, "the child started no engine", "%s%s", first, rest)
+	}
 	then(child)
 	return addr
 }
