@@ -3144,6 +3144,12 @@ components:
           description: |
             A number that changes whenever the process makes progress, such as the count of handled messages. Without
             it, a peer is never `stuck`.
+        transient:
+          type: boolean
+          nullable: true
+          description: |
+            The process is one run of a job. Unless it fails, the service emits no event for its start and end, and
+            forgets it 15 s after it has finished. Send it in every message. The default is false.
         incarnation:
           type: string
           nullable: true
@@ -3568,6 +3574,10 @@ components:
           description: |
             The process has stopped all its work, so the drain ends. Its subscriptions become orphans, unless another
             peer serves them. Claims on them become ready. No earlier notification is needed. The default is false.
+        transient:
+          type: boolean
+          nullable: true
+          description: As in a heartbeat.
     ShutdownReply:
       type: object
       required: [notification, status, outcome, time_remaining_seconds]

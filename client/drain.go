@@ -136,9 +136,8 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 		Group: &w.opts.Group, InstanceID: w.InstanceID(), Incarnation: &w.opts.Incarnation,
 		Subscriptions: new(unique(slices.Concat(w.state.leftWith, w.state.subscriptions))),
 		InFlightCount: w.state.inFlight,
-	}
-	if w.state.finished {
-		body.Finished = new(true)
+		Finished:      trueOrAbsent(w.state.finished),
+		Transient:     trueOrAbsent(w.opts.Transient),
 	}
 	w.mu.Unlock()
 	if failure != nil {

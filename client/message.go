@@ -25,6 +25,7 @@ func (w *Worker) message() *rest.HeartbeatRequest {
 	m.Timestamp = new(time.Now().UTC().Format(time.RFC3339Nano))
 	m.LoadFactor = s.loadFactor
 	m.IsLeader = s.isLeader
+	m.Transient = trueOrAbsent(w.opts.Transient)
 	if len(s.labels) > 0 {
 		m.Labels = &s.labels
 	}
@@ -41,6 +42,13 @@ func (w *Worker) message() *rest.HeartbeatRequest {
 		w.shares.describe(m, w.opts.Capacity)
 	}
 	return m
+}
+
+func trueOrAbsent(flag bool) *bool {
+	if !flag {
+		return nil
+	}
+	return &flag
 }
 
 // The service refuses a whole heartbeat for one number out of range, and the worker would turn stale. So the worker

@@ -59,8 +59,10 @@ type Options struct {
 	Handlers map[string]Handler
 	Capacity int
 	// JoinLater makes the worker send no heartbeat and no notification until Join is called. It can campaign meanwhile,
-	// so a short job leaves no peer behind.
+	// so a candidate that never leads is no peer.
 	JoinLater bool
+	// Transient is for one run of a job. Unless it fails, the service emits no events for it, and soon forgets it.
+	Transient bool
 
 	// Token is sent as a bearer token. TokenFile is a file with one, read again for each request, so that it
 	// may be replaced.

@@ -221,6 +221,9 @@ func (f *agentFlags) fillStopSignal() error {
 	if unix.SignalName(s) == "" {
 		return usageError("--stop-signal: %q is not a signal; give a name such as QUIT, INT or USR1", f.stopSignal)
 	}
+	if s == syscall.SIGSTOP {
+		return usageError("--stop-signal: STOP only pauses a program; give a name such as QUIT, INT or USR1")
+	}
 	f.options.StopSignal = s
 	return nil
 }

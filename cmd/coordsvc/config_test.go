@@ -384,6 +384,11 @@ func TestExitCode_WrongUsageHasItsExitCode(t *testing.T) {
 		{"heartbeat", "--instance-id", "a", "--label", "x"},
 		{"heartbeat", "--instance-id", "a", "--server", "nonsense"},
 		{"demo", "--heartbeat-timeout", "1ms"},
+		{"agent", "--instance-id", "a", "--stop-signal", "NONE", "--", "true"},
+		{"agent", "--instance-id", "a", "--stop-signal", "STOP", "--", "true"},
+		{"agent", "--elect", "e", "--once", "--recycle", "--", "true"},
+		{"worker-check", "--story", "none", "--", "true"},
+		{"worker-check", "--parallel", "-1", "--", "true"},
 	} {
 		code, _, errOut := execute(t, nil, args...)
 		assert.Equal(t, exitUsage, code, "%v: %s", args, errOut)

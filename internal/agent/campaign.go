@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"time"
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/agent/keeper"
@@ -13,10 +12,6 @@ import (
 
 // ErrUnanswered says that no server answered the attempts of Options.Once.
 var ErrUnanswered = errors.New("no server answered")
-
-// joinAfter is how long a job of Options.Once runs before it becomes a peer. Cron starts the agent with a new id each
-// time, and their peers and events would push everything else out of the journal.
-const joinAfter = 5 * time.Second
 
 // term is the outcome of one run of the command.
 type term struct {
@@ -67,11 +62,11 @@ func (m *managed) runTerm(leading context.Context, epoch int64, e *client.Electi
 	if leading.Err() != nil {
 		return term{interrupted: true}
 	}
+	m.worker.Join() // with Options.Once, only the winner is a peer
 	c, err := m.start(map[string]string{"fencing_token": strconv.FormatInt(epoch, 10)})
 	if err != nil {
 		return term{notStarted: err, failure: failedError{exit{code: keeper.ExitNotStarted}}}
 	}
-	defer time.AfterFunc(joinAfter, m.worker.Join).Stop()
 	// The client gives a twentieth of the lease back, and the child is killed within half of that.
 	end := m.await(leading, c, e.Leads, m.opts.Lease/40)
 	t := term{end: end, failure: c.failure(end), interrupted: leading.Err() != nil}
@@ -87,7 +82,6 @@ func (m *managed) reportEnd(last term) {
 	departure := client.Departure{}
 	if failed, is := errors.AsType[failedError](last.failure); is {
 		departure = client.Departure{Intent: client.HealthFailure, Metadata: failed.Metadata()}
-		m.worker.Join()
 	}
 	m.worker.Drain(departure)
 }

@@ -52,6 +52,7 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	if o.Elect != "" {
 		o.Worker.OnDrain = m.awaitCampaign
 		o.Worker.JoinLater = o.Once
+		o.Worker.Transient = o.Once
 	}
 	var err error
 	if m.worker, err = client.Start(life, o.Worker); err != nil {

@@ -19,6 +19,7 @@ type shutdownForm struct {
 	Group                *string         `json:"group,omitzero"`
 	Incarnation          string          `json:"incarnation,omitzero"`
 	Finished             bool            `json:"finished,omitzero"`
+	Transient            bool            `json:"transient,omitzero"`
 }
 
 // assignmentForm is the same for a work assignment.
@@ -87,7 +88,7 @@ func DecodeShutdown(data []byte) (model.Shutdown, error) {
 		}
 		return model.Shutdown{
 			Group: f.Group(n.Group), InstanceID: wire.Value(n.InstanceID), Incarnation: n.Incarnation,
-			Intent: wire.Value(n.Intent), Metadata: n.Metadata, Finished: n.Finished,
+			Intent: wire.Value(n.Intent), Metadata: n.Metadata, Finished: n.Finished, Transient: n.Transient,
 			InitiatedAt:          f.Time("/initiated_at", n.InitiatedAt),
 			ExpectedCompletionAt: f.Time("/expected_completion_at", n.ExpectedCompletionAt),
 			Subscriptions:        n.Subscriptions, HasSubscriptions: n.Subscriptions != nil,

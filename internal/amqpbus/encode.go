@@ -18,6 +18,7 @@ func EncodeHeartbeat(h model.Heartbeat) []byte {
 		Subscriptions: listIf(h.HasSubscriptions, h.Subscriptions), Pending: listIf(h.HasPending, h.Pending),
 		InFlightCount: valueIf(h.HasInFlight || h.InFlightCount != 0, h.InFlightCount),
 		Progress:      valueIf(h.HasProgress, h.Progress),
+		Transient:     h.Transient,
 	})
 }
 
@@ -33,7 +34,7 @@ func EncodeShutdown(n model.Shutdown) []byte {
 		InstanceID: &n.InstanceID, Intent: &n.Intent, InitiatedAt: new(wire.FormatTimestamp(n.InitiatedAt)),
 		ExpectedCompletionAt: new(wire.FormatTimestamp(n.ExpectedCompletionAt)), InFlightCount: &n.InFlightCount,
 		Subscriptions: listIf(n.HasSubscriptions, n.Subscriptions), Metadata: n.Metadata,
-		Group: namedGroup(n.Group), Incarnation: n.Incarnation, Finished: n.Finished,
+		Group: namedGroup(n.Group), Incarnation: n.Incarnation, Finished: n.Finished, Transient: n.Transient,
 	})
 }
 

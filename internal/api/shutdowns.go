@@ -48,6 +48,7 @@ func shutdownMessage(b *apigen.ShutdownRequest) (model.Shutdown, error) {
 		Metadata:             wire.Value(b.Metadata),
 		Incarnation:          wire.Value(b.Incarnation),
 		Finished:             wire.Value(b.Finished),
+		Transient:            wire.Value(b.Transient),
 	}
 	if b.DrainTimeoutSeconds != nil {
 		n.DrainTimeout = duration(*b.DrainTimeoutSeconds)

@@ -76,6 +76,8 @@ type Heartbeat struct {
 	// Incarnation is new for every process start; "" when the worker sends none.
 	Incarnation string
 	Labels      map[string]string
+	// Transient marks one run of a job, which leaves no record and no events unless it fails.
+	Transient bool
 	// CanServe asks the service for work: names and ranges. It is nil for a worker that chooses its own.
 	CanServe []string
 	// Capacity is the most subscriptions that it takes; 0 is no limit. Cannot has its refusals, with reasons.
@@ -110,6 +112,8 @@ type Shutdown struct {
 	Incarnation string
 	// Finished: the process has stopped all its work.
 	Finished bool
+	// Transient is as in a Heartbeat.
+	Transient bool
 	// OnBehalf: the service made it from a cloud's notice, so the process may know nothing of it.
 	OnBehalf bool
 	// ReceivedAt is when another replica received it and passed it on, by which a repeat is known; zero where none did.

@@ -38,6 +38,7 @@ func (r *Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, eve
 	from := p.Status
 	p.Status = as
 	p.Since = d.Now.UTC()
+	p.Transient = p.Transient && departsInOrder(p)
 	emitStatus(d, event, p, from)
 	if as != model.StatusDraining {
 		endStuck(d, p, nil)

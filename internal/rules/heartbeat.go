@@ -63,7 +63,7 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 		if err := r.admit(d, hb.Group); err != nil {
 			return "", err
 		}
-		p := &state.Peer{Group: hb.Group, ID: hb.InstanceID, FirstSeen: d.Now}
+		p := &state.Peer{Group: hb.Group, ID: hb.InstanceID, FirstSeen: d.Now, Transient: hb.Transient}
 		r.applyReport(d, p, hb, true)
 		r.makeHealthy(d, p, model.EventPeerJoined)
 		return model.OutcomeAccepted, nil
@@ -81,6 +81,7 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
 		p.StartedAt = d.Now.UTC()
+		p.Transient = hb.Transient && departsInOrder(old) // after trouble, events must show the recovery
 		if seen.Connected {
 			awaitReplaced(d, old, &p)
 		}

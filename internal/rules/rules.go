@@ -51,7 +51,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		r.reconcilePeers, reconcileOrphans, reconcileClaims, r.expireClaims, r.Place, openDrops,
 		expireAssignments, expireDirectives,
 		announceConflicts, endMassStaleness, openDelayed, endFlapping, r.assignPlanned,
-		r.forget, forgetPlans, endSilences, forgetWebhooks,
+		r.forget, forgetTransient, forgetPlans, endSilences, forgetWebhooks,
 	} {
 		if !d.Full() {
 			step(d)
@@ -79,6 +79,9 @@ func (r *Rules) reconcilePeers(d *state.Draft) {
 
 // emitStatus emits the event for a change of a peer's status. p already has the new status.
 func emitStatus(d *state.Draft, t model.EventType, p *state.Peer, from model.Status) {
+	if p.Transient {
+		return
+	}
 	data := model.EventData{
 		Group: p.Group, InstanceID: p.ID, Status: p.Status, PreviousStatus: from, Incarnation: p.Incarnation,
 		Subscriptions: p.Serves, LastSeen: optional(p.LastSeen),

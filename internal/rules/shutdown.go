@@ -33,7 +33,7 @@ func (r *Rules) Shutdown(
 		}
 		old = &state.Peer{
 			Group: n.Group, ID: n.InstanceID, FirstSeen: d.Now, Status: model.StatusUnknown,
-			Reported: n.Subscriptions,
+			Reported: n.Subscriptions, Transient: n.Transient,
 		}
 	}
 	if isRepeat(old, n) {

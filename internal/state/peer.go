@@ -53,6 +53,8 @@ type Peer struct {
 	YieldRanks map[string]int `json:"yields,omitempty"`
 	// Worker is set only if the peer lets the service choose its subscriptions, by sending the field can_serve.
 	Worker *Worker `json:"worker,omitempty"`
+	// Transient is true for one run of a job, as long as nothing has gone wrong. See rules/transient.go.
+	Transient bool `json:"transient,omitempty"`
 
 	// Drains counts the drains that the peer has begun.
 	Drains uint64 `json:"drains,omitempty"`

@@ -102,6 +102,12 @@ func (p *Peer) removableKeys(list func(key ...string)) {
 	}
 }
 
+func (p *Peer) transientEndKeys(list func(key ...string)) {
+	if p.Transient && p.WorkFinished && len(p.Drops) == 0 && !p.HasOrphans() {
+		list(timeKey(p.Since))
+	}
+}
+
 func (p *Peer) delayEndKeys(list func(key ...string)) {
 	for o := range p.Episode.Open() {
 		if o.State == model.OrphanDelayed {

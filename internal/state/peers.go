@@ -16,7 +16,7 @@ type Peers struct {
 	// These indexes find peers by subscription name. Their key functions are in peer_keys.go.
 	byServed, byOrphan, byLeaving, byRun, byDrop indexID
 	// These indexes list peers by a point in time, the earliest first.
-	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue indexID
+	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd indexID
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode indexID
 
@@ -35,6 +35,7 @@ func newPeers() Peers {
 	t.byDelayEnd = t.addIndex((*Peer).delayEndKeys)
 	t.byFlappingEnd = t.addIndex((*Peer).flappingEndKeys)
 	t.byDropDue = t.addIndex((*Peer).dropDueKeys)
+	t.byTransientEnd = t.addIndex((*Peer).transientEndKeys)
 	t.byClass = t.addIndex((*Peer).classKeys)
 	t.byUrgency = t.addIndex((*Peer).urgencyKeys)
 	t.byEpisode = t.addIndex((*Peer).episodeKeys)
@@ -131,6 +132,11 @@ func (t *Peers) DrainingBeyond(at time.Time) iter.Seq[*Peer] {
 // no unresolved orphan. An empty group selects all groups.
 func (t *Peers) OldestRemovable(group string) *Peer {
 	return firstRecord(&t.Table, t.byRemovable, group)
+}
+
+// TransientFinishedBy yields the transient peers that had finished at the given time, the earliest first.
+func (t *Peers) TransientFinishedBy(at time.Time) iter.Seq[*Peer] {
+	return due(&t.Table, t.byTransientEnd, at)
 }
 
 // DelayExpired yields the peers whose postponed orphan.detected event must be emitted now.

@@ -15,6 +15,7 @@ type Heartbeat struct {
 	Labels        map[string]string `json:"labels,omitempty"`
 	Pending       []string          `json:"pending,omitzero"`
 	Progress      *int64            `json:"progress,omitzero"`
+	Transient     bool              `json:"transient,omitzero"`
 	CanServe      []string          `json:"can_serve,omitzero"`
 	Capacity      int64             `json:"capacity,omitzero"`
 	Cannot        map[string]string `json:"cannot,omitempty"`
@@ -48,7 +49,7 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 		Subscriptions: h.Subscriptions, HasSubscriptions: h.Subscriptions != nil,
 		InFlightCount: Value(h.InFlightCount), HasInFlight: h.InFlightCount != nil,
 		Pending: h.Pending, HasPending: h.Pending != nil,
-		Progress: Value(h.Progress), HasProgress: h.Progress != nil,
+		Progress: Value(h.Progress), HasProgress: h.Progress != nil, Transient: h.Transient,
 	}
 }
 

@@ -3,12 +3,17 @@
 package e2e
 
 import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 func TestACronJobRunsOnceDespiteAnOutageAndLeavesNoPeer(t *testing.T) {
@@ -31,7 +36,8 @@ func TestACronJobRunsOnceDespiteAnOutageAndLeavesNoPeer(t *testing.T) {
 		ran += len(w.lines)
 	}
 	assert.Equal(t, 1, ran)
-	assert.Zero(t, s.get("/v1/peers")["total"])
+	assert.InDelta(t, 1, s.get("/v1/peers")["total"], 0, "only the winner is a peer")
+	eventually(t, "the winner is forgotten", func() bool { return s.get("/v1/peers")["total"] == 0.0 })
 	assert.Empty(t, s.events("peer.*"))
 }
 
@@ -45,4 +51,16 @@ func TestAFailedJobIsReportedAsFailed(t *testing.T) {
 		assert.Equal(t, "health_failure", shutdown["intent"], id)
 		assert.Equal(t, object{"exit_code": 3.0}, shutdown["metadata"], id)
 	}
+}
+
+func TestTheAgentNamesTheProxyOfItsEnvironmentInAnError(t *testing.T) {
+	t.Parallel()
+	proxy := httptest.NewServer(http.NotFoundHandler())
+	defer proxy.Close()
+	agent := exec.CommandContext(t.Context(), program.Current(t), "agent", "--server", "http://coordsvc.invalid",
+		"--elect", "nightly", "--once", "--lease", "2s", "--", "true")
+	agent.Env = []string{"PATH=" + os.Getenv("PATH"), "HTTP_PROXY=" + proxy.URL}
+	printed, _ := agent.CombinedOutput() // the exit code tells
+	assert.Equal(t, 4, agent.ProcessState.ExitCode())
+	assert.Contains(t, string(printed), "http://coordsvc.invalid through the proxy "+proxy.Listener.Addr().String())
 }

@@ -1130,6 +1130,10 @@ type HeartbeatRequest struct {
 	// Timestamp The sender's clock, with an offset. The default is the time of arrival.
 	Timestamp *string `json:"timestamp,omitempty"`
 
+	// Transient The process is one run of a job. Unless it fails, the service emits no event for its start and end, and
+	// forgets it 15 s after it has finished. Send it in every message. The default is false.
+	Transient *bool `json:"transient,omitempty"`
+
 	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
 	Work *map[string]Work `json:"work,omitempty"`
 }
@@ -1718,6 +1722,9 @@ type ShutdownRequest struct {
 
 	// Subscriptions The subscriptions that the peer leaves. The default is the list in its last heartbeat.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
+
+	// Transient As in a heartbeat.
+	Transient *bool `json:"transient,omitempty"`
 }
 
 // Silence defines model for Silence.
