@@ -62,6 +62,7 @@ func TestThePythonPackageBuildsAndInstallsFromGitOnTheSystemsPython(t *testing.T
 
 	for _, example := range blocks(t, pythonPackage+"/README.md", "python")[:3] { // coroutines, threads, a Worker
 		t.Run("", func(t *testing.T) {
+			t.Parallel()
 			passesWorkerCheck(t, "env", "PYTHONPATH="+site, python, "-W", "error", "-c", string(example))
 		})
 	}

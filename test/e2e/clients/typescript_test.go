@@ -42,6 +42,7 @@ func TestTheTypeScriptPackageInstallsFromItsArchive(t *testing.T) {
 
 	for _, example := range blocks(t, dir+"/README.md", "js")[:2] { // run, and a Worker
 		t.Run("", func(t *testing.T) {
+			t.Parallel()
 			file, err := os.CreateTemp(project, "*.mjs")
 			require.NoError(t, err)
 			_, err = file.Write(example)

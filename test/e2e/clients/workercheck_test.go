@@ -23,10 +23,8 @@ func workerCheck(t *testing.T, flags, worker []string) (report string, code int)
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
-// basicCheck makes the test parallel, so the checks wait until the handovers are measured.
 func basicCheck(t *testing.T, worker ...string) (report string, code int) {
 	t.Helper()
-	t.Parallel()
 	return workerCheck(t, []string{"--story", "lost answer,outage,drain,restart,loss"}, worker)
 }
 
@@ -38,6 +36,7 @@ func passesWorkerCheck(t *testing.T, worker ...string) {
 }
 
 func TestWorkerCheckPassesAWorkerOfWhichOnlyOneCopyCanRun(t *testing.T) {
+	t.Parallel()
 	program.Need(t, "flock")
 	lock := t.TempDir() + "/lock"
 	passesWorkerCheck(t, "flock", "--nonblock", "--no-fork", lock, goWorker.path(t, "stories"), "reporting")
@@ -56,6 +55,7 @@ func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 		"refused":                     {"start: the service refused the heartbeat"},
 	} {
 		t.Run(mistakes, func(t *testing.T) {
+			t.Parallel()
 			args := append([]string{program.SystemPython(t), "testdata/careless.py"}, strings.Fields(mistakes)...)
 			report, code := basicCheck(t, args...)
 			assert.Equal(t, 1, code)

@@ -80,8 +80,21 @@ func TestHandover(t *testing.T) {
 func TestWorkerCheckPassesTheWorkersThatClaim(t *testing.T) {
 	t.Parallel()
 	for name, worker := range claimingWorkers {
-		t.Run(name, func(t *testing.T) { passesWorkerCheck(t, append(worker(t)("{server}", "checked"), "s")...) })
+		if name == slowToStart {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			passesWorkerCheck(t, append(worker(t)("{server}", "checked"), "s")...)
+		})
 	}
+}
+
+// slowToStart needs a second of processor time for its imports. Beside all other checks, its start can time out.
+const slowToStart = "generated Python"
+
+func TestWorkerCheckPassesTheWorkerThatIsSlowToStart(t *testing.T) {
+	passesWorkerCheck(t, append(claimingWorkers[slowToStart](t)("{server}", "checked"), "s")...)
 }
 
 func TestAGeneratedTypeScriptClientLivesAWholeLife(t *testing.T) {
