@@ -504,6 +504,32 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/subscriptions/{name}:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+      - {$ref: '#/components/parameters/SubscriptionPath'}
+    get:
+      tags: [workloads]
+      operationId: getPlacement
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: Read a subscription, with its runs
+      description: A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+      responses:
+        '200':
+          description: The subscription, with `runs`.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Placement'}
+              examples:
+                one: {$ref: '#/components/examples/Placement'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}/subscriptions/{name}/pause:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -2154,6 +2180,16 @@ paths:
           description: Only events about this peer.
           schema: {type: string}
           example: worker-3
+        - name: subscription
+          in: query
+          description: Only events that name this subscription. A page can then be short although more follow.
+          schema: {type: string}
+          example: stock
+        - name: since
+          in: query
+          description: Only events from this time on, in the form of RFC 3339. The stream ignores it.
+          schema: {type: string}
+          example: '2026-07-27T12:00:00Z'
         - name: limit
           in: query
           description: The most events in a page. The stream ignores it.
@@ -3420,6 +3456,29 @@ components:
           description: The progress in the newest heartbeat; null if it has none.
           allOf: [{$ref: '#/components/schemas/Work'}]
         stalled: {type: boolean, description: 'It is behind, and its position does not move.'}
+        runs:
+          type: array
+          description: The newest first. Only the call that reads one subscription has it.
+          items: {$ref: '#/components/schemas/Run'}
+    Run:
+      type: object
+      description: One grant of a subscription, to one worker and with one fencing token.
+      required: [instance_id, version, fencing_token, granted_at, ready_at, ended_at, end, detail]
+      properties:
+        instance_id: {type: string}
+        version: {type: string, nullable: true, description: 'The worker''s label `version`.'}
+        fencing_token: {type: integer, format: int64, minimum: 0}
+        granted_at: {type: string, format: date-time}
+        ready_at: {type: string, format: date-time, nullable: true, description: 'Null if it has not started.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it is open. After a crash, it is when the worker was last seen.'}
+        end:
+          type: string
+          nullable: true
+          description: |
+            Null while it is open. The bad ends are `failed` and `crashed`. The others are `moved`, `drained`, `paused`,
+            `removed`, `restarted`, `forced` and `cut_off`. If a process that seemed to have crashed returns, `cut_off`
+            replaces `crashed`. More may be added.
+        detail: {type: string, nullable: true, description: 'The handler''s error, or the cause of the move; at most 200 bytes.'}
     PlacementList:
       type: object
       required: [items, next_cursor, total]
@@ -4271,7 +4330,7 @@ components:
         `peer.removed`, `peer.id_conflict`, `peer.stuck`, `peer.stuck_ended`, `peer.flapping`, `peer.flapping_ended`,
         `peer.drain_requested`, `peer.drain_request_ended`, `orphan.detected`, `orphan.escalated`, `orphan.claimed`, `orphan.resolved`, `subscription.conflict`, `subscription.conflict_resolved`,
         `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
-        `subscription.paused`, `subscription.resumed`,
+        `subscription.paused`, `subscription.resumed`, `run.failed`,
         `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
         `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
         `webhook.test`. More may be added.
@@ -4345,6 +4404,9 @@ components:
         progress_at: {type: string, format: date-time, description: 'When that count last moved or the work began, in `peer.stuck`.'}
         behind_seconds: {type: number, format: double, description: 'In `subscription.stalled`.'}
         position: {type: integer, format: int64, description: 'In `subscription.stalled`.'}
+        version: {type: string, description: 'The worker''s label `version`, in `run.failed`.'}
+        end: {type: string, description: 'In `run.failed`: `failed` or `crashed`. More may be added.'}
+        detail: {type: string, description: 'The error of the first handler, in `run.failed`.'}
         swings: {type: integer, minimum: 0, description: 'The number of recoveries from staleness, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}
         previous_identity: {type: string, description: 'The previous leader, in `leader.changed`.'}

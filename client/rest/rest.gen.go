@@ -805,6 +805,12 @@ type EventData struct {
 	// Deadline The end of the drain window.
 	Deadline *time.Time `json:"deadline,omitempty"`
 
+	// Detail The error of the first handler, in `run.failed`.
+	Detail *string `json:"detail,omitempty"`
+
+	// End In `run.failed`: `failed` or `crashed`. More may be added.
+	End *string `json:"end,omitempty"`
+
 	// Epoch The term of the leader that emitted the event.
 	Epoch        int64      `json:"epoch"`
 	FencingToken *int64     `json:"fencing_token,omitempty"`
@@ -893,7 +899,10 @@ type EventData struct {
 	Uncovered *[]string `json:"uncovered,omitempty"`
 
 	// URL Without credentials and query.
-	URL       *string `json:"url,omitempty"`
+	URL *string `json:"url,omitempty"`
+
+	// Version The worker's label `version`, in `run.failed`.
+	Version   *string `json:"version,omitempty"`
 	WebhookID *string `json:"webhook_id,omitempty"`
 }
 
@@ -916,7 +925,7 @@ type EventList struct {
 // `peer.removed`, `peer.id_conflict`, `peer.stuck`, `peer.stuck_ended`, `peer.flapping`, `peer.flapping_ended`,
 // `peer.drain_requested`, `peer.drain_request_ended`, `orphan.detected`, `orphan.escalated`, `orphan.claimed`, `orphan.resolved`, `subscription.conflict`, `subscription.conflict_resolved`,
 // `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
-// `subscription.paused`, `subscription.resumed`,
+// `subscription.paused`, `subscription.resumed`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
 // `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
 // `webhook.test`. More may be added.
@@ -1461,6 +1470,9 @@ type Placement struct {
 	// RetryAt When a rest or a wait ends.
 	RetryAt *time.Time `json:"retry_at"`
 
+	// Runs The newest first. Only the call that reads one subscription has it.
+	Runs *[]Run `json:"runs,omitempty"`
+
 	// ServedBy Up to 20 healthy peers that report it.
 	ServedBy []string `json:"served_by"`
 
@@ -1637,6 +1649,29 @@ type RotateSecretRequest struct {
 
 	// Secret `whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.
 	Secret *string `json:"secret,omitempty"`
+}
+
+// Run One grant of a subscription, to one worker and with one fencing token.
+type Run struct {
+	// Detail The handler's error, or the cause of the move; at most 200 bytes.
+	Detail *string `json:"detail"`
+
+	// End Null while it is open. The bad ends are `failed` and `crashed`. The others are `moved`, `drained`, `paused`,
+	// `removed`, `restarted`, `forced` and `cut_off`. If a process that seemed to have crashed returns, `cut_off`
+	// replaces `crashed`. More may be added.
+	End *string `json:"end"`
+
+	// EndedAt Null while it is open. After a crash, it is when the worker was last seen.
+	EndedAt      *time.Time `json:"ended_at"`
+	FencingToken int64      `json:"fencing_token"`
+	GrantedAt    time.Time  `json:"granted_at"`
+	InstanceID   string     `json:"instance_id"`
+
+	// ReadyAt Null if it has not started.
+	ReadyAt *time.Time `json:"ready_at"`
+
+	// Version The worker's label `version`.
+	Version *string `json:"version"`
 }
 
 // ShutdownNotification The original protocol's message, with its defaults filled in.
@@ -2280,6 +2315,12 @@ type ListEventsParams struct {
 
 	// InstanceID Only events about this peer.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
+
+	// Subscription Only events that name this subscription. A page can then be short although more follow.
+	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
+
+	// Since Only events from this time on, in the form of RFC 3339. The stream ignores it.
+	Since *string `form:"since,omitempty" json:"since,omitempty"`
 
 	// Limit The most events in a page. The stream ignores it.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
@@ -3370,6 +3411,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/workloads/{group}/subscriptions (the `ListPlacements` operationId).
 	ListPlacements(ctx context.Context, group GroupPath, params *ListPlacementsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetPlacement Read a subscription, with its runs
+	//
+	// A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+	//
+	// Corresponds with GET /v1/workloads/{group}/subscriptions/{name} (the `GetPlacement` operationId).
+	GetPlacement(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ForceHandover Stop waiting for an owner that does not stop
 	//
@@ -4929,6 +4977,23 @@ func (c *Client) ListPlacements(ctx context.Context, group GroupPath, params *Li
 	return c.Client.Do(req)
 }
 
+// GetPlacement Read a subscription, with its runs
+//
+// A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+//
+// Corresponds with GET /v1/workloads/{group}/subscriptions/{name} (the `GetPlacement` operationId).
+func (c *Client) GetPlacement(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetPlacementRequest(c.Server, group, name)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ForceHandover Stop waiting for an owner that does not stop
 //
 // The next worker starts, although the old one may still run. Only the fencing token then protects the data. If
@@ -6088,6 +6153,30 @@ func NewListEventsRequest(server string, params *ListEventsParams) (*http.Reques
 		if params.InstanceID != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "instance_id", *params.InstanceID, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Subscription != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "subscription", *params.Subscription, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Since != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "since", *params.Since, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -8311,6 +8400,47 @@ func NewListPlacementsRequest(server string, group GroupPath, params *ListPlacem
 	return req, nil
 }
 
+// NewGetPlacementRequest constructs an http.Request for the GetPlacement method
+func NewGetPlacementRequest(server string, group GroupPath, name SubscriptionPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/subscriptions/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewForceHandoverRequest constructs an http.Request for the ForceHandover method
 func NewForceHandoverRequest(server string, group GroupPath, name SubscriptionPath) (*http.Request, error) {
 	var err error
@@ -9324,6 +9454,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/workloads/{group}/subscriptions (the `ListPlacements` operationId).
 	ListPlacementsWithResponse(ctx context.Context, group GroupPath, params *ListPlacementsParams, reqEditors ...RequestEditorFn) (*ListPlacementsResponse, error)
+
+	// GetPlacementWithResponse Read a subscription, with its runs
+	//
+	// A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/subscriptions/{name} (the `GetPlacement` operationId).
+	GetPlacementWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*GetPlacementResponse, error)
 
 	// ForceHandoverWithResponse Stop waiting for an owner that does not stop
 	//
@@ -16320,6 +16459,117 @@ func (r ListPlacementsResponse) ContentType() string {
 	return ""
 }
 
+// GetPlacementResponse401Headers the declared response headers of an HTTP 401 response for GetPlacement
+type GetPlacementResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// GetPlacementResponse429Headers the declared response headers of an HTTP 429 response for GetPlacement
+type GetPlacementResponse429Headers struct {
+	RetryAfter *int
+}
+
+// GetPlacementResponse503Headers the declared response headers of an HTTP 503 response for GetPlacement
+type GetPlacementResponse503Headers struct {
+	RetryAfter *int
+}
+
+type GetPlacementResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Placement
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *GetPlacementResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *GetPlacementResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetPlacementResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetPlacementResponse) GetJSON200() *Placement {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetPlacementResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetPlacementResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetPlacementResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r GetPlacementResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetPlacementResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r GetPlacementResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetPlacementResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r GetPlacementResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetPlacementResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetPlacementResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetPlacementResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ForceHandoverResponse401Headers the declared response headers of an HTTP 401 response for ForceHandover
 type ForceHandoverResponse401Headers struct {
 	WWWAuthenticate *string
@@ -17996,6 +18246,21 @@ func (c *ClientWithResponses) ListPlacementsWithResponse(ctx context.Context, gr
 		return nil, err
 	}
 	return ParseListPlacementsResponse(rsp)
+}
+
+// GetPlacementWithResponse Read a subscription, with its runs
+//
+// A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/subscriptions/{name} (the `GetPlacement` operationId).
+func (c *ClientWithResponses) GetPlacementWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*GetPlacementResponse, error) {
+	rsp, err := c.GetPlacement(ctx, group, name, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetPlacementResponse(rsp)
 }
 
 // ForceHandoverWithResponse Stop waiting for an owner that does not stop
@@ -24898,6 +25163,114 @@ func ParseListPlacementsResponse(rsp *http.Response) (*ListPlacementsResponse, e
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers ListPlacementsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetPlacementResponse parses an HTTP response from a GetPlacementWithResponse call
+func ParseGetPlacementResponse(rsp *http.Response) (*GetPlacementResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetPlacementResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Placement
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers GetPlacementResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers GetPlacementResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers GetPlacementResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -3,6 +3,7 @@ package api
 import (
 	"net/http"
 	"reflect"
+	"regexp"
 	"strings"
 
 	json "github.com/go-json-experiment/json/v1"
@@ -17,6 +18,7 @@ import (
 func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListEventsParams) error {
 	filter := query.EventQuery{
 		Types: wire.Value(params.Type), Group: wire.Value(params.Group), InstanceID: wire.Value(params.InstanceID),
+		Subscription: wire.Value(params.Subscription),
 	}
 	if wantsStream(r.Header.Values("Accept")) {
 		after, err := resumePosition(params)
@@ -28,10 +30,22 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 	if err := a.checkParameters(opEvents, reflect.ValueOf(params)); err != nil {
 		return err
 	}
+	var wrong wire.Fields
+	filter.Since = wrong.Time("/since", withOffset(params.Since))
+	if err := wrong.Err(); err != nil {
+		return err
+	}
 	filter.Page = page(params.Limit, params.Cursor)
 	filter.OldestFirst = wire.Value(params.Order) == apigen.Oldest
 	return a.eventPage(w, filter)
 }
+
+// withOffset restores the plus sign of a time's offset, which is a space in a query that was not escaped.
+func withOffset(text *string) *string {
+	return optional(text, func(t string) string { return unescapedPlus.ReplaceAllString(t, "+$1") })
+}
+
+var unescapedPlus = regexp.MustCompile(` (\d\d:\d\d)$`)
 
 func (a *API) eventPage(w http.ResponseWriter, filter query.EventQuery) error {
 	// The head is read first: what comes in between is on the page and once more in the stream, never in neither.

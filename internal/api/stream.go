@@ -34,6 +34,7 @@ func (a *API) stream(
 	defer leave()
 	s := &eventStream{
 		api: a, filter: filter, request: r, out: w, control: http.NewResponseController(w), pos: a.reader.Head(),
+		names: query.SubscriptionFilter(filter.Subscription),
 	}
 	if after != nil {
 		s.pos = *after
@@ -53,8 +54,10 @@ func (a *API) stream(
 
 // eventStream is one client's stream.
 type eventStream struct {
-	api     *API
-	filter  query.EventQuery
+	api    *API
+	filter query.EventQuery
+	// names applies the filter's Subscription.
+	names   func(event []byte) bool
 	request *http.Request
 	out     http.ResponseWriter
 	control *http.ResponseController
@@ -136,7 +139,7 @@ func (s *eventStream) gap() ([]query.JournalEntry, error) {
 // add appends an event if the client asked for it.
 func (s *eventStream) add(e *query.JournalEntry) {
 	s.pos = e.Position
-	if !s.filter.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) {
+	if !s.filter.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) || !s.names(e.Raw) {
 		return
 	}
 	fmt.Fprintf(&s.buf, "id: %s\nevent: %s\ndata: %s\n\n", e.Position, e.Event.Type, e.Raw)

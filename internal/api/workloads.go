@@ -71,6 +71,16 @@ func (h *handlers) ListPlacements(
 	}, err
 }
 
+func (h *handlers) GetPlacement(
+	_ context.Context, r apigen.GetPlacementRequestObject,
+) (apigen.GetPlacementResponseObject, error) {
+	k := model.SubscriptionKey{Group: r.Group, Subscription: r.Name}
+	p, err := h.reader.Placement(k)
+	out := placement(p)
+	out.Runs = new(each(h.reader.Runs(k), runBody))
+	return apigen.GetPlacement200JSONResponse(out), err
+}
+
 func (h *handlers) PauseSubscription(
 	ctx context.Context, r apigen.PauseSubscriptionRequestObject,
 ) (apigen.PauseSubscriptionResponseObject, error) {
@@ -133,4 +143,12 @@ func placement(p query.Placement) apigen.Placement {
 		}
 	}
 	return out
+}
+
+func runBody(r state.Run) apigen.Run {
+	return apigen.Run{
+		InstanceID: r.ID, Version: orNull(r.Version), FencingToken: signed(r.Token), GrantedAt: shown(r.GrantedAt),
+		ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt), End: orNull(string(r.End)),
+		Detail: orNull(r.Detail),
+	}
 }

@@ -38,6 +38,10 @@ func tourWorkloads(h *harness) {
 	assert.Equal(t, int64(7), *list.Items[0].Work.Position)
 
 	var p apigen.Placement
+	h.want(200, "GET", path+"/subscriptions/a%2Fb", nil).decode(t, &p)
+	require.Len(t, *p.Runs, 1)
+	assert.Nil(t, (*p.Runs)[0].End)
+	assert.NotNil(t, (*p.Runs)[0].ReadyAt)
 	assert.Equal(t, "not-stopping",
 		slug(h.want(409, "POST", path+"/subscriptions/a%2Fb/force-handover", nil).problem(t)))
 	h.want(200, "POST", path+"/subscriptions/a%2Fb/pause", `{"reason":"migration","duration_seconds":60}`).decode(t, &p)
@@ -46,6 +50,10 @@ func tourWorkloads(h *harness) {
 	h.want(200, "POST", path+"/subscriptions/a%2Fb/force-handover", nil).decode(t, &p)
 	assert.Nil(t, p.Owner)
 	h.want(200, "POST", path+"/subscriptions/a%2Fb/resume", nil)
+	h.want(200, "GET", path+"/subscriptions/a%2Fb", nil).decode(t, &p)
+	require.Len(t, *p.Runs, 1)
+	assert.Equal(t, "forced", *(*p.Runs)[0].End)
+	h.want(404, "GET", path+"/subscriptions/typo", nil)
 	h.want(404, "POST", path+"/subscriptions/typo/resume", nil)
 	h.want(204, "DELETE", path, nil)
 	h.want(200, "GET", path, nil).decode(t, &w)
@@ -84,4 +92,33 @@ func TestPutWorkload_AndHeartbeatsNameWhatIsWrong(t *testing.T) {
 	} {
 		assert.Contains(t, h.want(422, c.method, c.path, c.body).problem(t).Detail, c.detail)
 	}
+}
+
+func TestListEvents_FiltersBySubscriptionAndTime(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	h.want(200, "PUT", "/v1/workloads/g", `{"subscriptions":["g","s"]}`)
+	for _, name := range []string{"s", "g", "s"} {
+		h.want(200, "POST", "/v1/workloads/g/subscriptions/"+name+"/pause", `{"reason":"s"}`)
+	}
+	var all struct {
+		Items []struct{ Timestamp time.Time }
+	}
+	h.want(200, "GET", "/v1/events?order=oldest&type=subscription.paused", nil).decode(t, &all)
+	second := all.Items[1].Timestamp
+	for filter, want := range map[string]int{
+		"subscription=s": 2,
+		"subscription=g": 1,
+		"since=" + second.Format(time.RFC3339Nano):                                       2,
+		"order=oldest&since=" + second.Format(time.RFC3339Nano):                          2,
+		"subscription=s&since=" + second.Format(time.RFC3339Nano):                        1,
+		"since=" + second.In(time.FixedZone("unescaped", 3600)).Format(time.RFC3339Nano): 2,
+		"since=2999-01-01T00:00:00Z":                                                     0,
+	} {
+		var list apigen.EventList
+		h.want(200, "GET", "/v1/events?"+filter, nil).decode(t, &list)
+		assert.Len(t, list.Items, want, filter)
+		assert.Equal(t, want, list.Total, filter)
+	}
+	assert.Contains(t, h.want(422, "GET", "/v1/events?since=yesterday", nil).problem(t).Detail, "/since")
 }

@@ -48,6 +48,9 @@ const (
 	EventSubscriptionPaused           EventType = "subscription.paused"
 	EventSubscriptionResumed          EventType = "subscription.resumed"
 
+	// EventRunFailed reports the bad runs of one worker.
+	EventRunFailed EventType = "run.failed"
+
 	EventAssignmentCreated      EventType = "assignment.created"
 	EventAssignmentDelivered    EventType = "assignment.delivered"
 	EventAssignmentAcknowledged EventType = "assignment.acknowledged"
@@ -75,7 +78,7 @@ func EventTypes() []EventType {
 		EventOrphanDetected, EventOrphanEscalated, EventOrphanClaimed, EventOrphanResolved,
 		EventSubscriptionConflict, EventSubscriptionConflictResolved, EventSubscriptionUnserved,
 		EventSubscriptionServed, EventSubscriptionStalled, EventSubscriptionStallEnded, EventSubscriptionPaused,
-		EventSubscriptionResumed,
+		EventSubscriptionResumed, EventRunFailed,
 		EventAssignmentCreated, EventAssignmentDelivered, EventAssignmentAcknowledged, EventAssignmentExpired,
 		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventStoreRolledBack,
 		EventWebhookDisabled,
@@ -153,6 +156,11 @@ type EventData struct {
 	// Position and BehindSeconds stand in subscription.stalled, with ProgressAt.
 	Position      *int64  `json:"position,omitempty"`
 	BehindSeconds float64 `json:"behind_seconds,omitempty"`
+
+	// Version, End and Detail are set in run.failed.
+	Version string `json:"version,omitempty"`
+	End     RunEnd `json:"end,omitempty"`
+	Detail  string `json:"detail,omitempty"`
 
 	// Identity and PreviousIdentity stand in leader.changed.
 	Identity         string `json:"identity,omitempty"`

@@ -3,6 +3,7 @@ package monitor
 import (
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -26,12 +27,16 @@ func (m *Monitor) logEvent(stored *state.Event) {
 		{"assignment_id", d.AssignmentID},
 		{"identity", d.Identity},
 		{"reason", d.Reason},
+		{"version", d.Version},
+		{"end", string(d.End)},
+		{"detail", d.Detail},
 	} {
 		if a.value != "" {
 			attrs = append(attrs, a.name, a.value)
 		}
 	}
-	if strings.HasPrefix(string(e.Type), "subscription.") && len(d.Subscriptions) > 0 {
+	aboutWork := strings.HasPrefix(string(e.Type), "subscription.") || e.Type == model.EventRunFailed
+	if aboutWork && len(d.Subscriptions) > 0 {
 		attrs = append(attrs, "subscriptions", d.Subscriptions)
 	}
 	if len(d.Uncovered) > 0 {

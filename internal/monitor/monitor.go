@@ -40,9 +40,10 @@ type Monitor struct {
 	// Held has the heartbeat requests that wait for a change.
 	Held HeldHeartbeats
 
-	opts  Options
-	rules *rules.Rules
-	peers peerCache
+	opts    Options
+	rules   *rules.Rules
+	peers   peerCache
+	badRuns badRunCounts
 
 	// stalls times each subscription that is behind, since its position last advanced.
 	stalls *timers.Set
@@ -76,6 +77,7 @@ func New(o Options) *Monitor {
 		opts:        o,
 		rules:       o.Rules,
 		peers:       peerCache{byName: map[string]*state.Peer{}},
+		badRuns:     badRunCounts{byGroup: map[string]BadRuns{}},
 		stalls:      timers.NewSet(o.Now),
 		disconnects: timers.NewSet(o.Now),
 	}

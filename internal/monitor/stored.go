@@ -14,6 +14,7 @@ func (m *Monitor) Stored(d *state.Draft) {
 		m.updatePeer(d.Now, name, d.Peers.Get(name))
 	}
 	m.logEntry(d)
+	m.badRuns.add(d)
 	for _, name := range d.WrittenElections() {
 		m.Leases.Remove(name) // a new term must not inherit the rest of the previous lease
 		if e := d.Elections.Get(name); e.Active() {

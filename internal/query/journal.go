@@ -8,6 +8,7 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -60,8 +61,10 @@ type EventQuery struct {
 	// Q matches a substring of the instance id, ignoring case. In Reader.Events, it also matches any whole value of the
 	// payload, and is ignored if Subscription is set.
 	Q string
-	// Subscription keeps only the events that name this subscription. Reader.Events applies it, and Matches does not.
+	// Subscription keeps only the events that name this subscription. Matches does not apply it: see SubscriptionFilter.
 	Subscription string
+	// Since keeps only the events from this time on, unless it is zero. Only Reader.Events applies it.
+	Since time.Time
 	// OldestFirst reverses the default order, which is newest first.
 	OldestFirst bool
 }
@@ -98,11 +101,12 @@ func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 			return list, model.Invalid("/cursor", err.Error())
 		}
 	}
-	selected := rd.view().Events.Select(q.Group, q.InstanceID, q.MatchesType)
+	selected := rd.view().Events.Select(q.Group, q.InstanceID, q.MatchesType).Since(q.Since)
 	searches := q.Q+q.Subscription != ""
 	found := eventSearch(q.Q)
 	if q.Subscription != "" {
-		found = subscriptionSearch(q.Subscription)
+		names := SubscriptionFilter(q.Subscription)
+		found = func(e *state.Event) bool { return names(e.JSON) }
 	}
 	list.Partial = searches && selected.Len > MaxExamined
 	q.Q = "" // found applies the search, so Matches must not
@@ -163,10 +167,13 @@ func eventSearch(text string) func(*state.Event) bool {
 	}
 }
 
-// subscriptionSearch returns a filter for events that name a subscription. It looks only at the subscription fields,
-// because a group often has the same name.
-func subscriptionSearch(name string) func(*state.Event) bool {
+// SubscriptionFilter returns a filter for the JSON of events that name a subscription. It looks only at the
+// subscription fields, because a group often has the same name. With an empty name, every event passes.
+func SubscriptionFilter(name string) func(event []byte) bool {
+	if name == "" {
+		return func([]byte) bool { return true }
+	}
 	quoted, _ := json.Marshal(name) //nolint:errchkjson // a string
 	named := regexp.MustCompile(`"subscriptions?":(\[("(\\.|[^"\\])*",)*)?` + regexp.QuoteMeta(string(quoted)))
-	return func(e *state.Event) bool { return bytes.Contains(e.JSON, quoted) && named.Match(e.JSON) }
+	return func(event []byte) bool { return bytes.Contains(event, quoted) && named.Match(event) }
 }

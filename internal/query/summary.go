@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -40,6 +41,10 @@ type GroupSummary struct {
 	Shared         bool
 	Subscriptions  Counts
 	Stalled        int
+	// PlacesUsed counts the subscriptions that have an owner. PlacesOffered is the capacity of the healthy workers.
+	PlacesUsed, PlacesOffered int
+	// BadRuns are those that this replica has recorded.
+	BadRuns monitor.BadRuns
 }
 
 // Summary has the counts of all groups, and the health of the service. Its cost does not grow with the number of peers.
@@ -114,6 +119,7 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		EndUncertain:     v.Peers.EndUncertain(group),
 		HeartbeatTimeout: rd.rules.Timeout(group), Shared: rd.rules.Shared(group),
 		Subscriptions: countsOf(v, group), Stalled: v.Stalls.In(group),
+		PlacesUsed: v.Placements.Owned(group), PlacesOffered: v.Peers.Places(group), BadRuns: rd.monitor.BadRuns(group),
 	}
 	if w := v.StaleGroups.Get(group); w != nil {
 		g.MassStaleUntil = w.DelayedUntil

@@ -81,6 +81,20 @@ func (rd *Reader) Placement(k model.SubscriptionKey) (Placement, error) {
 	return rd.DescribePlacement(v, x), nil
 }
 
+// Runs returns a subscription's runs, the newest first. The first may be still open.
+func (rd *Reader) Runs(k model.SubscriptionKey) []state.Run {
+	v := rd.view()
+	runs := v.Runs.Of(k.Group, k.Subscription)
+	x := v.Placements.Get(state.Name(k.Group, k.Subscription))
+	if !x.Owned() || x.Run.End.Bad() { // a bad run is in the history before its owner has stopped
+		return runs
+	}
+	open := x.CurrentRun()
+	open.End = ""
+	open.Detail = ""
+	return append([]state.Run{open}, runs...)
+}
+
 // Placements returns one page of a group's declared and offered subscriptions in the given conditions. An empty group
 // selects all groups. If no condition is given, any matches.
 func (rd *Reader) Placements(group string, p model.Page, in ...state.Condition) (model.List[Placement], error) {

@@ -29,7 +29,7 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 	}
 	if x != nil {
 		o := ownership{Placement: new(*x), d: d}
-		o.revoke(to.ID)
+		o.revoke(to.ID, model.RunMoved, "balancing")
 		d.PutPlacement(o.Name(), o.Placement)
 	}
 }

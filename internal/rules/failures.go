@@ -38,7 +38,8 @@ func (o *ownership) failStart(reason string) {
 	o.Failures++
 	o.FailedOn = o.Owner.ID
 	o.Failure = reason
-	o.revoke("")
+	o.revoke("", model.RunFailed, reason)
+	o.recordRun(o.d.Now)
 }
 
 // forgetFailures clears a subscription's history of failed starts and crashes, so that its backoff starts from the
@@ -50,13 +51,15 @@ func forgetFailures(x *state.Placement) {
 	x.Failure = ""
 }
 
-// countLoss records that the owner crashed. After repeated crashes, it puts the subscription on hold for a while.
-func (o *ownership) countLoss(p *state.Peer) {
+// crash records that the owner crashed. After repeated crashes, it puts the subscription on hold for a while.
+func (o *ownership) crash(p *state.Peer) {
+	o.noteEnd(model.RunCrashed, "")
+	o.recordRun(p.LastSeen)
 	// Do not blame the subscription if the worker had died before the subscription was given to it.
 	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
 		return
 	}
-	loss := state.OwnerLoss{Process: o.Owner, At: o.d.Now.UTC(), Version: p.Version()}
+	loss := state.OwnerLoss{Process: o.Owner, At: o.d.Now.UTC(), Version: p.Version(), Token: o.Token}
 	o.CrashedOwners = append(o.recentLosses(), loss)
 	o.CrashedOwners = o.CrashedOwners[max(0, len(o.CrashedOwners)-restAfter):]
 	if o.RestCount == 0 && len(o.CrashedOwners) < restAfter {

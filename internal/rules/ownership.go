@@ -125,7 +125,12 @@ func (o *ownership) endWaits(events *batch) {
 		o.Resting = false
 		o.RestCount--
 		o.NotBefore = time.Time{}
-		o.CrashedOwners = o.recentLosses()
+	}
+	for _, l := range o.CrashedOwners {
+		if o.ownerReturned(l) {
+			o.correctCrash(l.Token)
+			o.CrashedOwners = o.recentLosses()
+		}
 	}
 	if !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {
 		o.NotBefore = time.Time{}
@@ -151,6 +156,7 @@ func (o *ownership) checkOwner() {
 	p := o.peer(o.Owner.ID)
 	switch replaced := p.FindReplaced(o.Owner.Incarnation); {
 	case o.workload.WatchOnly:
+		o.noteEnd(model.RunRemoved, "the workload has turned placement off")
 		o.makeFree()
 		return
 	case replaced != nil:
@@ -164,6 +170,7 @@ func (o *ownership) checkOwner() {
 	informed := p.Worker.SeenRevision >= o.ListRevision
 	reported := slices.Contains(p.Reported, o.Subscription)
 	reason, refuses := p.Worker.Refusals[o.Subscription]
+	unfit, why := o.ownerUnfit(p)
 	switch {
 	case o.Phase == model.PhaseStopping:
 		// The owner counts as stopped only if it has seen the order to stop, and no longer reports the subscription. An
@@ -176,8 +183,12 @@ func (o *ownership) checkOwner() {
 		}
 	case refuses && informed:
 		o.failStart(reason)
-	case o.Pause != nil, o.ownerUnfit(p), p.Gone() && o.Phase == model.PhaseServing && !reported:
-		o.revoke("")
+	case o.Pause != nil:
+		o.revoke("", model.RunPaused, o.Pause.Reason)
+	case unfit != "":
+		o.revoke("", unfit, why)
+	case p.Gone() && o.Phase == model.PhaseServing && !reported:
+		o.revoke("", model.RunDrained, "")
 	case needsNewToken(&o.d.State, o.Placement, p, reported):
 		o.replaceToken(p)
 	default:
@@ -196,6 +207,7 @@ func (o *ownership) followReport(informed, reported bool) {
 	switch {
 	case starting && informed && reported:
 		o.enter(model.PhaseServing)
+		o.Run.ReadyAt = cmp.Or(o.Run.ReadyAt, o.Since)
 	case starting && !o.waitsUntil(o.Since.Add(o.workload.StartWithin)):
 		o.failStart("the start took longer than start_within")
 	case serving && !reported:
@@ -205,21 +217,23 @@ func (o *ownership) followReport(informed, reported bool) {
 	}
 }
 
-// ownerUnfit reports whether the owner must give up the subscription. There are three reasons: the owner no longer
-// lists it in can_serve, the owner is over capacity, or a peer that picks its own subscriptions serves it.
-func (o *ownership) ownerUnfit(p *state.Peer) bool {
+// ownerUnfit returns why the owner must give up the subscription. The end is "" if the owner may keep it.
+func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) {
 	offers := &o.d.Offers
 	offerKnown := !p.Gone() && offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
 	if offerKnown && !offers.Has(o.Group, p.Worker.OfferID, o.Subscription) {
-		return true
+		return model.RunRemoved, "the worker no longer offers it"
 	}
 	if o.d.Placements.Load(o.Group, p.ID) > p.Worker.Capacity {
-		return true
+		return model.RunMoved, "the worker is over its capacity"
 	}
 	servesByRight := func(by *state.Peer) bool {
 		return by.Worker == nil && serves(by, o.Subscription) && by.YieldRanks[o.Subscription] == 0
 	}
-	return o.d.Peers.Choosers(o.Group) > 0 && slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight)
+	if o.d.Peers.Choosers(o.Group) > 0 && slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight) {
+		return model.RunMoved, "a worker without can_serve serves it"
+	}
+	return "", ""
 }
 
 // lastWorkerWait is how long a draining owner keeps a subscription that no healthy worker can serve. It leaves most of
@@ -230,16 +244,16 @@ const lastWorkerWait = 3 * time.Second
 // owner keeps serving it for now.
 func (o *ownership) handOver(owner *state.Peer) {
 	if o.workload.ReturnWithin > 0 || !o.wanted || o.d.Claims.Get(o.Name()).Active() {
-		o.revoke("")
+		o.revoke("", model.RunDrained, "")
 		return
 	}
 	switch to := o.r.pick(o.d, o.Placement); {
 	case to != nil:
-		o.revoke(to.ID)
+		o.revoke(to.ID, model.RunDrained, "")
 	case o.d.Offers.Any(o.Group, o.Subscription), o.waitsUntil(owner.Since.Add(lastWorkerWait)):
 		o.Waiting = true
 	default:
-		o.revoke("")
+		o.revoke("", model.RunDrained, "")
 	}
 }
 
@@ -256,8 +270,16 @@ func (o *ownership) loseOwner(p *state.Peer) {
 	optedOut := same && !p.Gone()
 	if o.StoppedBy.IsZero() { // this is the first evaluation since the loss
 		o.Crashed = !drained && !optedOut
-		if o.Crashed && p != nil && o.Phase != model.PhaseStopping {
-			o.countLoss(p)
+		switch {
+		case o.Phase == model.PhaseStopping: // the run was ending anyway
+		case drained:
+			o.noteEnd(model.RunDrained, "")
+		case optedOut:
+			o.noteEnd(model.RunRemoved, "the worker no longer sends can_serve")
+		case p == nil:
+			o.noteEnd(model.RunRemoved, "the peer was removed")
+		default:
+			o.crash(p)
 		}
 		if o.workload.StopWhenCutOff && !optedOut && !finished {
 			wait := cutOffMargin
@@ -266,7 +288,7 @@ func (o *ownership) loseOwner(p *state.Peer) {
 			if !same {
 				wait += o.r.Timeout(o.Group)
 			}
-			o.revoke("")
+			o.revoke("", o.Run.End, o.Run.Detail)
 			o.StoppedBy = o.d.Now.Add(wait).UTC()
 		}
 	}
@@ -288,6 +310,9 @@ func (o *ownership) awaitReturn() {
 }
 
 func (o *ownership) enter(phase model.Phase) {
+	if o.Owned() {
+		o.Run = o.CurrentRun().RunState // it may depend on Since
+	}
 	o.Phase = phase
 	o.Since = o.d.Now.UTC()
 }
@@ -296,6 +321,7 @@ func (o *ownership) enter(phase model.Phase) {
 func (o *ownership) grant(to *state.Peer) {
 	o.enter(model.PhaseStarting)
 	o.Owner = to.Process()
+	o.Run = state.RunState{Version: to.Version(), GrantedAt: o.Since}
 	o.Last = to.ID
 	o.ListRevision = o.d.Number
 	o.Token = o.d.Number
@@ -311,7 +337,8 @@ func (o *ownership) grant(to *state.Peer) {
 }
 
 // revoke orders the owner to stop the subscription. next is the id of the chosen successor, or "".
-func (o *ownership) revoke(next string) {
+func (o *ownership) revoke(next string, end model.RunEnd, detail string) {
+	o.noteEnd(end, detail)
 	o.enter(model.PhaseStopping)
 	o.ListRevision = o.d.Number
 	o.Next = next
@@ -319,7 +346,9 @@ func (o *ownership) revoke(next string) {
 
 // makeFree removes the subscription's owner. The owner has stopped, or the rules no longer wait for it.
 func (o *ownership) makeFree() {
-	o.enter(model.PhaseFree)
+	o.closeRun()
+	o.Phase = model.PhaseFree
+	o.Since = o.d.Now.UTC()
 	o.Owner = state.Process{}
 	o.StoppedBy = time.Time{}
 }

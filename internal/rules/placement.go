@@ -14,10 +14,14 @@ const maxEvaluations = 2000
 func (r *Rules) Place(d *state.Draft) {
 	var events batch
 	defer events.emit(d, 0)
+	var failures failureBatch
+	defer failures.emit(d)
 	evaluated := 0
 	reconcile := func() (done bool) {
 		for name := range d.DirtyPlacements() {
+			known := len(d.EndedRuns())
 			r.reconcilePlacement(d, name, &events)
+			failures.add(d, d.EndedRuns()[known:])
 			events.emit(d, 1)
 			evaluated++
 			if evaluated >= maxEvaluations || d.Full() {
@@ -91,7 +95,7 @@ func (r *Rules) Successors(d *state.Draft, p *state.Peer) (moves []Move) {
 		o := ownership{Placement: new(*x), d: d}
 		if x.Phase != model.PhaseStopping {
 			if to := r.pick(d, x); to != nil {
-				o.revoke(to.ID)
+				o.revoke(to.ID, model.RunDrained, "")
 				d.PutPlacement(o.Name(), o.Placement)
 			}
 		}

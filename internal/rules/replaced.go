@@ -81,13 +81,15 @@ func editReplaced(d *state.Draft, who model.PeerKey, incarnation string, change 
 
 // followReplaced applies the transitions of a subscription whose owner was replaced while it was connected.
 func (o *ownership) followReplaced(p *state.Peer, replaced *state.Replaced) {
+	const cause = "a new process has the worker's id"
 	switch {
 	case replaced.Stopped:
+		o.noteEnd(model.RunRestarted, cause)
 		o.awaitReturn()
 		o.makeFree()
 	case !o.waitsUntil(deadlineOf(o.d, replaced)):
 		o.loseOwner(p)
 	case replaced.Stopping && o.Phase != model.PhaseStopping:
-		o.revoke("")
+		o.revoke("", model.RunRestarted, cause)
 	}
 }

@@ -35,10 +35,13 @@ func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported b
 // replaceToken gives the owner a new fencing token for the subscription. If the owner is leaving, or another peer runs
 // the subscription too, the owner is ordered to stop instead.
 func (o *ownership) replaceToken(owner *state.Peer) {
+	const cause = "it needs a new fencing token after a change of leader"
 	if owner.Gone() || runsElsewhere(&o.d.State, o.Placement, owner) {
-		o.revoke("")
+		o.revoke("", model.RunRestarted, cause)
 		return
 	}
+	o.noteEnd(model.RunRestarted, cause)
+	o.closeRun()
 	o.grant(owner)
 }
 

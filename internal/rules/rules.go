@@ -48,7 +48,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 	r.shortenEndlessDrains(d)
 	r.expireDrains(d)
 	for _, step := range []func(*state.Draft){
-		r.reconcilePeers, reconcileOrphans, reconcileClaims, r.expireClaims, r.Place, openDrops,
+		r.reconcilePeers, reconcileOrphans, reconcileClaims, r.expireClaims, r.Place, forgetRuns, openDrops,
 		expireAssignments, expireDirectives,
 		announceConflicts, endMassStaleness, openDelayed, endFlapping, r.assignPlanned,
 		r.forget, forgetTransient, forgetPlans, endSilences, forgetWebhooks,

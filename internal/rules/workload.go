@@ -114,6 +114,10 @@ func ForceHandover(d *state.Draft, k model.SubscriptionKey) error {
 		earlier := x.Abandoned[max(0, len(x.Abandoned)-maxAbandoned+1):]
 		x.Abandoned = append(slices.Clone(earlier), x.Owner)
 		o := ownership{Placement: x, d: d}
+		if !o.Run.End.Bad() {
+			o.Run.End = model.RunForced
+			o.Run.Detail = d.Actor
+		}
 		o.makeFree()
 		return nil
 	})

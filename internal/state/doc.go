@@ -29,7 +29,8 @@
 //	secret/placement/   a declared subscription: its owner, token, pause and alarm
 //	secret/fleet/       when the placed workers of a group last changed
 //	secret/stall/       a subscription that is stalled on a peer
+//	secret/runs/        the runs that ended in one entry
 //	secret/terms/       the numbers that the newest leaders skipped
 //
-// The last six are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md how to add a family.
+// The last seven are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md how to add a family.
 package state

@@ -85,6 +85,8 @@ type sideEffects struct {
 	redeclared []string
 	// These placements got a new owner or a new token in this ledger entry.
 	granted []*Placement
+	// endedRuns become one record of the history when the ledger entry is closed.
+	endedRuns []Run
 	// changedUnsent names the changed records of the webhook queue. Each is encoded only once, when the ledger entry is
 	// closed.
 	changedUnsent []string
@@ -252,6 +254,7 @@ func (d *Draft) Close() map[string][]byte {
 	if len(d.emitted) > 0 {
 		d.recordEvents(d.emitted)
 	}
+	d.recordRuns()
 	d.recordUnsent()
 	d.undo = nil
 	if len(d.writes) == 0 {

@@ -3,7 +3,9 @@ package state
 import (
 	"iter"
 	"slices"
+	"sort"
 	"strings"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -28,15 +30,48 @@ type EventSelection struct {
 	Len   int
 	table *Events
 	types []span
+	keep  func(e *Event) bool
+	// first is the number of the oldest ledger entry in the selection.
+	first uint64
 }
 
 // Select returns the events that match a group, an instance id and a type filter. An empty group or id matches any.
 func (e *Events) Select(group, id string, keep func(model.EventType) bool) EventSelection {
 	s := EventSelection{table: e}
+	s.keep = func(e *Event) bool {
+		return (group == "" || e.Group == group) && (id == "" || e.InstanceID == id) && keep(e.Type)
+	}
 	for t, in := range e.span(e.byFilter, group, id).branches() {
 		if keep(model.EventType(t)) {
 			s.Len += e.counted(e.filterCounts, group, id, t)
 			s.types = append(s.types, in)
+		}
+	}
+	return s
+}
+
+// Since narrows the selection to the events from a time on. The zero time changes nothing.
+func (s EventSelection) Since(at time.Time) EventSelection {
+	if at.IsZero() {
+		return s
+	}
+	rows := s.table.rows
+	older := sort.Search(rows.Len(), func(i int) bool {
+		name, _, _ := rows.GetAt(i)
+		return !s.table.Get(name).Events[0].Timestamp.Before(at)
+	})
+	s.Len = 0
+	name, _, found := rows.GetAt(older)
+	if !found {
+		s.types = nil
+		return s
+	}
+	s.first = EventNumber(name)
+	for _, events := range s.Entries(s.first, true) {
+		for i := range events {
+			if s.keep(&events[i]) {
+				s.Len++
+			}
 		}
 	}
 	return s
@@ -52,6 +87,7 @@ func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64,
 		seek = s.table.indexes[s.table.byFilter].set.Ascend
 		nearest = slices.Min[[]string]
 		step = 1
+		from = max(from, s.first)
 	}
 	return func(yield func(uint64, []Event) bool) {
 		for number := from; ; number += uint64(step) {
@@ -69,7 +105,7 @@ func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64,
 			}
 			name := nearest(next)
 			number = EventNumber(name)
-			if !yield(number, s.table.Get(name).Events) {
+			if number < s.first || !yield(number, s.table.Get(name).Events) {
 				return
 			}
 		}

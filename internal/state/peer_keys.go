@@ -187,6 +187,7 @@ const (
 const (
 	living   = "living"
 	healthy  = "healthy"
+	places   = "places"
 	offering = "offer"
 	versions = "version"
 )
@@ -199,6 +200,7 @@ func (p *Peer) countWorkers(count func(n int, of ...string)) {
 	count(1, p.Group, versions, p.Version(), "")
 	if !p.Gone() {
 		count(1, p.Group, healthy)
+		count(p.Worker.Capacity, p.Group, places)
 		count(1, p.Group, offering, p.Worker.OfferID)
 	}
 }

@@ -30,6 +30,8 @@ type Placement struct {
 	Last string `json:"last,omitempty"`
 	// Token is the fencing token of the current owner, or of the last owner if there is none now. It never decreases.
 	Token uint64 `json:"token,omitempty"`
+	// Run describes the owner's run. It is zero in PhaseFree.
+	Run RunState `json:"run,omitzero"`
 	// ListRevision is the number of the ledger entry that last told the owner to start or to stop this subscription.
 	// The rules wait for a heartbeat which shows that the owner has seen this revision.
 	ListRevision uint64 `json:"listed,omitempty"`
@@ -101,6 +103,7 @@ type OwnerLoss struct {
 	Process
 	At      time.Time `json:"at"`
 	Version string    `json:"version,omitempty"`
+	Token   uint64    `json:"token,omitempty"`
 }
 
 // Suspect reports whether two or more owners have crashed while running the subscription, which may therefore be the

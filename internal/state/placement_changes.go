@@ -16,6 +16,8 @@ type placementQueues struct {
 	dirtyPlacements, dirtyBalance, dirtyOffers btree.Set[string]
 	// dirtyWorkers names the workers that may have room for more subscriptions now.
 	dirtyWorkers btree.Set[string]
+	// dirtyRuns names the records of the history that may be superseded.
+	dirtyRuns    btree.Set[string]
 	fleetChanges []FleetChange
 	// The queue of placements serves the groups round-robin. turnOf is the group being served, and turnLeft is how many
 	// more of its placements are dequeued before the next group's turn.
@@ -50,8 +52,8 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	if d.Placements.In(group, "") == 0 {
 		return
 	}
-	for owned := range d.Placements.keysUnder(d.Placements.byOwner, Parts(name)...) {
-		d.dirtyPlacements.Insert(owned)
+	for placement := range d.Placements.keysUnder(d.Placements.byOwner, Parts(name)...) {
+		d.dirtyPlacements.Insert(placement)
 	}
 	for _, sub := range slices.Concat(changed, old.affectedSubscriptions(), p.affectedSubscriptions()) {
 		if on := Name(group, sub); d.Placements.Get(on) != nil {

@@ -13,6 +13,7 @@ type Placements struct {
 // These are the names of the counters that the table keeps.
 const (
 	inTransition = "in transition"
+	owned        = "owned"
 	suspects     = "suspects"
 	listedNames  = "names"
 	listedBytes  = "bytes"
@@ -47,6 +48,9 @@ func newPlacements() Placements {
 		for _, group := range []string{x.Group, ""} {
 			count(1, group, "")
 			count(1, group, string(x.Condition()))
+			if x.Owned() {
+				count(1, group, owned)
+			}
 		}
 		if x.Owned() && x.Phase != model.PhaseServing {
 			count(1, x.Group, inTransition)
@@ -74,6 +78,9 @@ func (t *Placements) In(group string, c Condition) int {
 	return t.counted(t.conditionCounts, group, string(c))
 }
 
+// Owned counts a group's subscriptions that have an owner. An empty group selects all groups.
+func (t *Placements) Owned(group string) int { return t.counted(t.conditionCounts, group, owned) }
+
 // InTransition counts a group's subscriptions that are starting or stopping.
 func (t *Placements) InTransition(group string) int {
 	return t.counted(t.conditionCounts, group, inTransition)
@@ -95,11 +102,11 @@ func (t *Placements) ListSize(group, id string) (names, bytes int) {
 }
 
 // OwnedBy returns the placements of a worker, including those that an earlier process with its instance id still owns.
-func (t *Placements) OwnedBy(group, id string) (owned []*Placement) {
+func (t *Placements) OwnedBy(group, id string) (all []*Placement) {
 	for name := range t.keysUnder(t.byOwner, group, id) {
-		owned = append(owned, t.Get(name))
+		all = append(all, t.Get(name))
 	}
-	return owned
+	return all
 }
 
 // ConfirmsChange reports whether a heartbeat acknowledges a pending order to start or stop a subscription. It looks for

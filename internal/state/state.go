@@ -42,6 +42,7 @@ type PlacementTables struct {
 	Placements Placements
 	Fleets     Fleets
 	Stalls     Stalls
+	Runs       Runs
 }
 
 // ClaimTables has the records of peers that choose their own subscriptions, and of elections and drain requests.
@@ -73,7 +74,7 @@ func New() State {
 		Terms: newTermLog(),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
-			Stalls: newStalls(),
+			Stalls: newStalls(), Runs: newRuns(),
 		},
 		ClaimTables: ClaimTables{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
@@ -98,7 +99,7 @@ func (s *State) tables() []table {
 	return []table{
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
-		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Terms,
+		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms,
 	}
 }
 

@@ -48,6 +48,9 @@ func (p *Peer) Version() string { return p.Labels[model.VersionLabel] }
 // Workers counts a group's peers that take their work from the service and may still be running.
 func (t *Peers) Workers(group string) int { return t.counted(t.workerCounts, group, living) }
 
+// Places adds up the capacities of a group's healthy workers.
+func (t *Peers) Places(group string) int { return t.counted(t.workerCounts, group, places) }
+
 // Choosers counts a group's healthy peers that pick their subscriptions themselves, instead of letting the service
 // choose.
 func (t *Peers) Choosers(group string) int {

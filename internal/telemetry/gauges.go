@@ -70,6 +70,10 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		rest.Flapping += g.Flapping
 		rest.Overdue += g.Overdue
 		rest.Stalled += g.Stalled
+		rest.PlacesUsed += g.PlacesUsed
+		rest.PlacesOffered += g.PlacesOffered
+		rest.BadRuns.Failed += g.BadRuns.Failed
+		rest.BadRuns.Crashed += g.BadRuns.Crashed
 		rest.Subscriptions.Declared += g.Subscriptions.Declared
 		rest.Subscriptions.Unserved += g.Subscriptions.Unserved
 		rest.Subscriptions.Paused += g.Subscriptions.Paused
@@ -166,6 +170,14 @@ func readings() []reading {
 			byGroup(func(g *query.GroupSummary) int { return g.Stalled }),
 		},
 		{
+			"coordsvc_places_used", "Subscriptions that are placed on a worker, by group.",
+			byGroup(func(g *query.GroupSummary) int { return g.PlacesUsed }),
+		},
+		{
+			"coordsvc_places_offered", "The capacities of the healthy workers that send can_serve, by group.",
+			byGroup(func(g *query.GroupSummary) int { return g.PlacesOffered }),
+		},
+		{
 			"coordsvc_held_heartbeats", "Open held heartbeats.",
 			one(func(s *State) int { return s.HeldHeartbeats }),
 		},
@@ -229,10 +241,14 @@ func (g *gauges) instrument(meter metric.Meter) error {
 	// What became of messages is counted by the bus.
 	messages, err := meter.Int64ObservableCounter("coordsvc_bus_messages_total",
 		metric.WithDescription("Messages on RabbitMQ, by result."))
-	behind, also := meter.Float64ObservableGauge("coordsvc_subscription_behind_seconds",
+	faults := []error{err}
+	badRuns, err := meter.Int64ObservableCounter("coordsvc_bad_runs_total",
+		metric.WithDescription("Runs of subscriptions that failed or crashed, by group and end."))
+	faults = append(faults, err)
+	behind, err := meter.Float64ObservableGauge("coordsvc_subscription_behind_seconds",
 		metric.WithDescription("How far a declared subscription is behind, for the 1,000 that are furthest."))
-	faults := []error{err, also}
-	all := []metric.Observable{messages, behind}
+	faults = append(faults, err)
+	all := []metric.Observable{messages, badRuns, behind}
 	rows := readings()
 	instruments := make([]metric.Int64Observable, len(rows))
 	for i, r := range rows {
@@ -252,6 +268,9 @@ func (g *gauges) instrument(meter metric.Meter) error {
 				o.ObserveInt64(instruments[i], n, metric.WithAttributes(labels...))
 			})
 		}
+		for i := range s.Groups {
+			observeBadRuns(o, badRuns, &s.Groups[i])
+		}
 		for i := range s.Lags {
 			lag := &s.Lags[i]
 			o.ObserveFloat64(behind, lag.BehindSeconds, metric.WithAttributes(
@@ -264,4 +283,11 @@ func (g *gauges) instrument(meter metric.Meter) error {
 		return nil
 	}, all...)
 	return errors.Join(append(faults, err)...)
+}
+
+func observeBadRuns(o metric.Observer, counter metric.Int64Observable, g *query.GroupSummary) {
+	for end, n := range map[model.RunEnd]int{model.RunFailed: g.BadRuns.Failed, model.RunCrashed: g.BadRuns.Crashed} {
+		o.ObserveInt64(counter, int64(n),
+			metric.WithAttributes(attribute.String("group", g.Group), attribute.String("end", string(end))))
+	}
 }

@@ -91,7 +91,7 @@ func tone(e *model.Event) string {
 	case model.EventPeerStale, model.EventGroupMassStaleness, model.EventPeerIDConflict,
 		model.EventSubscriptionConflict, model.EventPeerStuck, model.EventPeerFlapping, model.EventSubscriptionStalled,
 		model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled,
-		model.EventSubscriptionUnserved, model.EventStoreRolledBack:
+		model.EventSubscriptionUnserved, model.EventStoreRolledBack, model.EventRunFailed:
 		return pick(e.Data.Cause == model.StatusDraining, blue, amber)
 	default:
 		return ""

@@ -134,6 +134,13 @@ func exampleEvents() []model.Event {
 			Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu",
 		},
 
+		model.EventRunFailed: with(peer, func(d *model.EventData) {
+			d.Subscriptions = []string{"orders.eu"}
+			d.Version = "v2"
+			d.End = model.RunFailed
+			d.Detail = "the table orders does not exist"
+		}),
+
 		model.EventAssignmentCreated:      assigned,
 		model.EventAssignmentDelivered:    assigned,
 		model.EventAssignmentAcknowledged: assigned,

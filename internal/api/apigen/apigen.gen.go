@@ -805,6 +805,12 @@ type EventData struct {
 	// Deadline The end of the drain window.
 	Deadline *time.Time `json:"deadline,omitempty"`
 
+	// Detail The error of the first handler, in `run.failed`.
+	Detail *string `json:"detail,omitempty"`
+
+	// End In `run.failed`: `failed` or `crashed`. More may be added.
+	End *string `json:"end,omitempty"`
+
 	// Epoch The term of the leader that emitted the event.
 	Epoch        int64      `json:"epoch"`
 	FencingToken *int64     `json:"fencing_token,omitempty"`
@@ -893,7 +899,10 @@ type EventData struct {
 	Uncovered *[]string `json:"uncovered,omitempty"`
 
 	// URL Without credentials and query.
-	URL       *string `json:"url,omitempty"`
+	URL *string `json:"url,omitempty"`
+
+	// Version The worker's label `version`, in `run.failed`.
+	Version   *string `json:"version,omitempty"`
 	WebhookID *string `json:"webhook_id,omitempty"`
 }
 
@@ -916,7 +925,7 @@ type EventList struct {
 // `peer.removed`, `peer.id_conflict`, `peer.stuck`, `peer.stuck_ended`, `peer.flapping`, `peer.flapping_ended`,
 // `peer.drain_requested`, `peer.drain_request_ended`, `orphan.detected`, `orphan.escalated`, `orphan.claimed`, `orphan.resolved`, `subscription.conflict`, `subscription.conflict_resolved`,
 // `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
-// `subscription.paused`, `subscription.resumed`,
+// `subscription.paused`, `subscription.resumed`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
 // `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
 // `webhook.test`. More may be added.
@@ -1461,6 +1470,9 @@ type Placement struct {
 	// RetryAt When a rest or a wait ends.
 	RetryAt *time.Time `json:"retry_at"`
 
+	// Runs The newest first. Only the call that reads one subscription has it.
+	Runs *[]Run `json:"runs,omitempty"`
+
 	// ServedBy Up to 20 healthy peers that report it.
 	ServedBy []string `json:"served_by"`
 
@@ -1637,6 +1649,29 @@ type RotateSecretRequest struct {
 
 	// Secret `whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.
 	Secret *string `json:"secret,omitempty"`
+}
+
+// Run One grant of a subscription, to one worker and with one fencing token.
+type Run struct {
+	// Detail The handler's error, or the cause of the move; at most 200 bytes.
+	Detail *string `json:"detail"`
+
+	// End Null while it is open. The bad ends are `failed` and `crashed`. The others are `moved`, `drained`, `paused`,
+	// `removed`, `restarted`, `forced` and `cut_off`. If a process that seemed to have crashed returns, `cut_off`
+	// replaces `crashed`. More may be added.
+	End *string `json:"end"`
+
+	// EndedAt Null while it is open. After a crash, it is when the worker was last seen.
+	EndedAt      *time.Time `json:"ended_at"`
+	FencingToken int64      `json:"fencing_token"`
+	GrantedAt    time.Time  `json:"granted_at"`
+	InstanceID   string     `json:"instance_id"`
+
+	// ReadyAt Null if it has not started.
+	ReadyAt *time.Time `json:"ready_at"`
+
+	// Version The worker's label `version`.
+	Version *string `json:"version"`
 }
 
 // ShutdownNotification The original protocol's message, with its defaults filled in.
@@ -2281,6 +2316,12 @@ type ListEventsParams struct {
 	// InstanceID Only events about this peer.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
+	// Subscription Only events that name this subscription. A page can then be short although more follow.
+	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
+
+	// Since Only events from this time on, in the form of RFC 3339. The stream ignores it.
+	Since *string `form:"since,omitempty" json:"since,omitempty"`
+
 	// Limit The most events in a page. The stream ignores it.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
@@ -2736,6 +2777,9 @@ type ServerInterface interface {
 	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx echo.Context, group GroupPath, params ListPlacementsParams) error
+	// GetPlacement Read a subscription, with its runs
+	// (GET /v1/workloads/{group}/subscriptions/{name})
+	GetPlacement(ctx echo.Context, group GroupPath, name SubscriptionPath) error
 	// ForceHandover Stop waiting for an owner that does not stop
 	// (POST /v1/workloads/{group}/subscriptions/{name}/force-handover)
 	ForceHandover(ctx echo.Context, group GroupPath, name SubscriptionPath) error
@@ -3229,6 +3273,20 @@ func (w *ServerInterfaceWrapper) ListEvents(ctx echo.Context) error {
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "instance_id", ctx.QueryParams(), &params.InstanceID, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
 	if err != nil {
 		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter instance_id: %s", err))
+	}
+
+	// ------------- Optional query parameter "subscription" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "subscription", ctx.QueryParams(), &params.Subscription, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter subscription: %s", err))
+	}
+
+	// ------------- Optional query parameter "since" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "since", ctx.QueryParams(), &params.Since, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter since: %s", err))
 	}
 
 	// ------------- Optional query parameter "limit" -------------
@@ -4123,6 +4181,30 @@ func (w *ServerInterfaceWrapper) ListPlacements(ctx echo.Context) error {
 	return err
 }
 
+// GetPlacement converts echo context to params.
+func (w *ServerInterfaceWrapper) GetPlacement(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Path parameter "name" -------------
+	var name SubscriptionPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", ctx.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter name: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.GetPlacement(ctx, group, name)
+	return err
+}
+
 // ForceHandover converts echo context to params.
 func (w *ServerInterfaceWrapper) ForceHandover(ctx echo.Context) error {
 	var err error
@@ -4251,6 +4333,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.GET(options.BaseURL+"/v1/workloads/:group", wrapper.GetWorkload, options.OperationMiddlewares["getWorkload"]...)
 	router.PUT(options.BaseURL+"/v1/workloads/:group", wrapper.PutWorkload, options.OperationMiddlewares["putWorkload"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions", wrapper.ListPlacements, options.OperationMiddlewares["listPlacements"]...)
+	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.GetPlacement, options.OperationMiddlewares["getPlacement"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/pause", wrapper.PauseSubscription, options.OperationMiddlewares["pauseSubscription"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/resume", wrapper.ResumeSubscription, options.OperationMiddlewares["resumeSubscription"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/force-handover", wrapper.ForceHandover, options.OperationMiddlewares["forceHandover"]...)
@@ -13996,6 +14079,150 @@ func (response ListPlacements503ApplicationProblemPlusJSONResponse) VisitListPla
 	return err
 }
 
+type GetPlacementRequestObject struct {
+	Group GroupPath        `json:"group"`
+	Name  SubscriptionPath `json:"name"`
+}
+
+type GetPlacementResponseObject interface {
+	VisitGetPlacementResponse(w http.ResponseWriter) error
+}
+
+type GetPlacement200JSONResponse Placement
+
+func (response GetPlacement200JSONResponse) VisitGetPlacementResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetPlacement400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response GetPlacement400ApplicationProblemPlusJSONResponse) VisitGetPlacementResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetPlacement401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response GetPlacement401ApplicationProblemPlusJSONResponse) VisitGetPlacementResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetPlacement403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response GetPlacement403ApplicationProblemPlusJSONResponse) VisitGetPlacementResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetPlacement404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response GetPlacement404ApplicationProblemPlusJSONResponse) VisitGetPlacementResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetPlacement429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response GetPlacement429ApplicationProblemPlusJSONResponse) VisitGetPlacementResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetPlacement500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response GetPlacement500ApplicationProblemPlusJSONResponse) VisitGetPlacementResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetPlacement503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response GetPlacement503ApplicationProblemPlusJSONResponse) VisitGetPlacementResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type ForceHandoverRequestObject struct {
 	Group GroupPath        `json:"group"`
 	Name  SubscriptionPath `json:"name"`
@@ -14719,6 +14946,9 @@ type StrictServerInterface interface {
 	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx context.Context, request ListPlacementsRequestObject) (ListPlacementsResponseObject, error)
+	// GetPlacement Read a subscription, with its runs
+	// (GET /v1/workloads/{group}/subscriptions/{name})
+	GetPlacement(ctx context.Context, request GetPlacementRequestObject) (GetPlacementResponseObject, error)
 	// ForceHandover Stop waiting for an owner that does not stop
 	// (POST /v1/workloads/{group}/subscriptions/{name}/force-handover)
 	ForceHandover(ctx context.Context, request ForceHandoverRequestObject) (ForceHandoverResponseObject, error)
@@ -16708,6 +16938,32 @@ func (sh *strictHandler) ListPlacements(ctx echo.Context, group GroupPath, param
 		return err
 	} else if validResponse, ok := response.(ListPlacementsResponseObject); ok {
 		return validResponse.VisitListPlacementsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// GetPlacement operation middleware
+func (sh *strictHandler) GetPlacement(ctx echo.Context, group GroupPath, name SubscriptionPath) error {
+	var request GetPlacementRequestObject
+
+	request.Group = group
+	request.Name = name
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.GetPlacement(ctx.Request().Context(), request.(GetPlacementRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "GetPlacement")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(GetPlacementResponseObject); ok {
+		return validResponse.VisitGetPlacementResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

@@ -1,0 +1,27 @@
+package model
+
+// RunEnd says how a run ended. A run is one grant of a subscription: one worker, and one fencing token.
+type RunEnd string
+
+// The ends of a run. More may be added.
+const (
+	// RunFailed means that the handler failed, or did not start in time.
+	RunFailed RunEnd = "failed"
+	// RunCrashed means that the worker turned stale, or restarted without a drain.
+	RunCrashed RunEnd = "crashed"
+	// RunCutOff replaces RunCrashed when the same process sends heartbeats again.
+	RunCutOff RunEnd = "cut_off"
+	// RunMoved means that balancing, or the worker's capacity, moved the subscription.
+	RunMoved   RunEnd = "moved"
+	RunDrained RunEnd = "drained"
+	RunPaused  RunEnd = "paused"
+	// RunRemoved means that the worker stopped offering the subscription, or the service stopped placing it there.
+	RunRemoved RunEnd = "removed"
+	// RunRestarted means that a new process took the worker's id, or the subscription needed a new token.
+	RunRestarted RunEnd = "restarted"
+	// RunForced means that an operator did not wait for the worker to stop.
+	RunForced RunEnd = "forced"
+)
+
+// Bad reports whether a run with this end counts against its subscription, its worker and its version.
+func (e RunEnd) Bad() bool { return e == RunFailed || e == RunCrashed }

@@ -1,0 +1,108 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A run begins with a grant. A bad run enters the history as soon as the rules learn of it, so that its event is not
+// late. Any other run enters the history when its owner has stopped.
+
+// maxDetail limits the bytes of a run's detail.
+const maxDetail = 200
+
+// noteEnd records why the current run ends. The first cause is kept.
+func (o *ownership) noteEnd(end model.RunEnd, detail string) {
+	if o.Run.End == "" {
+		o.Run.End = end
+		o.Run.Detail = strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], "")
+	}
+}
+
+// recordRun adds the current run to the history.
+func (o *ownership) recordRun(endedAt time.Time) state.Run {
+	run := o.CurrentRun()
+	run.EndedAt = later(endedAt.UTC(), later(run.GrantedAt, run.ReadyAt))
+	if run.End == "" { // version e4b7771 told the owner to stop, and kept no cause
+		run.End = model.RunMoved
+	}
+	o.d.EndRun(&run)
+	return run
+}
+
+// closeRun ends the current run, whose owner has stopped or is no longer waited for.
+func (o *ownership) closeRun() {
+	if !o.Run.End.Bad() {
+		o.recordRun(o.d.Now)
+	}
+	o.Run = state.RunState{}
+}
+
+// correctCrash changes a crash in the history to cut_off, because its process is back.
+func (o *ownership) correctCrash(token uint64) {
+	if run, found := o.d.Runs.Find(o.Group, o.Subscription, token); found {
+		run.End = model.RunCutOff
+		o.d.EndRun(&run)
+	}
+}
+
+// keptRuns limits the history of all subscriptions together.
+const keptRuns = 200_000
+
+// forgetRuns deletes the history's superseded records, and its oldest ones beyond the limit. It acts only in an entry
+// that ends runs, so the history causes no entry of its own.
+func forgetRuns(d *state.Draft) {
+	if len(d.EndedRuns()) == 0 {
+		return
+	}
+	for d.Runs.Count()+len(d.EndedRuns()) > keptRuns && !d.Full() {
+		d.ForgetRuns(d.Runs.Oldest())
+	}
+	for name := range state.WhileRoom(d, d.DirtyRuns()) {
+		if r := d.Runs.Get(name); r != nil && d.Runs.Superseded(r) {
+			d.ForgetRuns(name)
+		}
+	}
+}
+
+// failureBatch merges the bad runs of one worker into one run.failed event.
+type failureBatch []model.EventData
+
+// maxBatchedWorkers limits a failureBatch, because an event counts towards the entry's size only when it is emitted.
+const maxBatchedWorkers = 10
+
+func (b *failureBatch) add(d *state.Draft, ended []state.Run) {
+	for i := range ended {
+		if ended[i].End.Bad() {
+			b.addBad(d, &ended[i])
+		}
+	}
+}
+
+func (b *failureBatch) addBad(d *state.Draft, run *state.Run) {
+	i := slices.IndexFunc(*b, func(e model.EventData) bool {
+		return e.Group == run.Group && e.InstanceID == run.ID && e.Incarnation == run.Incarnation && e.End == run.End
+	})
+	if i >= 0 {
+		(*b)[i].Subscriptions = append((*b)[i].Subscriptions, run.Subscription)
+		return
+	}
+	if len(*b) == maxBatchedWorkers {
+		b.emit(d)
+	}
+	*b = append(*b, model.EventData{
+		Group: run.Group, InstanceID: run.ID, Incarnation: run.Incarnation, Subscriptions: []string{run.Subscription},
+		Version: run.Version, End: run.End, Detail: run.Detail,
+	})
+}
+
+func (b *failureBatch) emit(d *state.Draft) {
+	for i := range *b {
+		d.Emit(model.EventRunFailed, (*b)[i])
+	}
+	*b = nil
+}

@@ -1,0 +1,170 @@
+package state
+
+import (
+	"iter"
+	"math"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// Run is one grant of a subscription: one process, and one fencing token.
+type Run struct {
+	Group        string `json:"group"`
+	Subscription string `json:"subscription"`
+	Process
+	Token uint64 `json:"token"`
+	RunState
+	// EndedAt is zero until the run has ended. After a crash, it is when the worker was last seen.
+	EndedAt time.Time `json:"ended_at,omitzero"`
+}
+
+// RunState is the part of a Run that its Placement keeps while the run lasts.
+type RunState struct {
+	// Version is the owner's label "version" at the time of the grant.
+	Version   string    `json:"version,omitempty"`
+	GrantedAt time.Time `json:"granted_at,omitzero"`
+	// ReadyAt is when the owner first reported the subscription as running, or zero.
+	ReadyAt time.Time `json:"ready_at,omitzero"`
+	// End is set as soon as the owner is told to stop, or is lost.
+	End model.RunEnd `json:"end,omitempty"`
+	// Detail is the handler's error, or the cause of a move.
+	Detail string `json:"detail,omitempty"`
+}
+
+// CurrentRun returns the run of the placement's owner.
+func (x *Placement) CurrentRun() Run {
+	run := Run{Group: x.Group, Subscription: x.Subscription, Process: x.Owner, Token: x.Token, RunState: x.Run}
+	if run.GrantedAt.IsZero() { // version e4b7771 wrote the placement, and kept only the time of its phase
+		run.GrantedAt = x.Since
+		if x.Phase == model.PhaseServing {
+			run.ReadyAt = x.Since
+		}
+	}
+	return run
+}
+
+// EntryRuns holds the runs that ended in one ledger entry. They share a record, so that they take no room from the
+// entry's placements.
+type EntryRuns struct {
+	Runs []Run `json:"runs"`
+}
+
+// Runs is the history: the table of ended runs, keyed by ledger entry number. If several records have one run, the
+// newest is right.
+type Runs struct {
+	Table[EntryRuns]
+
+	// bySubscription sorts a subscription's runs, the newest first.
+	bySubscription indexID
+	total          tallyID
+}
+
+// RunsKept is how many ended runs of one subscription the history keeps.
+const RunsKept = 20
+
+func newRuns() Runs {
+	t := Runs{Table: newTable[EntryRuns](extension + "runs")}
+	t.bySubscription = t.addIndex(func(r *EntryRuns, list func(key ...string)) {
+		for i := range r.Runs {
+			run := &r.Runs[i]
+			list(run.Group, run.Subscription, tokenKey(run.Token))
+		}
+	})
+	t.total = t.addTally(func(r *EntryRuns, count func(n int, of ...string)) { count(len(r.Runs)) })
+	return t
+}
+
+// tokenKey formats a token so that the largest sorts first. tokenOf is its inverse.
+func tokenKey(token uint64) string { return EventName(math.MaxUint64 - token) }
+
+func tokenOf(key string) uint64 { return math.MaxUint64 - EventNumber(key) }
+
+// Count returns the number of runs in the history.
+func (t *Runs) Count() int { return t.counted(t.total) }
+
+// Oldest returns the name of the oldest record, or "".
+func (t *Runs) Oldest() string {
+	name, _, _ := t.rows.Min()
+	return name
+}
+
+// Of returns the ended runs of a subscription, the newest first.
+func (t *Runs) Of(group, sub string) (runs []Run) {
+	for key := range t.span(t.bySubscription, group, sub).parts() {
+		if len(runs) == RunsKept {
+			break
+		}
+		run, _ := t.Find(group, sub, tokenOf(key))
+		runs = append(runs, run)
+	}
+	return runs
+}
+
+// Find looks up an ended run by its token.
+func (t *Runs) Find(group, sub string, token uint64) (newest Run, found bool) {
+	for name := range t.keysUnder(t.bySubscription, group, sub, tokenKey(token)) {
+		runs := t.Get(name).Runs
+		for i := range runs {
+			if runs[i].Token == token && runs[i].Subscription == sub && runs[i].Group == group {
+				newest = runs[i]
+				found = true
+			}
+		}
+	}
+	return newest, found
+}
+
+// newestSuperseded returns the token of a subscription's newest run that has RunsKept newer ones, or 0.
+func (t *Runs) newestSuperseded(group, sub string) uint64 {
+	newer := 0
+	for key := range t.span(t.bySubscription, group, sub).parts() {
+		if newer == RunsKept {
+			return tokenOf(key)
+		}
+		newer++
+	}
+	return 0
+}
+
+// Superseded reports whether each run of a record has RunsKept newer runs of its subscription.
+func (t *Runs) Superseded(r *EntryRuns) bool {
+	for i := range r.Runs {
+		if run := &r.Runs[i]; run.Token > t.newestSuperseded(run.Group, run.Subscription) {
+			return false
+		}
+	}
+	return true
+}
+
+// EndRun adds a run to the history, or corrects one that is there.
+func (d *Draft) EndRun(run *Run) {
+	const fixedBytes = 250
+	d.endedRuns = append(d.endedRuns, *run)
+	d.bytes += fixedBytes + len(run.Group) + len(run.Subscription) + len(run.ID) + len(run.Incarnation) +
+		len(run.Version) + len(run.Detail)
+}
+
+// EndedRuns returns the runs that the ledger entry adds to the history.
+func (d *Draft) EndedRuns() []Run { return d.endedRuns }
+
+// recordRuns writes the ended runs as one record. It queues the older records that they may have superseded.
+func (d *Draft) recordRuns() {
+	if len(d.endedRuns) == 0 {
+		return
+	}
+	put(d, &d.Runs.Table, EventName(d.Number), &EntryRuns{d.endedRuns})
+	for i := range d.endedRuns {
+		run := &d.endedRuns[i]
+		token := d.Runs.newestSuperseded(run.Group, run.Subscription)
+		for name := range d.Runs.keysUnder(d.Runs.bySubscription, run.Group, run.Subscription, tokenKey(token)) {
+			d.dirtyRuns.Insert(name)
+		}
+	}
+}
+
+// DirtyRuns pops and yields the names of the history's records that may be superseded.
+func (d *Draft) DirtyRuns() iter.Seq[string] { return popAll(&d.dirtyRuns) }
+
+// ForgetRuns deletes a record of the history.
+func (d *Draft) ForgetRuns(name string) { put(d, &d.Runs.Table, name, nil) }
