@@ -3441,8 +3441,9 @@ components:
           type: string
           nullable: true
           description: |
-            Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `resting`,
-            `awaiting_return` or `claimed`. More may be added.
+            Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `failing`,
+            `resting`, `awaiting_return` or `claimed`. A `failing` one has had two bad runs in a row, and stays missing
+            until a run has lasted. More may be added.
         failure: {type: string, nullable: true, description: 'The reason of its newest refusal or failed start. Null again after it was served for ten minutes.'}
         retry_at: {type: string, format: date-time, nullable: true, description: 'When a rest or a wait ends.'}
         pause:

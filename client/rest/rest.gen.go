@@ -1463,8 +1463,9 @@ type Placement struct {
 	// Phase One of `free`, `starting`, `serving` and `stopping`. If a worker without `can_serve` serves the subscription, it is `free`.
 	Phase string `json:"phase"`
 
-	// Reason Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `resting`,
-	// `awaiting_return` or `claimed`. More may be added.
+	// Reason Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `failing`,
+	// `resting`, `awaiting_return` or `claimed`. A `failing` one has had two bad runs in a row, and stays missing
+	// until a run has lasted. More may be added.
 	Reason *string `json:"reason"`
 
 	// RetryAt When a rest or a wait ends.

@@ -129,7 +129,7 @@ func placement(p query.Placement) apigen.Placement {
 		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
 		Reason: orNull(p.Obstacle), RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)),
 	}
-	if p.Failures > 0 {
+	if p.FailedOn != "" {
 		out.Failure = &p.Failure
 	}
 	if p.Pause != nil {

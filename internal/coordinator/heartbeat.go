@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -109,7 +110,7 @@ func (c *Coordinator) receive(
 		switch {
 		case arrival.TooOld:
 			reply.Outcome = model.OutcomeIgnoredStale
-		case c.needsWriter(p, &hb, arrival.TimeoutRunning):
+		case c.needsWriter(now, p, &hb, arrival.TimeoutRunning):
 			err = c.storeHeartbeat(ctx, hb, arrival.Seen, &reply)
 			p = c.monitor.Peer(name)
 		case !arrival.Newest:
@@ -132,8 +133,8 @@ func (c *Coordinator) receive(
 
 // needsWriter reports whether a known peer's heartbeat must be queued for the ledger's writer. All other heartbeats are
 // answered from memory.
-func (c *Coordinator) needsWriter(p *state.Peer, hb *model.Heartbeat, expected bool) bool {
-	changes := !rules.Unchanged(p, hb) || !c.rules.OfferUnchanged(c.View(), p, hb)
+func (c *Coordinator) needsWriter(now time.Time, p *state.Peer, hb *model.Heartbeat, expected bool) bool {
+	changes := !rules.Unchanged(p, hb) || !c.rules.OfferUnchanged(c.View(), now, p, hb)
 	timedOut := !expected && p.Status != model.StatusDraining // a draining peer may have no timeout
 	// A replica that has lost its leadership must not answer from memory. Queue the heartbeat instead, so that the
 	// ledger returns an error.

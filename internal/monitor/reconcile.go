@@ -31,6 +31,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	m.announceTerm(d)
 	m.reportRollback(d)
 	d.QuietUntil = m.GraceUntil(d.Now)
+	d.LastWork = m.Lags.LastWork
 	unrecorded := rules.Deliver(d, m.delivered.take())
 	m.delivered.add(unrecorded...)
 	if d.PlacementsPending() { // placements can fill many entries, and crash detection must not wait for them

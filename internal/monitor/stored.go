@@ -35,6 +35,7 @@ func (m *Monitor) updatePeer(now time.Time, name string, p *state.Peer) {
 	}
 	if p == nil {
 		m.peers.delete(name)
+		m.Lags.Forget(state.PeerKeyOf(name))
 		m.Presence.Remove(name)
 		m.Progress.Remove(name)
 		return

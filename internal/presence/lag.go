@@ -23,6 +23,8 @@ type Lag struct {
 	// Curve has recent samples of BehindSeconds, oldest first.
 	Curve     []float32
 	sampledAt time.Time
+	// reportedAt is when the newest heartbeat with this lag arrived.
+	reportedAt time.Time
 }
 
 // The history of each lag has up to curvePoints samples, at least curveStep apart.
@@ -35,6 +37,8 @@ const (
 type Lags struct {
 	mu     sync.Mutex
 	byPeer map[model.PeerKey]map[string]*Lag
+	// ended has the last lag of each subscription that a peer no longer reports, until Forget.
+	ended map[model.PeerKey]map[string]*Lag
 	// Both trees sort the lags with the furthest behind first. byGroup sorts by group before that.
 	byLag, byGroup *btree.BTreeG[*Lag]
 }
@@ -48,6 +52,7 @@ func NewLags() *Lags {
 	unlocked := btree.Options{NoLocks: true}
 	return &Lags{
 		byPeer: map[model.PeerKey]map[string]*Lag{},
+		ended:  map[model.PeerKey]map[string]*Lag{},
 		byLag:  btree.NewBTreeGOptions(func(a, b *Lag) bool { return order(a, b) < 0 }, unlocked),
 		byGroup: btree.NewBTreeGOptions(func(a, b *Lag) bool {
 			return cmp.Or(cmp.Compare(a.Group, b.Group), order(a, b)) < 0
@@ -60,6 +65,7 @@ func (l *Lags) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.byPeer)
+	clear(l.ended)
 	l.byLag.Clear()
 	l.byGroup.Clear()
 }
@@ -76,6 +82,7 @@ func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.W
 	for sub, lag := range known {
 		if _, still := work[sub]; !still {
 			l.unlist(lag)
+			l.keepEnded(lag)
 			delete(known, sub)
 			changed = append(changed, sub)
 		}
@@ -107,6 +114,7 @@ func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.W
 func (l *Lags) update(now time.Time, lag *Lag, w model.Work) {
 	l.unlist(lag)
 	lag.Work = w
+	lag.reportedAt = now
 	l.byLag.Set(lag)
 	l.byGroup.Set(lag)
 	if now.Sub(lag.sampledAt) >= curveStep {
@@ -119,6 +127,33 @@ func (l *Lags) update(now time.Time, lag *Lag, w model.Work) {
 func (l *Lags) unlist(lag *Lag) {
 	l.byLag.Delete(lag)
 	l.byGroup.Delete(lag)
+}
+
+func (l *Lags) keepEnded(lag *Lag) {
+	if l.ended[lag.PeerKey] == nil {
+		l.ended[lag.PeerKey] = map[string]*Lag{}
+	}
+	lag.Curve = nil
+	l.ended[lag.PeerKey][lag.Subscription] = lag
+}
+
+// Forget drops what LastWork would return for a peer that was removed.
+func (l *Lags) Forget(peer model.PeerKey) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.ended, peer)
+}
+
+// LastWork returns the newest progress that a peer has reported for a subscription since the given time, also if it no
+// longer runs the subscription.
+func (l *Lags) LastWork(peer model.PeerKey, sub string, since time.Time) model.Work {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	lag := cmp.Or(l.byPeer[peer][sub], l.ended[peer][sub])
+	if lag == nil || lag.reportedAt.Before(since) {
+		return model.Work{}
+	}
+	return lag.Work
 }
 
 // Of returns a peer's lag on a subscription. It returns false if the peer reports none.

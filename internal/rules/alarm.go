@@ -10,9 +10,10 @@ import (
 )
 
 // updateAlarm emits subscription.unserved once the subscription has not run for alert_after. It emits
-// subscription.served when the subscription runs again.
+// subscription.served when the subscription runs again. A failing subscription must first prove itself, so a crash loop
+// raises one alarm.
 func (o *ownership) updateAlarm(events *batch) {
-	served := o.Phase == model.PhaseServing
+	served := o.Phase == model.PhaseServing && !o.Failing()
 	starting := o.Phase == model.PhaseStarting
 	if !o.Owned() {
 		for _, p := range runnersOf(&o.d.State, o.Placement) {
@@ -30,7 +31,7 @@ func (o *ownership) updateAlarm(events *batch) {
 		patience := o.workload.AlertAfter
 		// While the subscription is starting, wait for start_within if that is longer than alert_after. Count from when
 		// it went down, and not from its latest start. Otherwise a crash loop would never raise the alarm.
-		if starting {
+		if starting && !o.Failing() {
 			patience = max(patience, o.workload.StartWithin)
 		}
 		if !o.waitsUntil(later(o.DownSince.Add(patience), o.d.QuietUntil)) {
@@ -53,12 +54,16 @@ func Obstacle(s *state.State, x *state.Placement) string {
 	switch {
 	case x.DownSince.IsZero():
 		return ""
+	case x.Failing() && (x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing):
+		return "failing"
 	case x.Owned():
 		return string(x.Phase)
 	case x.Resting:
 		return "resting"
 	case x.AwaitsReturn:
 		return "awaiting_return"
+	case x.Failing() && (!x.NotBefore.IsZero() || x.OnTrial() && x.Waiting):
+		return "failing"
 	case !x.NotBefore.IsZero():
 		return "failed"
 	case s.Claims.Get(x.Name()).Active():

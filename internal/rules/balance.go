@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -20,11 +21,11 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 		return
 	}
 	skipped := len(immovable) > 0
-	x, to := r.findMove(&d.State, group, immovable)
+	x, to := r.findMove(d, group, immovable)
 	if x == nil {
 		clear(immovable)
 		if skipped { // the moves since then may have made room for their subscriptions
-			x, to = r.findMove(&d.State, group, immovable)
+			x, to = r.findMove(d, group, immovable)
 		}
 	}
 	if x != nil {
@@ -36,26 +37,56 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 
 // findMove returns a subscription to move and its new worker, or nil. An overloaded worker gives up the subscription
 // that it has owned longest.
-func (r *Rules) findMove(s *state.State, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
-	for from := range s.Overloaded(group) {
+func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
+	load := func(p *state.Peer) int { return d.Placements.Load(group, p.ID) }
+	startedBy := d.Now.Add(-leastAge(d, group))
+	for from := range d.Overloaded(group) {
 		if immovable[from.Name()] {
 			continue
 		}
-		owned := s.Placements.OwnedBy(group, from.ID)
+		owned := d.Placements.OwnedBy(group, from.ID)
 		slices.SortStableFunc(owned, func(a, b *state.Placement) int { return cmp.Compare(a.Token, b.Token) })
 		for _, x := range owned {
-			if x.Phase != model.PhaseServing {
+			if x.Phase != model.PhaseServing || x.Streak > 0 { // a move would interrupt its proof
 				continue
 			}
-			to := r.bestWorker(s, x, usualCandidates, func(p *state.Peer) rank {
-				return rank{avoided: x.Avoids(p), load: s.Placements.Load(group, p.ID)}
-			})
-			if to != nil && !x.Avoids(to) &&
-				s.Placements.Load(group, to.ID) <= s.Placements.Load(group, from.ID)-2 {
+			admits := func(p *state.Peer) bool { return !p.StartedAt.After(startedBy) && safeMove(d, x, from, p) }
+			to := r.bestWorker(&d.State, x, 1, admits, func(p *state.Peer) rank { return rank{load: load(p)} })
+			if to != nil && load(to) <= load(from)-2 {
 				return x, to
 			}
 		}
 		immovable[from.Name()] = true
 	}
 	return nil, nil
+}
+
+// safeMove reports whether nothing suggests that a running subscription would do worse on another worker.
+func safeMove(d *state.Draft, x *state.Placement, from, to *state.Peer) bool {
+	counts := countBadRuns(x, to, d.Now.Add(-badRunWindow))
+	switch {
+	case x.HangsOn(to), x.FailedOn == to.ID, counts.onID > 1:
+		return false
+	case counts.onVersion >= badVersionAfter && to.Version() != from.Version():
+		return false
+	}
+	// If handlers have failed on both workers, the cause is probably neither.
+	return !troubled(d, to) || troubled(d, from)
+}
+
+// troubledAfter is how many different handlers must fail on a worker before balancing gives it nothing.
+const troubledAfter = 3
+
+func troubled(d *state.Draft, p *state.Peer) bool {
+	return d.Placements.FailedHandlers(p.Group, p.ID, d.Now.Add(-failureWindow), troubledAfter) == troubledAfter
+}
+
+// leastAge returns how long a process must have run before balancing gives it work. It doubles with each recent crash
+// in the group. Otherwise a machine that crashes again and again would get healthy subscriptions after each restart.
+func leastAge(d *state.Draft, group string) time.Duration {
+	crashes := d.Placements.CrashedProcesses(group)
+	if crashes == 0 {
+		return 0
+	}
+	return min(settleAfter<<min(crashes-1, 10), restlessFor)
 }

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -17,32 +16,42 @@ import (
 //
 // For speed, the choice ranks only a few workers. Workers with the same version and the same can_serve list are
 // equivalent, and an index sorts them by load. Only the least loaded ones of each such set are ranked: see
-// usualCandidates and suspectCandidates.
+// usualCandidates and failingCandidates.
 
 // rank says how well a worker suits a subscription. The fields are compared in order. False beats true, and a lower
 // number beats a higher one.
 type rank struct {
-	// avoided is true if the subscription has failed to start or to stop on this worker.
-	avoided bool
-	// crashedOnVersion is true if the subscription has recently crashed the software version that this worker runs. It
-	// is set only during a rollout.
-	crashedOnVersion bool
+	// hangs is true if the worker still runs the subscription after a forced handover.
+	hangs bool
+	// badVersion is true if the subscription has had two bad runs on the worker's version within the last hour.
+	badVersion bool
+	// leavesVersion is set only after a first failure, for the workers of other versions. A second try on the same
+	// version tells a bad version from a passing error.
+	leavesVersion bool
+	// badRuns counts the subscription's bad runs on this instance id within the last hour.
+	badRuns int
+	// young is set only during a streak, for a process that started less than a minute ago. It catches a bad machine
+	// whose instance id changes at each start.
+	young bool
 	// passedOver is set only during a rollout. It is true if the worker runs an old software version, or already has
 	// twice the average load. The new version is that of the worker that joined last.
 	passedOver bool
-	// A subscription is a suspect if several of its owners have crashed. When a suspect is placed, this field counts
-	// the other suspects on the worker. Spreading suspects over workers reveals which one causes the crashes.
-	suspects int
+	// blame is set only for a subscription that is accused of a crash. It adds up the blame of the worker's others.
+	// Spreading the accused over workers reveals which one causes the crashes.
+	blame int
 	// load counts the worker's subscriptions.
 	load int
 }
 
 func (a rank) compare(b rank) int {
 	return cmp.Or(
-		falseFirst(a.avoided, b.avoided),
-		falseFirst(a.crashedOnVersion, b.crashedOnVersion),
+		falseFirst(a.hangs, b.hangs),
+		falseFirst(a.badVersion, b.badVersion),
+		falseFirst(a.leavesVersion, b.leavesVersion),
+		cmp.Compare(a.badRuns, b.badRuns),
+		falseFirst(a.young, b.young),
 		falseFirst(a.passedOver, b.passedOver),
-		cmp.Compare(a.suspects, b.suspects),
+		cmp.Compare(a.blame, b.blame),
 		cmp.Compare(a.load, b.load),
 	)
 }
@@ -58,11 +67,15 @@ func falseFirst(a, b bool) int {
 }
 
 const (
-	// usualCandidates is how many equivalent workers are ranked, starting with the least loaded. It is two, because the
-	// subscription may have failed on the first one.
+	// usualCandidates is how many equivalent workers are ranked, starting with the least loaded. One more is ranked for
+	// each worker that the subscription may avoid.
 	usualCandidates = 2
-	// suspectCandidates is how many equivalent workers are ranked if the subscription has crashed several owners.
-	suspectCandidates = 100
+	// failingCandidates is how many equivalent workers are ranked for a subscription that is failing.
+	failingCandidates = 100
+	// badVersionAfter is how many bad runs make a subscription avoid a version.
+	badVersionAfter = 2
+	// youngFor is how long after its start a process is young.
+	youngFor = time.Minute
 )
 
 // pick returns the best worker for a subscription, or nil if none can take it. It also returns nil for the first
@@ -74,41 +87,48 @@ func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
 	}
 	inRollout := !f.MixedSince.IsZero()
 	fairShare := (d.Placements.In(x.Group, "")-1)/max(1, d.Peers.Workers(x.Group)) + 1
-	candidates := usualCandidates
-	if x.Suspect() {
-		candidates = suspectCandidates
+	candidates := usualCandidates + len(x.Abandoned) + len(x.BadRuns)
+	if x.Failing() {
+		candidates = failingCandidates
 	}
-	return r.bestWorker(&d.State, x, candidates, func(p *state.Peer) rank {
-		own := rank{avoided: x.Avoids(p), load: d.Placements.Load(p.Group, p.ID)}
+	admits := func(p *state.Peer) bool { return trialAdmits(d, p, x) }
+	return r.bestWorker(&d.State, x, candidates, admits, func(p *state.Peer) rank {
+		own := rankByBadRuns(d, x, p)
+		own.hangs = x.HangsOn(p)
+		own.load = d.Placements.Load(p.Group, p.ID)
 		if inRollout {
-			own.crashedOnVersion = crashedOn(x, p.Version(), d.Now)
 			own.passedOver = p.Version() != f.NewestVersion || own.load >= 2*fairShare
-		}
-		if x.Suspect() {
-			own.suspects = d.Placements.Suspects(p.Group, p.ID)
 		}
 		return own
 	})
 }
 
-// crashedOn reports whether one of a subscription's owners with the given version has crashed recently.
-func crashedOn(x *state.Placement, version string, now time.Time) bool {
-	return slices.ContainsFunc(x.CrashedOwners, func(l state.OwnerLoss) bool {
-		return l.Version == version && now.Sub(l.At) <= restWindow
-	})
+// rankByBadRuns returns a rank with the fields that depend on the subscription's bad runs.
+func rankByBadRuns(d *state.Draft, x *state.Placement, p *state.Peer) (own rank) {
+	counts := countBadRuns(x, p, d.Now.Add(-badRunWindow))
+	own.badVersion = counts.onVersion >= badVersionAfter
+	own.badRuns = counts.onID
+	if last := x.LastOfStreak(); last != nil {
+		own.leavesVersion = x.Streak == 1 && last.Failed && p.Version() != last.Version
+		own.young = d.Now.Sub(p.StartedAt) < youngFor
+	}
+	if x.Blame() > 0 {
+		own.blame = d.Placements.BlameOn(p.Group, p.ID)
+	}
+	return own
 }
 
-// bestWorker returns the worker with the best rank among those that can take a subscription, or nil. Among equivalent
-// workers, it ranks only the least loaded few.
+// bestWorker returns the worker with the best rank among those that can take a subscription and are admitted, or nil.
+// Among equivalent workers, it ranks only the given number of the least loaded.
 func (r *Rules) bestWorker(
-	s *state.State, x *state.Placement, candidates int, rankOf func(*state.Peer) rank,
+	s *state.State, x *state.Placement, candidates int, admits func(*state.Peer) bool, rankOf func(*state.Peer) rank,
 ) *state.Peer {
 	var best *state.Peer
 	var bestRank rank
 	for run := range s.Candidates(x.Group, x.Subscription) {
-		left := candidates + len(x.Abandoned) // the subscription avoids the abandoned processes, too
+		left := candidates
 		for p := range run {
-			if !r.fits(s, p, x) {
+			if !admits(p) || !r.fits(s, p, x) {
 				continue
 			}
 			own := rankOf(p)

@@ -7,30 +7,29 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A subscription can fail in two ways, and each has its own wait before the next grant:
+// A subscription backs off in two ways:
 //
-//   - A worker refuses it, or does not start it in time. The wait doubles from one second.
-//   - Its owners crash. The subscription may be the cause, so no worker gets it for a while. This wait is called
-//     a rest, and doubles from one minute.
+//   - Its handler fails, or does not start in time. It waits, for a time that doubles from one second.
+//   - It alone is accused of three crashes. It rests, for a time that doubles from one minute.
 //
-// The waits are computed from stored counters, so that they survive a failover.
+// Both are computed from stored counters, so that they survive a failover. Both end early if a worker is available on
+// which the subscription may do better: see mayDoBetter.
 const (
-	// maxRetryWait caps the wait after a failed start.
+	// maxRetryWait caps the wait after a failure.
 	maxRetryWait = 5 * time.Minute
-	// steadyAfter is how long a subscription must run without failing before its backoff is reset.
+	// steadyAfter is how long a subscription must run so that its next failure has the shortest wait.
 	steadyAfter = time.Minute
-	// If restAfter owners of a subscription crash within restWindow, no worker gets the subscription for a while. After
-	// that, each further crash causes another wait.
-	restAfter  = 3
-	restWindow = 10 * time.Minute
-	// maxRests is how many times a subscription that crashes its owners is retried automatically. After that, an
-	// operator must resume it.
+	// failureWindow is how long a failure stays visible, and keeps balancing away from its worker.
+	failureWindow = 10 * time.Minute
+	// restAfter is how many crashes a subscription has in its streak before it rests.
+	restAfter = 3
+	// maxRests is how many rests end by themselves. The next lasts until an operator resumes the subscription.
 	maxRests = 5
 )
 
-// failStart records that the owner refused the subscription, or did not start it in time. It tells the owner to stop,
-// because a late start could still succeed.
-func (o *ownership) failStart(reason string) {
+// fail records that the handler failed, or did not start in time. It tells the owner to stop, because a late start
+// could still succeed.
+func (o *ownership) fail(reason string) {
 	if o.Phase == model.PhaseServing && o.d.Now.Sub(o.Since) >= steadyAfter {
 		o.Failures = 0
 	}
@@ -39,11 +38,11 @@ func (o *ownership) failStart(reason string) {
 	o.FailedOn = o.Owner.ID
 	o.Failure = reason
 	o.revoke("", model.RunFailed, reason)
-	o.recordRun(o.d.Now)
+	run := o.recordRun(o.d.Now)
+	o.addBadRun(&run)
 }
 
-// forgetFailures clears a subscription's history of failed starts and crashes, so that its backoff starts from the
-// beginning.
+// forgetFailures makes the subscription's backoff start from the beginning.
 func forgetFailures(x *state.Placement) {
 	x.RestCount = 0
 	x.Failures = 0
@@ -51,20 +50,24 @@ func forgetFailures(x *state.Placement) {
 	x.Failure = ""
 }
 
-// crash records that the owner crashed. After repeated crashes, it puts the subscription on hold for a while.
+// crash records that the owner crashed. Among its subscriptions, those with the most crashes in their streak are
+// accused, from their second crash on.
 func (o *ownership) crash(p *state.Peer) {
 	o.noteEnd(model.RunCrashed, "")
-	o.recordRun(p.LastSeen)
-	// Do not blame the subscription if the worker had died before the subscription was given to it.
+	run := o.recordRun(p.LastSeen)
 	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
-		return
+		return // the worker had died before the grant
 	}
-	loss := state.OwnerLoss{Process: o.Owner, At: o.d.Now.UTC(), Version: p.Version(), Token: o.Token}
-	o.CrashedOwners = append(o.recentLosses(), loss)
-	o.CrashedOwners = o.CrashedOwners[max(0, len(o.CrashedOwners)-restAfter):]
-	if o.RestCount == 0 && len(o.CrashedOwners) < restAfter {
-		return
+	bad := o.addBadRun(&run)
+	if most, accused := o.d.Placements.Suspects(o.Group, o.Owner); o.Crashes() == most {
+		bad.Accused = accused
 	}
+	if bad.Accused == 1 && o.Crashes() >= restAfter {
+		o.rest()
+	}
+}
+
+func (o *ownership) rest() {
 	o.Resting = true
 	o.NotBefore = time.Time{}
 	if o.RestCount < maxRests {
@@ -73,17 +76,60 @@ func (o *ownership) crash(p *state.Peer) {
 	o.RestCount++
 }
 
-// ownerReturned reports whether a process that seemed to have crashed is sending heartbeats again.
-func (o *ownership) ownerReturned(l state.OwnerLoss) bool {
-	p := o.peer(l.ID)
-	return p.Placed() && p.Process() == l.Process
+func (o *ownership) endBackoff() {
+	o.Resting = false
+	o.NotBefore = time.Time{}
 }
 
-func (o *ownership) recentLosses() (recent []state.OwnerLoss) {
-	for _, l := range o.CrashedOwners {
-		if o.d.Now.Sub(l.At) <= restWindow && !o.ownerReturned(l) {
-			recent = append(recent, l)
-		}
+// endBackoffEarly ends a wait or a rest if a worker can take the subscription on which it may do better.
+func (o *ownership) endBackoffEarly() {
+	if o.Streak == 0 || !o.BacksOff() {
+		return
 	}
-	return recent
+	promising := func(p *state.Peer) bool { return mayDoBetter(o.Placement, p) }
+	if o.r.bestWorker(&o.d.State, o.Placement, 1, promising, func(*state.Peer) rank { return rank{} }) != nil {
+		o.endBackoff()
+	}
+}
+
+// mayDoBetter reports whether a worker differs from those of a subscription's bad runs, as after the undo of a rollout.
+func mayDoBetter(x *state.Placement, p *state.Peer) bool {
+	newProcess := p.StartedAt.After(x.LastOfStreak().At)
+	if p.Version() == "" {
+		return newProcess && !x.Resting // every crash is followed by a new process
+	}
+	onVersion := countBadRuns(x, p, time.Time{}).onVersion
+	return onVersion == 0 || newProcess && onVersion < badVersionAfter
+}
+
+// A worker runs subscriptions that are on trial up to half of the blame for one crash, and at least one. So each further
+// crash halves the suspects, also on a lone worker. The others wait until those have proved themselves.
+
+// trialProofs limits a trial: it ends when the group has had no crash for so many times the subscription's proof.
+const trialProofs = 3
+
+// trialUntil returns when the rules must next look at a subscription's trial. It returns the zero time if the trial
+// does not limit the choice of a worker now.
+func trialUntil(d *state.Draft, x *state.Placement) time.Time {
+	if !x.OnTrial() {
+		return time.Time{}
+	}
+	calm := trialProofs * x.Proof()
+	crashed, found := d.Placements.FirstCrashAfter(x.Group, d.Now.Add(-calm))
+	if !found {
+		return time.Time{}
+	}
+	return crashed.Add(calm)
+}
+
+// trialAdmits reports whether a worker's other trials leave room for a subscription.
+func trialAdmits(d *state.Draft, p *state.Peer, x *state.Placement) bool {
+	if trialUntil(d, x).IsZero() {
+		return true
+	}
+	others := d.Placements.TrialOn(p.Group, p.ID)
+	if x.Next == p.ID {
+		others -= x.Blame()
+	}
+	return others <= 0 || others+x.Blame() <= state.WholeBlame/2
 }

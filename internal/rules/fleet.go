@@ -68,6 +68,7 @@ func changeFleet(d *state.Draft, c state.FleetChange) {
 	f.ChangedAt = now
 	if c.Joined != nil {
 		f.NewestVersion = c.Joined.Version()
+		d.MarkBackingOff(c.Group)
 	}
 	putFleet(d, f)
 }
@@ -85,6 +86,9 @@ func putFleet(d *state.Draft, f state.Fleet) {
 				d.MarkPlacement(x.Name())
 			}
 		}
+	}
+	if !d.Now.Before(f.Due) { // balancing may still wait for the newest process
+		f.Due = f.ChangedAt.Add(leastAge(d, f.Group))
 	}
 	if !d.Now.Before(f.Due) {
 		f.Due = time.Time{}

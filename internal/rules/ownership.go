@@ -75,6 +75,7 @@ func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
 	o.Waiting = false
 	o.Retired = false
 	o.Due = time.Time{}
+	o.pardonReturned()
 	o.endWaits(events)
 	switch {
 	case o.Owned():
@@ -91,6 +92,7 @@ func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
 			return
 		}
 	}
+	o.forgetOldRuns()
 	o.updateAlarm(events)
 	if !reflect.DeepEqual(o.Placement, d.Placements.Get(name)) {
 		d.PutPlacement(name, o.Placement)
@@ -118,19 +120,6 @@ func (o *ownership) endWaits(events *batch) {
 	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.waitsUntil(o.Pause.Until) {
 		o.Pause = nil
 		events.add(o.Placement, model.EventSubscriptionResumed, "expired")
-	}
-	// If an owner that seemed to have crashed is back, it was only unreachable. The wait after crashes is then
-	// unnecessary.
-	if o.Resting && slices.ContainsFunc(o.CrashedOwners, o.ownerReturned) {
-		o.Resting = false
-		o.RestCount--
-		o.NotBefore = time.Time{}
-	}
-	for _, l := range o.CrashedOwners {
-		if o.ownerReturned(l) {
-			o.correctCrash(l.Token)
-			o.CrashedOwners = o.recentLosses()
-		}
 	}
 	if !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {
 		o.NotBefore = time.Time{}
@@ -182,7 +171,7 @@ func (o *ownership) checkOwner() {
 			o.makeFree()
 		}
 	case refuses && informed:
-		o.failStart(reason)
+		o.fail(reason)
 	case o.Pause != nil:
 		o.revoke("", model.RunPaused, o.Pause.Reason)
 	case unfit != "":
@@ -196,6 +185,7 @@ func (o *ownership) checkOwner() {
 			o.handOver(p)
 		}
 		o.followReport(informed, reported)
+		o.checkProof(p)
 	}
 }
 
@@ -209,10 +199,10 @@ func (o *ownership) followReport(informed, reported bool) {
 		o.enter(model.PhaseServing)
 		o.Run.ReadyAt = cmp.Or(o.Run.ReadyAt, o.Since)
 	case starting && !o.waitsUntil(o.Since.Add(o.workload.StartWithin)):
-		o.failStart("the start took longer than start_within")
+		o.fail("the start took longer than start_within")
 	case serving && !reported:
 		o.enter(model.PhaseStarting)
-	case serving && (o.RestCount > 0 || o.FailedOn != "") && !o.waitsUntil(o.Since.Add(restWindow)):
+	case serving && (o.RestCount > 0 || o.FailedOn != "") && !o.waitsUntil(o.Since.Add(failureWindow)):
 		forgetFailures(o.Placement)
 	}
 }
@@ -243,7 +233,7 @@ const lastWorkerWait = 3 * time.Second
 // handOver tells a draining owner to stop a subscription. If the other workers that can serve it have no room, the
 // owner keeps serving it for now.
 func (o *ownership) handOver(owner *state.Peer) {
-	if o.workload.ReturnWithin > 0 || !o.wanted || o.d.Claims.Get(o.Name()).Active() {
+	if o.mayAwaitReturn() || !o.wanted || o.d.Claims.Get(o.Name()).Active() {
 		o.revoke("", model.RunDrained, "")
 		return
 	}
@@ -301,9 +291,12 @@ func (o *ownership) loseOwner(p *state.Peer) {
 	o.makeFree()
 }
 
+// mayAwaitReturn is false for a failing subscription, because its last worker may be the cause.
+func (o *ownership) mayAwaitReturn() bool { return o.workload.ReturnWithin > 0 && !o.Failing() }
+
 // awaitReturn keeps the subscription free for return_within, so that its departed owner can restart and get it back.
 func (o *ownership) awaitReturn() {
-	if o.workload.ReturnWithin > 0 && !o.Resting && o.NotBefore.IsZero() {
+	if o.mayAwaitReturn() && !o.Resting && o.NotBefore.IsZero() {
 		o.NotBefore = o.d.Now.Add(o.workload.ReturnWithin).UTC()
 		o.AwaitsReturn = true
 	}
@@ -333,7 +326,6 @@ func (o *ownership) grant(to *state.Peer) {
 	o.AwaitsReturn = false
 	o.Next = ""
 	o.Crashed = false
-	o.CrashedOwners = o.recentLosses()
 }
 
 // revoke orders the owner to stop the subscription. next is the id of the chosen successor, or "".
@@ -356,6 +348,7 @@ func (o *ownership) makeFree() {
 // place grants a free subscription to a worker, unless it must wait.
 func (o *ownership) place() {
 	s := &o.d.State
+	o.endBackoffEarly()
 	runners := runnersOf(s, o.Placement)
 	var to *state.Peer
 	switch {
@@ -375,13 +368,16 @@ func (o *ownership) place() {
 		// A peer has an open assignment for this subscription, so do not place it. Poll, because the end of an
 		// assignment triggers no evaluation.
 		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
-	case o.r.fits(s, o.peer(o.Next), o.Placement):
+	case !o.Failing() && o.r.fits(s, o.peer(o.Next), o.Placement):
 		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
 		// move.
 		to = o.peer(o.Next)
 	default:
 		to = o.r.pick(o.d, o.Placement)
 		o.Waiting = o.d.Offers.Any(o.Group, o.Subscription)
+		if to == nil {
+			o.waitsUntil(trialUntil(o.d, o.Placement))
+		}
 	}
 	o.Next = ""
 	if to != nil {

@@ -26,34 +26,12 @@ func TestPlace_ForgetsFailuresAfterTenHealthyMinutes(t *testing.T) {
 		c.wait(settleAfter)
 		c.obey("a", "a")
 	}
-	c.wait(restWindow - settleAfter - 1)
+	c.wait(failureWindow - settleAfter - 1)
 	c.obey("a")
 	require.Empty(t, c.list("b"))
 	c.wait(settleAfter + 1)
 	c.obey("a")
 	assert.Len(t, c.list("b"), 1)
-}
-
-func TestPlace_ForgetsCrashesAfterTenHealthyMinutes(t *testing.T) {
-	t.Parallel()
-	for served, rests := range map[time.Duration]bool{restWindow - 1: true, restWindow: false} {
-		c := newCrew(t)
-		c.declare(nil, "s")
-		c.join("a", "s")
-		c.wait(gatherFor)
-		for range restAfter {
-			c.obey("a")
-			c.join("a", "s")
-		}
-		c.wait(time.Minute)
-		c.obey("a")
-		c.wait(served)
-		c.join("b", "s")
-		c.finish("a")
-		c.obey("b")
-		c.join("b", "s")
-		assert.Equal(t, rests, c.record("s").Resting, served)
-	}
 }
 
 func TestPlace_MovesWorkEarlyIfADrainingOwnerCrashes(t *testing.T) {

@@ -70,7 +70,8 @@ func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bo
 		// Skip the subscriptions that p cannot get. Evaluating them again and again would starve the other placement
 		// work.
 		reserved := x.AwaitsReturn && x.Last != p.ID
-		if reserved || !r.fits(&d.State, p, x) || (!x.Owned() && runsElsewhere(&d.State, x, p)) {
+		admitted := !reserved && r.fits(&d.State, p, x) && trialAdmits(d, p, x)
+		if !admitted || (!x.Owned() && runsElsewhere(&d.State, x, p)) {
 			continue
 		}
 		d.MarkPlacement(x.Name())

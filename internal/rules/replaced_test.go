@@ -50,7 +50,7 @@ func TestFollowReplaced_WaitsUntilTheOldProcessHasStopped(t *testing.T) {
 
 			stop(c, old)
 			assert.Equal(t, model.PhaseStarting, c.record("s").Phase)
-			assert.Empty(t, c.record("s").CrashedOwners)
+			assert.Empty(t, c.record("s").BadRuns)
 		})
 	}
 }
@@ -78,7 +78,7 @@ func TestFollowReplaced_GivesUpOnASilentProcess(t *testing.T) {
 				c.wait(1)
 			}
 			assert.NotEqual(t, old.Incarnation, c.record("s").Owner.Incarnation)
-			assert.Len(t, c.record("s").CrashedOwners, want.crashes)
+			assert.Len(t, c.record("s").BadRuns, want.crashes)
 		})
 	}
 }

@@ -33,13 +33,14 @@ func (r *Rules) maxServed() int {
 }
 
 // OfferUnchanged reports whether a heartbeat needs no write to the peer's Worker record. A write is needed if the
-// worker's offer has changed, or if the heartbeat acknowledges an order to start or stop a subscription.
-func (r *Rules) OfferUnchanged(s *state.State, p *state.Peer, hb *model.Heartbeat) bool {
+// worker's offer has changed, if the heartbeat acknowledges an order to start or stop a subscription, or if it ends a
+// streak.
+func (r *Rules) OfferUnchanged(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
 	w := r.workerOf(hb)
 	if w == nil || !w.SameOffer(p.Worker) {
 		return w == p.Worker
 	}
-	if _, revealed := revealedRestore(s, hb); revealed {
+	if _, revealed := revealedRestore(s, hb); revealed || provesRun(s, now, hb) {
 		return false
 	}
 	return (p.Gone() || s.Offers.Get(state.Name(p.Group, w.OfferID)) != nil) &&

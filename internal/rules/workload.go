@@ -94,7 +94,8 @@ func Resume(d *state.Draft, k model.SubscriptionKey) error {
 		forgetFailures(x)
 		x.Pause = nil
 		x.Resting = false
-		x.CrashedOwners = nil
+		x.BadRuns = nil
+		x.Streak = 0
 		x.NotBefore = time.Time{}
 		x.AwaitsReturn = false
 		return nil

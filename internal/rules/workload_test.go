@@ -73,7 +73,7 @@ func TestOfferUnchanged_NewRevisionAloneNeedsNoWrite(t *testing.T) {
 	known := func(id string) bool {
 		hb := *c.beating[id]
 		hb.Follows = int64(c.draft.Number)
-		return c.rules.OfferUnchanged(&c.draft.State, c.peer(id), &hb)
+		return c.rules.OfferUnchanged(&c.draft.State, c.now, c.peer(id), &hb)
 	}
 	c.pause("s", time.Time{})
 	assert.False(t, known("a"))

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"math"
 	"net/url"
 	"strings"
 
@@ -76,3 +77,8 @@ func parseKey(stored string) (family, name string, err error) {
 
 // keyAfter returns the lowest key that sorts after all names with the given first part.
 func keyAfter(part string) string { return part + "\x01" }
+
+// descending formats a number for a key so that the largest sorts first. fromDescending is its inverse.
+func descending(n uint64) string { return EventName(math.MaxUint64 - n) }
+
+func fromDescending(key string) uint64 { return math.MaxUint64 - EventNumber(key) }

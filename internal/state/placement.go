@@ -58,15 +58,15 @@ type Placement struct {
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
 
-	// Failures counts the consecutive refusals and timed-out starts. Each one doubles the wait before the next grant.
+	// BadRuns lists the newest runs that failed or crashed, the newest last. Outside a streak, each is kept for an hour.
+	BadRuns []BadRun `json:"losses,omitempty"`
+	// Streak is how many of the newest BadRuns ended after the subscription last proved itself: see rules/streak.go.
+	Streak int `json:"streak,omitempty"`
+	// Failures counts the failures since the last run that lasted. Each one doubles the wait before the next grant.
 	Failures int `json:"failures,omitempty"`
-	// FailedOn is the instance id of the worker on which the latest start failed. Other workers are preferred.
+	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.
 	FailedOn string `json:"failed_on,omitempty"`
-	// Failure is the reason why the latest start failed. It is set together with FailedOn.
-	Failure string `json:"failure,omitempty"`
-	// CrashedOwners lists the last three owners that crashed while they ran the subscription, the newest last. Crashes
-	// from over ten minutes ago are removed at the next grant or crash.
-	CrashedOwners []OwnerLoss `json:"losses,omitempty"`
+	Failure  string `json:"failure,omitempty"`
 	// RestCount is how many times in a row the subscription has been put on hold after crashes. Each hold lasts twice
 	// as long as the previous one.
 	RestCount int `json:"rests,omitempty"`
@@ -81,6 +81,7 @@ type Placement struct {
 	Retired bool `json:"retired,omitempty"`
 
 	// DownSince is when the subscription stopped being served. It is zero while the subscription is served or paused.
+	// A subscription that is Failing is not served, even while it runs.
 	DownSince time.Time `json:"down_since,omitzero"`
 	// Unserved is true if subscription.unserved has been emitted, and no subscription.served has followed yet. While it
 	// is true, DownSince is not zero.
@@ -98,28 +99,15 @@ type Pause struct {
 	Until  time.Time `json:"until,omitzero"`
 }
 
-// OwnerLoss records an owner that crashed: it turned stale, or restarted without a drain.
-type OwnerLoss struct {
-	Process
-	At      time.Time `json:"at"`
-	Version string    `json:"version,omitempty"`
-	Token   uint64    `json:"token,omitempty"`
-}
-
-// Suspect reports whether two or more owners have crashed while running the subscription, which may therefore be the
-// cause.
-func (x *Placement) Suspect() bool { return len(x.CrashedOwners) >= 2 }
-
 // Name returns the key of the record in its table.
 func (x *Placement) Name() string { return Name(x.Group, x.Subscription) }
 
 // Owned reports whether the subscription has an owner, including one that has yet to stop it.
 func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree }
 
-// Avoids reports whether the subscription has failed to start or to stop on the worker p. Other workers are then
-// preferred.
-func (x *Placement) Avoids(p *Peer) bool {
-	return x.FailedOn == p.ID || slices.Contains(x.Abandoned, p.Process()) && p.Runs(x.Subscription)
+// HangsOn reports whether the worker p still runs the subscription, although an operator has forced its handover.
+func (x *Placement) HangsOn(p *Peer) bool {
+	return slices.Contains(x.Abandoned, p.Process()) && p.Runs(x.Subscription)
 }
 
 // Condition says whether a subscription runs.

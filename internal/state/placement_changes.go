@@ -153,7 +153,7 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 			d.changedReplies = append(d.changedReplies, Name(group, version.Owner.ID))
 		}
 	}
-	if id := old.chargedTo(); id != "" && id != x.chargedTo() {
+	if id := old.chargedTo(); id != "" && (id != x.chargedTo() || old.OnTrial() && !x.OnTrial()) {
 		d.dirtyWorkers.Insert(Name(group, id))
 	}
 	if old.Owned() && !x.Owned() {

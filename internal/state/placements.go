@@ -5,6 +5,7 @@ import "github.com/coordsvc/coordsvc/internal/model"
 // Placements is the table of the subscriptions that should run, keyed by group and subscription.
 type Placements struct {
 	Table[Placement]
+	streakIndexes
 
 	byOwner, byUnconfirmed, waiting, byDue, byCondition indexID
 	conditionCounts, loadCounts                         tallyID
@@ -14,7 +15,6 @@ type Placements struct {
 const (
 	inTransition = "in transition"
 	owned        = "owned"
-	suspects     = "suspects"
 	listedNames  = "names"
 	listedBytes  = "bytes"
 )
@@ -59,15 +59,13 @@ func newPlacements() Placements {
 	t.loadCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
 		if id := x.chargedTo(); id != "" {
 			count(1, x.Group, id)
-			if x.Suspect() {
-				count(1, x.Group, id, suspects)
-			}
 		}
 		if x.Owned() {
 			count(1, x.Group, x.Owner.ID, listedNames)
 			count(len(x.Subscription), x.Group, x.Owner.ID, listedBytes)
 		}
 	})
+	t.addStreakIndexes()
 	t.updateJoined = (*State).indexPlacement
 	return t
 }
@@ -88,12 +86,6 @@ func (t *Placements) InTransition(group string) int {
 
 // Load counts the subscriptions that a worker serves, is starting, or will get in a handover.
 func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id) }
-
-// Suspects counts a worker's subscriptions that are suspected of causing crashes: at least two of their earlier owners
-// have crashed.
-func (t *Placements) Suspects(group, id string) int {
-	return t.counted(t.loadCounts, group, id, suspects)
-}
 
 // ListSize returns the number and the total length of the names that a worker must list in a heartbeat. It includes the
 // subscriptions that the worker is stopping.

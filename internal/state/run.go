@@ -2,7 +2,6 @@ package state
 
 import (
 	"iter"
-	"math"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -68,17 +67,12 @@ func newRuns() Runs {
 	t.bySubscription = t.addIndex(func(r *EntryRuns, list func(key ...string)) {
 		for i := range r.Runs {
 			run := &r.Runs[i]
-			list(run.Group, run.Subscription, tokenKey(run.Token))
+			list(run.Group, run.Subscription, descending(run.Token))
 		}
 	})
 	t.total = t.addTally(func(r *EntryRuns, count func(n int, of ...string)) { count(len(r.Runs)) })
 	return t
 }
-
-// tokenKey formats a token so that the largest sorts first. tokenOf is its inverse.
-func tokenKey(token uint64) string { return EventName(math.MaxUint64 - token) }
-
-func tokenOf(key string) uint64 { return math.MaxUint64 - EventNumber(key) }
 
 // Count returns the number of runs in the history.
 func (t *Runs) Count() int { return t.counted(t.total) }
@@ -95,7 +89,7 @@ func (t *Runs) Of(group, sub string) (runs []Run) {
 		if len(runs) == RunsKept {
 			break
 		}
-		run, _ := t.Find(group, sub, tokenOf(key))
+		run, _ := t.Find(group, sub, fromDescending(key))
 		runs = append(runs, run)
 	}
 	return runs
@@ -103,7 +97,7 @@ func (t *Runs) Of(group, sub string) (runs []Run) {
 
 // Find looks up an ended run by its token.
 func (t *Runs) Find(group, sub string, token uint64) (newest Run, found bool) {
-	for name := range t.keysUnder(t.bySubscription, group, sub, tokenKey(token)) {
+	for name := range t.keysUnder(t.bySubscription, group, sub, descending(token)) {
 		runs := t.Get(name).Runs
 		for i := range runs {
 			if runs[i].Token == token && runs[i].Subscription == sub && runs[i].Group == group {
@@ -120,7 +114,7 @@ func (t *Runs) newestSuperseded(group, sub string) uint64 {
 	newer := 0
 	for key := range t.span(t.bySubscription, group, sub).parts() {
 		if newer == RunsKept {
-			return tokenOf(key)
+			return fromDescending(key)
 		}
 		newer++
 	}
@@ -157,7 +151,7 @@ func (d *Draft) recordRuns() {
 	for i := range d.endedRuns {
 		run := &d.endedRuns[i]
 		token := d.Runs.newestSuperseded(run.Group, run.Subscription)
-		for name := range d.Runs.keysUnder(d.Runs.bySubscription, run.Group, run.Subscription, tokenKey(token)) {
+		for name := range d.Runs.keysUnder(d.Runs.bySubscription, run.Group, run.Subscription, descending(token)) {
 			d.dirtyRuns.Insert(name)
 		}
 	}

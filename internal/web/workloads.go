@@ -94,6 +94,8 @@ func (m moment) obstacle(x *query.Placement) node {
 		"starting":  say("It is starting."),
 		"stopping":  say("Its owner has yet to stop it."),
 		"failed":    say("It failed on {}: {}", x.FailedOn, cmp.Or(x.Failure, "no reason given")),
+		"failing": pick(x.FailedOn == "", say("Its owners keep crashing. It counts as served once a run lasts."),
+			say("It keeps failing, last on {}: {}", x.FailedOn, cmp.Or(x.Failure, "no reason given"))),
 		"resting": pick(x.NotBefore.IsZero(), say("Its owners crashed repeatedly. It rests until it is resumed."),
 			say("Its owners crashed repeatedly.")),
 		"awaiting_return": say("It waits for {} to come back.", x.Last),

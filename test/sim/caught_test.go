@@ -16,8 +16,8 @@ import (
 
 func TestMistakesAreCaught(t *testing.T) {
 	caught := 0
-	all := slices.Concat(mistakes, placementMistakes)
-	for i, m := range all {
+	all := slices.Concat(mistakes, placementMistakes, runMistakes)
+	for _, m := range all {
 		t.Run(m.name, func(t *testing.T) {
 			path, planted := m.plant(t)
 			dir := t.TempDir()
@@ -29,7 +29,10 @@ func TestMistakesAreCaught(t *testing.T) {
 			// Most fall within the first few seeds. All of them take half a minute: who needs three times as long runs
 			// in circles, and is caught, too.
 			suites := [][2]string{{".", "NothingIsLost"}}
-			if i >= len(mistakes) {
+			switch {
+			case slices.Contains(runMistakes, m):
+				suites = [][2]string{{"../../internal/rules", "Place"}, {".", "Trouble"}}
+			case slices.Contains(placementMistakes, m):
 				suites = [][2]string{
 					{".", "Scenario"},
 					{".", "OneOwner"},

@@ -16,8 +16,11 @@ import (
 type process struct {
 	state.Process
 
-	route    worker
-	version  string
+	route   worker
+	version string
+	// machine is where a supervisor restarts it, and born when that was.
+	machine  int
+	born     time.Time
 	canServe []string
 	follows  uint64
 	listed   map[string]uint64
@@ -34,6 +37,7 @@ type process struct {
 
 type handler struct {
 	token             uint64
+	began             time.Time
 	started, stopping bool
 	// position is where it believes the subscription to be.
 	position int
@@ -68,15 +72,15 @@ type fleet struct {
 	position map[string]int
 	// restoredAt is the highest number that was given out before the newest restore.
 	restoredAt uint64
-	// poison kills the process that starts it, if fatal says so.
-	poison string
-	fatal  func(*process) bool
+	// onPlacement, if set, sees each placement before and after each entry.
+	onPlacement func(old, x *state.Placement)
 }
 
 func (f *fleet) spawn(id, version string) *process {
 	p := &process{
 		Process: state.Process{ID: id, Incarnation: fmt.Sprint("i", len(f.processes))}, version: version,
 		canServe: f.workload.Subscriptions, running: map[string]*handler{}, cannot: map[string]uint64{},
+		born: time.Now(),
 	}
 	f.processes = append(f.processes, p)
 	f.logf("%v of version %s starts", p.Process, version)
@@ -213,10 +217,7 @@ func (f *fleet) begin(p *process, sub string) {
 		}
 	}
 	f.fence[sub] = max(f.fence[sub], token)
-	p.running[sub] = &handler{token: token, position: f.position[sub]}
-	if sub == f.poison && f.fatal(p) {
-		f.kill(p)
-	}
+	p.running[sub] = &handler{token: token, began: time.Now(), position: f.position[sub]}
 }
 
 // write handles the next event. If the database accepts two owners, one of them repeats an event.
@@ -278,6 +279,9 @@ func (f *fleet) checkEntry(before, after *state.State) {
 	}
 	for name, x := range after.Placements.All() {
 		old := before.Placements.Get(name)
+		if f.onPlacement != nil {
+			f.onPlacement(old, x)
+		}
 		if !x.Owned() || old != nil && old.Owner == x.Owner && old.Token == x.Token {
 			continue
 		}

@@ -37,8 +37,6 @@ var placementMistakes = []mistake{
 	{"the new version is not preferred", choice, "p.Version() != f.NewestVersion || ", ""},
 	{"the first of a new version gets the share of many", choice, "own.load >= 2*fairShare", "fairShare < 0"},
 	{"the first worker gets everything", fleetRules, "= 3 * time.Second", "= 0 * time.Second"},
-	{"a version that fails gets it again", choice, "= crashedOn(", "= false && crashedOn("},
-	{"suspects stay together", choice, "own.suspects = ", "own.suspects = 0 * "},
 	{"a restless fleet is never balanced", fleetRules, "f.RestlessSince.Add(", "f.ChangedAt.Add("},
 	{"all moves at once", "rules/balance.go", `d.Placements.In(group, "")/10)`, `d.Placements.In(group, ""))`},
 	{
@@ -52,4 +50,30 @@ var placementMistakes = []mistake{
 	{"a term forgets the gaps before it", "state/term.go", "append(slices.Clone(kept), g)", "append(kept[:0:0], g)"},
 	{"a revision lies in a gap", "rules/serve.go", "s.NewestEntry()", "s.Number"},
 	{"breaks with one cause count each", "monitor/breaks.go", "b.name == name ||", "true ||"},
+}
+
+const failures, streak, balance = "rules/failures.go", "rules/streak.go", "rules/balance.go"
+
+// runMistakes must be caught by the simulation of troubles, or the tables of the rules for bad runs.
+var runMistakes = []mistake{
+	{"time alone ends a streak", streak, "o.ProvedBy(owner.LastSeen,", "o.ProvedBy(later(owner.LastSeen, o.d.Now),"},
+	{"ten seconds always end a streak", "state/streak.go", "max(2*lasted, leastProof)", "leastProof"},
+	{"an unchanged heartbeat ends no streak", "rules/serve.go", " || provesRun(s, now, hb)", ""},
+	{"the same position ends a streak", "state/streak.go", "work.Position > *last", "work.Position >= *last"},
+	{"a process that is back has crashed", ownership, "	o.pardonReturned()\n", ""},
+	{"each start ends the alarm", "rules/alarm.go", "PhaseServing && !o.Failing()", "PhaseServing"},
+	{"one bad run raises the alarm", "state/streak.go", "x.Streak >= 2", "x.Streak >= 1"},
+	{"a bad version gets it again", choice, "own.badVersion = ", "own.badVersion = false && "},
+	{"a first failure leaves the version", choice, "own.leavesVersion = ", "own.leavesVersion = false && "},
+	{"a bad worker gets it again", choice, "own.badRuns = ", "own.badRuns = 0 * "},
+	{"a young process gets it during a streak", choice, "own.young = ", "own.young = false && "},
+	{"the accused stay together", choice, "own.blame = ", "own.blame = 0 * "},
+	{"a failing subscription waits for its worker", ownership, "ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0"},
+	{"no worker ends a backoff", ownership, "	o.endBackoffEarly()\n", ""},
+	{"a new process ends a rest", failures, "newProcess && !x.Resting", "newProcess"},
+	{"all subscriptions of a crashed worker rest", failures, "bad.Accused == 1 &&", ""},
+	{"no subscription is on trial", failures, "return others <= 0 ||", "return true ||"},
+	{"a trial never ends", failures, "trialProofs = 3", "trialProofs = 3000"},
+	{"a troubled worker gets more", balance, "!troubled(d, to) ||", "true ||"},
+	{"a crashing machine gets more after each start", balance, "if crashes == 0 {", "if crashes >= 0 {"},
 }

@@ -295,55 +295,6 @@ func TestScenarioTwoVersionsThatStayComeToRest(t *testing.T) {
 	})
 }
 
-// restart begins each process anew that has died, as a supervisor does.
-func (f *fleet) restart(d time.Duration) {
-	for end := time.Now().Add(d); time.Now().Before(end); {
-		before := f.living()
-		f.pass(time.Millisecond)
-		for _, p := range before {
-			if p.dead {
-				f.spawn(p.ID, p.version)
-			}
-		}
-	}
-}
-
-func (f *fleet) resting() (subs []string) {
-	for _, x := range f.stored().Placements.All() {
-		if x.Resting {
-			subs = append(subs, x.Subscription)
-		}
-	}
-	return subs
-}
-
-func TestScenarioASubscriptionThatKillsItsOwnersRestsAlone(t *testing.T) {
-	scenario(t, 8, 32, defaults, func(t *testing.T, f *fleet) {
-		f.poison, f.fatal = "s1", func(*process) bool { return true }
-		for _, p := range f.living() {
-			if p.running["s1"] != nil {
-				f.kill(p)
-				f.spawn(p.ID, p.version)
-			}
-		}
-		f.restart(20 * time.Second)
-		assert.Equal(t, []string{"s1"}, f.resting())
-		assert.Len(t, f.processes, 8+3)
-	})
-}
-
-func TestScenarioABadVersionPutsNoWorkToRest(t *testing.T) {
-	scenario(t, 3, 3, defaults, func(t *testing.T, f *fleet) {
-		f.poison, f.fatal = "s1", func(p *process) bool { return p.version == "bad" }
-		f.spawn("n", "bad")
-		f.pass(time.Second)
-		f.announce(f.processes[0], false)
-		f.restart(10 * time.Second)
-		assert.Len(t, f.processes, 6, "one restart after the drain, and one after a crash")
-		f.checkServed()
-	})
-}
-
 func TestScenarioAFleetThatWasCutOffKeepsItsWork(t *testing.T) {
 	scenario(t, 6, 18, defaults, func(t *testing.T, f *fleet) {
 		had := map[*process][]string{}

@@ -3,3 +3,5 @@
 package sim
 
 const usualSeeds = 500
+
+const troubledMinutes = 60

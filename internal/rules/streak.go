@@ -1,0 +1,134 @@
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A subscription's streak is its bad runs since it last proved itself. This table shows how the streak changes.
+//
+//	when                                                        the streak
+//	----------------------------------------------------------  -------------------------------------------
+//	the handler fails, or does not start in time                grows
+//	the owner crashes                                           grows, unless it had died before the grant
+//	a process that seemed to have crashed is back               loses that crash
+//	a heartbeat reports a run that has lasted long enough       ends: see state.Placement.ProvedBy
+//	a heartbeat reports a position beyond that of the bad runs  ends
+//	an operator resumes the subscription                        ends, and all bad runs are forgotten
+//
+// Time alone ends no streak, because the owner may be dead.
+
+const (
+	// maxBadRuns limits the bad runs that a placement keeps.
+	maxBadRuns = 16
+	// badRunWindow is how long a bad run counts against its worker and its version.
+	badRunWindow = time.Hour
+)
+
+// addBadRun adds a run that has just ended to the streak.
+func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
+	bad := state.BadRun{
+		Process: run.Process, At: o.d.Now.UTC(), Version: run.Version, Token: run.Token,
+		Failed: run.End == model.RunFailed, Position: o.highestPosition(),
+	}
+	if !run.ReadyAt.IsZero() {
+		bad.Lasted = run.EndedAt.Sub(run.ReadyAt)
+	}
+	kept := o.BadRuns[max(0, len(o.BadRuns)-maxBadRuns+1):]
+	o.BadRuns = append(slices.Clone(kept), bad)
+	o.Streak = min(o.Streak+1, len(o.BadRuns))
+	return o.LastOfStreak()
+}
+
+// highestPosition returns the highest position of the current run and the bad ones, or nil. A run may fail before its
+// first report, and the next must not prove itself by reaching the message that they all fail on.
+func (o *ownership) highestPosition() (highest *int64) {
+	if n := len(o.BadRuns); n > 0 {
+		highest = o.BadRuns[n-1].Position
+	}
+	if work := o.lastWork(); work.HasPosition && (highest == nil || work.Position > *highest) {
+		highest = &work.Position
+	}
+	return highest
+}
+
+// lastWork returns the newest report of the current run.
+func (o *ownership) lastWork() model.Work {
+	if o.d.LastWork == nil {
+		return model.Work{}
+	}
+	return o.d.LastWork(model.PeerKey{Group: o.Group, InstanceID: o.Owner.ID}, o.Subscription, o.Run.GrantedAt)
+}
+
+// checkProof ends the streak if the owner's newest heartbeat proves the run.
+func (o *ownership) checkProof(owner *state.Peer) {
+	if o.Streak > 0 && o.ProvedBy(owner.LastSeen, o.lastWork()) {
+		o.Streak = 0
+		o.Failures = 0
+		o.RestCount = 0
+	}
+}
+
+// provesRun reports whether a heartbeat ends the streak of one of its sender's subscriptions.
+func provesRun(s *state.State, now time.Time, hb *model.Heartbeat) bool {
+	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
+		if x.ProvedBy(now, hb.Work[x.Subscription]) {
+			return true
+		}
+	}
+	return false
+}
+
+// pardonReturned forgets each crash whose process is sending heartbeats again. That process was only unreachable.
+func (o *ownership) pardonReturned() {
+	for i, run := range slices.Backward(o.BadRuns) {
+		if p := o.peer(run.ID); run.Failed || !p.Placed() || p.Process() != run.Process {
+			continue
+		}
+		if i >= len(o.BadRuns)-o.Streak {
+			o.Streak--
+		}
+		o.BadRuns = slices.Concat(o.BadRuns[:i], o.BadRuns[i+1:])
+		o.correctCrash(run.Token)
+		if o.Resting {
+			o.RestCount--
+			o.endBackoff()
+		}
+	}
+}
+
+// forgetOldRuns forgets the bad runs that no longer count. During a streak it keeps them all, so that a subscription
+// that rests does not take a version on which it crashed for an untried one.
+func (o *ownership) forgetOldRuns() {
+	if o.Streak > 0 || o.Resting {
+		return
+	}
+	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(badRunWindow)) {
+		o.BadRuns = o.BadRuns[1:]
+	}
+	if len(o.BadRuns) == 0 {
+		o.BadRuns = nil
+	}
+}
+
+// badRunCounts counts the bad runs of one subscription that a worker has a part in.
+type badRunCounts struct{ onID, onVersion int }
+
+// countBadRuns counts the subscription's bad runs after a time, on a worker's id and on its version.
+func countBadRuns(x *state.Placement, p *state.Peer, after time.Time) (counts badRunCounts) {
+	for _, run := range x.BadRuns {
+		if !run.At.After(after) {
+			continue
+		}
+		if run.ID == p.ID {
+			counts.onID++
+		}
+		if run.Version == p.Version() {
+			counts.onVersion++
+		}
+	}
+	return counts
+}
