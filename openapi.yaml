@@ -468,6 +468,48 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/rollout:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: getRollout
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: Judge a rollout
+      description: It compares the values of the label `version` among the workers that send `can_serve`.
+      parameters:
+        - name: version
+          in: query
+          description: >-
+            The version to judge. The default is the one whose workers started last. A pipeline should name its version,
+            or it can read `complete` before the first new worker has joined.
+          schema: {type: string}
+          example: v2
+      responses:
+        '200':
+          description: The verdict, and each version.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Rollout'}
+              examples:
+                failing:
+                  value:
+                    group: orders
+                    verdict: failing
+                    version: v2
+                    versions:
+                      - {version: v1, workers: 3, subscriptions: 17, bad_runs: 0, stalled: 0, failing: []}
+                      - {version: v2, workers: 1, subscriptions: 0, bad_runs: 2, stalled: 0, failing: [stock]}
+                    longest_gap_seconds: 2.4
+                    counts: {declared: 17, served: 17, missing: 0, unserved: 0, paused: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}/subscriptions:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -3248,7 +3290,12 @@ components:
           maximum: 10000000000
           description: |
             The age of the oldest unhandled message, or 0. If a subscription is behind at one `position` for the group's
-            `stuck_after`, it is stalled.
+            `stuck_after`, it is stalled. While both numbers stay the same, the service adds the time that passes.
+        reports:
+          type: integer
+          format: int64
+          nullable: true
+          description: How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
         in_flight: {type: integer, format: int64, nullable: true, minimum: 0, description: 'Messages being handled.'}
     HeartbeatReply:
       type: object
@@ -3305,6 +3352,11 @@ components:
           minimum: 0
           description: Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
+        version_failing:
+          type: boolean
+          description: >-
+            True if the sender's version is failing, and otherwise absent. Fail a readiness probe then, so that the
+            rollout stops.
         etag: {type: string, description: 'In the answer to a held heartbeat. Send it as `seen` with the next one.'}
         disconnect_timeout_seconds:
           type: number
@@ -3358,6 +3410,14 @@ components:
           minimum: 0
           maximum: 86400
           description: How long work waits for the same `instance_id` to return. The default is 0.
+        report_within_seconds:
+          type: number
+          format: double
+          minimum: 0
+          maximum: 86400
+          description: >-
+            How often handlers report their progress. One that has reported, and then does not for this time, is stalled.
+            The default is 0, which turns the check off.
         place:
           type: boolean
           description: >-
@@ -3374,11 +3434,45 @@ components:
         alert_after_seconds: {type: number, format: double}
         start_within_seconds: {type: number, format: double}
         return_within_seconds: {type: number, format: double}
+        report_within_seconds: {type: number, format: double}
         place: {type: boolean}
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
         updated_at: {type: string, format: date-time, nullable: true, description: 'Null if the group declares nothing.'}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
         changes: {$ref: '#/components/schemas/WorkloadChanges'}
+    Rollout:
+      type: object
+      required: [group, verdict, version, versions, longest_gap_seconds, counts]
+      properties:
+        group: {type: string}
+        verdict:
+          type: string
+          description: |
+            It is `failing` while the judged version is. Otherwise it is `progressing` while that version has no worker,
+            another version runs, or work moves. Otherwise it is `complete`. More may be added.
+        version: {type: string, nullable: true, description: 'The judged version; null if its workers have no such label.'}
+        versions:
+          type: array
+          description: The oldest first, and the judged one last.
+          items: {$ref: '#/components/schemas/RolloutVersion'}
+        longest_gap_seconds:
+          type: number
+          format: double
+          description: The longest time for which a subscription did not run since the judged version began. Open gaps count.
+        counts: {$ref: '#/components/schemas/WorkloadCounts'}
+    RolloutVersion:
+      type: object
+      required: [version, workers, subscriptions, bad_runs, stalled, failing]
+      properties:
+        version: {type: string, nullable: true}
+        workers: {type: integer, minimum: 0, description: 'Those that are healthy or still draining.'}
+        subscriptions: {type: integer, minimum: 0, description: 'Those that its workers own.'}
+        bad_runs: {type: integer, minimum: 0, description: 'Its runs that failed or crashed in the last hour.'}
+        stalled: {type: integer, minimum: 0, description: 'Its stalled subscriptions.'}
+        failing:
+          type: array
+          description: Up to 20 subscriptions that make the version failing. It is not failing if the list is empty.
+          items: {type: string}
     WorkloadCounts:
       type: object
       required: [declared, served, missing, unserved, paused]
@@ -3456,7 +3550,7 @@ components:
           nullable: true
           description: The progress in the newest heartbeat; null if it has none.
           allOf: [{$ref: '#/components/schemas/Work'}]
-        stalled: {type: boolean, description: 'It is behind, and its position does not move.'}
+        stalled: {type: boolean, description: 'It is behind and its position does not move, or its handler has stopped reporting.'}
         runs:
           type: array
           description: The newest first. Only the call that reads one subscription has it.

@@ -1075,6 +1075,9 @@ type HeartbeatReply struct {
 	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
+	// VersionFailing True if the sender's version is failing, and otherwise absent. Fail a readiness probe then, so that the rollout stops.
+	VersionFailing *bool `json:"version_failing,omitempty"`
+
 	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 	// last heartbeat that was answered.
@@ -1480,7 +1483,7 @@ type Placement struct {
 	// Since When the phase began.
 	Since time.Time `json:"since"`
 
-	// Stalled It is behind, and its position does not move.
+	// Stalled It is behind and its position does not move, or its handler has stopped reporting.
 	Stalled      bool   `json:"stalled"`
 	Subscription string `json:"subscription"`
 
@@ -1641,6 +1644,44 @@ type Replica struct {
 
 	// Version Its build.
 	Version *string `json:"version"`
+}
+
+// Rollout defines model for Rollout.
+type Rollout struct {
+	Counts WorkloadCounts `json:"counts"`
+	Group  string         `json:"group"`
+
+	// LongestGapSeconds The longest time for which a subscription did not run since the judged version began. Open gaps count.
+	LongestGapSeconds float64 `json:"longest_gap_seconds"`
+
+	// Verdict It is `failing` while the judged version is. Otherwise it is `progressing` while that version has no worker,
+	// another version runs, or work moves. Otherwise it is `complete`. More may be added.
+	Verdict string `json:"verdict"`
+
+	// Version The judged version; null if its workers have no such label.
+	Version *string `json:"version"`
+
+	// Versions The oldest first, and the judged one last.
+	Versions []RolloutVersion `json:"versions"`
+}
+
+// RolloutVersion defines model for RolloutVersion.
+type RolloutVersion struct {
+	// BadRuns Its runs that failed or crashed in the last hour.
+	BadRuns int `json:"bad_runs"`
+
+	// Failing Up to 20 subscriptions that make the version failing. It is not failing if the list is empty.
+	Failing []string `json:"failing"`
+
+	// Stalled Its stalled subscriptions.
+	Stalled int `json:"stalled"`
+
+	// Subscriptions Those that its workers own.
+	Subscriptions int     `json:"subscriptions"`
+	Version       *string `json:"version"`
+
+	// Workers Those that are healthy or still draining.
+	Workers int `json:"workers"`
 }
 
 // RotateSecretRequest defines model for RotateSecretRequest.
@@ -1994,7 +2035,7 @@ type WhenCutOff string
 // Work defines model for Work.
 type Work struct {
 	// BehindSeconds The age of the oldest unhandled message, or 0. If a subscription is behind at one `position` for the group's
-	// `stuck_after`, it is stalled.
+	// `stuck_after`, it is stalled. While both numbers stay the same, the service adds the time that passes.
 	BehindSeconds *float64 `json:"behind_seconds,omitempty"`
 
 	// InFlight Messages being handled.
@@ -2002,6 +2043,9 @@ type Work struct {
 
 	// Position A number that changes whenever the subscription makes progress, such as an offset.
 	Position *int64 `json:"position,omitempty"`
+
+	// Reports How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
+	Reports *int64 `json:"reports,omitempty"`
 }
 
 // Workload defines model for Workload.
@@ -2011,6 +2055,7 @@ type Workload struct {
 	Counts              WorkloadCounts   `json:"counts"`
 	Group               string           `json:"group"`
 	Place               bool             `json:"place"`
+	ReportWithinSeconds *float64         `json:"report_within_seconds,omitempty"`
 	ReturnWithinSeconds float64          `json:"return_within_seconds"`
 	StartWithinSeconds  float64          `json:"start_within_seconds"`
 	Subscriptions       []string         `json:"subscriptions"`
@@ -2061,6 +2106,9 @@ type WorkloadRequest struct {
 
 	// Place Whether the service gives work to senders of `can_serve`. With false, it only watches. The default is true.
 	Place *bool `json:"place,omitempty"`
+
+	// ReportWithinSeconds How often handlers report their progress. One that has reported, and then does not for this time, is stalled. The default is 0, which turns the check off.
+	ReportWithinSeconds *float64 `json:"report_within_seconds,omitempty"`
 
 	// ReturnWithinSeconds How long work waits for the same `instance_id` to return. The default is 0.
 	ReturnWithinSeconds *float64 `json:"return_within_seconds,omitempty"`
@@ -2500,6 +2548,12 @@ type ListDeliveriesParams struct {
 type PutWorkloadParams struct {
 	// DryRun Store nothing, and list the subscriptions that would move.
 	DryRun *bool `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+}
+
+// GetRolloutParams defines parameters for GetRollout.
+type GetRolloutParams struct {
+	// Version The version to judge. The default is the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
+	Version *string `form:"version,omitempty" json:"version,omitempty"`
 }
 
 // ListPlacementsParams defines parameters for ListPlacements.
@@ -3405,6 +3459,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkload(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetRollout Judge a rollout
+	//
+	// It compares the values of the label `version` among the workers that send `can_serve`.
+	//
+	// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
+	GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListPlacements List a workload's subscriptions, with their owners
 	//
@@ -4951,6 +5012,23 @@ func (c *Client) PutWorkloadWithBody(ctx context.Context, group GroupPath, param
 // Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 func (c *Client) PutWorkload(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutWorkloadRequest(c.Server, group, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetRollout Judge a rollout
+//
+// It compares the values of the label `version` among the workers that send `can_serve`.
+//
+// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
+func (c *Client) GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetRolloutRequest(c.Server, group, params)
 	if err != nil {
 		return nil, err
 	}
@@ -8316,6 +8394,67 @@ func NewPutWorkloadRequestWithBody(server string, group GroupPath, params *PutWo
 	return req, nil
 }
 
+// NewGetRolloutRequest constructs an http.Request for the GetRollout method
+func NewGetRolloutRequest(server string, group GroupPath, params *GetRolloutParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/rollout", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Version != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "version", *params.Version, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListPlacementsRequest constructs an http.Request for the ListPlacements method
 func NewListPlacementsRequest(server string, group GroupPath, params *ListPlacementsParams) (*http.Request, error) {
 	var err error
@@ -9446,6 +9585,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkloadWithResponse(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWorkloadResponse, error)
+
+	// GetRolloutWithResponse Judge a rollout
+	//
+	// It compares the values of the label `version` among the workers that send `can_serve`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
+	GetRolloutWithResponse(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*GetRolloutResponse, error)
 
 	// ListPlacementsWithResponse List a workload's subscriptions, with their owners
 	//
@@ -16349,6 +16497,117 @@ func (r PutWorkloadResponse) ContentType() string {
 	return ""
 }
 
+// GetRolloutResponse401Headers the declared response headers of an HTTP 401 response for GetRollout
+type GetRolloutResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// GetRolloutResponse429Headers the declared response headers of an HTTP 429 response for GetRollout
+type GetRolloutResponse429Headers struct {
+	RetryAfter *int
+}
+
+// GetRolloutResponse503Headers the declared response headers of an HTTP 503 response for GetRollout
+type GetRolloutResponse503Headers struct {
+	RetryAfter *int
+}
+
+type GetRolloutResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Rollout
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *GetRolloutResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *GetRolloutResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetRolloutResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetRolloutResponse) GetJSON200() *Rollout {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetRolloutResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetRolloutResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetRolloutResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r GetRolloutResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetRolloutResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r GetRolloutResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetRolloutResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r GetRolloutResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetRolloutResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetRolloutResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetRolloutResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListPlacementsResponse401Headers the declared response headers of an HTTP 401 response for ListPlacements
 type ListPlacementsResponse401Headers struct {
 	WWWAuthenticate *string
@@ -18232,6 +18491,21 @@ func (c *ClientWithResponses) PutWorkloadWithResponse(ctx context.Context, group
 		return nil, err
 	}
 	return ParsePutWorkloadResponse(rsp)
+}
+
+// GetRolloutWithResponse Judge a rollout
+//
+// It compares the values of the label `version` among the workers that send `can_serve`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
+func (c *ClientWithResponses) GetRolloutWithResponse(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*GetRolloutResponse, error) {
+	rsp, err := c.GetRollout(ctx, group, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetRolloutResponse(rsp)
 }
 
 // ListPlacementsWithResponse List a workload's subscriptions, with their owners
@@ -25056,6 +25330,114 @@ func ParsePutWorkloadResponse(rsp *http.Response) (*PutWorkloadResponse, error) 
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers PutWorkloadResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetRolloutResponse parses an HTTP response from a GetRolloutWithResponse call
+func ParseGetRolloutResponse(rsp *http.Response) (*GetRolloutResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetRolloutResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Rollout
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers GetRolloutResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers GetRolloutResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers GetRolloutResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

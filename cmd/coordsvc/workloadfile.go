@@ -26,6 +26,7 @@ type workloadDocument struct {
 	AlertAfter    *fileDuration    `yaml:"alert_after"`
 	StartWithin   *fileDuration    `yaml:"start_within"`
 	ReturnWithin  *fileDuration    `yaml:"return_within"`
+	ReportWithin  *fileDuration    `yaml:"report_within"`
 	Place         *bool            `yaml:"place"`
 	WhenCutOff    *rest.WhenCutOff `yaml:"when_cut_off"`
 }
@@ -92,6 +93,7 @@ func readWorkloads(file string, stdin io.Reader) (all []declaration, err error) 
 			Subscriptions: doc.Subscriptions, Place: doc.Place, WhenCutOff: doc.WhenCutOff,
 			AlertAfterSeconds: (*float64)(doc.AlertAfter), StartWithinSeconds: (*float64)(doc.StartWithin),
 			ReturnWithinSeconds: (*float64)(doc.ReturnWithin),
+			ReportWithinSeconds: (*float64)(doc.ReportWithin),
 		}})
 	}
 }

@@ -139,7 +139,7 @@ func inBatch(index int, err error) error {
 // has no lists.
 func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte, error) {
 	if len(reply.Claims)+len(reply.Assignments)+len(reply.Directives)+len(reply.Lost) > 0 || reply.List != nil ||
-		!plain(reply.Leader) {
+		reply.VersionFailing || !plain(reply.Leader) {
 		raw, err := json.Marshal(heartbeatReply(reply))
 		if err != nil {
 			return nil, fmt.Errorf("encode a heartbeat's answer: %w", err)
@@ -199,6 +199,9 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 	}
 	if reply.DisconnectTimeout > 0 {
 		out.DisconnectTimeoutSeconds = new(reply.DisconnectTimeout.Seconds())
+	}
+	if reply.VersionFailing {
+		out.VersionFailing = new(true)
 	}
 	if list := reply.List; list != nil {
 		out.Serve = new(each(list.Grants, func(g model.Grant) apigen.Grant {

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
@@ -33,6 +34,7 @@ func (h *handlers) PutWorkload(
 	w.AlertAfter = given(b.AlertAfterSeconds, w.AlertAfter)
 	w.StartWithin = given(b.StartWithinSeconds, w.StartWithin)
 	w.ReturnWithin = given(b.ReturnWithinSeconds, 0)
+	w.ReportWithin = given(b.ReportWithinSeconds, 0)
 	w.StopWhenCutOff = wire.Value(b.WhenCutOff) == apigen.CutOffStop
 	change, err := h.service.Declare(ctx, w, wire.Value(r.Params.DryRun))
 	out := workload(&change.Workload)
@@ -56,6 +58,27 @@ func (h *handlers) DeleteWorkload(
 	ctx context.Context, r apigen.DeleteWorkloadRequestObject,
 ) (apigen.DeleteWorkloadResponseObject, error) {
 	return apigen.DeleteWorkload204Response{}, h.service.Undeclare(ctx, r.Group)
+}
+
+func (h *handlers) GetRollout(
+	_ context.Context, r apigen.GetRolloutRequestObject,
+) (apigen.GetRolloutResponseObject, error) {
+	report, err := h.reader.JudgeRollout(r.Group, strings.TrimSpace(wire.Value(r.Params.Version)))
+	out := apigen.GetRollout200JSONResponse{
+		Group: r.Group, Verdict: string(report.Verdict), LongestGapSeconds: report.LongestGap.Seconds(),
+		Versions: each(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
+	}
+	if n := len(out.Versions); n > 0 {
+		out.Version = out.Versions[n-1].Version
+	}
+	return out, err
+}
+
+func rolloutVersion(v query.VersionReport) apigen.RolloutVersion {
+	return apigen.RolloutVersion{
+		Version: orNull(v.Name), Workers: v.Workers, Subscriptions: v.Subscriptions, BadRuns: v.BadRuns,
+		Stalled: v.Stalled, Failing: orEmpty(v.Failing),
+	}
 }
 
 func (h *handlers) ListPlacements(
@@ -110,9 +133,9 @@ func workload(w *query.Workload) apigen.Workload {
 	return apigen.Workload{
 		Group: w.Group, Subscriptions: orEmpty(w.Subscriptions), Place: !w.WatchOnly,
 		AlertAfterSeconds: w.AlertAfter.Seconds(), StartWithinSeconds: w.StartWithin.Seconds(),
-		ReturnWithinSeconds: w.ReturnWithin.Seconds(),
-		WhenCutOff:          apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
-		UpdatedAt:           timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
+		ReturnWithinSeconds: w.ReturnWithin.Seconds(), ReportWithinSeconds: new(w.ReportWithin.Seconds()),
+		WhenCutOff: apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
+		UpdatedAt:  timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
 	}
 }
 

@@ -37,6 +37,11 @@ func tourWorkloads(h *harness) {
 	assert.Equal(t, (*reply.Serve)[0].FencingToken, list.Items[0].FencingToken)
 	assert.Equal(t, int64(7), *list.Items[0].Work.Position)
 
+	var rollout apigen.Rollout
+	h.want(200, "GET", path+"/rollout", nil).decode(t, &rollout)
+	assert.Equal(t, "progressing", rollout.Verdict, "two subscriptions are missing")
+	h.want(404, "GET", "/v1/workloads/typo/rollout", nil)
+
 	var p apigen.Placement
 	h.want(200, "GET", path+"/subscriptions/a%2Fb", nil).decode(t, &p)
 	require.Len(t, *p.Runs, 1)

@@ -36,6 +36,8 @@ type HeartbeatReply struct {
 	// If List is not nil, the worker must run exactly the subscriptions in it. If it is nil, the worker continues
 	// unchanged.
 	List *model.ServeList
+	// VersionFailing tells a worker that sends can_serve that it is not ready.
+	VersionFailing bool
 	// ETag is a hash of the parts of this reply that the worker must act on. It is set only if the heartbeat is a long
 	// poll.
 	ETag string
@@ -56,6 +58,8 @@ func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 	if v := c.View(); hb.CanServe != nil && v.Terms.LastSkipped() == reply.term {
 		who := model.PeerKey{Group: group, InstanceID: hb.InstanceID}
 		reply.List = c.rules.ServeList(v, c.opts.Now(), who, hb.Incarnation)
+		p := v.Peers.Get(state.PeerName(who))
+		reply.VersionFailing = p != nil && v.Placements.VersionFailing(p)
 	}
 }
 
@@ -110,7 +114,7 @@ func (c *Coordinator) handOut(group, id string) []state.Assignment {
 func etag(r *HeartbeatReply) string {
 	h := fnv.New64a()
 	add := func(parts ...any) { _, _ = fmt.Fprintln(h, parts...) }
-	add(r.Status, r.Lost, r.Outcome == model.OutcomeIgnoredStale)
+	add(r.Status, r.Lost, r.Outcome == model.OutcomeIgnoredStale, r.VersionFailing)
 	for i := range r.Claims {
 		add(r.Claims[i].ID, r.Claims[i].Ready)
 	}

@@ -19,6 +19,8 @@ type Workload struct {
 	StartWithin time.Duration `json:"start_within_ns"`
 	// ReturnWithin is how long work waits for the same instance id to come back.
 	ReturnWithin time.Duration `json:"return_within_ns,omitempty"`
+	// ReportWithin is how long a handler may go without a report before it is stalled. 0 turns the check off.
+	ReportWithin time.Duration `json:"report_within_ns,omitempty"`
 	// WatchOnly turns placement off.
 	WatchOnly bool `json:"watch_only,omitempty"`
 	// StopWhenCutOff: a worker stops by itself when its heartbeats get no answer, and its successor waits for that.
@@ -72,6 +74,8 @@ type Work struct {
 	HasPosition   bool
 	BehindSeconds float64
 	InFlight      int64
+	// Reports counts the handler's reports. It is 0 if the worker does not count them.
+	Reports int64
 }
 
 // VersionLabel is the label by which placement recognises a rollout.
@@ -98,6 +102,7 @@ func (l Limits) CheckWorkload(w *Workload) error {
 	between("/alert_after_seconds", w.AlertAfter, time.Second)
 	between("/start_within_seconds", w.StartWithin, time.Second)
 	between("/return_within_seconds", w.ReturnWithin, 0)
+	between("/report_within_seconds", w.ReportWithin, 0)
 	return wrong.Err()
 }
 

@@ -55,6 +55,8 @@ type Monitor struct {
 	delivered nameSet
 	// endedStalls has the names of the stalls that heartbeats have disproved, until a ledger entry records that.
 	endedStalls nameSet
+	// silent has the names of the stalls of handlers that have stopped reporting, until a ledger entry records them.
+	silent nameSet
 	// timedOut has the peers that timed out but did not fit into a ledger entry yet.
 	timedOut []timeoutBatch
 	// announced is the epoch for which leader.changed was last emitted.

@@ -22,11 +22,40 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 		}
 	}
 	m.timeStalls(now, hb.Key(), work)
+	if len(work) > 0 {
+		m.findSilent(v, hb.Key())
+	}
 	if stalls := &v.Stalls; stalls.Len() > 0 {
 		for name, s := range stalls.All(hb.Group, hb.InstanceID) {
-			if !rules.StandsStill(work[s.Subscription], s.Position) {
+			if !rules.StallLasts(s, work[s.Subscription]) {
 				m.endedStalls.add(name)
 			}
+		}
+	}
+}
+
+// findSilent queues a stall for each of a peer's handlers that has stopped reporting.
+func (m *Monitor) findSilent(v *state.State, peer model.PeerKey) {
+	within := v.Workloads.Of(peer.Group).ReportWithin
+	if within == 0 {
+		return
+	}
+	for _, sub := range m.Lags.Silent(peer, within) {
+		if name := state.Name(peer.Group, peer.InstanceID, sub); v.Stalls.Get(name) == nil {
+			m.silent.add(name)
+		}
+	}
+}
+
+// markSilent records the stalls that findSilent has queued. Later heartbeats queue those again that do not fit.
+func (m *Monitor) markSilent(d *state.Draft) {
+	for _, name := range m.silent.take() {
+		lag, known := m.Lags.Of(state.PeerKeyOf(name), state.LastPart(name))
+		if known && !d.Full() && lag.Silent(d.Workloads.Of(lag.Group).ReportWithin) {
+			rules.MarkStalled(d, &state.Stall{
+				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
+				Since: lag.SilentSince.UTC(), Reports: lag.Reports,
+			}, lag.BehindSeconds)
 		}
 	}
 }
@@ -44,6 +73,7 @@ func (m *Monitor) timeStalls(now time.Time, peer model.PeerKey, work map[string]
 
 func (m *Monitor) reconcileStalls(d *state.Draft) {
 	m.endedStalls.add(rules.EndStalls(d, m.endedStalls.take())...)
+	m.markSilent(d)
 	if d.Full() {
 		return
 	}

@@ -20,11 +20,15 @@ type Lag struct {
 	// AdvancedAt is when the worker last reported a new position in the subscription's stream. It is also reset when a
 	// backlog appears or is cleared.
 	AdvancedAt time.Time
+	// SilentSince is when a heartbeat first had the handler's newest report.
+	SilentSince time.Time
 	// Curve has recent samples of BehindSeconds, oldest first.
 	Curve     []float32
 	sampledAt time.Time
 	// reportedAt is when the newest heartbeat with this lag arrived.
 	reportedAt time.Time
+	// reported is the worker's own figure. BehindSeconds may be higher.
+	reported model.Work
 }
 
 // The history of each lag has up to curvePoints samples, at least curveStep apart.
@@ -32,6 +36,11 @@ const (
 	curvePoints = 32
 	curveStep   = 4 * time.Second
 )
+
+// Silent reports whether heartbeats have shown that the handler made no report for the given time. 0 means any time.
+func (l *Lag) Silent(within time.Duration) bool {
+	return within > 0 && l.Reports != 0 && l.reportedAt.Sub(l.SilentSince) >= within
+}
 
 // Lags keeps the lag that each peer's newest heartbeat reported for its subscriptions. It is safe for concurrent use.
 type Lags struct {
@@ -113,13 +122,21 @@ func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.W
 
 func (l *Lags) update(now time.Time, lag *Lag, w model.Work) {
 	l.unlist(lag)
+	if w != lag.reported || lag.SilentSince.IsZero() {
+		lag.SilentSince = now
+	}
+	lag.reported = w
 	lag.Work = w
+	// The heartbeats of a handler that hangs repeat its last report, while its oldest message keeps ageing.
+	if w.HasPosition && w.BehindSeconds > 0 {
+		lag.BehindSeconds += now.Sub(lag.SilentSince).Seconds()
+	}
 	lag.reportedAt = now
 	l.byLag.Set(lag)
 	l.byGroup.Set(lag)
 	if now.Sub(lag.sampledAt) >= curveStep {
 		kept := lag.Curve[max(0, len(lag.Curve)-curvePoints+1):]
-		lag.Curve = append(lag.Curve[:copy(lag.Curve, kept)], float32(w.BehindSeconds))
+		lag.Curve = append(lag.Curve[:copy(lag.Curve, kept)], float32(lag.BehindSeconds))
 		lag.sampledAt = now
 	}
 }
@@ -154,6 +171,18 @@ func (l *Lags) LastWork(peer model.PeerKey, sub string, since time.Time) model.W
 		return model.Work{}
 	}
 	return lag.Work
+}
+
+// Silent returns the subscriptions of a peer whose handlers made no report for the given time.
+func (l *Lags) Silent(peer model.PeerKey, within time.Duration) (subs []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for sub, lag := range l.byPeer[peer] {
+		if lag.Silent(within) {
+			subs = append(subs, sub)
+		}
+	}
+	return subs
 }
 
 // Of returns a peer's lag on a subscription. It returns false if the peer reports none.

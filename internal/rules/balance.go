@@ -29,14 +29,18 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 		}
 	}
 	if x != nil {
-		o := ownership{Placement: new(*x), d: d}
-		o.revoke(to.ID, model.RunMoved, "balancing")
-		d.PutPlacement(o.Name(), o.Placement)
+		move(d, x, to, "balancing")
 	}
 }
 
-// findMove returns a subscription to move and its new worker, or nil. An overloaded worker gives up the subscription
-// that it has owned longest.
+// move tells the owner to stop a subscription, and chooses its successor.
+func move(d *state.Draft, x *state.Placement, to *state.Peer, cause string) {
+	o := ownership{Placement: new(*x), d: d}
+	o.revoke(to.ID, model.RunMoved, cause)
+	d.PutPlacement(o.Name(), o.Placement)
+}
+
+// findMove returns a subscription to move and its new worker, or nil.
 func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
 	load := func(p *state.Peer) int { return d.Placements.Load(group, p.ID) }
 	startedBy := d.Now.Add(-leastAge(d, group))
@@ -46,19 +50,42 @@ func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool
 		}
 		owned := d.Placements.OwnedBy(group, from.ID)
 		slices.SortStableFunc(owned, func(a, b *state.Placement) int { return cmp.Compare(a.Token, b.Token) })
-		for _, x := range owned {
-			if x.Phase != model.PhaseServing || x.Streak > 0 { // a move would interrupt its proof
+		for i, x := range owned {
+			if !movable(x) {
 				continue
 			}
 			admits := func(p *state.Peer) bool { return !p.StartedAt.After(startedBy) && safeMove(d, x, from, p) }
-			to := r.bestWorker(&d.State, x, 1, admits, func(p *state.Peer) rank { return rank{load: load(p)} })
-			if to != nil && load(to) <= load(from)-2 {
-				return x, to
+			if to := r.leastLoaded(d, x, admits); to != nil && load(to) <= load(from)-2 {
+				return r.surplus(d, owned[i:], from, to), to
 			}
 		}
 		immovable[from.Name()] = true
 	}
 	return nil, nil
+}
+
+// movable is false during a streak, because a move would interrupt the proof.
+func movable(x *state.Placement) bool { return x.Phase == model.PhaseServing && x.Streak == 0 }
+
+// surplus chooses which of a worker's subscriptions moves to another: the first of the kind in which the giver leads
+// most. Kinds differ in their cost, so each worker should have its part of each. The first in owned must be able to move.
+func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer) *state.Placement {
+	leads := map[string]int{}
+	leadIn := func(kind string) int {
+		if _, known := leads[kind]; !known {
+			leads[kind] = d.Placements.LoadOfKind(from.Group, from.ID, kind) - d.Placements.LoadOfKind(to.Group, to.ID, kind)
+		}
+		return leads[kind]
+	}
+	chosen := owned[0]
+	mostLead := leadIn(chosen.Kind())
+	for _, x := range owned[1:] {
+		if lead := leadIn(x.Kind()); lead > mostLead && movable(x) && r.fits(&d.State, to, x) && safeMove(d, x, from, to) {
+			chosen = x
+			mostLead = lead
+		}
+	}
+	return chosen
 }
 
 // safeMove reports whether nothing suggests that a running subscription would do worse on another worker.

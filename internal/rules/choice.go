@@ -149,15 +149,29 @@ func (r *Rules) bestWorker(
 // refused it, and must have free capacity. The worker's subscription list must also stay within the size limits of a
 // heartbeat.
 func (r *Rules) fits(s *state.State, p *state.Peer, x *state.Placement) bool {
-	if !p.Eligible() || !s.Offers.Has(p.Group, p.Worker.OfferID, x.Subscription) {
+	if !offers(s, p, x) {
 		return false
 	}
-	_, refuses := p.Worker.Refusals[x.Subscription]
 	load := s.Placements.Load(p.Group, p.ID)
 	if x.Next == p.ID {
 		load-- // the load already includes this subscription
 	}
 	names, bytes := s.Placements.ListSize(p.Group, p.ID)
-	return !refuses && load < p.Worker.Capacity && names < r.maxServed() &&
+	return load < p.Worker.Capacity && names < r.maxServed() &&
 		bytes+len(x.Subscription) <= model.DefaultLimits().SubscriptionsBytes
+}
+
+// offers reports whether a worker may get more work, lists a subscription in can_serve, and has not refused it.
+func offers(s *state.State, p *state.Peer, x *state.Placement) bool {
+	if !p.Eligible() {
+		return false
+	}
+	_, refuses := p.Worker.Refusals[x.Subscription]
+	return !refuses && s.Offers.Has(p.Group, p.Worker.OfferID, x.Subscription)
+}
+
+// leastLoaded returns the admitted worker with the fewest subscriptions among those that can take x, or nil.
+func (r *Rules) leastLoaded(d *state.Draft, x *state.Placement, admits func(*state.Peer) bool) *state.Peer {
+	byLoad := func(p *state.Peer) rank { return rank{load: d.Placements.Load(p.Group, p.ID)} }
+	return r.bestWorker(&d.State, x, 1, admits, byLoad)
 }

@@ -39,7 +39,7 @@ func (o *ownership) fail(reason string) {
 	o.Failure = reason
 	o.revoke("", model.RunFailed, reason)
 	run := o.recordRun(o.d.Now)
-	o.addBadRun(&run)
+	o.convict(o.addBadRun(&run))
 }
 
 // forgetFailures makes the subscription's backoff start from the beginning.
@@ -62,7 +62,11 @@ func (o *ownership) crash(p *state.Peer) {
 	if most, accused := o.d.Placements.Suspects(o.Group, o.Owner); o.Crashes() == most {
 		bad.Accused = accused
 	}
-	if bad.Accused == 1 && o.Crashes() >= restAfter {
+	if bad.Accused != 1 {
+		return
+	}
+	o.convict(bad)
+	if o.Crashes() >= restAfter {
 		o.rest()
 	}
 }
@@ -87,7 +91,7 @@ func (o *ownership) endBackoffEarly() {
 		return
 	}
 	promising := func(p *state.Peer) bool { return mayDoBetter(o.Placement, p) }
-	if o.r.bestWorker(&o.d.State, o.Placement, 1, promising, func(*state.Peer) rank { return rank{} }) != nil {
+	if o.r.leastLoaded(o.d, o.Placement, promising) != nil {
 		o.endBackoff()
 	}
 }

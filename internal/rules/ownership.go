@@ -209,9 +209,8 @@ func (o *ownership) followReport(informed, reported bool) {
 
 // ownerUnfit returns why the owner must give up the subscription. The end is "" if the owner may keep it.
 func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) {
-	offers := &o.d.Offers
-	offerKnown := !p.Gone() && offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
-	if offerKnown && !offers.Has(o.Group, p.Worker.OfferID, o.Subscription) {
+	offerKnown := !p.Gone() && o.d.Offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
+	if offerKnown && !o.d.Offers.Has(o.Group, p.Worker.OfferID, o.Subscription) {
 		return model.RunRemoved, "the worker no longer offers it"
 	}
 	if o.d.Placements.Load(o.Group, p.ID) > p.Worker.Capacity {

@@ -44,8 +44,14 @@ func (r *Rules) Place(d *state.Draft) {
 	}
 	// This map remembers the overloaded workers whose subscriptions no other worker can take.
 	immovable := map[string]bool{}
+	// This one remembers the full workers on which no room can or need be made.
+	crowded := map[string]bool{}
 	for group := range d.DirtyBalance() {
-		r.balance(d, group, immovable)
+		if x, to := r.findRoom(d, group, crowded); x != nil {
+			move(d, x, to, "it makes room for a subscription that fits nowhere else")
+		} else {
+			r.balance(d, group, immovable)
+		}
 		if d.Full() || !reconcile() {
 			return
 		}

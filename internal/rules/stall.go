@@ -12,19 +12,31 @@ func StandsStill(w model.Work, position int64) bool {
 	return w.HasPosition && w.Position == position && w.BehindSeconds > 0
 }
 
+// StallLasts reports whether a subscription's newest report leaves its stall as it is.
+func StallLasts(s *state.Stall, w model.Work) bool {
+	if s.Reports != 0 {
+		return w.Reports == s.Reports
+	}
+	return StandsStill(w, s.Position)
+}
+
 func mayStall(p *state.Peer, sub string) bool {
 	return p != nil && (!p.Gone() || p.Leaving()) && slices.Contains(p.Reported, sub)
 }
 
-// MarkStalled records that a lagging subscription has not advanced for too long, and emits subscription.stalled.
+// MarkStalled records that a subscription has not advanced, or not reported, for too long, and emits subscription.stalled.
 func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 	if d.Stalls.Get(s.Name()) != nil || !mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
 		return
 	}
 	d.PutStall(s.Name(), s)
+	reason := "not_moving"
+	if s.Reports != 0 {
+		reason = "not_reporting"
+	}
 	d.Emit(model.EventSubscriptionStalled, model.EventData{
 		Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription, Position: &s.Position,
-		ProgressAt: optional(s.Since), BehindSeconds: behindSeconds,
+		ProgressAt: optional(s.Since), BehindSeconds: behindSeconds, Reason: reason,
 	})
 }
 

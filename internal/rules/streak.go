@@ -16,7 +16,7 @@ import (
 //	the owner crashes                                           grows, unless it had died before the grant
 //	a process that seemed to have crashed is back               loses that crash
 //	a heartbeat reports a run that has lasted long enough       ends: see state.Placement.ProvedBy
-//	a heartbeat reports a position beyond that of the bad runs  ends
+//	a heartbeat soon reports a position beyond the bad runs'    ends
 //	an operator resumes the subscription                        ends, and all bad runs are forgotten
 //
 // Time alone ends no streak, because the owner may be dead.
@@ -36,6 +36,9 @@ func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	}
 	if !run.ReadyAt.IsZero() {
 		bad.Lasted = run.EndedAt.Sub(run.ReadyAt)
+	}
+	if o.Streak == 0 {
+		o.StreakVersion = run.Version
 	}
 	kept := o.BadRuns[max(0, len(o.BadRuns)-maxBadRuns+1):]
 	o.BadRuns = append(slices.Clone(kept), bad)
@@ -63,12 +66,27 @@ func (o *ownership) lastWork() model.Work {
 	return o.d.LastWork(model.PeerKey{Group: o.Group, InstanceID: o.Owner.ID}, o.Subscription, o.Run.GrantedAt)
 }
 
-// checkProof ends the streak if the owner's newest heartbeat proves the run.
+// convict makes a bad run count against its version. If the streak began on another version, the cause is older than
+// this one, and must not stop the rollout of a fix.
+func (o *ownership) convict(bad *state.BadRun) { bad.Convicts = bad.Version == o.StreakVersion }
+
+// acquit makes the bad runs on the matching versions no longer count against those.
+func (o *ownership) acquit(matches func(version string) bool) {
+	o.BadRuns = slices.Clone(o.BadRuns)
+	for i := range o.BadRuns {
+		if run := &o.BadRuns[i]; matches(run.Version) {
+			run.Convicts = false
+		}
+	}
+}
+
+// checkProof ends the streak, and clears the owner's version, if the owner's newest heartbeat proves the run.
 func (o *ownership) checkProof(owner *state.Peer) {
-	if o.Streak > 0 && o.ProvedBy(owner.LastSeen, o.lastWork()) {
+	if o.Unproved() && o.ProvedBy(owner.LastSeen, o.lastWork()) {
 		o.Streak = 0
 		o.Failures = 0
 		o.RestCount = 0
+		o.acquit(func(version string) bool { return version == o.Run.Version })
 	}
 }
 
@@ -104,6 +122,9 @@ func (o *ownership) pardonReturned() {
 // that rests does not take a version on which it crashed for an untried one.
 func (o *ownership) forgetOldRuns() {
 	if o.Streak > 0 || o.Resting {
+		if last := o.LastOfStreak(); last != nil && !o.waitsUntil(last.At.Add(badRunWindow)) {
+			o.acquit(func(string) bool { return true })
+		}
 		return
 	}
 	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(badRunWindow)) {

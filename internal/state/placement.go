@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -62,6 +63,8 @@ type Placement struct {
 	BadRuns []BadRun `json:"losses,omitempty"`
 	// Streak is how many of the newest BadRuns ended after the subscription last proved itself: see rules/streak.go.
 	Streak int `json:"streak,omitempty"`
+	// StreakVersion is the version on which the streak began. Its bad runs do not count against any other.
+	StreakVersion string `json:"streak_version,omitempty"`
 	// Failures counts the failures since the last run that lasted. Each one doubles the wait before the next grant.
 	Failures int `json:"failures,omitempty"`
 	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.
@@ -101,6 +104,16 @@ type Pause struct {
 
 // Name returns the key of the record in its table.
 func (x *Placement) Name() string { return Name(x.Group, x.Subscription) }
+
+// Kind returns the subscription's name without its last digits. All names without digits are of the kind "".
+func (x *Placement) Kind() string {
+	const digits = "0123456789"
+	last := strings.LastIndexAny(x.Subscription, digits)
+	if last < 0 {
+		return ""
+	}
+	return strings.TrimRight(x.Subscription[:last], digits) + "#" + x.Subscription[last+1:]
+}
 
 // Owned reports whether the subscription has an owner, including one that has yet to stop it.
 func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree }

@@ -15,6 +15,7 @@ type Placements struct {
 const (
 	inTransition = "in transition"
 	owned        = "owned"
+	ofKind       = "kind"
 	listedNames  = "names"
 	listedBytes  = "bytes"
 )
@@ -59,6 +60,7 @@ func newPlacements() Placements {
 	t.loadCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
 		if id := x.chargedTo(); id != "" {
 			count(1, x.Group, id)
+			count(1, x.Group, id, ofKind, x.Kind())
 		}
 		if x.Owned() {
 			count(1, x.Group, x.Owner.ID, listedNames)
@@ -86,6 +88,11 @@ func (t *Placements) InTransition(group string) int {
 
 // Load counts the subscriptions that a worker serves, is starting, or will get in a handover.
 func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id) }
+
+// LoadOfKind is Load for the subscriptions of one kind.
+func (t *Placements) LoadOfKind(group, id, kind string) int {
+	return t.counted(t.loadCounts, group, id, ofKind, kind)
+}
 
 // ListSize returns the number and the total length of the names that a worker must list in a heartbeat. It includes the
 // subscriptions that the worker is stopping.

@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -83,17 +84,22 @@ func (t *Runs) Oldest() string {
 	return name
 }
 
-// Of returns the ended runs of a subscription, the newest first.
-func (t *Runs) Of(group, sub string) (runs []Run) {
-	for key := range t.span(t.bySubscription, group, sub).parts() {
-		if len(runs) == RunsKept {
-			break
+// Newest yields the ended runs of a subscription, the newest first.
+func (t *Runs) Newest(group, sub string) iter.Seq[Run] {
+	return func(yield func(Run) bool) {
+		left := RunsKept
+		for key := range t.span(t.bySubscription, group, sub).parts() {
+			run, _ := t.Find(group, sub, fromDescending(key))
+			left--
+			if !yield(run) || left == 0 {
+				return
+			}
 		}
-		run, _ := t.Find(group, sub, fromDescending(key))
-		runs = append(runs, run)
 	}
-	return runs
 }
+
+// Of returns the runs that Newest yields.
+func (t *Runs) Of(group, sub string) []Run { return slices.Collect(t.Newest(group, sub)) }
 
 // Find looks up an ended run by its token.
 func (t *Runs) Find(group, sub string, token uint64) (newest Run, found bool) {

@@ -3,12 +3,15 @@ package state
 import "time"
 
 // Stall records that a peer has a backlog on a subscription, but the position that it reports has stopped advancing.
+// It also records a handler that has stopped reporting.
 type Stall struct {
 	Group        string    `json:"group"`
 	InstanceID   string    `json:"instance_id"`
 	Subscription string    `json:"subscription"`
 	Position     int64     `json:"position"`
 	Since        time.Time `json:"since"`
+	// Reports is the handler's last count of reports if it has stopped reporting, and otherwise 0.
+	Reports int64 `json:"reports,omitempty"`
 }
 
 // Name returns the key of the record in its table.

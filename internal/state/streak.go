@@ -21,6 +21,8 @@ type BadRun struct {
 	Lasted time.Duration `json:"lasted_ns,omitempty"`
 	// Accused is how many subscriptions share the blame for the crash. It is 0 if this one is not among them.
 	Accused int `json:"accused,omitempty"`
+	// Convicts is true while the run counts against its version: see verdict.go.
+	Convicts bool `json:"convicts,omitempty"`
 	// Position is the highest that this run or an earlier bad run reported, or nil.
 	Position *int64 `json:"position,omitempty"`
 }
@@ -50,8 +52,8 @@ func (x *Placement) Crashes() (n int) {
 }
 
 const (
-	// leastProof is the shortest time for which a run must last to end a streak.
-	leastProof = 10 * time.Second
+	// LeastProof is the shortest time for which a run must last to end a streak.
+	LeastProof = 10 * time.Second
 	// A run that lasted longer than longRun was no part of a crash loop.
 	longRun = 5 * time.Minute
 	// A trial takes twice as long as the last run, for each half of the suspects. Beyond shortRun, waiting for it costs
@@ -59,23 +61,31 @@ const (
 	shortRun = 30 * time.Second
 )
 
-// Proof returns how long a run must last to end the streak. The subscription must have a streak.
+// Proof returns how long a run must last to end the streak. The subscription must have a bad run.
 func (x *Placement) Proof() time.Duration {
-	lasted := x.LastOfStreak().Lasted
+	lasted := x.BadRuns[len(x.BadRuns)-1].Lasted
 	if lasted > longRun {
-		return leastProof
+		return LeastProof
 	}
-	return max(2*lasted, leastProof)
+	return max(2*lasted, LeastProof)
 }
 
-// ProvedBy reports whether a heartbeat that lists the running subscription ends its streak. work is its report.
+// Unproved reports whether the subscription runs, and has yet to end its streak or to clear its owner's version.
+func (x *Placement) Unproved() bool {
+	return x.Phase == model.PhaseServing && (x.Streak > 0 || x.Convicts(x.Run.Version))
+}
+
+// ProvedBy reports whether a heartbeat that lists an unproved subscription proves its run. work is its report.
 func (x *Placement) ProvedBy(arrived time.Time, work model.Work) bool {
-	last := x.LastOfStreak()
-	if last == nil || x.Phase != model.PhaseServing {
+	if !x.Unproved() {
 		return false
 	}
+	last := &x.BadRuns[len(x.BadRuns)-1]
+	lasted := arrived.Sub(x.Since)
+	// Some positions count from 0 in each run. Those pass the last one by chance, just before they fail again.
+	early := lasted <= last.Lasted/2 || lasted < LeastProof
 	passed := last.Position != nil && work.HasPosition && work.Position > *last.Position
-	return passed || arrived.Sub(x.Since) >= x.Proof()
+	return early && passed || lasted >= x.Proof()
 }
 
 // WholeBlame is the blame for one crash.
@@ -95,8 +105,8 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.LastOfStreak().La
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
 type streakIndexes struct {
-	unproved, backingOff, byCrashTime, byFailure indexID
-	blameCounts, suspectCounts, crashCounts      tallyID
+	unproved, backingOff, byCrashTime, byFailure, byFailingVersion indexID
+	blameCounts, suspectCounts, crashCounts                        tallyID
 }
 
 // The names of the counters in blameCounts.
@@ -107,7 +117,7 @@ const (
 
 func (t *Placements) addStreakIndexes() {
 	t.unproved = t.addIndex(func(x *Placement, list func(key ...string)) {
-		if x.Streak > 0 && x.Phase == model.PhaseServing {
+		if x.Unproved() {
 			list(x.Group, x.Owner.ID)
 		}
 	})
@@ -130,6 +140,7 @@ func (t *Placements) addStreakIndexes() {
 			}
 		}
 	})
+	t.byFailingVersion = t.addIndex((*Placement).failingVersionKeys)
 	t.blameCounts = t.addTally((*Placement).countBlame)
 	t.suspectCounts = t.addTally((*Placement).countSuspect)
 	t.crashCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
@@ -187,7 +198,7 @@ func (t *Placements) TrialOn(group, id string) int {
 	return t.counted(t.blameCounts, group, id, trialBlame)
 }
 
-// Unproved yields the subscriptions that a worker serves, and that have a streak.
+// Unproved yields the subscriptions of a worker that are unproved.
 func (t *Placements) Unproved(group, id string) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
 		for name := range t.keysUnder(t.unproved, group, id) {

@@ -57,6 +57,11 @@ func (t *Peers) Choosers(group string) int {
 	return t.CountIn(group, model.StatusHealthy) - t.counted(t.workerCounts, group, healthy)
 }
 
+// DifferentOffers counts the different can_serve lists of a group's healthy workers.
+func (t *Peers) DifferentOffers(group string) int {
+	return t.countedKeys(t.workerCounts).under(group, offering).count()
+}
+
 // Mixed reports whether a group's workers run several software versions.
 func (t *Peers) Mixed(group string) bool {
 	return t.countedKeys(t.workerCounts).under(group, versions).count() > 1
@@ -86,8 +91,11 @@ func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
 	return runners
 }
 
+// full stands in place of an offer's id in the keys of workers without free capacity.
+const full = "full"
+
 // loadKeys generates the index keys that sort a worker by its number of subscriptions. The first is for rebalancing.
-// The second is for choosing an owner, and exists only while the worker has free capacity.
+// The second is for choosing an owner while the worker has free capacity, and otherwise for making room.
 func (p *Peer) loadKeys(load int, list func(string)) {
 	if !p.Eligible() {
 		return
@@ -95,6 +103,8 @@ func (p *Peer) loadKeys(load int, list func(string)) {
 	list(Name(p.Group, "", padded(uint64(load), 6), p.ID))
 	if load < p.Worker.Capacity {
 		list(Name(p.Group, p.Worker.OfferID, p.Version(), padded(uint64(load), 6), p.ID))
+	} else {
+		list(Name(p.Group, full, p.ID))
 	}
 }
 
@@ -139,6 +149,17 @@ func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 				}) {
 					return
 				}
+			}
+		}
+	}
+}
+
+// FullWorkers yields a group's eligible workers that have no free capacity.
+func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
+	return func(yield func(*Peer) bool) {
+		for key := range (span{keys: s.workersByLoad}).under(group, full).from("") {
+			if !yield(s.workerAt(group, key)) {
+				return
 			}
 		}
 	}

@@ -28,6 +28,7 @@ type Work struct {
 	Position      *int64  `json:"position,omitzero"`
 	BehindSeconds float64 `json:"behind_seconds,omitzero"`
 	InFlight      int64   `json:"in_flight,omitzero"`
+	Reports       int64   `json:"reports,omitzero"`
 }
 
 // Message converts it.
@@ -39,7 +40,7 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 		}
 		work[name] = model.Work{
 			Position: Value(w.Position), HasPosition: w.Position != nil, BehindSeconds: w.BehindSeconds,
-			InFlight: w.InFlight,
+			InFlight: w.InFlight, Reports: w.Reports,
 		}
 	}
 	return model.Heartbeat{

@@ -1075,6 +1075,9 @@ type HeartbeatReply struct {
 	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
+	// VersionFailing True if the sender's version is failing, and otherwise absent. Fail a readiness probe then, so that the rollout stops.
+	VersionFailing *bool `json:"version_failing,omitempty"`
+
 	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 	// last heartbeat that was answered.
@@ -1480,7 +1483,7 @@ type Placement struct {
 	// Since When the phase began.
 	Since time.Time `json:"since"`
 
-	// Stalled It is behind, and its position does not move.
+	// Stalled It is behind and its position does not move, or its handler has stopped reporting.
 	Stalled      bool   `json:"stalled"`
 	Subscription string `json:"subscription"`
 
@@ -1641,6 +1644,44 @@ type Replica struct {
 
 	// Version Its build.
 	Version *string `json:"version"`
+}
+
+// Rollout defines model for Rollout.
+type Rollout struct {
+	Counts WorkloadCounts `json:"counts"`
+	Group  string         `json:"group"`
+
+	// LongestGapSeconds The longest time for which a subscription did not run since the judged version began. Open gaps count.
+	LongestGapSeconds float64 `json:"longest_gap_seconds"`
+
+	// Verdict It is `failing` while the judged version is. Otherwise it is `progressing` while that version has no worker,
+	// another version runs, or work moves. Otherwise it is `complete`. More may be added.
+	Verdict string `json:"verdict"`
+
+	// Version The judged version; null if its workers have no such label.
+	Version *string `json:"version"`
+
+	// Versions The oldest first, and the judged one last.
+	Versions []RolloutVersion `json:"versions"`
+}
+
+// RolloutVersion defines model for RolloutVersion.
+type RolloutVersion struct {
+	// BadRuns Its runs that failed or crashed in the last hour.
+	BadRuns int `json:"bad_runs"`
+
+	// Failing Up to 20 subscriptions that make the version failing. It is not failing if the list is empty.
+	Failing []string `json:"failing"`
+
+	// Stalled Its stalled subscriptions.
+	Stalled int `json:"stalled"`
+
+	// Subscriptions Those that its workers own.
+	Subscriptions int     `json:"subscriptions"`
+	Version       *string `json:"version"`
+
+	// Workers Those that are healthy or still draining.
+	Workers int `json:"workers"`
 }
 
 // RotateSecretRequest defines model for RotateSecretRequest.
@@ -1994,7 +2035,7 @@ type WhenCutOff string
 // Work defines model for Work.
 type Work struct {
 	// BehindSeconds The age of the oldest unhandled message, or 0. If a subscription is behind at one `position` for the group's
-	// `stuck_after`, it is stalled.
+	// `stuck_after`, it is stalled. While both numbers stay the same, the service adds the time that passes.
 	BehindSeconds *float64 `json:"behind_seconds,omitempty"`
 
 	// InFlight Messages being handled.
@@ -2002,6 +2043,9 @@ type Work struct {
 
 	// Position A number that changes whenever the subscription makes progress, such as an offset.
 	Position *int64 `json:"position,omitempty"`
+
+	// Reports How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
+	Reports *int64 `json:"reports,omitempty"`
 }
 
 // Workload defines model for Workload.
@@ -2011,6 +2055,7 @@ type Workload struct {
 	Counts              WorkloadCounts   `json:"counts"`
 	Group               string           `json:"group"`
 	Place               bool             `json:"place"`
+	ReportWithinSeconds *float64         `json:"report_within_seconds,omitempty"`
 	ReturnWithinSeconds float64          `json:"return_within_seconds"`
 	StartWithinSeconds  float64          `json:"start_within_seconds"`
 	Subscriptions       []string         `json:"subscriptions"`
@@ -2061,6 +2106,9 @@ type WorkloadRequest struct {
 
 	// Place Whether the service gives work to senders of `can_serve`. With false, it only watches. The default is true.
 	Place *bool `json:"place,omitempty"`
+
+	// ReportWithinSeconds How often handlers report their progress. One that has reported, and then does not for this time, is stalled. The default is 0, which turns the check off.
+	ReportWithinSeconds *float64 `json:"report_within_seconds,omitempty"`
 
 	// ReturnWithinSeconds How long work waits for the same `instance_id` to return. The default is 0.
 	ReturnWithinSeconds *float64 `json:"return_within_seconds,omitempty"`
@@ -2502,6 +2550,12 @@ type PutWorkloadParams struct {
 	DryRun *bool `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 }
 
+// GetRolloutParams defines parameters for GetRollout.
+type GetRolloutParams struct {
+	// Version The version to judge. The default is the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
+	Version *string `form:"version,omitempty" json:"version,omitempty"`
+}
+
 // ListPlacementsParams defines parameters for ListPlacements.
 type ListPlacementsParams struct {
 	// Condition Only subscriptions in one of these conditions.
@@ -2775,6 +2829,9 @@ type ServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx echo.Context, group GroupPath, params PutWorkloadParams) error
+	// GetRollout Judge a rollout
+	// (GET /v1/workloads/{group}/rollout)
+	GetRollout(ctx echo.Context, group GroupPath, params GetRolloutParams) error
 	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx echo.Context, group GroupPath, params ListPlacementsParams) error
@@ -4143,6 +4200,31 @@ func (w *ServerInterfaceWrapper) PutWorkload(ctx echo.Context) error {
 	return err
 }
 
+// GetRollout converts echo context to params.
+func (w *ServerInterfaceWrapper) GetRollout(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetRolloutParams
+	// ------------- Optional query parameter "version" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "version", ctx.QueryParams(), &params.Version, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter version: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.GetRollout(ctx, group, params)
+	return err
+}
+
 // ListPlacements converts echo context to params.
 func (w *ServerInterfaceWrapper) ListPlacements(ctx echo.Context) error {
 	var err error
@@ -4333,6 +4415,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.DELETE(options.BaseURL+"/v1/workloads/:group", wrapper.DeleteWorkload, options.OperationMiddlewares["deleteWorkload"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group", wrapper.GetWorkload, options.OperationMiddlewares["getWorkload"]...)
 	router.PUT(options.BaseURL+"/v1/workloads/:group", wrapper.PutWorkload, options.OperationMiddlewares["putWorkload"]...)
+	router.GET(options.BaseURL+"/v1/workloads/:group/rollout", wrapper.GetRollout, options.OperationMiddlewares["getRollout"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions", wrapper.ListPlacements, options.OperationMiddlewares["listPlacements"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.GetPlacement, options.OperationMiddlewares["getPlacement"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/pause", wrapper.PauseSubscription, options.OperationMiddlewares["pauseSubscription"]...)
@@ -13936,6 +14019,150 @@ func (response PutWorkload503ApplicationProblemPlusJSONResponse) VisitPutWorkloa
 	return err
 }
 
+type GetRolloutRequestObject struct {
+	Group  GroupPath `json:"group"`
+	Params GetRolloutParams
+}
+
+type GetRolloutResponseObject interface {
+	VisitGetRolloutResponse(w http.ResponseWriter) error
+}
+
+type GetRollout200JSONResponse Rollout
+
+func (response GetRollout200JSONResponse) VisitGetRolloutResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetRollout400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response GetRollout400ApplicationProblemPlusJSONResponse) VisitGetRolloutResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetRollout401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response GetRollout401ApplicationProblemPlusJSONResponse) VisitGetRolloutResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetRollout403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response GetRollout403ApplicationProblemPlusJSONResponse) VisitGetRolloutResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetRollout404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response GetRollout404ApplicationProblemPlusJSONResponse) VisitGetRolloutResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetRollout429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response GetRollout429ApplicationProblemPlusJSONResponse) VisitGetRolloutResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetRollout500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response GetRollout500ApplicationProblemPlusJSONResponse) VisitGetRolloutResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetRollout503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response GetRollout503ApplicationProblemPlusJSONResponse) VisitGetRolloutResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type ListPlacementsRequestObject struct {
 	Group  GroupPath `json:"group"`
 	Params ListPlacementsParams
@@ -14944,6 +15171,9 @@ type StrictServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx context.Context, request PutWorkloadRequestObject) (PutWorkloadResponseObject, error)
+	// GetRollout Judge a rollout
+	// (GET /v1/workloads/{group}/rollout)
+	GetRollout(ctx context.Context, request GetRolloutRequestObject) (GetRolloutResponseObject, error)
 	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx context.Context, request ListPlacementsRequestObject) (ListPlacementsResponseObject, error)
@@ -16913,6 +17143,32 @@ func (sh *strictHandler) PutWorkload(ctx echo.Context, group GroupPath, params P
 		return err
 	} else if validResponse, ok := response.(PutWorkloadResponseObject); ok {
 		return validResponse.VisitPutWorkloadResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// GetRollout operation middleware
+func (sh *strictHandler) GetRollout(ctx echo.Context, group GroupPath, params GetRolloutParams) error {
+	var request GetRolloutRequestObject
+
+	request.Group = group
+	request.Params = params
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.GetRollout(ctx.Request().Context(), request.(GetRolloutRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "GetRollout")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(GetRolloutResponseObject); ok {
+		return validResponse.VisitGetRolloutResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

@@ -1,0 +1,63 @@
+package coordinator
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+)
+
+// reportWork sends a heartbeat with the work of the subscription "s", and waits for the next one.
+func reportWork(t *testing.T, c *Coordinator, w model.Work) query.Lag {
+	t.Helper()
+	_, err := c.Heartbeat(t.Context(), model.Heartbeat{
+		InstanceID: "a", Subscriptions: []string{"s"}, Work: map[string]model.Work{"s": w},
+	})
+	require.NoError(t, err)
+	time.Sleep(5 * time.Second)
+	return c.reader.Lags("", 1)[0]
+}
+
+func TestHeartbeat_LagGrowsWhileTheReportStaysTheSame(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		for i, step := range []struct {
+			position     int64
+			behind, want float64
+		}{{1, 2, 2}, {1, 2, 7}, {1, 2, 12}, {1, 17, 17}, {2, 17, 17}, {3, 0, 0}, {3, 0, 0}} {
+			lag := reportWork(t, c, model.Work{Position: step.position, HasPosition: true, BehindSeconds: step.behind})
+			assert.InDelta(t, step.want, lag.BehindSeconds, 0, "step %d", i)
+		}
+	})
+}
+
+func TestHeartbeat_AHandlerThatStopsReportingIsStalled(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		w := model.DefaultWorkload(model.DefaultGroup)
+		w.ReportWithin = 10 * time.Second
+		_, err := c.Declare(t.Context(), w, false)
+		require.NoError(t, err)
+		for i, step := range []struct {
+			reports int64
+			stalled bool
+		}{
+			{0, false}, {0, false}, {0, false}, // a worker that does not count its reports
+			{1, false}, {2, false}, {2, false}, {2, true}, {2, true}, {3, false},
+		} {
+			lag := reportWork(t, c, model.Work{Position: 7, HasPosition: true, Reports: step.reports})
+			assert.Equal(t, step.stalled, lag.Stalled, "step %d", i)
+		}
+		events, err := c.reader.Events(query.EventQuery{Types: []string{"subscription.stalled"}})
+		require.NoError(t, err)
+		require.Len(t, events.Items, 1)
+		assert.Equal(t, "not_reporting", events.Items[0].Event.Data.Reason)
+	})
+}

@@ -1,0 +1,59 @@
+package state
+
+import (
+	"iter"
+	"slices"
+	"time"
+)
+
+// A version is failing while a subscription has two bad runs that convict it. The rules clear those when a run on the
+// version proves itself, when an operator resumes the subscription, and after an hour without a bad run.
+
+// convictingRuns is how many bad runs of one subscription make a version failing.
+const convictingRuns = 2
+
+// Convicts reports whether one of the subscription's bad runs counts against a version.
+func (x *Placement) Convicts(version string) bool {
+	return slices.ContainsFunc(x.BadRuns, func(run BadRun) bool { return run.Convicts && run.Version == version })
+}
+
+// failingVersionKeys lists the subscription under each version that it makes failing, with the time at which that began.
+func (x *Placement) failingVersionKeys(list func(key ...string)) {
+	if x.Pause != nil || len(x.BadRuns) < convictingRuns {
+		return
+	}
+	byVersion := map[string][]time.Time{}
+	for _, run := range x.BadRuns {
+		if !run.Convicts {
+			continue
+		}
+		byVersion[run.Version] = append(byVersion[run.Version], run.At)
+		if times := byVersion[run.Version]; len(times) == convictingRuns {
+			list(x.Group, run.Version, timeKey(times[0]))
+		}
+	}
+}
+
+// FailingOn yields the subscriptions that make a version failing, if they began to fail after the given time.
+func (t *Placements) FailingOn(group, version string, after time.Time) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for key := range t.span(t.byFailingVersion, group, version).from(timeKey(after)) {
+			if !yield(LastPart(key)) {
+				return
+			}
+		}
+	}
+}
+
+// VersionFailing reports whether a worker's version is failing. For a worker without a version, only the subscriptions
+// count that began to fail after its process started.
+func (t *Placements) VersionFailing(p *Peer) bool {
+	var after time.Time
+	if p.Version() == "" {
+		after = p.StartedAt.Add(1) // a restart is when the crash of the previous process becomes known
+	}
+	for range t.FailingOn(p.Group, p.Version(), after) {
+		return true
+	}
+	return false
+}

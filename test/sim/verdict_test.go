@@ -1,0 +1,82 @@
+package sim
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+)
+
+// rollout returns the leader's verdict on a version, or on the newest.
+func (f *fleet) rollout(version string) query.RolloutReport {
+	for _, r := range f.replicas {
+		if r.term.get() == f.store.leader.get() {
+			report, err := r.Reader().JudgeRollout("g", version)
+			require.NoError(f.t, err)
+			return report
+		}
+	}
+	panic("there is no leader")
+}
+
+func TestScenarioAGoodRolloutProgressesAndCompletes(t *testing.T) {
+	scenario(t, 2, 4, defaults, func(t *testing.T, f *fleet) {
+		assert.Equal(t, query.VerdictComplete, f.rollout("").Verdict)
+		assert.Equal(t, query.VerdictProgressing, f.rollout("new").Verdict)
+		for _, old := range f.living() {
+			f.spawn(old.ID+"-new", "new")
+			f.pass(time.Second)
+			assert.Equal(t, query.VerdictProgressing, f.rollout("").Verdict)
+			f.announce(old, false)
+			f.pass(3 * time.Second)
+		}
+		report := f.rollout("new")
+		assert.Equal(t, query.VerdictComplete, report.Verdict)
+		require.Len(t, report.Versions, 1)
+		assert.Equal(t, 4, report.Versions[0].Subscriptions)
+		assert.InDelta(t, 0.6, report.LongestGap.Seconds(), 0.3)
+	})
+}
+
+func TestScenarioACanaryFailsItsRolloutUntilItIsUndone(t *testing.T) {
+	scenario(t, 3, 6, defaults, func(t *testing.T, f *fleet) {
+		w := f.watch(trouble{newVersions: 1, fate: func(_ string, p *process, _ time.Duration) fate {
+			return when(p.version == "new", fate{model.RunFailed, time.Second})
+		}})
+		w.play(time.Minute)
+		f.checkServed()
+		report := f.rollout("")
+		assert.Equal(t, query.VerdictFailing, report.Verdict)
+		assert.Equal(t, []string{"s1", "s4"}, report.Versions[1].Failing)
+		assert.Equal(t, 4, report.Versions[1].BadRuns)
+		assert.InDelta(t, w.down["s1"].Seconds(), report.LongestGap.Seconds(), 1)
+
+		canary := f.living()[2]
+		f.kill(canary)
+		f.pass(time.Minute)
+		assert.Equal(t, query.VerdictFailing, f.rollout("").Verdict, "its supervisor may restart it")
+		f.spawn("undone", "old")
+		f.pass(time.Second)
+		assert.Equal(t, query.VerdictComplete, f.rollout("").Verdict)
+	})
+}
+
+func TestScenarioALostNodeFailsNoVersionAndRaisesNoAlarm(t *testing.T) {
+	scenario(t, 6, 6, defaults, func(t *testing.T, f *fleet) {
+		w := f.watch(trouble{})
+		for _, p := range f.living()[:3] {
+			f.kill(p)
+			w.play(time.Second) // the first one's work can go to the others before they time out
+		}
+		for range 60 {
+			w.play(time.Second)
+			require.NotEqual(t, query.VerdictFailing, f.rollout("").Verdict)
+		}
+		f.checkServed()
+		assert.Empty(t, w.alarms)
+	})
+}
