@@ -294,6 +294,7 @@ func (w *Worker) note(x exchange) {
 	}
 	w.state.newest = x.reply
 	w.state.timeout = seconds(x.reply.HeartbeatTimeoutSeconds)
+	w.state.noteReadiness(x.reply.VersionFailing != nil && *x.reply.VersionFailing)
 	w.state.seen.Status = x.reply.Status
 	w.state.seen.AnsweredAt = x.sent
 	w.state.seen.Server = w.replicas.answering()

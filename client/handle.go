@@ -16,6 +16,7 @@ import (
 type handling struct {
 	w          *Worker
 	status     PeerStatus
+	ready      bool
 	claims     map[string]*ownClaim
 	taken      map[string]bool
 	directives map[string]bool
@@ -50,6 +51,7 @@ func (w *Worker) handle(life context.Context) {
 		w.mu.Unlock()
 		h.notifyLost(ctx, newest.Lost)
 		h.notifyStatus(ctx, newest.Status)
+		h.notifyReady()
 		h.notifyDirectives(ctx, newest.Directives)
 		if leaving { // it takes nothing on any more
 			continue

@@ -58,6 +58,8 @@ type Options struct {
 	// that a rollout moves each subscription once. Capacity is the most that it takes; 0 is the service's limit.
 	Handlers map[string]Handler
 	Capacity int
+	// Staged is for handlers that are slow to start. Each calls Share.Own for its token, and later Share.Ready.
+	Staged bool
 	// JoinLater makes the worker send no heartbeat and no notification until Join is called. It can campaign meanwhile,
 	// so a candidate that never leads is no peer.
 	JoinLater bool
@@ -105,6 +107,8 @@ type Options struct {
 	OnDirective func(ctx context.Context, d Directive)
 	// OnStatus is called when the service reports another status for this worker.
 	OnStatus func(ctx context.Context, s PeerStatus)
+	// OnReady is called when Worker.Ready changes. A worker is not ready at first.
+	OnReady func(ready bool)
 }
 
 // Departure says why and within what time a worker leaves.

@@ -18,11 +18,51 @@ type Share struct {
 	// Index is its number in a range, such as "3" for invoices-3 of invoices-{0..15}; "" for a plain name.
 	Index string
 	// Token is the fencing token. Store it before you read the subscription's position, and send it with each write.
+	// With Options.Staged, it is 0 until Own has returned.
 	Token int64
 
-	w        *Worker
+	w *Worker
+	// granted is the token, also before Own.
+	granted int64
+	// starting is true for a staged share until it is ready.
+	starting bool
+	reports  int64
 	work     *rest.Work
 	deadline time.Time
+}
+
+// Own returns the fencing token once the previous owner has stopped. A staged handler calls it before it reads the
+// subscription's position or writes anything. It returns an error if ctx has ended.
+func (s *Share) Own(ctx context.Context) (token int64, err error) {
+	if err := ctx.Err(); err != nil {
+		return 0, err
+	}
+	if s.w != nil && s.w.opts.Staged {
+		s.w.edit(func(*state) { s.Token = s.granted })
+	}
+	return s.Token, nil
+}
+
+// Ready ends the start of a staged handler: the subscription counts as served from now on. It panics before Own.
+func (s *Share) Ready() {
+	if s.w == nil {
+		return
+	}
+	owned := false
+	s.w.edit(func(*state) { owned = s.endStart() })
+	if !owned {
+		panic("client: Share.Ready was called before Share.Own")
+	}
+}
+
+// endStart returns false before Own. The lock is held.
+func (s *Share) endStart() (owned bool) {
+	owned = s.Token == s.granted
+	if owned && s.starting {
+		s.starting = false
+		s.w.followList()
+	}
+	return owned
 }
 
 // Deadline is when the next owner may start although the handler has not returned. There is one only after the worker
@@ -36,11 +76,16 @@ func (s *Share) Deadline() (deadline time.Time, ok bool) {
 }
 
 // Report says how far the subscription is. behind is the age of the oldest message that is not handled; 0 for none.
-// The next heartbeat carries it, so it may be called for every message.
+// The next heartbeat carries it, so it may be called for every message. After Own, it implies Ready.
 func (s *Share) Report(position int64, behind time.Duration) {
-	if s.w != nil { // a handler's own tests make shares without a worker
-		s.w.edit(func(*state) { s.work = &rest.Work{Position: &position, BehindSeconds: new(behind.Seconds())} })
+	if s.w == nil { // a handler's own tests make shares without a worker
+		return
 	}
+	s.w.edit(func(*state) {
+		s.reports++
+		s.work = &rest.Work{Position: &position, BehindSeconds: new(behind.Seconds()), Reports: new(s.reports)}
+		s.endStart()
+	})
 }
 
 // Run serves the subscriptions that the service gives to this process, until ctx ends and they are handed over.

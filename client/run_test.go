@@ -112,7 +112,8 @@ func TestRun_FollowsTheNewestListAndReportsWhatIsStopping(t *testing.T) {
 		p := newPlacer()
 		defer p.run(t, map[string]client.Handler{"p-{0..3}": p.handler(4 * time.Second)})()
 		assert.Equal(t, tokens{"p-1": 5, "p-2": 5}, p.give(5, "continue", tokens{"p-1": 5, "p-2": 5}))
-		assert.Equal(t, object{"position": 7.0, "behind_seconds": 1.5}, p.newest()["work"].(object)["p-1"])
+		assert.Equal(t, object{"position": 7.0, "reports": 1.0, "behind_seconds": 1.5},
+			p.newest()["work"].(object)["p-1"])
 		assert.Len(t, p.give(4, "continue", nil), 2, "an older list is ignored")
 
 		assert.Equal(t, tokens{"p-1": 5, "p-2": 5}, p.give(9, "continue", tokens{"p-1": 9}))

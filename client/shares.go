@@ -91,7 +91,7 @@ func (s *shares) describe(m *rest.HeartbeatRequest, capacity int) {
 	cannot := map[string]string{}
 	room := maxRefusals
 	for _, name := range slices.Sorted(maps.Keys(s.running)) {
-		if r := s.running[name]; r.stopping {
+		if r := s.running[name]; r.stopping || r.starting {
 			pending = append(pending, name)
 		} else if r.work != nil {
 			work[name] = *r.work
@@ -152,16 +152,17 @@ func (w *Worker) followList() {
 	s := w.shares
 	serves := []string{}
 	for name, r := range s.running {
-		if !r.stopping && (s.closed || s.listed[name] != r.Token) {
+		if !r.stopping && (s.closed || s.listed[name] != r.granted) {
 			r.stopping = true
 			r.stop()
+			w.hurry()
 		}
 	}
 	for name, token := range s.listed {
 		if _, failed := s.failed[name]; s.running[name] == nil && !failed && w.staying.Err() == nil {
 			w.startHandler(name, token)
 		}
-		if r := s.running[name]; r != nil && !r.stopping {
+		if r := s.running[name]; r != nil && !r.stopping && !r.starting {
 			serves = append(serves, name)
 		}
 	}
@@ -181,8 +182,13 @@ func (w *Worker) startHandler(name string, token int64) {
 		return
 	}
 	ctx, stop := context.WithCancel(w.beating)
-	r := &running{Share: &Share{Subscription: name, Index: of.index, Token: token, w: w}, stop: stop}
+	r := &running{Share: &Share{Subscription: name, Index: of.index, granted: token, w: w}, stop: stop}
+	r.starting = w.opts.Staged
+	if !r.starting {
+		r.Token = token
+	}
 	s.running[name] = r
+	w.hurry()
 	w.running.Go(func() {
 		defer stop()
 		err := w.contained(name, func() error { return of.handler(ctx, r.Share) })

@@ -64,6 +64,8 @@ type state struct {
 	newest  *rest.HeartbeatReply
 	seen    Snapshot
 	timeout time.Duration
+	// readySince is zero while the worker is not ready.
+	readySince time.Time
 }
 
 // leaving is how a worker leaves.

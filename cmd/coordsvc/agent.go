@@ -69,7 +69,10 @@ SIGTERM, with the intent preemption. The program gets the remaining time or --dr
 With --each, the service spreads subscriptions over all agents, and each agent runs the program once for each that it
 gets. With --elect, the program runs only while this agent leads an election. {fencing_token} in its arguments is
 replaced, and with --each also {subscription} and {index}. They are in COORDSVC_FENCING_TOKEN, COORDSVC_SUBSCRIPTION
-and COORDSVC_INDEX too. These two modes do not set COORDSVC_AGENT.
+and COORDSVC_INDEX too. A program of --each can report that it has started, and its position and lag:
+
+  curl -X POST "$` + agent.EnvEndpoint + `/ready"
+  curl -X POST "$` + agent.EnvEndpoint + `/progress" -d '{"position": 17, "behind_seconds": 2.5}'
 
 Without --each or --elect, a slow or unavailable service never delays the program.
 The agent exits with the program's code, or with 128 plus the number of the signal that ended it.
@@ -91,6 +94,11 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 	flags.StringSliceVar(&o.Each, "each", nil,
 		"comma-separated names or ranges such as 'bot-{0..7}'; run the program once for each that this agent gets")
 	flags.IntVar(&o.Worker.Capacity, "capacity", 0, "with --each, the most programs that run here; 0: no limit")
+	flags.BoolVar(&o.Worker.Staged, "staged", false,
+		"with --each, count a program as starting until it posts to /ready or /progress")
+	flags.DurationVar(&o.ReadyAfter, "ready-after", 0, "with --each, count a program as starting for at most this time")
+	flags.StringVar(&o.ProbeListen, "probe-listen", "",
+		"an address such as :8081 for GET /readyz, which answers 503 while this version is failing")
 	flags.StringVar(&o.Elect, "elect", "", "run the program only while this agent leads the election of that name")
 	flags.DurationVar(&o.Lease, "lease", o.Lease, "with --elect, how long after a crash no agent leads")
 	flags.BoolVar(&o.Once, "once", false, "with --elect, exit with 0 at once if another agent leads; for cron")

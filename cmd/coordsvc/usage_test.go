@@ -20,6 +20,9 @@ func TestExitCode_WrongUsageHasItsExitCode(t *testing.T) {
 		{"agent", "--instance-id", "a", "--stop-signal", "NONE", "--", "true"},
 		{"agent", "--instance-id", "a", "--stop-signal", "STOP", "--", "true"},
 		{"agent", "--elect", "e", "--once", "--recycle", "--", "true"},
+		{"agent", "--elect", "e", "--staged", "--", "true"},
+		{"agent", "--each", "s", "--ready-after", "-1s", "--", "true"},
+		{"agent", "--each", "s", "--probe-listen", "8081", "--", "true"},
 		{"worker-check", "--story", "none", "--", "true"},
 		{"worker-check", "--parallel", "-1", "--", "true"},
 	} {

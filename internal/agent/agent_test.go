@@ -181,3 +181,13 @@ func TestValidate_WrongOptionsAreNamed(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 }
+
+func TestReportProgress_TakesAPositionOrAnObject(t *testing.T) {
+	for text, accepted := range map[string]bool{
+		"17": true, "\ufeff 17\r\n": true, `{"position": 17, "behind_seconds": -0.2}`: true,
+		"": false, "1.5": false, "17 18": false, `{"behind_seconds": 2}`: false, `{"position": 1, "behind": 2}`: false,
+		`{"position": 1, "behind_seconds": 1790000000}`: false,
+	} {
+		assert.Equal(t, accepted, reportProgress(&client.Share{}, []byte(text)) == nil, "%q", text)
+	}
+}

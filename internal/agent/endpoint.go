@@ -27,25 +27,34 @@ type endpoint struct {
 
 // openEndpoint binds the address, so that the child can be told it; serve answers.
 func openEndpoint(ctx context.Context, address string) (*endpoint, error) {
-	var config net.ListenConfig
-	l, err := config.Listen(ctx, "tcp", address)
-	if err != nil {
-		return nil, fmt.Errorf("--endpoint: %w", err)
-	}
-	e := &endpoint{listener: l}
 	mux := http.NewServeMux()
+	e, err := listen(ctx, address, mux)
+	if err != nil {
+		return nil, err
+	}
 	mux.HandleFunc("POST /subscriptions", e.names((*client.Worker).SetSubscriptions))
 	mux.HandleFunc("POST /hand-over", e.names(func(w *client.Worker, names []string) { w.HandOver(names...) }))
 	mux.HandleFunc("POST /in-flight", e.count((*client.Worker).SetInFlight))
 	mux.HandleFunc("POST /progress", e.count((*client.Worker).SetProgress))
 	mux.HandleFunc("POST /state", e.state)
 	mux.HandleFunc("GET /status", e.status)
-	// A page in a browser on this machine is not the child.
-	e.server = &http.Server{
-		Handler: local(http.NewCrossOriginProtection().Handler(mux)), ReadTimeout: 5 * time.Second,
-		WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10,
-	}
 	return e, nil
+}
+
+func listen(ctx context.Context, address string, routes http.Handler) (*endpoint, error) {
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	if err != nil {
+		return nil, fmt.Errorf("--endpoint: %w", err)
+	}
+	// A page in a browser on this machine is not the child.
+	return &endpoint{listener: listener, server: newServer(local(http.NewCrossOriginProtection().Handler(routes)))}, nil
+}
+
+func newServer(handler http.Handler) *http.Server {
+	return &http.Server{
+		Handler: handler, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute,
+		MaxHeaderBytes: 8 << 10,
+	}
 }
 
 func (e *endpoint) url() string { return "http://" + e.listener.Addr().String() }

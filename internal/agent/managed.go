@@ -21,6 +21,8 @@ import (
 type managed struct {
 	opts   Options
 	worker *client.Worker
+	// endpoint is nil unless Options.Each and Options.Endpoint are set.
+	endpoint *shareEndpoint
 
 	// signalled is true once SIGTERM or SIGINT has arrived.
 	signalled atomic.Bool
@@ -40,6 +42,7 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	if len(o.Each) > 0 {
 		// Several children cannot share a terminal.
 		m.opts.Stdin = nil
+		o.Worker.Staged = o.Worker.Staged || o.ReadyAfter > 0
 		o.Worker.Handlers = map[string]client.Handler{}
 		for _, pattern := range o.Each {
 			o.Worker.Handlers[pattern] = m.serve
@@ -55,6 +58,13 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 		o.Worker.Transient = o.Once
 	}
 	var err error
+	if len(o.Each) > 0 && o.Endpoint != "" {
+		if m.endpoint, err = openShareEndpoint(life, o.Endpoint); err != nil {
+			return 0, err
+		}
+		defer m.endpoint.close()
+		go m.endpoint.serve()
+	}
 	if m.worker, err = client.Start(life, o.Worker); err != nil {
 		return 0, err
 	}
@@ -108,9 +118,9 @@ func (m *managed) watchPreemption(ctx context.Context) {
 }
 
 // start runs the command with placeholders replaced. Each is in the environment too, as COORDSVC_ and its name.
-func (m *managed) start(values map[string]string) (*child, error) {
+func (m *managed) start(values map[string]string, moreEnviron ...string) (*child, error) {
 	o := m.opts
-	environ := slices.Clone(m.opts.Environ)
+	environ := slices.Concat(m.opts.Environ, moreEnviron)
 	var pairs []string
 	for name, value := range values {
 		pairs = append(pairs, "{"+name+"}", value)
@@ -161,11 +171,24 @@ func (m *managed) await(ctx context.Context, c *child, mayRun func() bool, every
 
 // serve is the handler of every subscription.
 func (m *managed) serve(ctx context.Context, share *client.Share) error {
-	c, err := m.start(map[string]string{
-		"subscription": share.Subscription, "index": share.Index, "fencing_token": strconv.FormatInt(share.Token, 10),
-	})
+	token, err := share.Own(ctx)
 	if err != nil {
 		return err
+	}
+	var environ []string
+	if m.endpoint != nil {
+		url, remove := m.endpoint.add(share)
+		defer remove()
+		environ = append(environ, EnvEndpoint+"="+url)
+	}
+	c, err := m.start(map[string]string{
+		"subscription": share.Subscription, "index": share.Index, "fencing_token": strconv.FormatInt(token, 10),
+	}, environ...)
+	if err != nil {
+		return err
+	}
+	if m.opts.ReadyAfter > 0 {
+		defer time.AfterFunc(m.opts.ReadyAfter, share.Ready).Stop()
 	}
 	m.opts.Logger.Info("child started", "subscription", share.Subscription, "pid", c.program.Pid())
 	const every = 100 * time.Millisecond

@@ -47,6 +47,10 @@ type Options struct {
 	StopOnLost bool
 	// Each has names and ranges. The command runs once for each of them that the service gives to this agent.
 	Each []string
+	// ReadyAfter, if set, makes each program of Each ready when it has run for that time. It implies Worker.Staged.
+	ReadyAfter time.Duration
+	// ProbeListen is the address of the readiness probe; empty: none.
+	ProbeListen string
 	// Elect names an election. The command runs only while this agent leads it. For Once see client.Candidacy.
 	Elect string
 	Lease time.Duration
@@ -81,6 +85,12 @@ func (o *Options) validateManaged() error {
 		return errors.New("--once and --recycle are both set; give one of them")
 	case o.Worker.Capacity != 0 && len(o.Each) == 0:
 		return errors.New("--capacity needs --each")
+	case (o.Worker.Staged || o.ReadyAfter != 0) && len(o.Each) == 0:
+		return errors.New("--staged and --ready-after need --each")
+	case o.ReadyAfter < 0:
+		return fmt.Errorf("--ready-after is %s; give a positive duration", o.ReadyAfter)
+	case o.Worker.Staged && o.ReadyAfter == 0 && o.Endpoint == "":
+		return errors.New("with --staged, the program reports to --endpoint, which is empty; leave that out")
 	case o.Elect != "" && (o.Lease < time.Second || o.Lease > time.Hour):
 		return fmt.Errorf("--lease is %s; give 1s to 1h", o.Lease)
 	case o.Managed() && (len(o.Worker.Subscriptions) > 0 || o.StateFile+o.StateCommand != "" || o.StopOnLost):

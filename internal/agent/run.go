@@ -47,6 +47,14 @@ func Run(ctx context.Context, o Options) (int, error) {
 	}
 	ctx, o.terminate = context.WithCancel(ctx)
 	defer o.terminate()
+	if o.ProbeListen != "" {
+		setReady, stopProbe, err := serveProbe(ctx, &o)
+		if err != nil {
+			return 0, err
+		}
+		defer stopProbe()
+		o.Worker.OnReady = setReady
+	}
 	if o.Managed() {
 		return runManaged(ctx, o)
 	}

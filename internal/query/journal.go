@@ -61,7 +61,7 @@ type EventQuery struct {
 	// Q matches a substring of the instance id, ignoring case. In Reader.Events, it also matches any whole value of the
 	// payload, and is ignored if Subscription is set.
 	Q string
-	// Subscription keeps only the events that name this subscription. Matches does not apply it: see SubscriptionFilter.
+	// Subscription keeps only the events that name this subscription. Matches ignores it: see SubscriptionFilter.
 	Subscription string
 	// Since keeps only the events from this time on, unless it is zero. Only Reader.Events applies it.
 	Since time.Time

@@ -68,19 +68,22 @@ func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool
 func movable(x *state.Placement) bool { return x.Phase == model.PhaseServing && x.Streak == 0 }
 
 // surplus chooses which of a worker's subscriptions moves to another: the first of the kind in which the giver leads
-// most. Kinds differ in their cost, so each worker should have its part of each. The first in owned must be able to move.
+// most. Kinds differ in their cost, so each worker should have its part of each.
+// The first in owned must be able to move.
 func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer) *state.Placement {
 	leads := map[string]int{}
 	leadIn := func(kind string) int {
 		if _, known := leads[kind]; !known {
-			leads[kind] = d.Placements.LoadOfKind(from.Group, from.ID, kind) - d.Placements.LoadOfKind(to.Group, to.ID, kind)
+			given := d.Placements.LoadOfKind(from.Group, from.ID, kind)
+			leads[kind] = given - d.Placements.LoadOfKind(to.Group, to.ID, kind)
 		}
 		return leads[kind]
 	}
 	chosen := owned[0]
 	mostLead := leadIn(chosen.Kind())
 	for _, x := range owned[1:] {
-		if lead := leadIn(x.Kind()); lead > mostLead && movable(x) && r.fits(&d.State, to, x) && safeMove(d, x, from, to) {
+		lead := leadIn(x.Kind())
+		if lead > mostLead && movable(x) && r.fits(&d.State, to, x) && safeMove(d, x, from, to) {
 			chosen = x
 			mostLead = lead
 		}

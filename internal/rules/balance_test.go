@@ -25,7 +25,9 @@ func (c *crew) settle() {
 
 func TestPlace_BalancingKeepsKindsMixed(t *testing.T) {
 	t.Parallel()
-	kinds := map[string]string{"index-#": "index-{0..11}", "mail-#.eu": "mail-{00..35}.eu", "v2-sync-#": "v2-sync-{1..7}"}
+	kinds := map[string]string{
+		"index-#": "index-{0..11}", "mail-#.eu": "mail-{00..35}.eu", "v2-sync-#": "v2-sync-{1..7}",
+	}
 	for _, fleet := range []struct{ before, after int }{{1, 2}, {1, 5}, {2, 4}, {3, 4}, {4, 9}} {
 		c := newCrew(t)
 		for i := range fleet.after {

@@ -106,8 +106,8 @@ func mayDoBetter(x *state.Placement, p *state.Peer) bool {
 	return onVersion == 0 || newProcess && onVersion < badVersionAfter
 }
 
-// A worker runs subscriptions that are on trial up to half of the blame for one crash, and at least one. So each further
-// crash halves the suspects, also on a lone worker. The others wait until those have proved themselves.
+// A worker runs subscriptions that are on trial up to half of the blame for one crash, and at least one. So each
+// further crash halves the suspects, also on a lone worker. The others wait until those have proved themselves.
 
 // trialProofs limits a trial: it ends when the group has had no crash for so many times the subscription's proof.
 const trialProofs = 3

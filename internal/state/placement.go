@@ -59,7 +59,7 @@ type Placement struct {
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
 
-	// BadRuns lists the newest runs that failed or crashed, the newest last. Outside a streak, each is kept for an hour.
+	// BadRuns lists the newest runs that failed or crashed, the newest last. Outside a streak, they stay an hour.
 	BadRuns []BadRun `json:"losses,omitempty"`
 	// Streak is how many of the newest BadRuns ended after the subscription last proved itself: see rules/streak.go.
 	Streak int `json:"streak,omitempty"`

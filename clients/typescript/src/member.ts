@@ -20,6 +20,7 @@ export interface Reply {
   serve?: { subscription: string; fencing_token: number }[];
   revision?: number;
   when_cut_off?: string;
+  version_failing?: boolean;
 }
 
 /** The least between two heartbeats, and how long the last notification is tried. */

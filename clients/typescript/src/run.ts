@@ -9,6 +9,13 @@ export interface RunOptions extends MemberOptions {
   signals?: readonly NodeJS.Signals[];
   /** Begins the drain too. */
   signal?: AbortSignal;
+  /** For handlers that are slow to start. Each calls `share.own` for its token, and `share.ready` when it works. */
+  staged?: boolean;
+  /**
+   * Called when the worker's readiness changes. It is ready once a heartbeat was answered, unless its version is
+   * failing. After ten minutes it stays ready. Serve that as the readiness probe.
+   */
+  onReady?: (ready: boolean) => void;
 }
 
 /**
@@ -46,6 +53,11 @@ export async function run(work: Handler, names: string | Iterable<string>, optio
 /** The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered. */
 const MAX_REFUSALS = 16 << 10;
 
+/** A poison message that arrives long after a rollout must not take all workers out of service. */
+const READY_FOR_GOOD = 600;
+
+const serves = (share: Share): boolean => !share.signal.aborted && !share.starting;
+
 class Placed extends Member {
   #listed = new Map<string, number>();
   readonly #running = new Map<string, Share>();
@@ -55,6 +67,7 @@ class Placed extends Member {
   #stopWhenCutOff = false;
   #closed = false;
   #warned = false;
+  #readySince: number | undefined;
 
   constructor(
     private readonly handler: Handler,
@@ -72,7 +85,7 @@ class Placed extends Member {
 
   protected describe() {
     const all = [...this.#running.values()];
-    const serving = all.filter((share) => !share.signal.aborted);
+    const serving = all.filter(serves);
     let room = MAX_REFUSALS;
     const cannot = [...this.#failed].filter(([name, { reason }]) => (room -= Buffer.byteLength(name + reason)) >= 0);
     return {
@@ -80,18 +93,31 @@ class Placed extends Member {
       capacity: this.options.capacity,
       follows: this.#follows,
       subscriptions: serving.map((share) => share.subscription).sort(),
-      pending: all.filter((share) => share.signal.aborted).map((share) => share.subscription),
+      pending: all.filter((share) => !serves(share)).map((share) => share.subscription),
       cannot: Object.fromEntries(cannot.map(([name, { reason }]) => [name, reason])),
       work: Object.fromEntries(serving.map((share) => [share.subscription, share.work])),
     };
   }
 
-  protected apply({ serve, revision = 0, when_cut_off, etag }: Reply): void {
+  protected apply({ serve, revision = 0, when_cut_off, etag, version_failing = false }: Reply): void {
+    this.#noteReadiness(version_failing);
     if (!etag) this.#warnOnce("this version of coordsvc places no work; upgrade the service");
     if (!serve || revision < this.#follows) return; // answers may overtake one another
     [this.#follows, this.#stopWhenCutOff] = [revision, when_cut_off === "stop"];
     this.#listed = new Map(serve.map((grant) => [grant.subscription, grant.fencing_token]));
     for (const [name, { token }] of this.#failed) if (this.#listed.get(name) !== token) this.#failed.delete(name);
+  }
+
+  #noteReadiness(versionFailing: boolean): void {
+    if (this.#readySince === undefined && !versionFailing) {
+      this.#readySince = clock();
+    } else if (this.#readySince !== undefined && versionFailing && clock() < this.#readySince + READY_FOR_GOOD) {
+      this.#readySince = undefined;
+      this.service.logger.warn("this version is failing, so the worker is not ready");
+    } else {
+      return;
+    }
+    setImmediate(() => this.options.onReady?.(!versionFailing)); // its error must not look like an outage
   }
 
   protected idle(): boolean {
@@ -120,7 +146,7 @@ class Placed extends Member {
       }
     }
     for (const [name, share] of this.#running) {
-      if (!share.signal.aborted && (this.#closed || this.#listed.get(name) !== share.token)) {
+      if (!share.signal.aborted && (this.#closed || this.#listed.get(name) !== share.granted)) {
         share.end();
         this.hurry();
       }
@@ -154,6 +180,7 @@ class Placed extends Member {
   async #call(share: Share): Promise<void> {
     const name = share.subscription;
     share.valid = () => !this.#cutOff();
+    if (this.options.staged) share.stage(() => this.hurry());
     this.#running.set(name, share);
     this.hurry();
     let error: unknown;
@@ -165,7 +192,7 @@ class Placed extends Member {
     if (!share.signal.aborted && this.leavingSince === undefined) {
       const reason = String(error ?? "the handler returned before it was stopped");
       this.service.logger.warn(`the handler of ${name} failed:`, error ?? reason);
-      this.#failed.set(name, { token: share.token, reason: Buffer.from(reason).toString("utf8", 0, 200) });
+      this.#failed.set(name, { token: share.granted, reason: Buffer.from(reason).toString("utf8", 0, 200) });
     } else if (error !== undefined && !isStop(error)) {
       this.service.logger.warn(`the handler of ${name} stopped with an error:`, error);
     }

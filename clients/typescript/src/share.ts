@@ -3,7 +3,13 @@ import { Lost } from "./errors.js";
 /** A subscription that this process owns, or a term of leadership. Tests of a handler can create one. */
 export class Share {
   /** @internal */
-  work: { position: number; behind_seconds?: number } | undefined;
+  work: { position: number; reports: number; behind_seconds?: number } | undefined;
+  /** @internal */
+  readonly granted: number;
+  /** @internal */
+  starting = false;
+  #owned = true;
+  #onReady = (): void => {};
   /** @internal */
   valid = (): boolean => true;
   readonly #ending = new AbortController();
@@ -17,9 +23,42 @@ export class Share {
    */
   constructor(
     readonly subscription: string,
-    readonly token: number,
+    token: number,
     readonly index?: number,
-  ) {}
+  ) {
+    this.granted = token;
+  }
+
+  /** The fencing token. A staged share throws before `own`. */
+  get token(): number {
+    if (!this.#owned) throw new TypeError("a staged share has no token yet; call `await share.own()` first");
+    return this.granted;
+  }
+
+  /**
+   * Resolves to the token once the previous owner has stopped. Rejects with Lost if the handler must stop.
+   * A staged handler calls it before it reads the subscription's position or writes anything.
+   */
+  async own(): Promise<number> {
+    this.check();
+    this.#owned = true;
+    return this.granted;
+  }
+
+  /** Ends the start of a staged handler: the subscription counts as served from now on. */
+  ready(): void {
+    if (!this.#owned) throw new TypeError("this share is not owned yet; call `await share.own()` before `ready`");
+    if (!this.starting) return;
+    this.starting = false;
+    this.#onReady();
+  }
+
+  /** @internal */
+  stage(onReady: () => void): void {
+    this.#owned = false;
+    this.starting = true;
+    this.#onReady = onReady;
+  }
 
   /** Throw Lost if the handler must stop. It reads the clock, so it is right even after a blocked event loop. */
   check(): void {
@@ -27,16 +66,21 @@ export class Share {
     this.signal.throwIfAborted();
   }
 
-  /** Count handled messages. `behind` is the age in seconds of the oldest one that is not handled, 0 for none. */
+  /**
+   * Count handled messages. `behind` is the age in seconds of the oldest one that is not handled, 0 for none.
+   * After `own`, it implies `ready`.
+   */
   progress(n = 1, behind?: number): void {
-    this.work ??= { position: 0 };
+    this.work ??= { position: 0, reports: 0 };
+    this.work.reports++;
     this.work.position = Math.min(Math.max(this.work.position + (Math.trunc(n) || 0), 0), Number.MAX_SAFE_INTEGER);
     if (behind !== undefined) this.work.behind_seconds = Math.min(Math.max(behind || 0, 0), 1e9);
+    if (this.#owned) this.ready();
   }
 
   /** @internal */
   end(): void {
-    this.#ending.abort(new Lost(`${this.subscription} has ended for this process (token ${this.token})`));
+    this.#ending.abort(new Lost(`${this.subscription} has ended for this process (token ${this.granted})`));
   }
 }
 

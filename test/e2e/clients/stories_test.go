@@ -19,7 +19,7 @@ import (
 
 const stories = "testdata/stories/"
 
-// ourClients return the command of a worker of one kind: placed, elected or reporting.
+// ourClients return the command of a worker of one kind: placed, elected, reporting or staged.
 var ourClients = map[string]func(t *testing.T, kind string) []string{
 	"Go": func(t *testing.T, kind string) []string {
 		t.Helper()
@@ -48,6 +48,10 @@ func pythonWorker(t *testing.T, source, kind string) []string {
 }
 
 func agentWorker(binary, kind string) []string {
+	if kind == "staged" {
+		flags := strings.Fields("agent --each s --staged --probe-listen 127.0.0.1:0 --log-level info --")
+		return slices.Concat([]string{binary}, flags, []string{stories + "staged.sh"})
+	}
 	flags := map[string]string{
 		"placed": "--each s-{0..1}", "elected": "--elect chief",
 		"reporting": "--instance-id w --subscriptions s --stop-on-lost",

@@ -15,6 +15,9 @@ from ._threads import call_soon, clock, outlast_cancellation
 # The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered.
 MAX_REASON, MAX_REFUSALS = 200, 16 << 10
 
+# A poison message that arrives long after a rollout must not take all workers out of service.
+READY_FOR_GOOD = 600
+
 _RANGE = re.compile(r"(.*)\{(\d+)\.\.(\d+)\}(.*)")
 
 
@@ -25,6 +28,9 @@ class _Running:
         self.share, self.stopping = share, False
         self.task: asyncio.Task[None] | None = None
         self.cancel: Callable[[], None] = lambda: None
+
+    def serves(self) -> bool:
+        return not self.stopping and not self.share._starting
 
 
 class Placed(Member):
@@ -38,6 +44,8 @@ class Placed(Member):
         instance_id: str | None,
         labels: Json,
         drain: float,
+        staged: bool,
+        on_ready: Callable[[bool], object] | None,
     ) -> None:
         super().__init__(service, group, instance_id, labels, drain)
         if capacity is not None and not (isinstance(capacity, int) and capacity >= 0):
@@ -49,10 +57,13 @@ class Placed(Member):
         self._running: dict[str, _Running] = {}
         self._failed: dict[str, tuple[int, str]] = {}  # until the service takes the name off the list
         self._follows = 0
+        self._staged = staged
+        self._on_ready = on_ready
+        self._ready_since: float | None = None
         self._stop_when_cut_off = self._closed = self._warned = False
 
     def describe(self) -> Json:
-        serving = {name: run.share for name, run in self._running.items() if not run.stopping}
+        serving = {name: run.share for name, run in self._running.items() if run.serves()}
         cannot, room = {}, MAX_REFUSALS
         for name, (_, reason) in self._failed.items():
             if (room := room - len(name.encode()) - len(reason.encode())) >= 0:
@@ -65,9 +76,9 @@ class Placed(Member):
             "pending": sorted(self._running.keys() - serving.keys()),
             "cannot": cannot,
             "work": {
-                name: {"position": share._position, "behind_seconds": share._behind}
+                name: {"position": share._position, "behind_seconds": share._behind, "reports": share._reports}
                 for name, share in serving.items()
-                if share._position or share._behind is not None
+                if share._reports
             },
         }
 
@@ -75,11 +86,23 @@ class Placed(Member):
         if "etag" not in reply and not self._warned:
             log.warning("this version of coordsvc places no work; upgrade the service")
             self._warned = True
+        self._note_readiness(version_failing=bool(reply.get("version_failing")))
         if reply.get("serve") is None or reply["revision"] < self._follows:  # answers may overtake one another
             return
         self._follows, self._stop_when_cut_off = reply["revision"], reply.get("when_cut_off") == "stop"
         self._listed = {grant["subscription"]: grant["fencing_token"] for grant in reply["serve"]}
         self._failed = {name: why for name, why in self._failed.items() if self._listed.get(name) == why[0]}
+
+    def _note_readiness(self, version_failing: bool) -> None:
+        if self._ready_since is None and not version_failing:
+            self._ready_since = clock()
+        elif self._ready_since is not None and version_failing and clock() < self._ready_since + READY_FOR_GOOD:
+            self._ready_since = None
+            log.warning("this version is failing, so the worker is not ready")
+        else:
+            return
+        if on_ready := self._on_ready:
+            call_soon(self._event_loop, lambda: on_ready(not version_failing))
 
     def idle(self) -> bool:
         return not self._running
@@ -122,7 +145,7 @@ class Placed(Member):
 
     def _follow(self) -> None:
         for name, run in self._running.items():
-            if not run.stopping and (self._closed or self._listed.get(name) != run.share.token):
+            if not run.stopping and (self._closed or self._listed.get(name) != run.share._token):
                 self._stop(run)
         if self.leaving_since is None:
             for name in sorted(self._listed.keys() - self._running.keys() - self._failed.keys()):
@@ -136,8 +159,11 @@ class Placed(Member):
         return None
 
     def _start(self, share: Share) -> None:
-        log.info("starting %s with token %d", share.subscription, share.token)
+        log.info("starting %s with token %d", share.subscription, share._token)
         run = self._running[share.subscription] = _Running(share)
+        share._owned = not self._staged
+        share._starting = self._staged
+        share._on_ready = lambda: self.post(self.hurry)
         share._valid = lambda: not self._stop_when_cut_off or self._connected()
 
         def begin() -> None:
@@ -166,7 +192,7 @@ class Placed(Member):
             if error is not None:
                 reason = "".join(traceback.format_exception_only(error)).strip()
             log.error("the handler of %s failed: %s", name, reason, exc_info=None if expected else error)
-            self._failed[name] = run.share.token, reason.encode(errors="replace")[:MAX_REASON].decode(errors="ignore")
+            self._failed[name] = run.share._token, reason.encode(errors="replace")[:MAX_REASON].decode(errors="ignore")
         elif expected:
             log.info("stopped %s", name)
         else:

@@ -28,6 +28,8 @@ def run(
     ca_file: str | None = None,
     signals: Sequence[signal.Signals] = (SIGTERM, SIGINT),
     stop: threading.Event | None = None,
+    staged: bool = False,
+    on_ready: Callable[[bool], object] | None = None,
 ) -> None:
     """Call `work(share)` for each subscription that the service gives to this process, until SIGTERM or SIGINT.
 
@@ -48,6 +50,9 @@ def run(
     ca_file: PEM certificates for https. Default: COORDSVC_TLS_CA_FILE, else the system's.
     signals: those that begin the drain. Pass () outside the main thread.
     stop: an event that begins the drain too, for a worker in another thread.
+    staged: for handlers that are slow to start. Each calls `share.own` for its token, and `share.ready` when it works.
+    on_ready: called on the event loop when the worker's readiness changes. It is ready once a heartbeat was answered,
+        unless its version is failing. After ten minutes it stays ready. Serve that as the readiness probe.
 
     Raises Refused if the service refuses the first heartbeat. While the service is unavailable, it waits and retries.
     """
@@ -69,6 +74,8 @@ def run(
             ca_file=ca_file,
             signals=signals,
             stop=stop,
+            staged=staged,
+            on_ready=on_ready,
         )
     )
 
@@ -88,6 +95,8 @@ async def serve(
     ca_file: str | None = None,
     signals: Sequence[signal.Signals] = (),
     stop: threading.Event | None = None,
+    staged: bool = False,
+    on_ready: Callable[[bool], object] | None = None,
 ) -> None:
     """`run` inside a running event loop. It leaves signals alone by default.
 
@@ -99,7 +108,7 @@ async def serve(
     if not (offered := list_of(names)):
         raise ValueError("names is empty; give the subscriptions that this process can serve")
     service = Service(url, token, ca_file, token_file)
-    worker = Placed(work, offered, capacity, service, group, instance_id, dict(labels or {}), drain)
+    worker = Placed(work, offered, capacity, service, group, instance_id, dict(labels or {}), drain, staged, on_ready)
 
     def leave() -> None:
         worker.post(lambda: worker.leave() if worker.leaving_since is None else worker.stop_all())

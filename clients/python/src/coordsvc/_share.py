@@ -14,6 +14,7 @@ class Share:
 
     subscription: its name, or the election's.
     token: the fencing token. Store it before you read the subscription's position, and send it with each write.
+        A staged share has none before `own`.
     index: its number in a range, such as 3 for invoices-3 of "invoices-{0..15}"; None for a plain name.
     lost: a threading.Event that is set when the handler must stop.
 
@@ -21,30 +22,70 @@ class Share:
     """
 
     def __init__(self, subscription: str, token: int, index: int | None = None) -> None:
-        self.subscription, self.token, self.index = subscription, token, index
+        self.subscription, self.index = subscription, index
         self.lost = threading.Event()
+        self._token = token
+        self._owned = True
+        self._starting = False
         self._position = 0
+        self._reports = 0
         self._behind: float | None = None
         self._valid: Callable[[], bool] = lambda: True
+        self._on_ready: Callable[[], None] = lambda: None
 
     def __repr__(self) -> str:
-        return f"Share({self.subscription!r}, token={self.token})"
+        return f"Share({self.subscription!r}, token={self._token if self._owned else None})"
+
+    @property
+    def token(self) -> int:
+        """The fencing token. A staged share raises RuntimeError before `own`."""
+        if not self._owned:
+            raise RuntimeError("a staged share has no token yet; call `await share.own()` first")
+        return self._token
+
+    @token.setter
+    def token(self, token: int) -> None:
+        self._token = token
+
+    async def own(self) -> int:
+        """Return the token once the previous owner has stopped. Raises Lost if the handler must stop.
+
+        A staged handler calls it before it reads the subscription's position or writes anything.
+        """
+        return self.own_blocking()
+
+    def own_blocking(self) -> int:
+        """`own` for a handler that is a plain function."""
+        self.check()
+        self._owned = True
+        return self._token
+
+    def ready(self) -> None:
+        """End the start of a staged handler: the subscription counts as served from now on."""
+        if not self._owned:
+            raise RuntimeError("this share is not owned yet; call `await share.own()` before `ready`")
+        if self._starting:
+            self._starting = False
+            self._on_ready()
 
     def check(self) -> None:
         """Raise Lost if the handler must stop."""
         if self.lost.is_set() or not self._valid():
             self.lost.set()
-            raise Lost(f"{self.subscription} has ended for this process (token {self.token})")
+            raise Lost(f"{self.subscription} has ended for this process (token {self._token})")
 
     def progress(self, n: int = 1, *, behind: float | None = None) -> None:
         """Count handled messages. `behind` is the age in seconds of the oldest one that is not handled, 0 for none.
 
         The next heartbeat carries both, so call it as often as you like. The service raises an alarm for a
-        subscription that is behind and makes no progress.
+        subscription that is behind and makes no progress. After `own`, it implies `ready`.
         """
         self._position = min(max(0, self._position + int(n)), 2**53 - 1)
         if behind is not None:
             self._behind = min(max(0.0, float(behind)), 1e9)
+        self._reports += 1
+        if self._owned:
+            self.ready()
 
 
 Handler = Callable[[Share], Awaitable[object] | None]

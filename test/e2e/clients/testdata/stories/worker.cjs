@@ -1,5 +1,6 @@
-// The TypeScript package's worker for coordsvc worker-check. Its argument is placed, elected or reporting.
+// The TypeScript package's worker for coordsvc worker-check. Its argument is placed, elected, reporting or staged.
 const { once } = require("node:events");
+const { readFileSync } = require("node:fs");
 const { setTimeout: sleep } = require("node:timers/promises");
 const { Elector, run, Worker } = require("coordsvc");
 
@@ -10,12 +11,27 @@ async function work(share) {
   console.log("coordsvc-check: stop", share.subscription);
 }
 
+/** Obeys the file that ORDERS names. */
+async function staged(share) {
+  try {
+    console.log("early token", share.token);
+  } catch {
+    console.log("token", String(await share.own()));
+  }
+  for (let order; order !== "fail"; order = readFileSync(process.env.ORDERS, "utf8")) {
+    if (order === "ready") share.ready();
+    if (order === "report") share.progress(0, 0);
+    await sleep(100, undefined, { signal: share.signal });
+  }
+}
+
 const terminated = new AbortController();
 process.once("SIGTERM", () => terminated.abort());
 const { signal } = terminated;
 
 const kinds = {
   placed: () => run(work, "s-{0..1}"),
+  staged: () => run(staged, "s", { staged: true, onReady: (ready) => console.log(`ready ${ready}`) }),
   elected: () => new Elector("chief").run(work, { signal }),
   async reporting() {
     const worker = await Worker.start({ serves: "s", onLost: () => (worker.serves = []) });

@@ -1,10 +1,11 @@
-"""The Python package's worker for coordsvc worker-check. Its argument is placed, elected or reporting."""
+"""The Python package's worker for coordsvc worker-check. Its argument is placed, elected, reporting or staged."""
 
 import asyncio
 import contextlib
 import os
 import signal
 import sys
+from pathlib import Path
 
 import coordsvc
 
@@ -16,6 +17,19 @@ async def work(share: coordsvc.Share) -> None:
     finally:
         await asyncio.sleep(int(os.environ["COORDSVC_WORKER_STOP_SECONDS"]))
         print("coordsvc-check: stop", share.subscription, flush=True)
+
+
+async def staged(share: coordsvc.Share) -> None:
+    """Obey the file that ORDERS names."""
+    with contextlib.suppress(RuntimeError):
+        print("early token", share.token, flush=True)
+    print("token", await share.own(), flush=True)
+    while (order := Path(os.environ["ORDERS"]).read_text()) != "fail":  # noqa: ASYNC240
+        if order == "ready":
+            share.ready()
+        elif order == "report":
+            share.progress(0, behind=0)
+        await asyncio.sleep(0.1)
 
 
 async def elected() -> None:
@@ -41,3 +55,5 @@ match sys.argv[1]:
         asyncio.run(elected())
     case "reporting":
         reporting()
+    case "staged":
+        coordsvc.run(staged, "s", staged=True, on_ready=lambda ready: print("ready", str(ready).lower(), flush=True))

@@ -1,4 +1,5 @@
-// Command goworker is the Go client's worker for coordsvc worker-check. Its argument is placed, elected or reporting.
+// Command goworker is the Go client's worker for coordsvc worker-check. Its argument is placed, elected, reporting
+// or staged.
 package main
 
 import (
@@ -21,6 +22,27 @@ func work(ctx context.Context, name string) {
 	fmt.Println("coordsvc-check: stop", name)
 }
 
+// staged obeys the file that ORDERS names.
+func staged(ctx context.Context, share *client.Share) error {
+	if share.Token != 0 {
+		fmt.Println("early token", share.Token)
+	}
+	token, err := share.Own(ctx)
+	fmt.Println("token", token)
+	for ticks := time.Tick(100 * time.Millisecond); err == nil; err = ctx.Err() {
+		switch order, _ := os.ReadFile(os.Getenv("ORDERS")); string(order) {
+		case "ready":
+			share.Ready()
+		case "report":
+			share.Report(0, 0)
+		case "fail":
+			return nil
+		}
+		<-ticks
+	}
+	return err
+}
+
 func main() {
 	ctx, cancel := client.UntilSignal(context.Background())
 	defer cancel()
@@ -34,6 +56,10 @@ func main() {
 			work(ctx, s.Subscription)
 			return nil
 		}}
+	case "staged":
+		o.Handlers = map[string]client.Handler{"s": staged}
+		o.Staged = true
+		o.OnReady = func(ready bool) { fmt.Println("ready", ready) }
 	case "elected":
 		o.JoinLater = true
 	case "reporting":

@@ -1,0 +1,41 @@
+package client
+
+import "time"
+
+// readyForGood is how long a worker must have been ready to stay so. A poison message that arrives long after a
+// rollout must not take all workers out of service.
+const readyForGood = 10 * time.Minute
+
+// Ready reports whether a heartbeat was answered, and the newest answer does not say that this worker's version is
+// failing. After ten minutes of readiness, the worker stays ready. Serve it as the readiness probe.
+func (w *Worker) Ready() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return !w.state.readySince.IsZero()
+}
+
+// noteReadiness applies an answer. The lock is held.
+func (s *state) noteReadiness(versionFailing bool) {
+	switch {
+	case s.readySince.IsZero():
+		if !versionFailing {
+			s.readySince = time.Now()
+		}
+	case versionFailing && time.Since(s.readySince) < readyForGood:
+		s.readySince = time.Time{}
+	}
+}
+
+func (h *handling) notifyReady() {
+	ready := h.w.Ready()
+	if ready == h.ready {
+		return
+	}
+	h.ready = ready
+	if !ready {
+		h.w.opts.Logger.Warn("this version is failing, so the worker is not ready")
+	}
+	if call := h.w.opts.OnReady; call != nil {
+		h.w.callback("OnReady", func() { call(ready) })
+	}
+}

@@ -1,0 +1,134 @@
+//go:build e2e
+
+package clients_test
+
+import (
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+// stagedWorker is a worker whose handler for "s" obeys a file.
+type stagedWorker struct {
+	*fleet
+
+	orders  string
+	mu      sync.Mutex
+	printed strings.Builder
+}
+
+func (w *stagedWorker) Write(text []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.printed.Write(text)
+}
+
+// last returns the group of a pattern's last match in the worker's output, or "".
+func (w *stagedWorker) last(pattern string) string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	found := regexp.MustCompile(pattern).FindAllStringSubmatch(w.printed.String(), -1)
+	if len(found) == 0 {
+		return ""
+	}
+	return found[len(found)-1][1]
+}
+
+func startStaged(t *testing.T, args []string) *stagedWorker {
+	t.Helper()
+	w := &stagedWorker{fleet: &fleet{t: t, server: serve(t)}, orders: filepath.Join(t.TempDir(), "orders")}
+	w.order("wait")
+	w.call("PUT", "/v1/workloads/default", `{"subscriptions":["s"],"report_within_seconds":3}`, new(any))
+	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+	cmd.Env = append(os.Environ(), "COORDSVC_SERVER="+w.server, "ORDERS="+w.orders)
+	cmd.Stdout = w
+	cmd.Stderr = w
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd.WaitDelay = 10 * time.Second
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() {
+		_ = cmd.Wait() // it ends by a signal
+		t.Log(w.last(`(?s)(.+)`))
+	})
+	return w
+}
+
+func (w *stagedWorker) order(what string) {
+	require.NoError(w.t, os.WriteFile(w.orders, []byte(what), 0o600))
+}
+
+func (w *stagedWorker) placement() (p rest.Placement) {
+	w.call("GET", "/v1/workloads/default/subscriptions/s", "", &p)
+	return p
+}
+
+func (w *stagedWorker) until(what string, holds func() bool) {
+	w.t.Helper()
+	require.Eventually(w.t, holds, time.Minute, 100*time.Millisecond, what)
+}
+
+// ready asks the agent's probe. The packages print their readiness.
+func (w *stagedWorker) ready() bool {
+	probe := w.last(`probe_listen=(\S+)`)
+	if probe == "" {
+		return w.last(`(?m)^ready (\w+)`) == "true"
+	}
+	request, err := http.NewRequestWithContext(w.t.Context(), http.MethodGet, "http://"+probe+"/readyz", http.NoBody)
+	require.NoError(w.t, err)
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(w.t, err)
+	require.NoError(w.t, response.Body.Close())
+	return response.StatusCode == http.StatusOK
+}
+
+func TestEveryClientStagesItsStartCountsItsReportsAndTurnsUnready(t *testing.T) {
+	t.Parallel()
+	for name, command := range ourClients {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			program.Need(t, "curl")
+			w := startStaged(t, command(t, "staged"))
+			w.until("it starts", func() bool { return w.last(`(?m)^token (\d+)`) != "" })
+			started := time.Now()
+			w.until("a heartbeat has followed", func() bool {
+				var peers rest.PeerList
+				w.call("GET", "/v1/peers", "", &peers)
+				return peers.Items[0].LastSeen.After(started)
+			})
+			p := w.placement()
+			assert.Equal(t, "starting", p.Phase)
+			assert.Equal(t, strconv.FormatInt(p.FencingToken, 10), w.last(`(?m)^token (\d+)`))
+			assert.Empty(t, w.last(`(early token)`))
+			assert.True(t, w.ready())
+
+			w.order("ready")
+			w.until("it serves", func() bool { return w.placement().Phase == "serving" })
+			w.order("report")
+			w.until("it reports", func() bool { return w.placement().Work != nil })
+			w.order("wait")
+			w.until("it stalls", func() bool { return w.placement().Stalled })
+
+			w.order("fail")
+			w.until("it is unready", func() bool { return !w.ready() })
+			w.order("report")
+			w.call("POST", "/v1/workloads/default/subscriptions/s/resume", "", new(any))
+			w.until("a report ends its start", func() bool {
+				return w.placement().Phase == "serving" && w.ready()
+			})
+		})
+	}
+}
