@@ -36,7 +36,7 @@ func (c *codec) pack(record any) []byte {
 	if err != nil {
 		panic(fmt.Sprintf("encode %T: %v", record, err)) // a bug in the rule that built the record
 	}
-	if len(value) <= packAbove {
+	if _, repetitive := record.(*EntryRuns); len(value) <= packAbove && !repetitive {
 		return value
 	}
 	return c.packer.EncodeAll(value, nil)

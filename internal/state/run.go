@@ -50,6 +50,26 @@ type EntryRuns struct {
 	Runs []Run `json:"runs"`
 }
 
+// compact saves memory in a decoded record. Most of its runs have the same worker, and can share their strings.
+func (r *EntryRuns) compact() {
+	r.Runs = slices.Clone(r.Runs) // without spare capacity
+	for i := 1; i < len(r.Runs); i++ {
+		run := &r.Runs[i]
+		previous := &r.Runs[i-1]
+		share(&run.Group, previous.Group)
+		share(&run.Process, previous.Process)
+		share(&run.Version, previous.Version)
+		share(&run.End, previous.End)
+		share(&run.Detail, previous.Detail)
+	}
+}
+
+func share[T comparable](own *T, other T) {
+	if *own == other {
+		*own = other
+	}
+}
+
 // Runs is the history: the table of ended runs, keyed by ledger entry number. If several records have one run, the
 // newest is right.
 type Runs struct {
@@ -153,7 +173,7 @@ func (d *Draft) recordRuns() {
 	if len(d.endedRuns) == 0 {
 		return
 	}
-	put(d, &d.Runs.Table, EventName(d.Number), &EntryRuns{d.endedRuns})
+	put(d, &d.Runs.Table, EventName(d.Number), &EntryRuns{slices.Clone(d.endedRuns)})
 	for i := range d.endedRuns {
 		run := &d.endedRuns[i]
 		token := d.Runs.newestSuperseded(run.Group, run.Subscription)

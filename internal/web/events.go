@@ -121,6 +121,7 @@ func (p *screen) eventText(e *model.Event) node {
 	return join(" · ", nodes(
 		p.subscriptionLinks(d.Group, subs, 2), p.subscriptionLink(d.Group, d.Subscription), name(d.URL),
 		cmp.Or(spaced(d.Resolution), string(d.Cause), spaced(d.Intent)), name(d.Reason),
+		spaced(d.End), say("on version {}", name(d.Version)), name(d.Detail),
 		say("to {}", p.peerLink(d.Group, d.Claimant)), say("served by {}", p.peerLinks(d.Group, d.Peers, len(d.Peers))),
 		say("incarnations {}", some(d.Incarnations, 2)), say("{} in flight", given(d.InFlightCount)),
 		say("progress {}", given(d.Progress)), plural(d.Swings, "1 swing", "{} swings"),

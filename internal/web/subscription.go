@@ -44,7 +44,7 @@ func (p *screen) subscription() []node {
 			views.Badge(st),
 			when(x.Pause != nil && s.Serving > 0, span("flag late", "paused, but still running")),
 			span("", say("for {}", since)),
-			when(s.Serving == 0 || x.Pause != nil, span("", p.obstacle(&x))),
+			when(s.Serving == 0 || x.Pause != nil || keepsFailing(&s), span("", p.obstacle(&x))),
 		),
 		views.Buttons(p.pauseActions(&s)),
 		views.Facts(

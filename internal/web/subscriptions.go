@@ -101,13 +101,18 @@ func conditionOf(s *query.Subscription) int {
 	case !s.ConflictSince.IsZero():
 		return isContested
 	}
-	return pick(s.Serving == 0, isUnserved, isServed)
+	return pick(s.Serving == 0 || keepsFailing(s), isUnserved, isServed)
+}
+
+// keepsFailing is true if the subscription counts as missing, even while a worker reports it.
+func keepsFailing(s *query.Subscription) bool {
+	return s.Placement != nil && s.Placement.Failing() && !s.Placement.DownSince.IsZero()
 }
 
 func byUrgency(a, b query.Subscription) int { return conditionOf(&a) - conditionOf(&b) }
 
 func (m moment) subscriptionStatus(s *query.Subscription) (st views.Status, since node) {
-	if x := s.Placement; x != nil && s.Serving == 0 && (x.Pause != nil || conditionOf(s) == isUnserved) {
+	if x := s.Placement; x != nil && (s.Serving == 0 && x.Pause != nil || conditionOf(s) == isUnserved) {
 		return m.placementStatus(x)
 	}
 	if s.Orphan != nil {

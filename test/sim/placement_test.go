@@ -190,10 +190,12 @@ func TestScenarioARolloutTakesTheLeastPossibleMoves(t *testing.T) {
 	for name, c := range map[string]struct {
 		surge, sameID bool
 		moves         int
+		// The history of runs must add no entry.
+		entries uint64
 	}{
-		"new worker first":  {surge: true, moves: 100},
-		"old worker first":  {moves: 120},
-		"under the same id": {sameID: true, moves: 100}, // each gets its own work back, with a new token
+		"new worker first":  {surge: true, moves: 100, entries: 51},
+		"old worker first":  {moves: 120, entries: 53},
+		"under the same id": {sameID: true, moves: 100, entries: 51}, // each gets its work back, with a new token
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -203,6 +205,7 @@ func TestScenarioARolloutTakesTheLeastPossibleMoves(t *testing.T) {
 				}
 			}
 			scenario(t, 10, 100, adjust, func(t *testing.T, f *fleet) {
+				before := f.store.newest
 				for i, old := range f.living() {
 					id, had := fmt.Sprint("n", i), slices.Sorted(maps.Keys(old.running))
 					if c.surge {
@@ -224,6 +227,7 @@ func TestScenarioARolloutTakesTheLeastPossibleMoves(t *testing.T) {
 				f.pass(40 * time.Second)
 				f.checkServed()
 				assert.Equal(t, c.moves, f.moves())
+				assert.Equal(t, c.entries, f.store.newest-before)
 				assert.Equal(t, slices.Repeat([]int{10}, 10), f.loads())
 			})
 		})
