@@ -76,7 +76,7 @@ var runMistakes = []mistake{
 	{"a trial never ends", failures, "trialProofs = 3", "trialProofs = 3000"},
 	{"an old poison message convicts a new version", streak, "= bad.Version == o.StreakVersion", "= true"},
 	{"a proof on one version clears all", streak, "return version == o.Run.Version", "return true"},
-	{"balancing ignores kinds", balance, "lead > mostLead", "false"},
+	{"balancing ignores kinds", balance, "lead > mostLead", "lead > mostLead+1000"},
 	{"no subscription moves to make room", "rules/room.go", "!isNeeded(d, full)", "true"},
 	{"a troubled worker gets more", balance, "!troubled(d, to) ||", "true ||"},
 	{"a crashing machine gets more after each start", balance, "if crashes == 0 {", "if crashes >= 0 {"},
