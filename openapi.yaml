@@ -3416,7 +3416,7 @@ components:
           minimum: 0
           maximum: 86400
           description: >-
-            How often handlers report their progress. One that has reported, and then does not for this time, is stalled.
+            How often handlers report their progress. One that makes no report for this time is stalled.
             The default is 0, which turns the check off.
         place:
           type: boolean
@@ -3565,7 +3565,7 @@ components:
         fencing_token: {type: integer, format: int64, minimum: 0}
         granted_at: {type: string, format: date-time}
         ready_at: {type: string, format: date-time, nullable: true, description: 'Null if it has not started.'}
-        ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it is open. After a crash, it is when the worker was last seen.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it is open. After a crash, it is when the worker was last seen, or restarted.'}
         end:
           type: string
           nullable: true

@@ -1703,7 +1703,7 @@ type Run struct {
 	// replaces `crashed`. More may be added.
 	End *string `json:"end"`
 
-	// EndedAt Null while it is open. After a crash, it is when the worker was last seen.
+	// EndedAt Null while it is open. After a crash, it is when the worker was last seen, or restarted.
 	EndedAt      *time.Time `json:"ended_at"`
 	FencingToken int64      `json:"fencing_token"`
 	GrantedAt    time.Time  `json:"granted_at"`
@@ -2107,7 +2107,7 @@ type WorkloadRequest struct {
 	// Place Whether the service gives work to senders of `can_serve`. With false, it only watches. The default is true.
 	Place *bool `json:"place,omitempty"`
 
-	// ReportWithinSeconds How often handlers report their progress. One that has reported, and then does not for this time, is stalled. The default is 0, which turns the check off.
+	// ReportWithinSeconds How often handlers report their progress. One that makes no report for this time is stalled. The default is 0, which turns the check off.
 	ReportWithinSeconds *float64 `json:"report_within_seconds,omitempty"`
 
 	// ReturnWithinSeconds How long work waits for the same `instance_id` to return. The default is 0.

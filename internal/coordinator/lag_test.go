@@ -61,3 +61,17 @@ func TestHeartbeat_AHandlerThatStopsReportingIsStalled(t *testing.T) {
 		assert.Equal(t, "not_reporting", events.Items[0].Event.Data.Reason)
 	})
 }
+
+func TestHeartbeat_AHandlerThatNeverReportsIsStalled(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		w := model.DefaultWorkload(model.DefaultGroup)
+		w.ReportWithin = 10 * time.Second
+		_, err := c.Declare(t.Context(), w, false)
+		require.NoError(t, err)
+		holders(t, c, 1, "s")
+		time.Sleep(20 * time.Second)
+		assert.Equal(t, 1, c.reader.Summary().Stalled)
+	})
+}

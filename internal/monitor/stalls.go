@@ -11,19 +11,11 @@ import (
 // recordWork keeps the lags that a heartbeat reports for its subscriptions, and queues the end of the stalls that they
 // disprove.
 func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat) {
-	var work map[string]model.Work
-	if len(hb.Work) > 0 {
-		work = make(map[string]model.Work, len(hb.Work))
-		for _, sub := range hb.Subscriptions {
-			if w, given := hb.Work[sub]; given {
-				w.BehindSeconds = max(w.BehindSeconds, 0) // the clocks of a producer and a consumer may differ
-				work[sub] = w
-			}
-		}
-	}
+	within := v.Workloads.Of(hb.Group).ReportWithin
+	work := workOf(hb, within > 0)
 	m.timeStalls(now, hb.Key(), work)
-	if len(work) > 0 {
-		m.findSilent(v, hb.Key())
+	if within > 0 {
+		m.findSilent(v, hb.Key(), within)
 	}
 	if stalls := &v.Stalls; stalls.Len() > 0 {
 		for name, s := range stalls.All(hb.Group, hb.InstanceID) {
@@ -34,12 +26,28 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 	}
 }
 
-// findSilent queues a stall for each of a peer's handlers that has stopped reporting.
-func (m *Monitor) findSilent(v *state.State, peer model.PeerKey) {
-	within := v.Workloads.Of(peer.Group).ReportWithin
-	if within == 0 {
-		return
+// noReport is the count of reports of a handler that has yet to make its first. 0 means that a worker does not count.
+const noReport = -1
+
+// workOf returns the reports for the subscriptions that a heartbeat lists. If reports are expected, each has one.
+func workOf(hb *model.Heartbeat, expected bool) map[string]model.Work {
+	if len(hb.Work) == 0 && !expected {
+		return nil
 	}
+	work := make(map[string]model.Work, len(hb.Work))
+	for _, sub := range hb.Subscriptions {
+		if w, given := hb.Work[sub]; given {
+			w.BehindSeconds = max(w.BehindSeconds, 0) // the clocks of a producer and a consumer may differ
+			work[sub] = w
+		} else if expected {
+			work[sub] = model.Work{Reports: noReport}
+		}
+	}
+	return work
+}
+
+// findSilent queues a stall for each of a peer's handlers that has stopped reporting.
+func (m *Monitor) findSilent(v *state.State, peer model.PeerKey, within time.Duration) {
 	for _, sub := range m.Lags.Silent(peer, within) {
 		if name := state.Name(peer.Group, peer.InstanceID, sub); v.Stalls.Get(name) == nil {
 			m.silent.add(name)

@@ -62,6 +62,7 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 		judged = report.Versions[n-1]
 	}
 	moving := len(report.Versions) > 1 || judged.Workers == 0 || v.Peers.CountIn(group, model.StatusDraining) > 0
+	moving = moving || report.Counts.Served == 0 && report.Counts.Missing > 0
 	for _, x := range v.Placements.All(group) {
 		moving = moving || unsettled(x, judged.Name)
 		report.LongestGap = max(report.LongestGap, longestGap(v, x, cmp.Or(judged.Began, now), now))
@@ -82,10 +83,10 @@ func unsettled(x *state.Placement, version string) bool {
 	switch {
 	case x.Pause != nil:
 		return false
-	case x.Convicts(version):
-		return true
-	case x.Failing(): // it failed before, and must not block a fix for something else
+	case x.FailedBefore(version): // it must not block a fix for something else
 		return false
+	case x.Convicts(version), x.Streak > 0:
+		return true
 	}
 	return x.Condition() == state.Missing || x.Owned() && x.Phase != model.PhaseServing
 }
@@ -97,7 +98,8 @@ func versionReports(v *state.State, group, judged string, now time.Time) []Versi
 		byName[judged] = &VersionReport{Name: judged}
 	}
 	for _, p := range v.Peers.All(group) {
-		if !p.Placed() && !mayRestart(v, p, now) {
+		awaited := mayRestart(v, p, now) && (judged == "" || judged == p.Version())
+		if !p.Placed() && !awaited {
 			continue
 		}
 		r := cmp.Or(byName[p.Version()], &VersionReport{Name: p.Version()})

@@ -28,17 +28,27 @@ func (o *ownership) updateAlarm(events *batch) {
 		o.endAlarm(events, "served")
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
-		patience := o.workload.AlertAfter
-		// While the subscription is starting, wait for start_within if that is longer than alert_after. Count from when
-		// it went down, and not from its latest start. Otherwise a crash loop would never raise the alarm.
-		if starting && !o.Failing() {
-			patience = max(patience, o.workload.StartWithin)
-		}
-		if !o.waitsUntil(later(o.DownSince.Add(patience), o.d.QuietUntil)) {
+		if !o.waitsUntil(later(o.alarmAt(starting), o.d.QuietUntil)) {
 			o.Unserved = true
 			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
 		}
 	}
+}
+
+// alarmAt returns when a subscription that is down raises its alarm.
+func (o *ownership) alarmAt(starting bool) time.Time {
+	soonest := o.DownSince.Add(o.workload.AlertAfter)
+	// This counts from when it went down, and not from its latest start. Otherwise starts that never end, one after the
+	// other, would raise no alarm.
+	latest := later(soonest, o.DownSince.Add(o.workload.StartWithin))
+	switch {
+	case o.Failing():
+		return soonest
+	case starting:
+		return latest
+	}
+	// A drain or a lost node may have interrupted a slow start.
+	return earlier(later(soonest, o.StartEndedAt.Add(o.workload.AlertAfter)), latest)
 }
 
 func (o *ownership) endAlarm(events *batch, reason string) {
@@ -46,6 +56,7 @@ func (o *ownership) endAlarm(events *batch, reason string) {
 		events.add(o.Placement, model.EventSubscriptionServed, reason)
 	}
 	o.DownSince = time.Time{}
+	o.StartEndedAt = time.Time{}
 	o.Unserved = false
 }
 

@@ -64,8 +64,10 @@ func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool
 	return nil, nil
 }
 
-// movable is false during a streak, because a move would interrupt the proof.
-func movable(x *state.Placement) bool { return x.Phase == model.PhaseServing && x.Streak == 0 }
+// movable is false if a move would interrupt a proof that an alarm or a verdict waits for.
+func movable(x *state.Placement) bool {
+	return x.Phase == model.PhaseServing && !x.Failing() && !x.Convicts(x.Run.Version)
+}
 
 // surplus chooses which of a worker's subscriptions moves to another: the first of the kind in which the giver leads
 // most. Kinds differ in their cost, so each worker should have its part of each.

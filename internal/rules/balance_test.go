@@ -64,3 +64,35 @@ func TestPlace_MovesASubscriptionToMakeRoom(t *testing.T) {
 	c.wait(settleAfter)
 	assert.Zero(t, c.draft.Placements.InTransition(model.DefaultGroup), "balancing does not undo it")
 }
+
+func TestPlace_AWorkerThatMakesRoomStaysWithinItsCapacity(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	for _, id := range []string{"a", "b"} {
+		c.join(id, "big-{1..2}", "s")
+		c.send(id, func(hb *model.Heartbeat) { hb.Capacity = 1 })
+	}
+	c.wait(gatherFor)
+	c.settle()
+	c.join("idle", "big-{1..2}")
+	assert.Empty(t, c.list("a"), "it has yet to stop big-1")
+	assert.Len(t, c.list("b"), 1, "one move is enough")
+	c.settle()
+	assert.Equal(t, []string{"s"}, c.list("a"))
+}
+
+func TestPlace_SwapsASubscriptionThatFailsOnTheOnlyWorkerWithRoom(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	for _, id := range []string{"a", "b"} {
+		c.join(id, "s", "u")
+		c.send(id, func(hb *model.Heartbeat) { hb.Capacity = 1 })
+	}
+	c.wait(gatherFor)
+	c.settle()
+	c.failAndRetry()
+	c.fail("a", "s")
+	c.settle()
+	assert.Equal(t, []string{"s"}, c.list("b"))
+	assert.Equal(t, []string{"u"}, c.list("a"))
+}

@@ -146,8 +146,8 @@ func (r *Rules) bestWorker(
 }
 
 // fits reports whether a worker can take a subscription now. The worker must list it in can_serve, must not have
-// refused it, and must have free capacity. The worker's subscription list must also stay within the size limits of a
-// heartbeat.
+// refused it, and must have free capacity, also beside those that it is still stopping. The worker's
+// subscription list must also stay within the size limits of a heartbeat.
 func (r *Rules) fits(s *state.State, p *state.Peer, x *state.Placement) bool {
 	if !offers(s, p, x) {
 		return false
@@ -157,7 +157,7 @@ func (r *Rules) fits(s *state.State, p *state.Peer, x *state.Placement) bool {
 		load-- // the load already includes this subscription
 	}
 	names, bytes := s.Placements.ListSize(p.Group, p.ID)
-	return load < p.Worker.Capacity && names < r.maxServed() &&
+	return load < p.Worker.Capacity && names < p.Worker.Capacity &&
 		bytes+len(x.Subscription) <= model.DefaultLimits().SubscriptionsBytes
 }
 

@@ -61,12 +61,9 @@ func (o *ownership) crash(p *state.Peer) {
 	bad := o.addBadRun(&run)
 	if most, accused := o.d.Placements.Suspects(o.Group, o.Owner); o.Crashes() == most {
 		bad.Accused = accused
+		o.convict(bad)
 	}
-	if bad.Accused != 1 {
-		return
-	}
-	o.convict(bad)
-	if o.Crashes() >= restAfter {
+	if bad.Accused == 1 && o.Crashes() >= restAfter {
 		o.rest()
 	}
 }

@@ -68,7 +68,9 @@ func changeFleet(d *state.Draft, c state.FleetChange) {
 	f.ChangedAt = now
 	if c.Joined != nil {
 		f.NewestVersion = c.Joined.Version()
-		d.MarkBackingOff(c.Group)
+		for x := range d.Placements.BackingOff(c.Group) {
+			d.MarkPlacement(x.Name())
+		}
 	}
 	putFleet(d, f)
 }

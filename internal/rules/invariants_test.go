@@ -40,7 +40,8 @@ func placementInvariants(x *state.Placement) map[string]bool {
 		"no wait for a grant while it runs":   x.NotBefore.IsZero() || free || stopping,
 		"StoppedBy only while stopping":       x.StoppedBy.IsZero() || stopping,
 		"Returns and Retired only while free": (!x.AwaitsReturn && !x.Retired) || free,
-		"a streak of known bad runs":          0 <= x.Streak && x.Streak <= len(x.BadRuns) && len(x.BadRuns) <= maxBadRuns,
+		"a streak of known bad runs":          0 <= x.Streak && x.Streak <= len(x.BadRuns),
+		"few bad runs":                        len(x.BadRuns) <= maxBadRuns,
 		"no run while free":                   !free || x.Run == state.RunState{},
 		"an alarm only while it is down":      !x.Unserved || !x.DownSince.IsZero(),
 	}

@@ -305,6 +305,9 @@ func (o *ownership) enter(phase model.Phase) {
 	if o.Owned() {
 		o.Run = o.CurrentRun().RunState // it may depend on Since
 	}
+	if o.Phase == model.PhaseStarting {
+		o.StartEndedAt = o.d.Now.UTC()
+	}
 	o.Phase = phase
 	o.Since = o.d.Now.UTC()
 }
@@ -337,9 +340,8 @@ func (o *ownership) revoke(next string, end model.RunEnd, detail string) {
 
 // makeFree removes the subscription's owner. The owner has stopped, or the rules no longer wait for it.
 func (o *ownership) makeFree() {
+	o.enter(model.PhaseFree)
 	o.closeRun()
-	o.Phase = model.PhaseFree
-	o.Since = o.d.Now.UTC()
 	o.Owner = state.Process{}
 	o.StoppedBy = time.Time{}
 }
@@ -367,10 +369,13 @@ func (o *ownership) place() {
 		// A peer has an open assignment for this subscription, so do not place it. Poll, because the end of an
 		// assignment triggers no evaluation.
 		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
-	case !o.Failing() && o.r.fits(s, o.peer(o.Next), o.Placement):
+	case o.r.fits(s, o.peer(o.Next), o.Placement):
 		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
 		// move.
 		to = o.peer(o.Next)
+	case o.successorIsStopping():
+		o.Waiting = true
+		return
 	default:
 		to = o.r.pick(o.d, o.Placement)
 		o.Waiting = o.d.Offers.Any(o.Group, o.Subscription)
@@ -383,6 +388,18 @@ func (o *ownership) place() {
 		o.grant(to)
 		o.Waiting = false
 	}
+}
+
+// successorIsStopping reports whether the chosen successor will have room once it has stopped another subscription, and
+// no other worker can take this one.
+func (o *ownership) successorIsStopping() bool {
+	next := o.peer(o.Next)
+	if !offers(&o.d.State, next, o.Placement) || o.d.Placements.Load(o.Group, o.Next) > next.Worker.Capacity {
+		return false
+	}
+	owned, _ := o.d.Placements.ListSize(o.Group, o.Next)
+	other := o.r.leastLoaded(o.d, o.Placement, func(p *state.Peer) bool { return untried(o.Placement, p) })
+	return owned >= next.Worker.Capacity && other == nil
 }
 
 // assignmentPoll is how often the rules try again to place a subscription while a peer has an open assignment for it.

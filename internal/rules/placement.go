@@ -47,9 +47,7 @@ func (r *Rules) Place(d *state.Draft) {
 	// This one remembers the full workers on which no room can or need be made.
 	crowded := map[string]bool{}
 	for group := range d.DirtyBalance() {
-		if x, to := r.findRoom(d, group, crowded); x != nil {
-			move(d, x, to, "it makes room for a subscription that fits nowhere else")
-		} else {
+		if !r.makeRoom(d, group, crowded) {
 			r.balance(d, group, immovable)
 		}
 		if d.Full() || !reconcile() {

@@ -1,42 +1,108 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// findRoom returns a subscription to move and its new worker, or nil. Its owner is full, and offers a subscription that
-// fits nowhere. That happens only if the workers offer different subscriptions, as when a new version adds one.
-func (r *Rules) findRoom(d *state.Draft, group string, crowded map[string]bool) (*state.Placement, *state.Peer) {
-	if d.Placements.NextWaiting(group, "") == nil || d.Peers.DifferentOffers(group) < 2 {
-		return nil, nil
+// A subscription can lack a worker although the group has room. Its own workers may be full, as when only a new version
+// offers it. Or it may fail on the workers that have room. One of a full worker's subscriptions then moves, and the
+// place is reserved for the one that needs it.
+
+// makeRoom makes one such move, and reports whether it did. crowded remembers the full workers that it has tried.
+func (r *Rules) makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
+	if d.Peers.Places(group) <= d.Placements.Owned(group) {
+		return false
 	}
+	var needy []*state.Placement
+	unneededOffers := map[string]bool{}
 	for full := range d.FullWorkers(group) {
-		if crowded[full.Name()] || !isNeeded(d, full) {
+		if crowded[full.Name()] || unneededOffers[full.Worker.OfferID] {
 			crowded[full.Name()] = true
 			continue
 		}
-		for _, x := range d.Placements.OwnedBy(group, full.ID) {
-			if !movable(x) {
-				continue
-			}
-			admits := func(p *state.Peer) bool { return safeMove(d, x, full, p) }
-			if to := r.leastLoaded(d, x, admits); to != nil {
-				return x, to
-			}
+		if needy == nil {
+			needy = r.needRoom(d, group)
+		}
+		if len(needy) == 0 {
+			return false
+		}
+		if !slices.ContainsFunc(needy, func(x *state.Placement) bool { return offers(&d.State, full, x) }) {
+			unneededOffers[full.Worker.OfferID] = len(full.Worker.Refusals) == 0
+		} else if x := firstSuited(d, needy, full); x != nil && r.displace(d, full) {
+			reserve(d, x, full)
+			return true
 		}
 		crowded[full.Name()] = true
 	}
-	return nil, nil
+	return false
 }
 
-// isNeeded reports whether a subscription waits that a full worker would get if it had room.
-func isNeeded(d *state.Draft, full *state.Peer) bool {
-	group := full.Group
-	for x := d.Placements.NextWaiting(group, ""); x != nil; x = d.Placements.NextWaiting(group, x.Name()) {
-		held := x.AwaitsReturn || x.OnTrial() || !x.Owned() && runsElsewhere(&d.State, x, full)
-		if !held && offers(&d.State, full, x) {
+// firstSuited returns the first of some subscriptions that a full worker would get if it had room, or nil.
+func firstSuited(d *state.Draft, needy []*state.Placement, full *state.Peer) *state.Placement {
+	for _, x := range needy {
+		if offers(&d.State, full, x) && untried(x, full) && len(runnersOf(&d.State, x)) == 0 {
+			return x
+		}
+	}
+	return nil
+}
+
+// needRoom returns a group's subscriptions for which room should be made.
+func (r *Rules) needRoom(d *state.Draft, group string) (needy []*state.Placement) {
+	if d.Peers.DifferentOffers(group) > 1 { // with one offer, a subscription waits only if all workers are full
+		for x := d.Placements.NextWaiting(group, ""); x != nil; x = d.Placements.NextWaiting(group, x.Name()) {
+			if !x.Owned() && x.Next == "" && !x.AwaitsReturn && !x.OnTrial() {
+				needy = append(needy, x)
+			}
+		}
+	}
+	for x := range d.Placements.BackingOff(group) {
+		if x.Owned() || x.Resting || x.Pause != nil || !x.Failing() || workersTried(x) > maxWorkersTried {
+			continue
+		}
+		if r.leastLoaded(d, x, func(p *state.Peer) bool { return untried(x, p) }) == nil {
+			needy = append(needy, x)
+		}
+	}
+	return needy
+}
+
+// maxWorkersTried limits the moves for a failing subscription. If it fails on more workers, the cause is its own.
+const maxWorkersTried = 2
+
+func workersTried(x *state.Placement) int {
+	ids := map[string]bool{}
+	for _, run := range x.StreakRuns() {
+		ids[run.ID] = true
+	}
+	return len(ids)
+}
+
+// untried reports whether none of a subscription's streak was on a worker.
+func untried(x *state.Placement, p *state.Peer) bool {
+	return !slices.ContainsFunc(x.StreakRuns(), func(run state.BadRun) bool { return run.ID == p.ID })
+}
+
+// displace moves one of a full worker's subscriptions to a worker with room, and reports whether one could move.
+func (r *Rules) displace(d *state.Draft, full *state.Peer) bool {
+	for _, x := range d.Placements.OwnedBy(full.Group, full.ID) {
+		if !movable(x) {
+			continue
+		}
+		if to := r.leastLoaded(d, x, func(p *state.Peer) bool { return safeMove(d, x, full, p) }); to != nil {
+			move(d, x, to, "it makes room for a subscription that can run nowhere else")
 			return true
 		}
 	}
 	return false
+}
+
+// reserve gives a free subscription to a worker as soon as that has stopped another.
+func reserve(d *state.Draft, x *state.Placement, to *state.Peer) {
+	o := ownership{Placement: new(*x), d: d}
+	o.endBackoff()
+	o.Next = to.ID
+	d.PutPlacement(o.Name(), o.Placement)
 }

@@ -24,7 +24,7 @@ func mayStall(p *state.Peer, sub string) bool {
 	return p != nil && (!p.Gone() || p.Leaving()) && slices.Contains(p.Reported, sub)
 }
 
-// MarkStalled records that a subscription has not advanced, or not reported, for too long, and emits subscription.stalled.
+// MarkStalled records that a subscription has not advanced or reported for too long, and emits subscription.stalled.
 func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 	if d.Stalls.Get(s.Name()) != nil || !mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
 		return

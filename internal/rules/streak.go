@@ -37,9 +37,6 @@ func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	if !run.ReadyAt.IsZero() {
 		bad.Lasted = run.EndedAt.Sub(run.ReadyAt)
 	}
-	if o.Streak == 0 {
-		o.StreakVersion = run.Version
-	}
 	kept := o.BadRuns[max(0, len(o.BadRuns)-maxBadRuns+1):]
 	o.BadRuns = append(slices.Clone(kept), bad)
 	o.Streak = min(o.Streak+1, len(o.BadRuns))
@@ -66,28 +63,38 @@ func (o *ownership) lastWork() model.Work {
 	return o.d.LastWork(model.PeerKey{Group: o.Group, InstanceID: o.Owner.ID}, o.Subscription, o.Run.GrantedAt)
 }
 
-// convict makes a bad run count against its version. If the streak began on another version, the cause is older than
-// this one, and must not stop the rollout of a fix.
-func (o *ownership) convict(bad *state.BadRun) { bad.Convicts = bad.Version == o.StreakVersion }
+// convict makes a bad run count against its version. If the streak has made another version failing, the cause is older
+// than this one, and must not stop the rollout of a fix.
+func (o *ownership) convict(bad *state.BadRun) {
+	bad.Convicts = !o.FailedBefore(bad.Version)
+	if bad.Convicts && o.Fails(bad.Version) {
+		o.FirstFailing = new(bad.Version)
+	}
+}
 
-// acquit makes the bad runs on the matching versions no longer count against those.
-func (o *ownership) acquit(matches func(version string) bool) {
+// editBadRuns changes a copy of each bad run.
+func (o *ownership) editBadRuns(change func(*state.BadRun)) {
 	o.BadRuns = slices.Clone(o.BadRuns)
 	for i := range o.BadRuns {
-		if run := &o.BadRuns[i]; matches(run.Version) {
-			run.Convicts = false
-		}
+		change(&o.BadRuns[i])
 	}
 }
 
 // checkProof ends the streak, and clears the owner's version, if the owner's newest heartbeat proves the run.
 func (o *ownership) checkProof(owner *state.Peer) {
-	if o.Unproved() && o.ProvedBy(owner.LastSeen, o.lastWork()) {
-		o.Streak = 0
-		o.Failures = 0
-		o.RestCount = 0
-		o.acquit(func(version string) bool { return version == o.Run.Version })
+	if !o.Unproved() || !o.ProvedBy(owner.LastSeen, o.lastWork()) {
+		return
 	}
+	o.Streak = 0
+	o.FirstFailing = nil
+	o.Failures = 0
+	o.RestCount = 0
+	o.editBadRuns(func(run *state.BadRun) {
+		if run.Version == o.Run.Version {
+			run.Convicts = false
+			run.Redeemed = true
+		}
+	})
 }
 
 // provesRun reports whether a heartbeat ends the streak of one of its sender's subscriptions.
@@ -109,6 +116,9 @@ func (o *ownership) pardonReturned() {
 		if i >= len(o.BadRuns)-o.Streak {
 			o.Streak--
 		}
+		if o.Streak == 0 {
+			o.FirstFailing = nil
+		}
 		o.BadRuns = slices.Concat(o.BadRuns[:i], o.BadRuns[i+1:])
 		o.correctCrash(run.Token)
 		if o.Resting {
@@ -123,7 +133,7 @@ func (o *ownership) pardonReturned() {
 func (o *ownership) forgetOldRuns() {
 	if o.Streak > 0 || o.Resting {
 		if last := o.LastOfStreak(); last != nil && !o.waitsUntil(last.At.Add(badRunWindow)) {
-			o.acquit(func(string) bool { return true })
+			o.editBadRuns(func(run *state.BadRun) { run.Convicts = false })
 		}
 		return
 	}
@@ -147,7 +157,7 @@ func countBadRuns(x *state.Placement, p *state.Peer, after time.Time) (counts ba
 		if run.ID == p.ID {
 			counts.onID++
 		}
-		if run.Version == p.Version() {
+		if run.Version == p.Version() && !run.Redeemed {
 			counts.onVersion++
 		}
 	}

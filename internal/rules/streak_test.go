@@ -134,12 +134,15 @@ func TestPlace_SpreadsTheAccusedOverWorkers(t *testing.T) {
 	c := newCrew(t)
 	c.join("a", "s{1..4}")
 	c.join("busy", "u{1..9}")
+	c.join("idle", "other")
 	c.wait(gatherFor)
 	c.join("a", "s{1..4}")
-	c.join("idle", "s{1..4}")
-	c.send("busy", func(hb *model.Heartbeat) { hb.CanServe = []string{"s{1..4}", "u{1..9}"} })
 	c.obey("a", "busy")
-	c.wait(40 * time.Second) // too long for a trial, which would spread them too
+	c.wait(time.Minute)      // too long for a trial, which would spread them too
+	c.join("new", "nothing") // balancing waits again
+	c.send("idle", func(hb *model.Heartbeat) { hb.CanServe = []string{"s{1..4}"} })
+	c.send("busy", func(hb *model.Heartbeat) { hb.CanServe = []string{"s{1..4}", "u{1..9}"} })
+	c.obey("idle")
 	c.join("a", "nothing")
 	assert.Len(t, c.list("idle"), 2)
 }
@@ -269,4 +272,54 @@ func TestPlace_BalancingGivesNothingToATroubledWorker(t *testing.T) {
 		}
 		assert.Equal(t, moves, len(c.list("b")) == 4, "%d failed", failed)
 	}
+}
+
+func TestPlace_AnUndoEndsTheWaitDespiteEarlierErrorsOfItsVersion(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "v1")
+	c.failAndRetry()
+	c.failAndRetry()
+	c.prove()
+	c.joinAs("v2", "b", "s")
+	c.finish("a")
+	c.obey("b")
+	for range 5 {
+		c.failAndRetry()
+	}
+	c.fail("b", "s")
+	c.joinAs("v1", "undone", "s")
+	assert.Equal(t, []string{"s"}, c.list("undone"))
+}
+
+func TestPlace_RunsOfUnevenLengthDoNotProveThemselvesAgain(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "")
+	for round := range 5 {
+		c.wait(18 * time.Second)
+		c.obey("a")
+		assert.Equal(t, round >= 2, c.record("s").Failing(), "round %d", round)
+		c.failAndRetry()
+		c.failAndRetry()
+	}
+}
+
+func TestPlace_AnInterruptedSlowStartRaisesNoAlarm(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.send("a", func(hb *model.Heartbeat) { hb.Pending = hb.Subscriptions; hb.Subscriptions = nil })
+	c.wait(time.Minute)
+	c.leaves(c.now.Sub(start), "a", time.Hour)
+	c.wait(30*time.Second - 1)
+	require.False(t, c.record("s").Unserved)
+	c.wait(1)
+	assert.True(t, c.record("s").Unserved, "its owner has not stopped within alert_after")
+}
+
+func TestPutPlacement_StoresOnlyCrashesWhereTheReleasedVersionReadsThem(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "")
+	c.failAndRetry()
+	c.join("a", "s")
+	require.Len(t, c.record("s").BadRuns, 2)
+	assert.Len(t, c.record("s").Losses, 1)
 }

@@ -74,16 +74,28 @@ func TestPlace_WithoutVersionsOnlyProcessesFromBeforeTheStreakFail(t *testing.T)
 	assert.False(t, c.failing("b"))
 }
 
-func TestPlace_OnlyCrashesOfOneAccusedMakeAVersionFail(t *testing.T) {
+func TestPlace_TheThirdCrashInARowMakesAVersionFail(t *testing.T) {
 	t.Parallel()
-	for names, want := range map[string][]bool{"s": {false, false, true}, "s{1..8}": {false, false, false}} {
+	for _, names := range []string{"s", "s{1..8}"} {
 		c := newCrew(t)
 		c.joinAs("v1", "a", names)
 		c.wait(gatherFor)
-		for crash, failing := range want {
+		for crash, failing := range []bool{false, false, true} {
 			c.wait(time.Second)
 			c.joinAs("v1", "a", names)
 			assert.Equal(t, failing, c.failing("a"), "%s, crash %d", names, crash+1)
 		}
 	}
+}
+
+func TestPlace_OneBadRunOnTheOldVersionHidesNoBadNewOne(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "v1")
+	c.failAndRetry()
+	c.joinAs("v2", "b", "s")
+	c.vanish("a")
+	c.obey("b")
+	c.failAndRetry()
+	c.failAndRetry()
+	assert.True(t, c.failing("b"))
 }

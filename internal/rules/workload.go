@@ -96,6 +96,7 @@ func Resume(d *state.Draft, k model.SubscriptionKey) error {
 		x.Resting = false
 		x.BadRuns = nil
 		x.Streak = 0
+		x.FirstFailing = nil
 		x.NotBefore = time.Time{}
 		x.AwaitsReturn = false
 		return nil

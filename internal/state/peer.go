@@ -229,8 +229,8 @@ func (p *Peer) orphaned() (subs []string) {
 	return subs
 }
 
-// compact saves memory in a decoded record. Reported and Serves share one slice if they are equal.
-func (p *Peer) compact() {
+// loaded saves memory in a decoded record. Reported and Serves share one slice if they are equal.
+func (p *Peer) loaded() {
 	if slices.Equal(p.Reported, p.Serves) {
 		p.Serves = slices.Clip(p.Reported)
 	}

@@ -60,11 +60,13 @@ type Placement struct {
 	Pause *Pause `json:"pause,omitempty"`
 
 	// BadRuns lists the newest runs that failed or crashed, the newest last. Outside a streak, they stay an hour.
-	BadRuns []BadRun `json:"losses,omitempty"`
+	BadRuns []BadRun `json:"bad_runs,omitempty"`
+	// Losses repeats the newest crashes for version e4b7771, which knows no other bad runs. PutPlacement sets it.
+	Losses []BadRun `json:"losses,omitempty"`
 	// Streak is how many of the newest BadRuns ended after the subscription last proved itself: see rules/streak.go.
 	Streak int `json:"streak,omitempty"`
-	// StreakVersion is the version on which the streak began. Its bad runs do not count against any other.
-	StreakVersion string `json:"streak_version,omitempty"`
+	// FirstFailing is the version that the streak made failing, or nil. Its bad runs then count against no other.
+	FirstFailing *string `json:"first_failing,omitempty"`
 	// Failures counts the failures since the last run that lasted. Each one doubles the wait before the next grant.
 	Failures int `json:"failures,omitempty"`
 	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.
@@ -86,6 +88,8 @@ type Placement struct {
 	// DownSince is when the subscription stopped being served. It is zero while the subscription is served or paused.
 	// A subscription that is Failing is not served, even while it runs.
 	DownSince time.Time `json:"down_since,omitzero"`
+	// StartEndedAt is when the subscription last left PhaseStarting since DownSince, or zero.
+	StartEndedAt time.Time `json:"start_ended_at,omitzero"`
 	// Unserved is true if subscription.unserved has been emitted, and no subscription.served has followed yet. While it
 	// is true, DownSince is not zero.
 	Unserved bool `json:"unserved,omitempty"`

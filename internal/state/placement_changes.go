@@ -55,10 +55,18 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	for placement := range d.Placements.keysUnder(d.Placements.byOwner, Parts(name)...) {
 		d.dirtyPlacements.Insert(placement)
 	}
+	d.markReserved(name)
 	for _, sub := range slices.Concat(changed, old.affectedSubscriptions(), p.affectedSubscriptions()) {
 		if on := Name(group, sub); d.Placements.Get(on) != nil {
 			d.dirtyPlacements.Insert(on)
 		}
+	}
+}
+
+// markReserved queues the free subscriptions that wait for a worker to have room.
+func (d *Draft) markReserved(worker string) {
+	for name := range d.Placements.keysUnder(d.Placements.byReservation, Parts(worker)...) {
+		d.dirtyPlacements.Insert(name)
 	}
 }
 
@@ -141,6 +149,9 @@ func (d *Draft) DirtyBalance() iter.Seq[string] { return popAll(&d.dirtyBalance)
 // PutPlacement writes a placement, and queues the records that it affects. If x is nil, it deletes the placement.
 func (d *Draft) PutPlacement(name string, x *Placement) {
 	old := d.Placements.Get(name)
+	if x != nil {
+		x.Losses = x.newestCrashes()
+	}
 	put(d, &d.Placements.Table, name, x)
 	group := cmp.Or(x, old).Group
 	d.dirtyPlacements.Insert(name)
@@ -158,6 +169,7 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	}
 	if old.Owned() && !x.Owned() {
 		d.dirtyWorkers.Insert(Name(group, old.Owner.ID))
+		d.markReserved(Name(group, old.Owner.ID))
 	}
 	if x.Owned() && (old == nil || old.Token != x.Token) {
 		d.granted = append(d.granted, x)

@@ -7,8 +7,8 @@ type Placements struct {
 	Table[Placement]
 	streakIndexes
 
-	byOwner, byUnconfirmed, waiting, byDue, byCondition indexID
-	conditionCounts, loadCounts                         tallyID
+	byOwner, byReservation, byUnconfirmed, waiting, byDue, byCondition indexID
+	conditionCounts, loadCounts                                        tallyID
 }
 
 // These are the names of the counters that the table keeps.
@@ -25,6 +25,11 @@ func newPlacements() Placements {
 	t.byOwner = t.addIndex(func(x *Placement, list func(key ...string)) {
 		if x.Owned() {
 			list(x.Group, x.Owner.ID)
+		}
+	})
+	t.byReservation = t.addIndex(func(x *Placement, list func(key ...string)) {
+		if !x.Owned() && x.Next != "" {
+			list(x.Group, x.Next)
 		}
 	})
 	t.byUnconfirmed = t.addIndex(func(x *Placement, list func(key ...string)) {

@@ -50,8 +50,8 @@ type EntryRuns struct {
 	Runs []Run `json:"runs"`
 }
 
-// compact saves memory in a decoded record. Most of its runs have the same worker, and can share their strings.
-func (r *EntryRuns) compact() {
+// loaded saves memory in a decoded record. Most of its runs have the same worker, and can share their strings.
+func (r *EntryRuns) loaded() {
 	r.Runs = slices.Clone(r.Runs) // without spare capacity
 	for i := 1; i < len(r.Runs); i++ {
 		run := &r.Runs[i]

@@ -23,7 +23,9 @@ func fullHistory() map[string][]byte {
 			for i := range 10 {
 				d.EndRun(&Run{
 					Group: "orders", Subscription: fmt.Sprint("invoices-", 10*worker+i), Token: d.Number, EndedAt: at,
-					Process: Process{fmt.Sprintf("orders-worker-%010d-%05d", rollout, worker), fmt.Sprintf("%032d", worker)},
+					Process: Process{
+						fmt.Sprintf("orders-worker-%010d-%05d", rollout, worker), fmt.Sprintf("%032d", worker),
+					},
 					RunState: RunState{
 						Version: fmt.Sprintf("%010d", rollout), GrantedAt: at, ReadyAt: at, End: model.RunDrained,
 					},
@@ -59,4 +61,12 @@ func BenchmarkLoadRuns(b *testing.B) {
 	b.ReportMetric(float64(stored)/(1<<20), "MiB-stored")
 	require.Equal(b, 200_000, s.Runs.Count())
 	runtime.KeepAlive(records)
+}
+
+func TestLoad_TheCrashesOfAReleasedRestAreItsStreak(t *testing.T) {
+	t.Parallel()
+	s := New()
+	require.NoError(t, s.Load(map[string][]byte{key(s.Placements.family, Name("g", "s")): []byte(
+		`{"group":"g","subscription":"s","phase":"free","resting":true,"losses":[{"id":"a"},{"id":"b"},{"id":"c"}]}`)}))
+	require.Equal(t, 3, s.Placements.Get(Name("g", "s")).Crashes())
 }

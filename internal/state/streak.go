@@ -23,8 +23,32 @@ type BadRun struct {
 	Accused int `json:"accused,omitempty"`
 	// Convicts is true while the run counts against its version: see verdict.go.
 	Convicts bool `json:"convicts,omitempty"`
+	// Redeemed is true once a later run has proved itself on the same version.
+	Redeemed bool `json:"redeemed,omitempty"`
 	// Position is the highest that this run or an earlier bad run reported, or nil.
 	Position *int64 `json:"position,omitempty"`
+}
+
+// newestCrashes returns Placement.Losses.
+func (x *Placement) newestCrashes() (crashes []BadRun) {
+	const kept = 3
+	for _, run := range x.BadRuns {
+		if !run.Failed {
+			crashes = append(crashes, BadRun{Process: run.Process, At: run.At, Version: run.Version})
+		}
+	}
+	return crashes[max(0, len(crashes)-kept):]
+}
+
+// loaded completes a record that version e4b7771 wrote. If it rests, its crashes are its streak.
+func (x *Placement) loaded() {
+	if len(x.BadRuns) > 0 {
+		return
+	}
+	x.BadRuns = x.Losses
+	if x.Resting {
+		x.Streak = len(x.BadRuns)
+	}
 }
 
 // StreakRuns returns the bad runs since the subscription last proved itself, the newest last.
@@ -56,18 +80,24 @@ const (
 	LeastProof = 10 * time.Second
 	// A run that lasted longer than longRun was no part of a crash loop.
 	longRun = 5 * time.Minute
-	// A trial takes twice as long as the last run, for each half of the suspects. Beyond shortRun, waiting for it costs
-	// more than the crashes do.
-	shortRun = 30 * time.Second
+	// Bad runs within one loopWindow are part of the same trouble.
+	loopWindow = 10 * time.Minute
+	// A trial takes one proof for each half of the suspects. Beyond longestTrial, that costs more than the crashes do.
+	longestTrial = time.Minute
 )
 
-// Proof returns how long a run must last to end the streak. The subscription must have a bad run.
+// Proof returns how long a run must last to prove itself: twice as long as the longest bad run of the current trouble.
+// The first of several does not count, because it was healthy until the trouble began. There must be a bad run.
 func (x *Placement) Proof() time.Duration {
-	lasted := x.BadRuns[len(x.BadRuns)-1].Lasted
-	if lasted > longRun {
-		return LeastProof
+	last := &x.BadRuns[len(x.BadRuns)-1]
+	first := slices.IndexFunc(x.BadRuns, func(run BadRun) bool { return last.At.Sub(run.At) < loopWindow })
+	proof := LeastProof
+	for _, run := range x.BadRuns[min(first+1, len(x.BadRuns)-1):] {
+		if run.Lasted <= longRun {
+			proof = max(proof, 2*run.Lasted)
+		}
 	}
-	return max(2*lasted, LeastProof)
+	return proof
 }
 
 // Unproved reports whether the subscription runs, and has yet to end its streak or to clear its owner's version.
@@ -100,7 +130,7 @@ func (x *Placement) Blame() int {
 }
 
 // OnTrial reports whether the subscription is accused of a crash that followed soon after its start.
-func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.LastOfStreak().Lasted <= shortRun }
+func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longestTrial }
 
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
@@ -212,10 +242,14 @@ func (t *Placements) Unproved(group, id string) iter.Seq[*Placement] {
 // BacksOff reports whether the subscription waits after a failure, or rests after crashes.
 func (x *Placement) BacksOff() bool { return x.Resting || !x.NotBefore.IsZero() && !x.AwaitsReturn }
 
-// MarkBackingOff queues a group's subscriptions that back off.
-func (d *Draft) MarkBackingOff(group string) {
-	for name := range d.Placements.span(d.Placements.backingOff).inGroup(group).from("") {
-		d.dirtyPlacements.Insert(name)
+// BackingOff yields a group's subscriptions that back off.
+func (t *Placements) BackingOff(group string) iter.Seq[*Placement] {
+	return func(yield func(*Placement) bool) {
+		for name := range t.span(t.backingOff).inGroup(group).from("") {
+			if !yield(t.Get(name)) {
+				return
+			}
+		}
 	}
 }
 

@@ -17,7 +17,23 @@ func (x *Placement) Convicts(version string) bool {
 	return slices.ContainsFunc(x.BadRuns, func(run BadRun) bool { return run.Convicts && run.Version == version })
 }
 
-// failingVersionKeys lists the subscription under each version that it makes failing, with the time at which that began.
+// Fails reports whether enough of the subscription's bad runs count against a version to make it failing.
+func (x *Placement) Fails(version string) bool {
+	convicting := 0
+	for _, run := range x.BadRuns {
+		if run.Convicts && run.Version == version {
+			convicting++
+		}
+	}
+	return convicting >= convictingRuns
+}
+
+// FailedBefore reports whether the subscription's streak has made another version failing than the given one.
+func (x *Placement) FailedBefore(version string) bool {
+	return x.FirstFailing != nil && *x.FirstFailing != version
+}
+
+// failingVersionKeys lists the subscription under each version that it makes failing, with the time when that began.
 func (x *Placement) failingVersionKeys(list func(key ...string)) {
 	if x.Pause != nil || len(x.BadRuns) < convictingRuns {
 		return

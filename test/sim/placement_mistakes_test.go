@@ -57,7 +57,7 @@ const failures, streak, balance = "rules/failures.go", "rules/streak.go", "rules
 // runMistakes must be caught by the simulation of troubles, or the tables of the rules for bad runs.
 var runMistakes = []mistake{
 	{"time alone ends a streak", streak, "o.ProvedBy(owner.LastSeen,", "o.ProvedBy(later(owner.LastSeen, o.d.Now),"},
-	{"ten seconds always end a streak", "state/streak.go", "max(2*lasted, LeastProof)", "LeastProof"},
+	{"ten seconds always end a streak", "state/streak.go", "max(proof, 2*run.Lasted)", "LeastProof"},
 	{"an unchanged heartbeat ends no streak", "rules/serve.go", " || provesRun(s, now, hb)", ""},
 	{"the same position ends a streak", "state/streak.go", "work.Position > *last", "work.Position >= *last"},
 	{"a process that is back has crashed", ownership, "	o.pardonReturned()\n", ""},
@@ -71,13 +71,15 @@ var runMistakes = []mistake{
 	{"a failing subscription waits for its worker", ownership, "ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0"},
 	{"no worker ends a backoff", ownership, "	o.endBackoffEarly()\n", ""},
 	{"a new process ends a rest", failures, "newProcess && !x.Resting", "newProcess"},
-	{"all subscriptions of a crashed worker rest", failures, "bad.Accused != 1 {", "false {"},
+	{"all subscriptions of a crashed worker rest", failures, "bad.Accused == 1 &&", ""},
 	{"no subscription is on trial", failures, "return others <= 0 ||", "return true ||"},
 	{"a trial never ends", failures, "trialProofs = 3", "trialProofs = 3000"},
-	{"an old poison message convicts a new version", streak, "= bad.Version == o.StreakVersion", "= true"},
-	{"a proof on one version clears all", streak, "return version == o.Run.Version", "return true"},
+	{"an old poison message convicts a new version", streak, "= !o.FailedBefore(bad.Version)", "= true"},
+	{"a proof on one version clears all", streak, "if run.Version == o.Run.Version {", "{"},
 	{"balancing ignores kinds", balance, "lead > mostLead", "lead > mostLead+1000"},
-	{"no subscription moves to make room", "rules/room.go", "!isNeeded(d, full)", "true"},
+	{"no subscription moves to make room", "rules/room.go", "if i >= 0 &&", "if i < -1 &&"},
+	{"a proved version stays bad", streak, " && !run.Redeemed", ""},
+	{"a stopping subscription takes no place", choice, "names < p.Worker.Capacity", "names < r.maxServed()"},
 	{"a troubled worker gets more", balance, "!troubled(d, to) ||", "true ||"},
 	{"a crashing machine gets more after each start", balance, "if crashes == 0 {", "if crashes >= 0 {"},
 }

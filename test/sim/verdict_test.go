@@ -59,6 +59,7 @@ func TestScenarioACanaryFailsItsRolloutUntilItIsUndone(t *testing.T) {
 		f.kill(canary)
 		f.pass(time.Minute)
 		assert.Equal(t, query.VerdictFailing, f.rollout("").Verdict, "its supervisor may restart it")
+		assert.Equal(t, query.VerdictComplete, f.rollout("old").Verdict)
 		f.spawn("undone", "old")
 		f.pass(time.Second)
 		assert.Equal(t, query.VerdictComplete, f.rollout("").Verdict)

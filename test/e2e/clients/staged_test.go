@@ -118,7 +118,10 @@ func TestEveryClientStagesItsStartCountsItsReportsAndTurnsUnready(t *testing.T) 
 			w.order("ready")
 			w.until("it serves", func() bool { return w.placement().Phase == "serving" })
 			w.order("report")
-			w.until("it reports", func() bool { return w.placement().Work != nil })
+			w.until("it reports", func() bool {
+				p := w.placement()
+				return p.Work != nil && p.Work.Position != nil && !p.Stalled
+			})
 			w.order("wait")
 			w.until("it stalls", func() bool { return w.placement().Stalled })
 
