@@ -3563,7 +3563,7 @@ components:
         instance_id: {type: string}
         version: {type: string, nullable: true, description: 'The worker''s label `version`.'}
         fencing_token: {type: integer, format: int64, minimum: 0}
-        granted_at: {type: string, format: date-time}
+        granted_at: {type: string, format: date-time, description: 'When the worker got the subscription.'}
         ready_at: {type: string, format: date-time, nullable: true, description: 'Null if it has not started.'}
         ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it is open. After a crash, it is when the worker was last seen, or restarted.'}
         end:

@@ -1706,8 +1706,10 @@ type Run struct {
 	// EndedAt Null while it is open. After a crash, it is when the worker was last seen, or restarted.
 	EndedAt      *time.Time `json:"ended_at"`
 	FencingToken int64      `json:"fencing_token"`
-	GrantedAt    time.Time  `json:"granted_at"`
-	InstanceID   string     `json:"instance_id"`
+
+	// GrantedAt When the worker got the subscription.
+	GrantedAt  time.Time `json:"granted_at"`
+	InstanceID string    `json:"instance_id"`
 
 	// ReadyAt Null if it has not started.
 	ReadyAt *time.Time `json:"ready_at"`

@@ -28,8 +28,8 @@ var placementMistakes = []mistake{
 			"x.Phase = model.PhaseFree\n",
 	},
 	{"no one waits for a worker that is cut off", ownership, "o.workload.StopWhenCutOff &&", "false &&"},
-	{"what runs without an owner is placed", ownership, "case len(runners) > 0:", "case false:"},
-	{"balance and preference undo one another", ownership, "o.r.fits(s, o.peer(o.Next), o.Placement):", "false:"},
+	{"what runs without an owner is placed", free, "case len(runners) > 0:", "case false:"},
+	{"balance and preference undo one another", free, "o.r.fits(s, o.peer(o.Next), o.Placement):", "false:"},
 	{
 		"balance while versions are mixed", fleetRules,
 		"if !f.MixedSince.IsZero() {\n\t\treturn", "if false {\n\t\treturn",
@@ -52,7 +52,7 @@ var placementMistakes = []mistake{
 	{"breaks with one cause count each", "monitor/breaks.go", "b.name == name ||", "true ||"},
 }
 
-const failures, streak, balance = "rules/failures.go", "rules/streak.go", "rules/balance.go"
+const failures, streak, balance, free = "rules/failures.go", "rules/streak.go", "rules/balance.go", "rules/free.go"
 
 // runMistakes must be caught by the simulation of troubles, or the tables of the rules for bad runs.
 var runMistakes = []mistake{
@@ -69,7 +69,7 @@ var runMistakes = []mistake{
 	{"a young process gets it during a streak", choice, "own.young = ", "own.young = false && "},
 	{"the accused stay together", choice, "own.blame = ", "own.blame = 0 * "},
 	{"a failing subscription waits for its worker", ownership, "ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0"},
-	{"no worker ends a backoff", ownership, "	o.endBackoffEarly()\n", ""},
+	{"no worker ends a backoff", free, "	o.endBackoffEarly()\n", ""},
 	{"a new process ends a rest", failures, "newProcess && !x.Resting", "newProcess"},
 	{"all subscriptions of a crashed worker rest", failures, "bad.Accused == 1 &&", ""},
 	{"no subscription is on trial", failures, "return others <= 0 ||", "return true ||"},
@@ -77,7 +77,7 @@ var runMistakes = []mistake{
 	{"an old poison message convicts a new version", streak, "= !o.FailedBefore(bad.Version)", "= true"},
 	{"a proof on one version clears all", streak, "if run.Version == o.Run.Version {", "{"},
 	{"balancing ignores kinds", balance, "lead > mostLead", "lead > mostLead+1000"},
-	{"no subscription moves to make room", "rules/room.go", "if i >= 0 &&", "if i < -1 &&"},
+	{"no subscription moves to make room", "rules/room.go", "x != nil && r.displace(", "x != nil && false && r.displace("},
 	{"a proved version stays bad", streak, " && !run.Redeemed", ""},
 	{"a stopping subscription takes no place", choice, "names < p.Worker.Capacity", "names < r.maxServed()"},
 	{"a troubled worker gets more", balance, "!troubled(d, to) ||", "true ||"},

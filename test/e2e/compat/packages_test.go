@@ -39,7 +39,8 @@ func TestCompatPythonAPI(t *testing.T) {
 	checkPackage(t, breaks, program.Path(t, "clients/python/src"), []plant{
 		{"coordsvc/__init__.py", "Unreachable", "Error", "coordsvc.Unreachable"},
 		{"coordsvc/_share.py", "def progress(", "def advance(", "Share.progress"},
-		{"coordsvc/_share.py", "self.token", "self.epoch", "Share.token can be read"},
+		{"coordsvc/_share.py", "self.index", "self.number", "Share.index can be read"},
+		{"coordsvc/_share.py", "def token(", "def epoch(", "Share.token can be read"},
 		{"coordsvc/_worker.py", "@serves.setter", "@serves.deleter", "Worker.serves has a setter"},
 		{"coordsvc/_elector.py", "ttl: float = 15.0", "ttl: float = 5.0", "Elector.__init__(ttl)"},
 		{"coordsvc/_worker.py", "serves:", "names:", "Worker.__init__(serves)"},

@@ -1,0 +1,66 @@
+package rules
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// place grants a free subscription to a worker, unless it must wait.
+func (o *ownership) place() {
+	s := &o.d.State
+	o.endBackoffEarly()
+	runners := runnersOf(s, o.Placement)
+	var to *state.Peer
+	switch {
+	case o.workload.WatchOnly:
+	case len(runners) > 0:
+		// A peer is running the subscription without owning it. That peer may become the owner. No other worker may
+		// start meanwhile.
+		to = o.r.adopter(s, o.d.Now, o.Placement, runners)
+		o.Waiting = runners[0].Worker != nil
+	case o.AwaitsReturn:
+		o.Waiting = true
+		if o.r.fits(s, o.peer(o.Last), o.Placement) {
+			to = o.peer(o.Last)
+		}
+	case o.Resting, !o.NotBefore.IsZero(), s.Claims.Get(o.Name()).Active():
+	case o.r.AwaitedAssignment(s, o.d.Now, o.Group, o.Subscription) != nil:
+		// A peer has an open assignment for this subscription, so do not place it. Poll, because the end of an
+		// assignment triggers no evaluation.
+		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
+	case o.r.fits(s, o.peer(o.Next), o.Placement):
+		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
+		// move.
+		to = o.peer(o.Next)
+	case o.successorIsStopping():
+		o.Waiting = true
+		return
+	default:
+		to = o.r.pick(o.d, o.Placement)
+		o.Waiting = o.d.Offers.Any(o.Group, o.Subscription)
+		if to == nil {
+			o.waitsUntil(trialUntil(o.d, o.Placement))
+		}
+	}
+	o.Next = ""
+	if to != nil {
+		o.grant(to)
+		o.Waiting = false
+	}
+}
+
+// successorIsStopping reports whether the chosen successor will have room once it has stopped another subscription, and
+// no other worker can take this one.
+func (o *ownership) successorIsStopping() bool {
+	next := o.peer(o.Next)
+	if !offers(&o.d.State, next, o.Placement) || o.d.Placements.Load(o.Group, o.Next) > next.Worker.Capacity {
+		return false
+	}
+	owned, _ := o.d.Placements.ListSize(o.Group, o.Next)
+	other := o.r.leastLoaded(o.d, o.Placement, func(p *state.Peer) bool { return untried(o.Placement, p) })
+	return owned >= next.Worker.Capacity && other == nil
+}
+
+// assignmentPoll is how often the rules try again to place a subscription while a peer has an open assignment for it.
+const assignmentPoll = 5 * time.Second
