@@ -27,13 +27,13 @@ const (
 
 // reconcileFleets updates each group's Fleet record after workers have joined or left, or after one of its waits has
 // ended. It also deletes unused can_serve lists. It returns false if the ledger entry is full.
-func reconcileFleets(d *state.Draft) (done bool) {
+func (r *Rules) reconcileFleets(d *state.Draft) (done bool) {
 	for !d.Full() {
 		c, found := d.PopFleetChange()
 		if !found {
 			break
 		}
-		changeFleet(d, c)
+		r.changeFleet(d, c)
 	}
 	for f := range state.WhileRoom(d, d.Fleets.Due(d.Now)) {
 		putFleet(d, *f)
@@ -50,7 +50,7 @@ func reconcileFleets(d *state.Draft) (done bool) {
 	return true
 }
 
-func changeFleet(d *state.Draft, c state.FleetChange) {
+func (r *Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	if d.Peers.Workers(c.Group) == 0 {
 		d.PutFleet(c.Group, nil)
 		return
@@ -72,7 +72,16 @@ func changeFleet(d *state.Draft, c state.FleetChange) {
 			d.MarkPlacement(x.Name())
 		}
 	}
+	if !f.GatheringSince.IsZero() && isForgotten(c.Joined) {
+		f.GatherUntil = f.GatheringSince.Add(r.Timeout(c.Group))
+	}
 	putFleet(d, f)
+}
+
+// isForgotten reports whether a worker is new to this store, but has followed a list before. The store was then emptied
+// or restored, and the group's other workers may be running subscriptions that it knows nothing of.
+func isForgotten(joined *state.Peer) bool {
+	return joined != nil && joined.Worker.SeenRevision > 0 && joined.FirstSeen.Equal(joined.Since)
 }
 
 // putFleet stores a group's Fleet record, and schedules its next check. A new group first waits for more workers to
@@ -80,9 +89,12 @@ func changeFleet(d *state.Draft, c state.FleetChange) {
 func putFleet(d *state.Draft, f state.Fleet) {
 	f.Due = settledAt(&f)
 	if !f.GatheringSince.IsZero() {
-		if end := earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost)); d.Now.Before(end) {
+		end := earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost))
+		end = later(end, f.GatherUntil)
+		if d.Now.Before(end) {
 			f.Due = end
 		} else {
+			f.GatherUntil = time.Time{}
 			f.GatheringSince = time.Time{}
 			for x := d.Placements.NextWaiting(f.Group, ""); x != nil; x = d.Placements.NextWaiting(f.Group, x.Name()) {
 				d.MarkPlacement(x.Name())

@@ -30,7 +30,7 @@ func (r *Rules) Place(d *state.Draft) {
 		}
 		return true
 	}
-	if !reconcileFleets(d) || !reconcile() {
+	if !r.reconcileFleets(d) || !reconcile() {
 		return
 	}
 	// Workers often share a can_serve list. If no waiting subscription matches a list, remember that here, and skip the

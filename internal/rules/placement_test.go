@@ -150,6 +150,12 @@ func TestPlace_AppliesEachDeadlineOnTime(t *testing.T) {
 			c.join("e", "s")
 			return c
 		}, 400 * time.Millisecond, owner("a")},
+		"gathering on an empty store": {func(t testing.TB) *crew {
+			c := newCrew(t)
+			c.beating["a"] = &model.Heartbeat{Group: model.DefaultGroup, InstanceID: "a", Incarnation: "1"}
+			c.send("a", func(hb *model.Heartbeat) { hb.CanServe, hb.Follows = []string{"s"}, 1 })
+			return c
+		}, timeout, owner("a")},
 		"a refusal": {func(t testing.TB) *crew {
 			c := serving2(t, nil)
 			c.send("a", func(hb *model.Heartbeat) { hb.Cannot, hb.Subscriptions = map[string]string{"s": "no"}, nil })

@@ -19,6 +19,8 @@ type Fleet struct {
 	MixedSince time.Time `json:"mixed_since,omitzero"`
 	// GatheringSince is when the first worker joined. It is set only while placement waits for more workers to join.
 	GatheringSince time.Time `json:"gathering_since,omitzero"`
+	// GatherUntil is set while gathering, if the store has lost its record of workers that are running.
+	GatherUntil time.Time `json:"gather_until,omitzero"`
 	// NewestVersion is the version label of the worker that joined last.
 	NewestVersion string `json:"newest,omitempty"`
 	// Due is when the group's current wait ends, or zero if there is none. Placement and rebalancing both wait for the
