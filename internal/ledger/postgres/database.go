@@ -53,6 +53,8 @@ type Database struct {
 	pool  *pgxpool.Pool
 	names *strings.Replacer
 	local atomic.Pointer[net.TCPAddr]
+	// lastHost is the host and port of the newest connection.
+	lastHost atomic.Pointer[string]
 	// known is whether this process has read its rows.
 	known atomic.Bool
 
@@ -73,19 +75,7 @@ func Open(ctx context.Context, o Options) (*Database, error) {
 	d := &Database{opts: o, names: names(o.Schema, "")}
 	params := config.ConnConfig.RuntimeParams
 	params["application_name"] = cmp.Or(params["application_name"], "coordsvc "+o.Identity)
-	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
-		if now, err := o.config(); err == nil { // while a file is being replaced, the first credentials stay in use
-			c.User = now.ConnConfig.User
-			c.Password = now.ConnConfig.Password
-		}
-		return nil
-	}
-	config.AfterConnect = func(_ context.Context, c *pgx.Conn) error {
-		if tcp, is := c.PgConn().Conn().LocalAddr().(*net.TCPAddr); is {
-			d.local.Store(tcp)
-		}
-		return nil
-	}
+	config.BeforeConnect = d.beforeConnect
 	// Callers retry anyway. A ping that fails would keep its connection's place in the pool for 15 s.
 	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
 	if d.pool, err = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config); err != nil {

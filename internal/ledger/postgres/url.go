@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -76,14 +74,6 @@ func parse(url string) (*pgxpool.Config, error) {
 	}
 	config.MaxConns = maxConnections
 	return config, nil
-}
-
-func hosts(c *pgconn.Config) []string {
-	all := []string{net.JoinHostPort(c.Host, strconv.Itoa(int(c.Port)))}
-	for _, f := range c.Fallbacks {
-		all = append(all, net.JoinHostPort(f.Host, strconv.Itoa(int(f.Port))))
-	}
-	return slices.Compact(all)
 }
 
 // Describe returns a URL without its password and parameters, or what is wrong with it.
