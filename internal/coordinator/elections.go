@@ -90,7 +90,11 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 	}
 	done, err := do(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Election], error) {
 		if t.Starting {
-			rules.EndInheritedTerm(d, electionOf(&d.State, &t), t.Identity)
+			stored := electionOf(&d.State, &t)
+			rules.EndInheritedTerm(d, stored, t.Identity)
+			if !rules.MayStart(d, stored, t.Identity) {
+				return createResult[*state.Election]{d.Elections.Get(state.Name(stored.Group, stored.Name)), false}, nil
+			}
 		}
 		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
 		return createResult[*state.Election]{is, leads}, refused

@@ -89,11 +89,7 @@ func (c *Coordinator) receive(
 		}
 	}
 	now := c.opts.Now()
-	timeout := c.rules.Timeout(hb.Group)
-	reply = HeartbeatReply{
-		ReceivedAt: now, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(&hb, timeout),
-		Leader: c.opts.Elector.CurrentLeader(), term: c.View().Terms.LastSkipped(),
-	}
+	reply = c.newReply(&hb, now)
 	name := state.Name(hb.Group, hb.InstanceID)
 	p := c.monitor.Peer(name)
 	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {

@@ -20,6 +20,9 @@ const maxHold = 50 * time.Second
 func (c *Coordinator) HeldHeartbeat(
 	ctx context.Context, release <-chan struct{}, hb model.Heartbeat, seen string,
 ) (HeartbeatReply, error) {
+	if reply, cutOff := c.answerIfCutOff(&hb, seen); cutOff {
+		return reply, nil
+	}
 	reply, err := c.receiveOverHTTP(ctx, &hb)
 	if err != nil {
 		return reply, err
@@ -52,6 +55,9 @@ func (c *Coordinator) HeldHeartbeat(
 		}
 		c.addOrders(&reply, &hb)
 		reply.ETag = etag(&reply)
+		if seen == "" {
+			c.expectConfirmation(&hb, &reply)
+		}
 		if reply.ETag != seen || !waiting {
 			return reply, nil
 		}

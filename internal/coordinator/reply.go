@@ -45,6 +45,15 @@ type HeartbeatReply struct {
 	term uint64
 }
 
+// newReply returns the parts of a reply that do not depend on the peer's record.
+func (c *Coordinator) newReply(hb *model.Heartbeat, received time.Time) HeartbeatReply {
+	timeout := c.rules.Timeout(groupOf(hb))
+	return HeartbeatReply{
+		ReceivedAt: received, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(hb, timeout),
+		Leader: c.opts.Elector.CurrentLeader(), term: c.View().Terms.LastSkipped(),
+	}
+}
+
 // addOrders adds the worker's instructions to a heartbeat's reply: its claims, assignments, directives and subscription
 // list.
 func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {

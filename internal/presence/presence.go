@@ -74,6 +74,7 @@ func (p *Presence) RestartAfterPause(pause time.Duration) (all bool) {
 		s := p.peers[name]
 		restart := !s.restartedForPause || pause > s.timer.Timeout()/2
 		s.restartedForPause = true
+		s.answers.unconfirmedSince = time.Time{}
 		all = all && restart
 		return restart
 	})

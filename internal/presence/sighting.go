@@ -26,6 +26,7 @@ type sighting struct {
 	clock             clock
 	work              workHistory
 	intervals         intervals
+	answers           answers
 }
 
 // Beat has the fields of a heartbeat that change too often to be stored.

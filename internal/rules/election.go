@@ -35,9 +35,27 @@ func (r *Rules) Acquire(
 		e.Epoch = old.Epoch
 		e.AcquiredAt = old.AcquiredAt
 		e.Grouped = old.Grouped
+		e.Restarted = old.Restarted
 	}
 	d.PutElection(e)
 	return e, true, nil
+}
+
+// MayStart reports whether an attempt may win whose candidate does not lead yet. If it has held the election for a
+// whole lease, it has lost its answers or had to stop. It may start again once in a term. After that its attempts
+// no longer renew the lease, or a candidate that receives no answers would block the election for good.
+func MayStart(d *state.Draft, k model.ElectionKey, identity string) bool {
+	e := d.Elections.Get(state.Name(k.Group, k.Name))
+	if !e.Active() || e.Identity != identity || d.Now.Sub(e.AcquiredAt) < e.TTL {
+		return true
+	}
+	if e.Restarted {
+		return false
+	}
+	restarted := *e
+	restarted.Restarted = true
+	d.PutElection(&restarted)
+	return true
 }
 
 // roomForElection reports whether a group may create another election. The limit is MaxElections for all groups

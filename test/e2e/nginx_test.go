@@ -31,10 +31,11 @@ func behindNginx(t *testing.T, upstream, cert string) string {
 	require.NoError(t, err)
 	defer func() { assert.NoError(t, errors.Join(listener.Close(), socket.Close())) }()
 	dir := filepath.Dir(cert)
+	blocks := quoted(t, "docs/nginx.md", "(?s)```nginx\n(.*?)```.*?```nginx\n(.*?)```")
 	site := strings.NewReplacer("127.0.0.1:8080", upstream, "443", listener.Addr().String(), "/etc/nginx", dir).
-		Replace(quoted(t, "docs/nginx.md", "(?s)```nginx\n(.*?)```")[0])
+		Replace(blocks[0])
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(`
-		daemon off; pid pid; error_log stderr; events {}
+		daemon off; pid pid; error_log stderr; `+blocks[1]+`
 		user root; # keeps access to the directory under root; ignored under other users
 		http { access_log off; client_body_temp_path temp; proxy_temp_path temp; fastcgi_temp_path temp;
 		uwsgi_temp_path temp; scgi_temp_path temp; `+site+"}"), 0o600))

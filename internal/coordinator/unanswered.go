@@ -1,0 +1,61 @@
+package coordinator
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A worker whose heartbeats arrive, but whose answers get lost, can follow no list. It would keep its subscriptions for
+// good. So after one heartbeat timeout of that, it times out, and its heartbeats do not count until one shows that an
+// answer has arrived.
+
+// promptly is how fast the service must answer to expect that the answer arrives. Clients wait for 2 s.
+const promptly = time.Second
+
+// answerIfCutOff returns the reply to a held heartbeat whose sender has received no answer for a timeout.
+func (c *Coordinator) answerIfCutOff(hb *model.Heartbeat, seen string) (reply HeartbeatReply, cutOff bool) {
+	if hb.CanServe == nil {
+		return reply, false
+	}
+	name := state.Name(groupOf(hb), hb.InstanceID)
+	since, quotes := c.monitor.Presence.Confirm(name, hb, seen != "")
+	now := c.opts.Now()
+	if since.IsZero() || now.Sub(since) < c.rules.Timeout(groupOf(hb)) {
+		return reply, false
+	}
+	p := c.monitor.Peer(name)
+	if p == nil || p.Incarnation != hb.Incarnation {
+		return reply, false
+	}
+	if p.Placed() {
+		c.opts.Logger.Warn("worker sends heartbeats, but receives no answers", "group", p.Group, "instance_id", p.ID)
+		c.monitor.Presence.Expire(name, now)
+	}
+	reply = c.newReply(hb, now)
+	reply.Status = p.Status
+	reply.Outcome = model.OutcomeIgnoredOlder
+	reply.DisconnectTimeout = c.rules.DisconnectTimeout(p.Group)
+	if !quotes { // it needs a list to confirm; any other keeps its work until its next heartbeat is recorded
+		c.addOrders(&reply, hb)
+	}
+	reply.ETag = etag(&reply)
+	return reply, true
+}
+
+// expectConfirmation notes the reply to a held heartbeat that quoted no etag.
+func (c *Coordinator) expectConfirmation(hb *model.Heartbeat, reply *HeartbeatReply) {
+	if hb.CanServe == nil || reply.Outcome == model.OutcomeIgnoredStale {
+		return
+	}
+	sent := c.opts.Now()
+	if sent.Sub(reply.ReceivedAt) > promptly {
+		sent = time.Time{}
+	}
+	var revision uint64
+	if reply.List != nil {
+		revision = reply.List.Revision
+	}
+	c.monitor.Presence.ExpectConfirmation(state.Name(hb.Group, hb.InstanceID), hb.Incarnation, sent, revision)
+}
