@@ -16,6 +16,7 @@ const (
 	dropStream     = "stream_limit"
 	dropPoll       = "long_poll_limit"
 	dropSlowStream = "stream_too_slow"
+	dropConnection = "connection_limit"
 	dropBus        = "bus_queue_full"
 )
 
@@ -33,6 +34,12 @@ func (p *parts) observe(method, route string, status int, elapsed time.Duration)
 		route = "other"
 	}
 	p.metrics.RequestTook(route, method, status, elapsed)
+}
+
+// connectionRefused hears of every caller that the limit of open files has kept out.
+func (p *parts) connectionRefused() {
+	p.metrics.Dropped(dropConnection, 1)
+	p.coordinator.CallerRefused()
 }
 
 // state is what the gauges show. It also counts what streams and bus have dropped since the last scrape.
@@ -77,7 +84,7 @@ type counted struct {
 
 func dropReasons() []string {
 	return []string{
-		dropBody, dropStream, dropPoll, dropSlowStream, dropBus, ports.DroppedPeerLimit,
+		dropBody, dropStream, dropPoll, dropSlowStream, dropBus, dropConnection, ports.DroppedPeerLimit,
 		"webhook_" + rules.DeadQueueFull, "webhook_" + rules.DeadExhausted, "webhook_" + rules.DeadGone,
 	}
 }

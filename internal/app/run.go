@@ -50,7 +50,9 @@ func Run(ctx context.Context, o Options) error {
 		return errors.Join(err, listener.Close())
 	}
 	handler := behindProxies(atRootToo(p.replica, o.BasePath), o.TrustedProxies)
-	r := &running{parts: p, listener: listener, server: NewServer(handler, log), failed: make(chan error, 1)}
+	r := &running{parts: p, server: NewServer(handler, log), failed: make(chan error, 1)}
+	limit := func() int { return connectionLimit(!p.replica.Active() && p.clustered()) }
+	r.listener = admit(r.server, listener, limit, p.connectionRefused)
 	r.answer(ctx)
 	fault := r.start(ctx)
 	if fault == nil && ctx.Err() == nil {

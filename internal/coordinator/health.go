@@ -65,3 +65,7 @@ func (c *Coordinator) stepDownOnFailingWrites(ctx context.Context) {
 		c.opts.Logger.Warn("leadership not released", "error", err)
 	}
 }
+
+// CallerRefused reports that this replica could not let a caller in. That may have been a worker, so no worker turns
+// stale for its silence until now.
+func (c *Coordinator) CallerRefused() { c.monitor.NoteRefusal() }

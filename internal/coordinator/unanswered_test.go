@@ -20,8 +20,9 @@ func TestHeldHeartbeat_AWorkerThatReceivesNoAnswersTimesOut(t *testing.T) {
 			hb := model.Heartbeat{InstanceID: "a", Incarnation: "1", CanServe: []string{"s"}}
 			seen := ""
 			// send returns the peer's status after some seconds of heartbeats.
-			send := func(seconds time.Duration, answered bool) model.Status {
-				for end := time.Now().Add(seconds * time.Second); time.Now().Before(end); time.Sleep(time.Second) {
+			send := func(seconds int, answered bool) model.Status {
+				end := time.Now().Add(time.Duration(seconds) * time.Second)
+				for ; time.Now().Before(end); time.Sleep(time.Second) {
 					reply, err := c.HeldHeartbeat(t.Context(), nil, hb, seen)
 					require.NoError(t, err)
 					seen = ""

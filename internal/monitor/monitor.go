@@ -62,7 +62,8 @@ type Monitor struct {
 	// announced is the epoch for which leader.changed was last emitted.
 	announced uint64
 
-	busDown atomic.Bool
+	busDown  atomic.Bool
+	refusals refusals
 	// graceUntil is the end of the latest grace period, in Unix nanoseconds.
 	graceUntil atomic.Int64
 	heartbeats atomic.Uint64
@@ -129,6 +130,7 @@ func (m *Monitor) Tick() {
 		m.opts.Metrics.Paused()
 		m.opts.Logger.Warn("process was paused", "gap_seconds", pause.Seconds())
 	}
+	m.excuseRefused(now)
 	for _, set := range m.timerSets() {
 		set.Tick(now)
 	}

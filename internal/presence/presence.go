@@ -81,6 +81,16 @@ func (p *Presence) RestartAfterPause(pause time.Duration) (all bool) {
 	return all
 }
 
+// RestartAll gives every peer its full heartbeat timeout again.
+func (p *Presence) RestartAll() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.timeouts.RestartIf(func(name string) bool {
+		p.peers[name].answers.unconfirmedSince = time.Time{}
+		return true
+	})
+}
+
 // Expect starts a peer's heartbeat timeout. If it is already running, Expect does nothing.
 func (p *Presence) Expect(name string, timeout time.Duration) {
 	p.mu.Lock()

@@ -77,7 +77,7 @@ var runMistakes = []mistake{
 	{"an old poison message convicts a new version", streak, "= !o.FailedBefore(bad.Version)", "= true"},
 	{"a proof on one version clears all", streak, "if run.Version == o.Run.Version {", "{"},
 	{"balancing ignores kinds", balance, "lead > mostLead", "lead > mostLead+1000"},
-	{"no subscription moves to make room", "rules/room.go", "x != nil && r.displace(", "x != nil && false && r.displace("},
+	{"no subscription moves to make room", "rules/room.go", "&& r.displace(", "&& false && r.displace("},
 	{"a proved version stays bad", streak, " && !run.Redeemed", ""},
 	{"a stopping subscription takes no place", choice, "names < p.Worker.Capacity", "names < r.maxServed()"},
 	{"a troubled worker gets more", balance, "!troubled(d, to) ||", "true ||"},

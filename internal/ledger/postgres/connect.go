@@ -24,8 +24,8 @@ func (d *Database) beforeConnect(_ context.Context, c *pgx.ConnConfig) error {
 	return nil
 }
 
-// preferLastHost makes a connection try the host first that worked last. After a failover, the URL's first host may drop
-// packets, and waiting for it would take a whole lease.
+// preferLastHost makes a connection try the host first that worked last. After a failover, the URL's first host may
+// drop packets, and waiting for it would take a whole lease.
 func (d *Database) preferLastHost(c *pgconn.Config) {
 	var preferred, others []*pgconn.FallbackConfig
 	for _, target := range targets(c) {

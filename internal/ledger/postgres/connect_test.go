@@ -41,7 +41,7 @@ func TestPreferLastHost_SkipsAFirstHostThatFailed(t *testing.T) {
 	t.Parallel()
 	failing, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	defer failing.Close()
+	defer func() { assert.NoError(t, failing.Close()) }()
 	var attempts atomic.Int32
 	go func() {
 		for conn, err := failing.Accept(); err == nil; conn, err = failing.Accept() {

@@ -1,0 +1,160 @@
+package app
+
+import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"errors"
+	"math"
+	"net"
+	"net/http"
+	"path"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/wire"
+)
+
+// The service keeps its connections below its limit of open files, so that the store and the probes always get one.
+// At the limit, a new connection replaces the one that has waited longest for a request. If none has waited, the new
+// one is surplus: it may send a probe, and any other request gets 503.
+const (
+	// reservedFiles and a sixteenth of the limit are for the store, the bus, webhooks and surplus connections.
+	reservedFiles = 64
+	maxSurplus    = 16
+	// idleAfter is how long a connection may wait for a request before a new one can replace it.
+	idleAfter = time.Second
+)
+
+// connectionLimit reads the limit each time, because prlimit can change it. A standby needs a second connection for
+// each request that it forwards.
+func connectionLimit(forwards bool) int {
+	var files syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err != nil {
+		return math.MaxInt32
+	}
+	all := int(min(files.Cur, math.MaxInt32))
+	limit := all - all/16 - reservedFiles
+	if forwards {
+		limit /= 2
+	}
+	return max(limit, 1)
+}
+
+// admission applies the limit to one server.
+type admission struct {
+	limit func() int
+	// refused is called when a caller, which may be a worker, could not get in.
+	refused func()
+
+	mu sync.Mutex
+	// open has each connection's element in waiting, or nil while it handles a request.
+	open map[net.Conn]*list.Element
+	// waiting has a waitingConn for each connection without a request, the oldest first.
+	waiting list.List
+}
+
+type waitingConn struct {
+	net.Conn
+
+	since time.Time
+}
+
+type surplusKey struct{}
+
+// admit makes a server apply the limit, and returns the listener that it must use.
+func admit(server *http.Server, listener net.Listener, limit func() int, refused func()) net.Listener {
+	a := &admission{limit: limit, refused: refused, open: map[net.Conn]*list.Element{}}
+	server.ConnContext = a.accepted
+	server.ConnState = a.changed
+	server.Handler = a.refuseSurplus(server.Handler)
+	return &watchedListener{listener, refused}
+}
+
+// accepted makes room for a new connection, or marks it as surplus.
+func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
+	limit := a.limit()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for len(a.open) >= limit && a.waiting.Len() > 0 && time.Since(a.oldest().since) >= idleAfter {
+		a.close(a.oldest().Conn)
+	}
+	surplus := len(a.open) >= limit
+	a.open[c] = a.waiting.PushBack(waitingConn{c, time.Now()})
+	if len(a.open) > limit+maxSurplus {
+		a.close(a.oldest().Conn)
+		a.refused()
+	}
+	return context.WithValue(ctx, surplusKey{}, surplus)
+}
+
+func (a *admission) oldest() waitingConn {
+	oldest, _ := a.waiting.Front().Value.(waitingConn)
+	return oldest
+}
+
+func (a *admission) close(c net.Conn) {
+	a.waiting.Remove(a.open[c])
+	delete(a.open, c)
+	if secure, is := c.(*tls.Conn); is { // its own Close would write, and could wait
+		c = secure.NetConn()
+	}
+	_ = c.Close() // its server goroutine notices, and ends
+}
+
+func (a *admission) changed(c net.Conn, state http.ConnState) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	element, open := a.open[c]
+	if !open || state == http.StateNew {
+		return
+	}
+	if element != nil {
+		a.waiting.Remove(element)
+	}
+	switch state { //nolint:exhaustive // the others end the connection
+	case http.StateActive:
+		a.open[c] = nil
+	case http.StateIdle:
+		a.open[c] = a.waiting.PushBack(waitingConn{c, time.Now()})
+	default:
+		delete(a.open, c)
+	}
+}
+
+func (a *admission) refuseSurplus(next http.Handler) http.Handler {
+	probes := []string{"livez", "healthz", "readyz", "metrics"}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if surplus, _ := r.Context().Value(surplusKey{}).(bool); !surplus {
+			next.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Connection", "close")
+		if slices.Contains(probes, path.Base(r.URL.Path)) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		a.refused()
+		w.Header().Set("Retry-After", "1")
+		wire.WriteProblem(w, http.StatusServiceUnavailable, "urn:coordsvc:problem:unavailable",
+			"The service is unavailable", "this replica has as many connections as its limit of open files allows")
+	})
+}
+
+// watchedListener reports that the process has run out of files all the same.
+type watchedListener struct {
+	net.Listener
+
+	refused func()
+}
+
+// Accept implements net.Listener.
+func (l *watchedListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
+		l.refused()
+	}
+	return c, err
+}

@@ -1,0 +1,37 @@
+package monitor
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// refusals tracks the callers that this replica could not let in. Only Tick uses the times.
+type refusals struct {
+	pending             atomic.Bool
+	excusedAt, loggedAt time.Time
+}
+
+const (
+	// excuseEvery limits how often refusals restart the timeouts, because that takes time in a large fleet.
+	excuseEvery = 300 * time.Millisecond
+	logEvery    = 10 * time.Second
+)
+
+// NoteRefusal records that this replica could not let a caller in.
+func (m *Monitor) NoteRefusal() { m.refusals.pending.Store(true) }
+
+// excuseRefused restarts all heartbeat timeouts after a refusal, because the service cannot know whose it was.
+func (m *Monitor) excuseRefused(now time.Time) {
+	r := &m.refusals
+	if now.Sub(r.excusedAt) < excuseEvery || !r.pending.Swap(false) {
+		return
+	}
+	r.excusedAt = now
+	m.Presence.RestartAll()
+	m.disconnects.Reset()
+	m.beginGrace()
+	if now.Sub(r.loggedAt) >= logEvery {
+		r.loggedAt = now
+		m.opts.Logger.Warn("limit of open files reached; refusing connections, and pausing stale detection")
+	}
+}
