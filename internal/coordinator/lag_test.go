@@ -23,6 +23,15 @@ func reportWork(t *testing.T, c *Coordinator, w model.Work) query.Lag {
 	return c.reader.Lags("", 1)[0]
 }
 
+// expectReports declares that the handlers of the default group report within the given time.
+func expectReports(t *testing.T, c *Coordinator, within time.Duration) {
+	t.Helper()
+	w := model.DefaultWorkload(model.DefaultGroup)
+	w.ReportWithin = within
+	_, err := c.Declare(t.Context(), w, false)
+	require.NoError(t, err)
+}
+
 func TestHeartbeat_LagGrowsWhileTheReportStaysTheSame(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -41,10 +50,7 @@ func TestHeartbeat_AHandlerThatStopsReportingIsStalled(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{})
-		w := model.DefaultWorkload(model.DefaultGroup)
-		w.ReportWithin = 10 * time.Second
-		_, err := c.Declare(t.Context(), w, false)
-		require.NoError(t, err)
+		expectReports(t, c, 10*time.Second)
 		for i, step := range []struct {
 			reports int64
 			stalled bool
@@ -66,10 +72,7 @@ func TestHeartbeat_AHandlerThatNeverReportsIsStalled(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{})
-		w := model.DefaultWorkload(model.DefaultGroup)
-		w.ReportWithin = 10 * time.Second
-		_, err := c.Declare(t.Context(), w, false)
-		require.NoError(t, err)
+		expectReports(t, c, 10*time.Second)
 		holders(t, c, 1, "s")
 		time.Sleep(20 * time.Second)
 		assert.Equal(t, 1, c.reader.Summary().Stalled)

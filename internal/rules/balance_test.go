@@ -65,15 +65,22 @@ func TestPlace_MovesASubscriptionToMakeRoom(t *testing.T) {
 	assert.Zero(t, c.draft.Placements.InTransition(model.DefaultGroup), "balancing does not undo it")
 }
 
-func TestPlace_AWorkerThatMakesRoomStaysWithinItsCapacity(t *testing.T) {
-	t.Parallel()
+// fullPair returns the workers "a" and "b", each with a capacity of 1, after they have got their work.
+func fullPair(t *testing.T, canServe ...string) *crew {
+	t.Helper()
 	c := newCrew(t)
 	for _, id := range []string{"a", "b"} {
-		c.join(id, "big-{1..2}", "s")
+		c.join(id, canServe...)
 		c.send(id, func(hb *model.Heartbeat) { hb.Capacity = 1 })
 	}
 	c.wait(gatherFor)
 	c.settle()
+	return c
+}
+
+func TestPlace_AWorkerThatMakesRoomStaysWithinItsCapacity(t *testing.T) {
+	t.Parallel()
+	c := fullPair(t, "big-{1..2}", "s")
 	c.join("idle", "big-{1..2}")
 	assert.Empty(t, c.list("a"), "it has yet to stop big-1")
 	assert.Len(t, c.list("b"), 1, "one move is enough")
@@ -83,13 +90,7 @@ func TestPlace_AWorkerThatMakesRoomStaysWithinItsCapacity(t *testing.T) {
 
 func TestPlace_SwapsASubscriptionThatFailsOnTheOnlyWorkerWithRoom(t *testing.T) {
 	t.Parallel()
-	c := newCrew(t)
-	for _, id := range []string{"a", "b"} {
-		c.join(id, "s", "u")
-		c.send(id, func(hb *model.Heartbeat) { hb.Capacity = 1 })
-	}
-	c.wait(gatherFor)
-	c.settle()
+	c := fullPair(t, "s", "u")
 	c.failAndRetry()
 	c.fail("a", "s")
 	c.settle()

@@ -57,9 +57,10 @@ func (o *ownership) successorIsStopping() bool {
 	if !offers(&o.d.State, next, o.Placement) || o.d.Placements.Load(o.Group, o.Next) > next.Worker.Capacity {
 		return false
 	}
-	owned, _ := o.d.Placements.ListSize(o.Group, o.Next)
-	other := o.r.leastLoaded(o.d, o.Placement, func(p *state.Peer) bool { return untried(o.Placement, p) })
-	return owned >= next.Worker.Capacity && other == nil
+	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Worker.Capacity {
+		return false
+	}
+	return o.r.leastLoaded(o.d, o.Placement, func(p *state.Peer) bool { return untried(o.Placement, p) }) == nil
 }
 
 // assignmentPoll is how often the rules try again to place a subscription while a peer has an open assignment for it.

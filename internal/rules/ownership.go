@@ -122,9 +122,8 @@ func (o *ownership) endWaits(events *batch) {
 		events.add(o.Placement, model.EventSubscriptionResumed, "expired")
 	}
 	if !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {
-		o.NotBefore = time.Time{}
+		o.endBackoff()
 		o.AwaitsReturn = false
-		o.Resting = false
 	}
 }
 
