@@ -66,6 +66,6 @@ func (c *Coordinator) stepDownOnFailingWrites(ctx context.Context) {
 	}
 }
 
-// CallerRefused reports that this replica could not let a caller in. That may have been a worker, so no worker turns
-// stale for its silence until now.
+// CallerRefused records that this replica refused a connection, because it reached the limit of open files. The caller
+// may have been a worker sending a heartbeat, so the monitor restarts all heartbeat timeouts.
 func (c *Coordinator) CallerRefused() { c.monitor.NoteRefusal() }

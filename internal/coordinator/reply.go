@@ -36,7 +36,8 @@ type HeartbeatReply struct {
 	// If List is not nil, the worker must run exactly the subscriptions in it. If it is nil, the worker continues
 	// unchanged.
 	List *model.ServeList
-	// VersionFailing tells a worker that sends can_serve that it is not ready.
+	// VersionFailing is true if the worker's version is failing. The worker should then fail its readiness probe, so
+	// that the rollout stops. It is set only for workers that send can_serve.
 	VersionFailing bool
 	// ETag is a hash of the parts of this reply that the worker must act on. It is set only if the heartbeat is a long
 	// poll.
@@ -76,8 +77,9 @@ func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 // that started together.
 func (c *Coordinator) nextHeartbeat(hb *model.Heartbeat, timeout time.Duration) time.Duration {
 	interval := timeout / 3
-	// Such a worker stops one timeout after it sent the last heartbeat that was answered. With long polls, two
-	// intervals of that timeout may be used up before an outage begins.
+	// With when_cut_off: stop, a worker stops its subscriptions one timeout after it sent the last heartbeat that got a
+	// reply. With long polls, that heartbeat may already be two intervals old when an outage begins. A shorter interval
+	// lets the worker survive a longer outage.
 	if hb.CanServe != nil && c.View().Workloads.Of(hb.Group).StopWhenCutOff {
 		interval = timeout / 10
 	}

@@ -7,14 +7,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A worker whose heartbeats arrive, but whose answers get lost, can follow no list. It would keep its subscriptions for
-// good. So after one heartbeat timeout of that, it times out, and its heartbeats do not count until one shows that an
-// answer has arrived.
+// If a worker's heartbeats arrive but the replies get lost, the worker never receives its subscription list. It would
+// own its subscriptions forever. So if it confirms no reply for one heartbeat timeout, the service times it out. The
+// service then ignores its heartbeats until one confirms a reply.
 
-// promptly is how fast the service must answer to expect that the answer arrives. Clients wait for 2 s.
+// promptly is the longest that a reply may take if the service is to expect its confirmation. Clients time out after 2
+// s, so they may miss a slower reply.
 const promptly = time.Second
 
-// answerIfCutOff returns the reply to a held heartbeat whose sender has received no answer for a timeout.
+// answerIfCutOff checks whether the sender of a held heartbeat has confirmed no reply for one heartbeat timeout. If so,
+// it times the worker out, and returns the reply to send and true. The caller must then not record the heartbeat.
 func (c *Coordinator) answerIfCutOff(hb *model.Heartbeat, seen string) (reply HeartbeatReply, cutOff bool) {
 	if hb.CanServe == nil {
 		return reply, false

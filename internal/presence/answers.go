@@ -6,20 +6,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// answers tracks whether a process that sends held heartbeats receives their answers. Each answer has an etag, which
-// the next heartbeat quotes. A process that never quotes one must follow the answer's list instead.
+// answers tracks whether a process receives the replies to its held heartbeats (long polls). Each reply has an etag,
+// and the process confirms the reply by sending that etag in its next heartbeat. If a process has never sent an etag,
+// it confirms a reply by acknowledging the revision of the reply's subscription list.
 type answers struct {
 	incarnation string
 	// quotes is true once the process has quoted an etag.
 	quotes bool
-	// unconfirmedSince is when the oldest answer was sent that the process has not confirmed, or zero. revision is that
-	// of its list.
+	// unconfirmedSince is when the service sent the oldest reply that the process has not confirmed, or zero. revision
+	// is the revision of that reply's subscription list.
 	unconfirmedSince time.Time
 	revision         uint64
 }
 
-// Confirm notes a held heartbeat, which may quote an etag. It returns since when the sender's answers are unconfirmed,
-// or zero, and whether the sender has ever quoted an etag.
+// Confirm records whether a held heartbeat confirms the earlier replies. quoted is true if the heartbeat has an etag.
+// Confirm returns when the oldest unconfirmed reply was sent, or zero if there is none. It also returns whether the
+// process has ever sent an etag.
 func (p *Presence) Confirm(name string, hb *model.Heartbeat, quoted bool) (unconfirmedSince time.Time, quotes bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -35,8 +37,8 @@ func (p *Presence) Confirm(name string, hb *model.Heartbeat, quoted bool) (uncon
 	return a.unconfirmedSince, a.quotes
 }
 
-// ExpectConfirmation notes the answer to a held heartbeat that quoted no etag. Pass the zero time for an answer that
-// this service gave late, because the sender is not to blame for missing it.
+// ExpectConfirmation records that the service replied to a held heartbeat that had no etag. If the service replied
+// late, pass the zero time as sent. The client may have timed out by then, so no confirmation is expected.
 func (p *Presence) ExpectConfirmation(name, incarnation string, sent time.Time, revision uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -20,7 +20,8 @@ type Lag struct {
 	// AdvancedAt is when the worker last reported a new position in the subscription's stream. It is also reset when a
 	// backlog appears or is cleared.
 	AdvancedAt time.Time
-	// SilentSince is when a heartbeat first had the handler's newest report.
+	// SilentSince is when the handler's newest report first arrived. Heartbeats that repeat the report do not change
+	// it.
 	SilentSince time.Time
 	// Curve has recent samples of BehindSeconds, oldest first.
 	Curve     []float32
@@ -37,7 +38,8 @@ const (
 	curveStep   = 4 * time.Second
 )
 
-// Silent reports whether heartbeats have shown that the handler made no report for the given time. 0 means any time.
+// Silent reports whether heartbeats have repeated the same report of the handler for at least the given time. If within
+// is 0, or the worker does not count reports, it returns false.
 func (l *Lag) Silent(within time.Duration) bool {
 	return within > 0 && l.Reports != 0 && l.reportedAt.Sub(l.SilentSince) >= within
 }
@@ -46,7 +48,8 @@ func (l *Lag) Silent(within time.Duration) bool {
 type Lags struct {
 	mu     sync.Mutex
 	byPeer map[model.PeerKey]map[string]*Lag
-	// ended has the last lag of each subscription that a peer no longer reports, until Forget.
+	// ended keeps the last lag of each subscription that a peer no longer reports, for LastWork. Forget deletes a
+	// peer's entries.
 	ended map[model.PeerKey]map[string]*Lag
 	// Both trees sort the lags with the furthest behind first. byGroup sorts by group before that.
 	byLag, byGroup *btree.BTreeG[*Lag]
@@ -127,7 +130,8 @@ func (l *Lags) update(now time.Time, lag *Lag, w model.Work) {
 	}
 	lag.reported = w
 	lag.Work = w
-	// The heartbeats of a handler that hangs repeat its last report, while its oldest message keeps ageing.
+	// If a handler hangs, heartbeats repeat its last report while its backlog gets older. So add the report's age to
+	// the lag.
 	if w.HasPosition && w.BehindSeconds > 0 {
 		lag.BehindSeconds += now.Sub(lag.SilentSince).Seconds()
 	}

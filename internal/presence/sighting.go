@@ -16,7 +16,8 @@ type sighting struct {
 
 	beat    Beat
 	overBus bool
-	// connected is true from a held heartbeat until the connection of one breaks.
+	// connected becomes true when a held heartbeat (a long poll) arrives. It becomes false when the connection of a
+	// held heartbeat breaks.
 	connected bool
 	// stamped is true if the sender gave the newest heartbeat a timestamp.
 	stamped bool

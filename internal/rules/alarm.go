@@ -9,9 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// updateAlarm emits subscription.unserved once the subscription has not run for alert_after. It emits
-// subscription.served when the subscription runs again. A failing subscription must first prove itself, so a crash loop
-// raises one alarm.
+// updateAlarm emits subscription.unserved once the subscription has been down for alert_after, or later if it is
+// starting: see alarmAt. It emits subscription.served when the subscription runs again, or is paused or retired. A
+// failing subscription counts as down until a run proves healthy. So a crash loop raises one alarm, not one for each
+// crash.
 func (o *ownership) updateAlarm(events *batch) {
 	served := o.Phase == model.PhaseServing && !o.Failing()
 	starting := o.Phase == model.PhaseStarting
@@ -38,8 +39,8 @@ func (o *ownership) updateAlarm(events *batch) {
 // alarmAt returns when a subscription that is down raises its alarm.
 func (o *ownership) alarmAt(starting bool) time.Time {
 	soonest := o.DownSince.Add(o.workload.AlertAfter)
-	// This counts from when it went down, and not from its latest start. Otherwise starts that never end, one after the
-	// other, would raise no alarm.
+	// A slow start may delay the alarm until start_within after the subscription went down. If each new start reset
+	// that limit, a series of unfinished starts would never raise the alarm.
 	latest := later(soonest, o.DownSince.Add(o.workload.StartWithin))
 	switch {
 	case o.Failing():
@@ -47,7 +48,8 @@ func (o *ownership) alarmAt(starting bool) time.Time {
 	case starting:
 		return latest
 	}
-	// A drain or a lost node may have interrupted a slow start.
+	// A drain or a lost node may have interrupted a slow start. Allow alert_after from then for the next start to
+	// begin.
 	return earlier(later(soonest, o.StartEndedAt.Add(o.workload.AlertAfter)), latest)
 }
 

@@ -64,14 +64,15 @@ func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool
 	return nil, nil
 }
 
-// movable is false if a move would interrupt a proof that an alarm or a verdict waits for.
+// movable reports whether a subscription is serving and may be moved. If it is failing, or a bad run counts against its
+// owner's version, it must stay. A move would interrupt the run that can end the alarm or clear the version.
 func movable(x *state.Placement) bool {
 	return x.Phase == model.PhaseServing && !x.Failing() && !x.Convicts(x.Run.Version)
 }
 
-// surplus chooses which of a worker's subscriptions moves to another: the first of the kind in which the giver leads
-// most. Kinds differ in their cost, so each worker should have its part of each.
-// The first in owned must be able to move.
+// surplus chooses which of the owned subscriptions to move. It prefers the Kind in which the source worker's count most
+// exceeds the target's. Kinds differ in cost, so each kind should be spread evenly. In a tie, the first subscription
+// wins. The caller must ensure that owned[0] can move to the target.
 func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer) *state.Placement {
 	leads := map[string]int{}
 	leadIn := func(kind string) int {
@@ -102,7 +103,8 @@ func safeMove(d *state.Draft, x *state.Placement, from, to *state.Peer) bool {
 	case counts.onVersion >= badVersionAfter && to.Version() != from.Version():
 		return false
 	}
-	// If handlers have failed on both workers, the cause is probably neither.
+	// Avoid a target on which several handlers have failed. If they have failed on the source too, the workers are
+	// probably not the cause, so allow the move.
 	return !troubled(d, to) || troubled(d, from)
 }
 

@@ -25,8 +25,8 @@ type rank struct {
 	hangs bool
 	// badVersion is true if the subscription has had two bad runs on the worker's version within the last hour.
 	badVersion bool
-	// leavesVersion is set only after a first failure, for the workers of other versions. A second try on the same
-	// version tells a bad version from a passing error.
+	// leavesVersion is true if the streak is a single handler failure, and the worker runs a different version than
+	// that run did. A retry on the same version shows whether the version is bad or the error was transient.
 	leavesVersion bool
 	// badRuns counts the subscription's bad runs on this instance id within the last hour.
 	badRuns int
@@ -36,8 +36,8 @@ type rank struct {
 	// passedOver is set only during a rollout. It is true if the worker runs an old software version, or already has
 	// twice the average load. The new version is that of the worker that joined last.
 	passedOver bool
-	// blame is set only for a subscription that is accused of a crash. It adds up the blame of the worker's others.
-	// Spreading the accused over workers reveals which one causes the crashes.
+	// blame is set only if the subscription is suspected of causing a crash. It is the total blame of the suspects that
+	// the worker already has. Spreading the suspects over workers reveals which one causes the crashes.
 	blame int
 	// load counts the worker's subscriptions.
 	load int
@@ -146,8 +146,8 @@ func (r *Rules) bestWorker(
 }
 
 // fits reports whether a worker can take a subscription now. The worker must list it in can_serve, must not have
-// refused it, and must have free capacity, also beside those that it is still stopping. The worker's
-// subscription list must also stay within the size limits of a heartbeat.
+// refused it, and must have free capacity. Subscriptions that the worker is still stopping count against its capacity.
+// The worker's subscription list must also stay within the size limits of a heartbeat.
 func (r *Rules) fits(s *state.State, p *state.Peer, x *state.Placement) bool {
 	if !offers(s, p, x) {
 		return false

@@ -41,9 +41,10 @@ func (r *Rules) Acquire(
 	return e, true, nil
 }
 
-// MayStart reports whether an attempt may win whose candidate does not lead yet. If it has held the election for a
-// whole lease, it has lost its answers or had to stop. It may start again once in a term. After that its attempts
-// no longer renew the lease, or a candidate that receives no answers would block the election for good.
+// MayStart reports whether an acquire with starting=true may proceed. A candidate sends that flag while it believes
+// that it does not lead. If the store has had it as the leader for a whole TTL, it has missed the responses or had to
+// stop. MayStart then allows one such request in the term, and sets Restarted. It rejects later ones, so that the lease
+// expires. Otherwise a candidate that receives no responses would renew the lease forever, and block the election.
 func MayStart(d *state.Draft, k model.ElectionKey, identity string) bool {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
 	if !e.Active() || e.Identity != identity || d.Now.Sub(e.AcquiredAt) < e.TTL {

@@ -14,7 +14,7 @@ import (
 //	from         to        when                                                        event
 //	-----------  --------  ----------------------------------------------------------  ----------------
 //	(none)       open      its peer drains, turns stale, or drops the subscription     orphan.detected
-//	(none)       delayed   its peer turns stale: flapping, or with half of its group   none
+//	(none)       delayed   its peer turns stale while flapping, or in mass staleness   none
 //	(none)       resolved  its peer leaves, but another healthy peer serves it         none
 //	delayed      open      the delay ends, or its peer announces a shutdown            orphan.detected
 //	open         (same)    a peer claims it                                            orphan.claimed

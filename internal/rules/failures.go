@@ -9,21 +9,24 @@ import (
 
 // A subscription backs off in two ways:
 //
-//   - Its handler fails, or does not start in time. It waits, for a time that doubles from one second.
-//   - It alone is accused of three crashes. It rests, for a time that doubles from one minute.
+//   - If its handler fails or does not start in time, it waits. The wait starts at one second, and doubles each time.
+//   - If its streak has three crashes or more, and it is the only suspect in the last one, it rests. The rest starts at
+//     one minute, and doubles each time.
 //
-// Both are computed from stored counters, so that they survive a failover. Both end early if a worker is available on
-// which the subscription may do better: see mayDoBetter.
+// The rules compute both delays from stored counters, so they survive a failover. If a worker is available on which the
+// subscription may do better, either delay ends early: see mayDoBetter.
 const (
 	// maxRetryWait caps the wait after a failure.
 	maxRetryWait = 5 * time.Minute
 	// steadyAfter is how long a subscription must run so that its next failure has the shortest wait.
 	steadyAfter = time.Minute
-	// failureWindow is how long a failure stays visible, and keeps balancing away from its worker.
+	// failureWindow is how long a handler's failure counts against its worker in balancing. Once a subscription has
+	// served for that long, the rules also clear its FailedOn and Failure.
 	failureWindow = 10 * time.Minute
 	// restAfter is how many crashes a subscription has in its streak before it rests.
 	restAfter = 3
-	// maxRests is how many rests end by themselves. The next lasts until an operator resumes the subscription.
+	// maxRests is how many consecutive rests have a time limit. Later ones have none: they last until an operator
+	// resumes the subscription, or the rules end them early.
 	maxRests = 5
 )
 
@@ -50,8 +53,8 @@ func forgetFailures(x *state.Placement) {
 	x.Failure = ""
 }
 
-// crash records that the owner crashed. Among its subscriptions, those with the most crashes in their streak are
-// accused, from their second crash on.
+// crash records that the owner crashed. The owner's subscriptions with the most crashes in their streaks become the
+// suspects. The first crash in a streak does not make a subscription a suspect.
 func (o *ownership) crash(p *state.Peer) {
 	o.noteEnd(model.RunCrashed, "")
 	run := o.recordRun(p.LastSeen)
@@ -82,7 +85,7 @@ func (o *ownership) endBackoff() {
 	o.NotBefore = time.Time{}
 }
 
-// endBackoffEarly ends a wait or a rest if a worker can take the subscription on which it may do better.
+// endBackoffEarly ends a wait or a rest early if a worker can take the subscription and passes mayDoBetter.
 func (o *ownership) endBackoffEarly() {
 	if o.Streak == 0 || !o.BacksOff() {
 		return
@@ -93,7 +96,9 @@ func (o *ownership) endBackoffEarly() {
 	}
 }
 
-// mayDoBetter reports whether a worker differs from those of a subscription's bad runs, as after the undo of a rollout.
+// mayDoBetter reports whether a subscription has a better chance on a worker than in its bad runs, as after a rollback.
+// A worker qualifies if its version has no unredeemed bad run. If its process started after the last bad run, fewer
+// than badVersionAfter are enough. Without a version label, only such a new process qualifies, and never during a rest.
 func mayDoBetter(x *state.Placement, p *state.Peer) bool {
 	newProcess := p.StartedAt.After(x.LastOfStreak().At)
 	if p.Version() == "" {
@@ -103,10 +108,12 @@ func mayDoBetter(x *state.Placement, p *state.Peer) bool {
 	return onVersion == 0 || newProcess && onVersion < badVersionAfter
 }
 
-// A worker runs subscriptions that are on trial up to half of the blame for one crash, and at least one. So each
-// further crash halves the suspects, also on a lone worker. The others wait until those have proved themselves.
+// A trial finds the subscription that causes a crash by bisection. A worker may run suspects whose blame adds up to
+// half of WholeBlame, or a single suspect with any blame. So each further crash halves the number of suspects, even if
+// the group has only one worker. Suspects that fit on no worker wait until the running ones have proved healthy.
 
-// trialProofs limits a trial: it ends when the group has had no crash for so many times the subscription's proof.
+// trialProofs limits the length of a trial. If the group has had no crash for trialProofs times the subscription's
+// Proof, the trial ends.
 const trialProofs = 3
 
 // trialUntil returns when the rules must next look at a subscription's trial. It returns the zero time if the trial
@@ -123,7 +130,7 @@ func trialUntil(d *state.Draft, x *state.Placement) time.Time {
 	return crashed.Add(calm)
 }
 
-// trialAdmits reports whether a worker's other trials leave room for a subscription.
+// trialAdmits reports whether a worker may take a subscription without exceeding its limit of suspects on trial.
 func trialAdmits(d *state.Draft, p *state.Peer, x *state.Placement) bool {
 	if trialUntil(d, x).IsZero() {
 		return true

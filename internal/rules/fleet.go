@@ -78,8 +78,9 @@ func (r *Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	putFleet(d, f)
 }
 
-// isForgotten reports whether a worker is new to this store, but has followed a list before. The store was then emptied
-// or restored, and the group's other workers may be running subscriptions that it knows nothing of.
+// isForgotten reports whether a worker is new to this store, but has already acknowledged a subscription list. That
+// means that the store was emptied or restored. The group's other workers may then be running subscriptions of which
+// the store has no record.
 func isForgotten(joined *state.Peer) bool {
 	return joined != nil && joined.Worker.SeenRevision > 0 && joined.FirstSeen.Equal(joined.Since)
 }

@@ -50,8 +50,8 @@ func (o *ownership) place() {
 	}
 }
 
-// successorIsStopping reports whether the chosen successor will have room once it has stopped another subscription, and
-// no other worker can take this one.
+// successorIsStopping reports whether the subscription should wait for its chosen successor. That is so if the
+// successor is full only because it is still stopping a subscription, and no other worker is available.
 func (o *ownership) successorIsStopping() bool {
 	next := o.peer(o.Next)
 	if !offers(&o.d.State, next, o.Placement) || o.d.Placements.Load(o.Group, o.Next) > next.Worker.Capacity {

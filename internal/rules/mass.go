@@ -47,8 +47,8 @@ func emitMassStaleness(d *state.Draft, w *state.StaleGroup, t model.EventType) {
 	})
 }
 
-// endMassStaleness deletes the StaleGroup records whose time window has ended. If a record had reached half of its
-// group, it emits group.mass_staleness_ended.
+// endMassStaleness deletes the StaleGroup records whose time window has ended. If a record caused a
+// group.mass_staleness event, it emits group.mass_staleness_ended.
 func endMassStaleness(d *state.Draft) {
 	for w := range state.WhileRoom(d, d.StaleGroups.Expired(d.Now)) {
 		if !w.DelayedUntil.IsZero() {

@@ -224,8 +224,8 @@ func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) 
 	return "", ""
 }
 
-// lastWorkerWait is how long a draining owner keeps a subscription that no healthy worker can serve. It leaves most of
-// the 10 s that Docker and supervisord wait before SIGKILL.
+// lastWorkerWait is how long a draining owner keeps a subscription that no healthy worker can serve. Docker and
+// supervisord send SIGKILL after 10 s, so the owner still has most of that time to stop.
 const lastWorkerWait = 3 * time.Second
 
 // handOver tells a draining owner to stop a subscription. If the other workers that can serve it have no room, the

@@ -44,7 +44,8 @@ func (r *Rules) Place(d *state.Draft) {
 	}
 	// This map remembers the overloaded workers whose subscriptions no other worker can take.
 	immovable := map[string]bool{}
-	// This one remembers the full workers on which no room can or need be made.
+	// This map remembers the full workers that makeRoom can skip: no subscription needs them, or none of theirs can
+	// move.
 	crowded := map[string]bool{}
 	for group := range d.DirtyBalance() {
 		if !r.makeRoom(d, group, crowded) {

@@ -9,7 +9,8 @@ import (
 )
 
 // A new process may take the instance id of one that is still running, as in a reload. If the old process is still
-// connected, its subscriptions wait for it. Its next reply has an empty list, so it stops them.
+// connected, the rules wait for it to stop its subscriptions before they grant them again. The service sends the old
+// process an empty subscription list, which makes it stop them. This table shows the states of the old process.
 //
 //	from       to         when
 //	---------  ---------  ------------------------------------------------------------------
@@ -17,7 +18,7 @@ import (
 //	notified   stopping   the old process sends a heartbeat
 //	any        stopped    the old process has seen its empty list and runs nothing, or has finished
 //
-// If the old process does not answer in time, it counts as crashed.
+// If the old process sends no heartbeat before its Deadline, the rules treat it as crashed.
 
 // answerWithin is how long a replaced process has for its first heartbeat. A connected one needs milliseconds.
 const answerWithin = 3 * time.Second
@@ -32,11 +33,13 @@ func awaitReplaced(d *state.Draft, old, p *state.Peer) {
 	all = append(all, state.Replaced{
 		Incarnation: old.Incarnation, Revision: d.Number, Deadline: d.Now.Add(answerWithin).UTC(),
 	})
-	// Keep the oldest ones. Later processes cannot have got the subscriptions that still wait.
+	// If the list is too long, keep the oldest processes. A subscription that waits for one of them cannot have been
+	// granted to a later one.
 	p.Replaced = all[:min(len(all), maxEarlier)]
 }
 
-// deadlineOf allows for an outage of the service, during which the process could not send heartbeats.
+// deadlineOf returns when a replaced process counts as crashed. After an outage of the service, that is no earlier than
+// QuietUntil, because the process could not deliver heartbeats.
 func deadlineOf(d *state.Draft, r *state.Replaced) time.Time { return later(r.Deadline, d.QuietUntil) }
 
 // NoteReplacedBreak records that the connection of a replaced process broke. It has the disconnect timeout to return.
@@ -49,7 +52,7 @@ func (r *Rules) NoteReplacedBreak(d *state.Draft, who model.PeerKey, incarnation
 	}
 }
 
-// noteReplacedHeartbeat records how far a replaced process is with stopping.
+// noteReplacedHeartbeat records whether a replaced process has stopped its subscriptions, and extends its deadline.
 func (r *Rules) noteReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
 	editReplaced(d, hb.Key(), hb.Incarnation, func(replaced *state.Replaced) {
 		informed := uint64(hb.Follows) >= replaced.Revision

@@ -6,9 +6,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A subscription can lack a worker although the group has room. Its own workers may be full, as when only a new version
-// offers it. Or it may fail on the workers that have room. One of a full worker's subscriptions then moves, and the
-// place is reserved for the one that needs it.
+// A subscription can lack a worker although the group has free capacity. All workers that can serve it may be full, as
+// when only a new version offers it. Or it may keep failing on the workers that have capacity. The rules then move
+// another subscription off a full worker, and reserve the freed slot for this one.
 
 // makeRoom makes one such move, and reports whether it did. crowded remembers the full workers that it has tried.
 func (r *Rules) makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
@@ -39,7 +39,7 @@ func (r *Rules) makeRoom(d *state.Draft, group string, crowded map[string]bool) 
 	return false
 }
 
-// firstSuited returns the first of some subscriptions that a full worker would get if it had room, or nil.
+// firstSuited returns the first subscription in needy that the full worker could take if it had room, or nil.
 func firstSuited(d *state.Draft, needy []*state.Placement, full *state.Peer) *state.Placement {
 	for _, x := range needy {
 		if offers(&d.State, full, x) && untried(x, full) && len(runnersOf(&d.State, x)) == 0 {
@@ -69,7 +69,8 @@ func (r *Rules) needRoom(d *state.Draft, group string) (needy []*state.Placement
 	return needy
 }
 
-// maxWorkersTried limits the moves for a failing subscription. If it fails on more workers, the cause is its own.
+// maxWorkersTried limits how often the rules make room for a failing subscription. If it has failed on more workers
+// than this, the subscription itself is probably the cause.
 const maxWorkersTried = 2
 
 func workersTried(x *state.Placement) int {
@@ -80,7 +81,7 @@ func workersTried(x *state.Placement) int {
 	return len(ids)
 }
 
-// untried reports whether none of a subscription's streak was on a worker.
+// untried reports whether the subscription's current streak has no bad run on the given worker.
 func untried(x *state.Placement, p *state.Peer) bool {
 	return !slices.ContainsFunc(x.StreakRuns(), func(run state.BadRun) bool { return run.ID == p.ID })
 }
@@ -99,7 +100,8 @@ func (r *Rules) displace(d *state.Draft, full *state.Peer) bool {
 	return false
 }
 
-// reserve gives a free subscription to a worker as soon as that has stopped another.
+// reserve makes a worker the next owner of a free subscription, and ends the subscription's backoff. The grant follows
+// once the worker has stopped another subscription and has room.
 func reserve(d *state.Draft, x *state.Placement, to *state.Peer) {
 	o := ownership{Placement: new(*x), d: d}
 	o.endBackoff()

@@ -34,7 +34,7 @@ func (o *ownership) recordRun(endedAt time.Time) state.Run {
 	return run
 }
 
-// closeRun ends the current run, whose owner has stopped or is no longer waited for.
+// closeRun ends the current run, after its owner has stopped or the rules have given up waiting for it.
 func (o *ownership) closeRun() {
 	if !o.Run.End.Bad() {
 		o.recordRun(o.d.Now)
@@ -53,8 +53,8 @@ func (o *ownership) correctCrash(token uint64) {
 // keptRuns limits the history of all subscriptions together.
 const keptRuns = 200_000
 
-// forgetRuns deletes the history's superseded records, and its oldest ones beyond the limit. It acts only in an entry
-// that ends runs, so the history causes no entry of its own.
+// forgetRuns deletes the oldest history records while there are more than keptRuns runs. It also deletes superseded
+// records. It acts only if the ledger entry ends a run, so pruning never causes a write of its own.
 func forgetRuns(d *state.Draft) {
 	if len(d.EndedRuns()) == 0 {
 		return
@@ -72,7 +72,8 @@ func forgetRuns(d *state.Draft) {
 // failureBatch merges the bad runs of one worker into one run.failed event.
 type failureBatch []model.EventData
 
-// maxBatchedWorkers limits a failureBatch, because an event counts towards the entry's size only when it is emitted.
+// maxBatchedWorkers is the most events that a failureBatch holds before it emits them. The ledger entry's size includes
+// only emitted events, so a larger batch could overfill the entry.
 const maxBatchedWorkers = 10
 
 func (b *failureBatch) add(d *state.Draft, ended []state.Run) {

@@ -8,15 +8,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A subscription's streak is its bad runs since it last proved itself. This table shows how the streak changes.
+// A subscription's streak is its bad runs since a run last proved healthy. This table shows how the streak changes.
 //
 //	when                                                        the streak
 //	----------------------------------------------------------  -------------------------------------------
 //	the handler fails, or does not start in time                grows
-//	the owner crashes                                           grows, unless it had died before the grant
+//	the owner crashes                                           grows, unless its last heartbeat was before the grant
 //	a process that seemed to have crashed is back               loses that crash
 //	a heartbeat reports a run that has lasted long enough       ends: see state.Placement.ProvedBy
-//	a heartbeat soon reports a position beyond the bad runs'    ends
+//	early in a run, its position passes that of every bad run   ends
 //	an operator resumes the subscription                        ends, and all bad runs are forgotten
 //
 // Time alone ends no streak, because the owner may be dead.
@@ -43,8 +43,9 @@ func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	return o.LastOfStreak()
 }
 
-// highestPosition returns the highest position of the current run and the bad ones, or nil. A run may fail before its
-// first report, and the next must not prove itself by reaching the message that they all fail on.
+// highestPosition returns the highest stream position that the current run or a bad run has reported, or nil. It
+// includes earlier runs, because a run may fail before its first report. Otherwise the next run could prove healthy
+// just by reaching the message on which every run fails.
 func (o *ownership) highestPosition() (highest *int64) {
 	if n := len(o.BadRuns); n > 0 {
 		highest = o.BadRuns[n-1].Position
@@ -63,8 +64,8 @@ func (o *ownership) lastWork() model.Work {
 	return o.d.LastWork(model.PeerKey{Group: o.Group, InstanceID: o.Owner.ID}, o.Subscription, o.Run.GrantedAt)
 }
 
-// convict makes a bad run count against its version. If the streak has made another version failing, the cause is older
-// than this one, and must not stop the rollout of a fix.
+// convict makes a bad run count against its version, unless the streak has already marked another version as failing.
+// In that case the fault predates this version. Marking this version too could stop the rollout of a fix.
 func (o *ownership) convict(bad *state.BadRun) {
 	bad.Convicts = !o.FailedBefore(bad.Version)
 	if bad.Convicts && o.Fails(bad.Version) {
@@ -80,7 +81,8 @@ func (o *ownership) editBadRuns(change func(*state.BadRun)) {
 	}
 }
 
-// checkProof ends the streak, and clears the owner's version, if the owner's newest heartbeat proves the run.
+// checkProof ends the streak if the owner's newest heartbeat proves the run healthy. The subscription's bad runs then
+// no longer count against the owner's version.
 func (o *ownership) checkProof(owner *state.Peer) {
 	if !o.Unproved() || !o.ProvedBy(owner.LastSeen, o.lastWork()) {
 		return
@@ -128,8 +130,9 @@ func (o *ownership) pardonReturned() {
 	}
 }
 
-// forgetOldRuns forgets the bad runs that no longer count. During a streak it keeps them all, so that a subscription
-// that rests does not take a version on which it crashed for an untried one.
+// forgetOldRuns drops the bad runs that are older than badRunWindow. It keeps them all during a streak, and while the
+// subscription rests after repeated crashes. Otherwise a version on which it crashed would look untried, and the rules
+// would retry it there at once. If even the newest kept run is that old, the runs no longer mark a version as failing.
 func (o *ownership) forgetOldRuns() {
 	if o.Streak > 0 || o.Resting {
 		if last := o.LastOfStreak(); last != nil && !o.waitsUntil(last.At.Add(badRunWindow)) {
@@ -145,7 +148,7 @@ func (o *ownership) forgetOldRuns() {
 	}
 }
 
-// badRunCounts counts the bad runs of one subscription that a worker has a part in.
+// badRunCounts counts one subscription's bad runs on a worker's instance id, and on that worker's version.
 type badRunCounts struct{ onID, onVersion int }
 
 // countBadRuns counts the subscription's bad runs after a time, on a worker's id and on its version.

@@ -52,8 +52,9 @@ type Draft struct {
 	Cause string
 	// Actor is the name of the operator who sent the request that is being applied, or "". Emit copies it into events.
 	Actor string
-	// LastWork returns the newest progress that a peer has reported for a subscription since the given time, also if it
-	// no longer runs it. If this field is nil, no position proves a run.
+	// LastWork returns a peer's newest progress report for a subscription since the given time, even if the peer has
+	// stopped the subscription. If this field is nil, the rules record no positions, and only a run's duration can end
+	// a streak.
 	LastWork func(peer model.PeerKey, sub string, since time.Time) model.Work
 	// Recipients returns the ids of the webhooks that must receive an event. If this field is nil, events go to no
 	// webhook.

@@ -19,7 +19,8 @@ type Fleet struct {
 	MixedSince time.Time `json:"mixed_since,omitzero"`
 	// GatheringSince is when the first worker joined. It is set only while placement waits for more workers to join.
 	GatheringSince time.Time `json:"gathering_since,omitzero"`
-	// GatherUntil is set while gathering, if the store has lost its record of workers that are running.
+	// GatherUntil extends the wait for more workers after the store was emptied or restored, so that running workers
+	// have time to send a heartbeat. It is zero otherwise, and once the wait is over.
 	GatherUntil time.Time `json:"gather_until,omitzero"`
 	// NewestVersion is the version label of the worker that joined last.
 	NewestVersion string `json:"newest,omitempty"`

@@ -59,15 +59,20 @@ type Placement struct {
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
 
-	// BadRuns lists the newest runs that failed or crashed, the newest last. Outside a streak, they stay an hour.
+	// BadRuns lists the most recent runs that failed or crashed, oldest first. While Streak is 0, the rules drop each
+	// one an hour after it ended.
 	BadRuns []BadRun `json:"bad_runs,omitempty"`
-	// Losses repeats the newest crashes for version e4b7771, which knows no other bad runs. PutPlacement sets it.
+	// Losses is a copy of the newest crashes in BadRuns. Version e4b7771 of coordsvc reads this field instead of
+	// BadRuns. PutPlacement sets it.
 	Losses []BadRun `json:"losses,omitempty"`
-	// Streak is how many of the newest BadRuns ended after the subscription last proved itself: see rules/streak.go.
+	// Streak counts the bad runs since the last run that proved healthy. They are the last elements of BadRuns. See
+	// rules/streak.go.
 	Streak int `json:"streak,omitempty"`
-	// FirstFailing is the version that the streak made failing, or nil. Its bad runs then count against no other.
+	// FirstFailing is the version that the current streak has marked as failing, or nil. While it is set, the
+	// subscription's new bad runs count against no other version.
 	FirstFailing *string `json:"first_failing,omitempty"`
-	// Failures counts the failures since the last run that lasted. Each one doubles the wait before the next grant.
+	// Failures counts the handler's consecutive failures. Each one doubles the wait before the next grant. A run that
+	// proves healthy or lasts a minute resets the count.
 	Failures int `json:"failures,omitempty"`
 	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.
 	FailedOn string `json:"failed_on,omitempty"`
@@ -109,7 +114,8 @@ type Pause struct {
 // Name returns the key of the record in its table.
 func (x *Placement) Name() string { return Name(x.Group, x.Subscription) }
 
-// Kind returns the subscription's name without its last digits. All names without digits are of the kind "".
+// Kind returns the subscription's name with its last number replaced by "#": "orders-12" is of the kind "orders-#". If
+// the name has no digits, Kind returns "".
 func (x *Placement) Kind() string {
 	const digits = "0123456789"
 	last := strings.LastIndexAny(x.Subscription, digits)

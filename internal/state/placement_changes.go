@@ -16,7 +16,7 @@ type placementQueues struct {
 	dirtyPlacements, dirtyBalance, dirtyOffers btree.Set[string]
 	// dirtyWorkers names the workers that may have room for more subscriptions now.
 	dirtyWorkers btree.Set[string]
-	// dirtyRuns names the records of the history that may be superseded.
+	// dirtyRuns names the records of ended runs to check for deletion, because newer runs may have replaced those runs.
 	dirtyRuns    btree.Set[string]
 	fleetChanges []FleetChange
 	// The queue of placements serves the groups round-robin. turnOf is the group being served, and turnLeft is how many
@@ -63,7 +63,7 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	}
 }
 
-// markReserved queues the free subscriptions that wait for a worker to have room.
+// markReserved queues the free subscriptions that are reserved for the given worker, because it may have room now.
 func (d *Draft) markReserved(worker string) {
 	for name := range d.Placements.keysUnder(d.Placements.byReservation, Parts(worker)...) {
 		d.dirtyPlacements.Insert(name)

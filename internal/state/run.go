@@ -44,8 +44,8 @@ func (x *Placement) CurrentRun() Run {
 	return run
 }
 
-// EntryRuns holds the runs that ended in one ledger entry. They share a record, so that they take no room from the
-// entry's placements.
+// EntryRuns holds all runs that ended in one ledger entry. An entry can hold only a limited number of records. So the
+// runs share one record, which leaves the others for placements.
 type EntryRuns struct {
 	Runs []Run `json:"runs"`
 }
@@ -70,8 +70,8 @@ func share[T comparable](own *T, other T) {
 	}
 }
 
-// Runs is the history: the table of ended runs, keyed by ledger entry number. If several records have one run, the
-// newest is right.
+// Runs is the history: the table of ended runs, keyed by ledger entry number. A correction writes a run again. If a run
+// appears in several records, the newest record applies.
 type Runs struct {
 	Table[EntryRuns]
 

@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// BadRun is what the rules remember of a run that failed or crashed. They do not depend on the history.
+// BadRun records a run that failed or crashed. The placement stores it, so that the rules' decisions do not depend on
+// the history in Runs.
 type BadRun struct {
 	Process
 	// At is when the rules learned of the run's end.
@@ -19,17 +20,18 @@ type BadRun struct {
 	Failed bool `json:"failed,omitempty"`
 	// Lasted is how long the subscription ran after its start.
 	Lasted time.Duration `json:"lasted_ns,omitempty"`
-	// Accused is how many subscriptions share the blame for the crash. It is 0 if this one is not among them.
+	// Accused is how many of the crashed worker's subscriptions are suspected of causing the crash. It is 0 if this
+	// subscription is not a suspect.
 	Accused int `json:"accused,omitempty"`
 	// Convicts is true while the run counts against its version: see verdict.go.
 	Convicts bool `json:"convicts,omitempty"`
 	// Redeemed is true once a later run has proved itself on the same version.
 	Redeemed bool `json:"redeemed,omitempty"`
-	// Position is the highest that this run or an earlier bad run reported, or nil.
+	// Position is the highest stream position that this run or an earlier bad run reported, or nil if none did.
 	Position *int64 `json:"position,omitempty"`
 }
 
-// newestCrashes returns Placement.Losses.
+// newestCrashes returns the last three crashes in BadRuns, in the form in which Placement.Losses stores them.
 func (x *Placement) newestCrashes() (crashes []BadRun) {
 	const kept = 3
 	for _, run := range x.BadRuns {
@@ -40,7 +42,8 @@ func (x *Placement) newestCrashes() (crashes []BadRun) {
 	return crashes[max(0, len(crashes)-kept):]
 }
 
-// loaded completes a record that version e4b7771 wrote. If it rests, its crashes are its streak.
+// loaded fills in BadRuns from Losses, for a record that version e4b7771 of coordsvc wrote. If the subscription is
+// resting, all those crashes count as its streak.
 func (x *Placement) loaded() {
 	if len(x.BadRuns) > 0 {
 		return
@@ -62,7 +65,8 @@ func (x *Placement) LastOfStreak() *BadRun {
 	return &x.BadRuns[len(x.BadRuns)-1]
 }
 
-// Failing reports whether the subscription counts as missing even while it runs.
+// Failing reports whether the subscription's streak has two or more bad runs. A failing subscription counts as not
+// served, even while it runs.
 func (x *Placement) Failing() bool { return x.Streak >= 2 }
 
 // Crashes counts the crashes in the streak.
@@ -80,14 +84,16 @@ const (
 	LeastProof = 10 * time.Second
 	// A run that lasted longer than longRun was no part of a crash loop.
 	longRun = 5 * time.Minute
-	// Bad runs within one loopWindow are part of the same trouble.
+	// loopWindow limits the bad runs that Proof considers to those that ended within this time of the newest one.
 	loopWindow = 10 * time.Minute
-	// A trial takes one proof for each half of the suspects. Beyond longestTrial, that costs more than the crashes do.
+	// If a suspect's Proof exceeds longestTrial, it gets no trial. In a trial, half of the suspects may wait while the
+	// other half run for that long. A longer wait would cost more downtime than the crashes do.
 	longestTrial = time.Minute
 )
 
-// Proof returns how long a run must last to prove itself: twice as long as the longest bad run of the current trouble.
-// The first of several does not count, because it was healthy until the trouble began. There must be a bad run.
+// Proof returns how long a run must last to prove healthy. That is twice as long as the longest recent bad run, and at
+// least LeastProof. It ignores runs longer than longRun. If there are several recent bad runs, it also ignores the
+// first, which was healthy until the fault began. BadRuns must not be empty.
 func (x *Placement) Proof() time.Duration {
 	last := &x.BadRuns[len(x.BadRuns)-1]
 	first := slices.IndexFunc(x.BadRuns, func(run BadRun) bool { return last.At.Sub(run.At) < loopWindow })
@@ -100,25 +106,29 @@ func (x *Placement) Proof() time.Duration {
 	return proof
 }
 
-// Unproved reports whether the subscription runs, and has yet to end its streak or to clear its owner's version.
+// Unproved reports whether the subscription is serving, but its run has yet to prove healthy. That applies during a
+// streak, and while one of its bad runs counts against the owner's version.
 func (x *Placement) Unproved() bool {
 	return x.Phase == model.PhaseServing && (x.Streak > 0 || x.Convicts(x.Run.Version))
 }
 
-// ProvedBy reports whether a heartbeat that lists an unproved subscription proves its run. work is its report.
+// ProvedBy reports whether a heartbeat proves the current run healthy. The run must have lasted for Proof, or have
+// passed the bad runs' highest position soon after its start. The heartbeat must list the subscription, and work is its
+// progress report. If the subscription is not Unproved, the result is false.
 func (x *Placement) ProvedBy(arrived time.Time, work model.Work) bool {
 	if !x.Unproved() {
 		return false
 	}
 	last := &x.BadRuns[len(x.BadRuns)-1]
 	lasted := arrived.Sub(x.Since)
-	// Some positions count from 0 in each run. Those pass the last one by chance, just before they fail again.
+	// A higher position counts only early in the run, because some handlers count from 0 in each run. Such a handler
+	// may pass its previous position by chance, just before it fails again.
 	early := lasted <= last.Lasted/2 || lasted < LeastProof
 	passed := last.Position != nil && work.HasPosition && work.Position > *last.Position
 	return early && passed || lasted >= x.Proof()
 }
 
-// WholeBlame is the blame for one crash.
+// WholeBlame is the total blame for one crash. The crash's suspects share it equally.
 const WholeBlame = 1_000_000
 
 // Blame returns the subscription's share of the blame for its last crash, until it proves itself.
@@ -129,7 +139,8 @@ func (x *Placement) Blame() int {
 	return 0
 }
 
-// OnTrial reports whether the subscription is accused of a crash that followed soon after its start.
+// OnTrial reports whether the subscription is a suspect in its last crash, and can prove healthy within longestTrial.
+// The rules limit how many such subscriptions share a worker: see rules/failures.go.
 func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longestTrial }
 
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
@@ -193,8 +204,9 @@ func (x *Placement) countBlame(count func(n int, of ...string)) {
 	}
 }
 
-// countSuspect counts the subscription under a process, by the crashes that it has once that process has crashed. The
-// rules handle a crash one subscription at a time, and this count is the same before and after each step.
+// countSuspect adds the subscription to the tally that Suspects reads. The key is a process, and the number of crashes
+// in the streak including a crash of that process. The rules record a crash one subscription at a time. The
+// subscription's count under that key is the same before and after its turn, so the order does not matter.
 func (x *Placement) countSuspect(count func(n int, of ...string)) {
 	crashes := x.Crashes()
 	if crashes == 0 {
@@ -208,8 +220,9 @@ func (x *Placement) countSuspect(count func(n int, of ...string)) {
 	}
 }
 
-// Suspects looks at the subscriptions of a process that has crashed. It returns the most crashes that one of them has
-// in its streak, with this one, and how many have that number. Both are 0 if this is the first crash of each.
+// Suspects finds the likeliest causes of a crash. They are the crashed process's subscriptions with the most crashes in
+// their streaks. It returns that number of crashes, including this one, and the number of such subscriptions. If none
+// of the process's subscriptions has an earlier crash in its streak, both are 0.
 func (t *Placements) Suspects(group string, p Process) (crashes, subscriptions int) {
 	key, found := t.countedKeys(t.suspectCounts).under(group, p.ID, p.Incarnation).first("")
 	if !found {
@@ -264,7 +277,8 @@ func (t *Placements) CrashedProcesses(group string) int {
 	return t.countedKeys(t.crashCounts).under(group).count()
 }
 
-// FailedHandlers counts the different subscriptions that have failed on a worker after the given time, up to most.
+// FailedHandlers counts the distinct subscriptions whose handlers have failed on a worker after the given time. It
+// stops counting at the limit most.
 func (t *Placements) FailedHandlers(group, id string, after time.Time, most int) int {
 	var subs []string
 	for key := range t.span(t.byFailure, group, id).from(keyAfter(timeKey(after))) {

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// A version is failing while a subscription has two bad runs that convict it. The rules clear those when a run on the
-// version proves itself, when an operator resumes the subscription, and after an hour without a bad run.
+// A version is failing while two bad runs of one subscription count against it (BadRun.Convicts). They stop counting
+// when a run of that subscription proves healthy on the version, or an operator resumes the subscription. They also
+// stop counting after an hour without a bad run.
 
 // convictingRuns is how many bad runs of one subscription make a version failing.
 const convictingRuns = 2
@@ -28,7 +29,7 @@ func (x *Placement) Fails(version string) bool {
 	return convicting >= convictingRuns
 }
 
-// FailedBefore reports whether the subscription's streak has made another version failing than the given one.
+// FailedBefore reports whether the subscription's streak has already marked a different version as failing.
 func (x *Placement) FailedBefore(version string) bool {
 	return x.FirstFailing != nil && *x.FirstFailing != version
 }
@@ -61,8 +62,8 @@ func (t *Placements) FailingOn(group, version string, after time.Time) iter.Seq[
 	}
 }
 
-// VersionFailing reports whether a worker's version is failing. For a worker without a version, only the subscriptions
-// count that began to fail after its process started.
+// VersionFailing reports whether a worker's version is failing. If the worker has no version label, it ignores the
+// subscriptions that were already failing when the worker's process started.
 func (t *Placements) VersionFailing(p *Peer) bool {
 	var after time.Time
 	if p.Version() == "" {

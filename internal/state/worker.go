@@ -91,7 +91,7 @@ func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
 	return runners
 }
 
-// full stands in place of an offer's id in the keys of workers without free capacity.
+// full replaces the offer id in the index key of a worker that has no free capacity.
 const full = "full"
 
 // loadKeys generates the index keys that sort a worker by its number of subscriptions. The first is for rebalancing.
@@ -184,7 +184,7 @@ func (s *State) Overloaded(group string) iter.Seq[*Peer] {
 // Replaced is a process that was still connected when a new one took its instance id.
 type Replaced struct {
 	Incarnation string `json:"incarnation"`
-	// Revision is the first revision at which its subscription list was empty.
+	// Revision is the revision at which the replaced process's subscription list became empty.
 	Revision uint64 `json:"revision"`
 	// Deadline is when it counts as crashed, unless it has stopped or sends another heartbeat.
 	Deadline time.Time `json:"deadline"`
