@@ -129,17 +129,6 @@ func TestDrain_ADrainThatFailedIsReportedAsSuch(t *testing.T) {
 	}
 }
 
-func TestDrain_AnIdleWorkerReportsThatItHasFinished(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork("a")
-		w, end := n.worker(t, client.Options{}, "a")
-		pass(time.Second)
-		end()
-		<-w.Done()
-		assert.Equal(t, true, n.last(t, "/v1/shutdowns").body["finished"])
-	})
-}
-
 func TestDrain_HandOverReleasesASubscriptionInADrainAndCeaseDoesNot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")

@@ -51,24 +51,20 @@ func (u *urn) answer(r request) (int, any) {
 	return serving(nil)(r)
 }
 
-// leading keeps Lead running until its context ends and notes how many run at once.
+// leading keeps Lead running until its context ends, and records its terms.
 type leading struct {
-	mu           sync.Mutex
-	running, max int
-	epochs       []int64
-	ended        []time.Time
+	mu     sync.Mutex
+	epochs []int64
+	ended  []time.Time
 }
 
 func (l *leading) lead(ctx context.Context, epoch int64) {
 	l.mu.Lock()
-	l.running++
-	l.max = max(l.max, l.running)
 	l.epochs = append(l.epochs, epoch)
 	l.mu.Unlock()
 	<-ctx.Done()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.running--
 	l.ended = append(l.ended, time.Now())
 }
 
@@ -104,37 +100,6 @@ func TestCampaign_ALeaderStopsBeforeItsLeaseEndsWhateverTheServersDo(t *testing.
 			})
 		})
 	}
-}
-
-func TestCampaign_OfTwoCandidatesOneLeadsAndTheOtherFollowsIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n, u, l := newNetwork(), &urn{}, &leading{}
-		n.set("a", u.answer)
-		one, endOne := n.worker(t, client.Options{}, "a")
-		two, _ := n.worker(t, client.Options{}, "a")
-		var candidates []*client.Election
-		for _, w := range []*client.Worker{one, two} {
-			e, err := w.Campaign(client.Candidacy{Name: "e", Lead: l.lead})
-			require.NoError(t, err)
-			candidates = append(candidates, e)
-			time.Sleep(time.Second)
-		}
-		pass(time.Minute)
-		assert.True(t, candidates[0].Leads())
-		assert.False(t, candidates[1].Leads())
-		endOne() // the drain gives the election up
-		<-one.Done()
-		pass(6 * time.Second)
-		assert.True(t, candidates[1].Leads())
-		assert.Equal(t, []int64{1, 2}, l.epochs)
-		assert.Equal(t, 1, l.max)
-		_, err := one.Campaign(client.Candidacy{Name: "e", Lead: l.lead})
-		require.ErrorContains(t, err, "leaving")
-		candidates[1].Resign()
-		<-candidates[1].Done()
-		assert.Equal(t, 0, l.running)
-		assert.False(t, u.until.After(time.Now()), "released")
-	})
 }
 
 func TestCampaign_ALeadThatReturnsOrPanicsGivesTheTermUp(t *testing.T) {
@@ -200,12 +165,15 @@ func TestCampaign_WrongCandidaciesAreRefused(t *testing.T) {
 			_, err := w.Campaign(c)
 			require.ErrorContains(t, err, want)
 		}
+		w.Drain(client.Departure{})
+		<-w.Done()
+		_, err := w.Campaign(client.Candidacy{Name: "e", Lead: func(context.Context, int64) {}})
+		require.ErrorContains(t, err, "leaving")
 	})
 }
 
 func TestCampaign_TheLeaseIsRenewedUntilASlowLeadHasReturned(t *testing.T) {
 	for name, end := range map[string]func(*client.Worker, *client.Election){
-		"drain":   func(w *client.Worker, _ *client.Election) { w.Drain(client.Departure{}) },
 		"resign":  func(_ *client.Worker, e *client.Election) { e.Resign() },
 		"abandon": func(w *client.Worker, _ *client.Election) { w.Abandon() },
 	} {

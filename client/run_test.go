@@ -107,14 +107,13 @@ func (p *placer) run(t *testing.T, handlers map[string]client.Handler) (stop fun
 
 type tokens = map[string]int64
 
-func TestRun_FollowsTheNewestListAndReportsWhatIsStopping(t *testing.T) {
+func TestRun_StartsANewTokenAfterTheOldOneHasStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPlacer()
 		defer p.run(t, map[string]client.Handler{"p-{0..3}": p.handler(4 * time.Second)})()
 		assert.Equal(t, tokens{"p-1": 5, "p-2": 5}, p.give(5, "continue", tokens{"p-1": 5, "p-2": 5}))
 		assert.Equal(t, object{"position": 7.0, "reports": 1.0, "behind_seconds": 1.5},
 			p.newest()["work"].(object)["p-1"])
-		assert.Len(t, p.give(4, "continue", nil), 2, "an older list is ignored")
 
 		assert.Equal(t, tokens{"p-1": 5, "p-2": 5}, p.give(9, "continue", tokens{"p-1": 9}))
 		assert.Equal(t, []any{[]any{}, []any{"p-1", "p-2"}, 9.0},

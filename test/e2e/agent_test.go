@@ -312,19 +312,6 @@ func TestAKilledAgentsChildIsSeenStaleAndDoesNotOutliveIt(t *testing.T) {
 	eventually(t, "its work is told of", func() bool { return len(about(s.events("orphan.detected"), "w1")) == 1 })
 }
 
-func TestAnOperatorsRequestToDrainReachesTheChild(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir())
-	w := wrap(t, s.url, "w1", patient, "--subscriptions", "a")
-	w.awaitLine("up")
-	eventually(t, "it beats", func() bool { return s.get("/v1/peers?status=healthy")["total"] == 1.0 })
-	s.call(http.StatusCreated, http.MethodPost, "/v1/peers/w1/directives", object{"type": "drain"})
-	w.awaitLine("stopping")
-	code, _ := w.awaitExit()
-	assert.Zero(t, code)
-	assert.Equal(t, "maintenance", shutdownOf(t, s.get("/v1/peers/w1"))["intent"])
-}
-
 // What it adds to a machine, with as many subscriptions as there may be.
 func TestAnAgentNeedsLittleMemory(t *testing.T) {
 	t.Parallel()

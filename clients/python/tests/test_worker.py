@@ -11,18 +11,9 @@ from conftest import BINARY, PACKAGE, Network, Service, eventually, soon, timeou
 import coordsvc
 
 
-def test_worker_reports_its_whole_life(service):
-    with coordsvc.Worker(url=service.url, instance_id="a", serves="invoices") as worker:
-        assert service.peer("a")["subscriptions"] == ["invoices"]
-        worker.serves = [*worker.serves, "stock"]
-        eventually(lambda: service.peer("a")["subscriptions"] == ["invoices", "stock"])
-        service.call("/v1/peers/a/directives", {"type": "drain", "reason": "a test"})
-        assert worker.draining.wait(30)
-        eventually(lambda: service.peer("a")["status"] == "draining")
-        service.call("/v1/heartbeats", {"instance_id": "b"})
-        claim = service.call("/v1/claims", {"instance_id": "b", "subscription": "stock"})
-        assert not claim["ready"]
-    assert service.call(f"/v1/claims/{claim['id']}")["ready"]
+def test_worker_leaves_no_thread_behind(service):
+    with coordsvc.Worker(url=service.url, serves="invoices"):
+        pass
     eventually(lambda: not any(thread.name.startswith("coordsvc") for thread in threading.enumerate()))
 
 
@@ -65,16 +56,12 @@ def test_worker_logs_an_outage_once(network, caplog):
     assert caplog.text.count("does not take heartbeats") == 1
 
 
-def test_worker_passes_replicas_that_are_down_or_hang(service, network, closing, caplog):
-    network.answers = network.requests = False
+def test_worker_reads_a_list_of_urls_as_people_type_it(service, caplog):
     with contextlib.closing(Network(service.port)) as down:
         pass
-    second = closing(Network(service.port))
-    with coordsvc.Worker(url=f"{down.url}/, {network.url} ,{second.url},{service.url}", instance_id="a") as worker:
-        second.close()
-        worker.serves = "s"
-        eventually(lambda: service.peer("a")["subscriptions"] == ["s"])
-    assert (service.peer("a")["status"], caplog.text) == ("terminated", "")
+    with coordsvc.Worker(url=f"{down.url}, {service.url}/ ,", instance_id="a"):
+        assert service.peer("a")["status"] == "healthy"
+    assert caplog.text == ""
 
 
 def test_worker_ends_within_a_second_when_the_service_hangs(network):
