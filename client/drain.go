@@ -175,7 +175,10 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 
 // farewellLimit is how long one server has for a last message. If one hangs, time is left for the next.
 func (w *Worker) farewellLimit() time.Duration {
-	return min(w.opts.RequestTimeout, w.opts.FarewellTimeout/time.Duration(min(len(w.opts.Servers), 2)))
+	if len(w.opts.Servers) == 1 {
+		return min(w.opts.RequestTimeout, w.opts.FarewellTimeout)
+	}
+	return min(w.opts.RequestTimeout, w.opts.FarewellTimeout/2, time.Second/2)
 }
 
 // acknowledgedDeparture is what was acknowledged of a departure.

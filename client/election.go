@@ -174,9 +174,9 @@ func (e *Election) missedTerm(ctx context.Context, began time.Time) (bool, error
 	if !e.c.Once || e.Err() == nil {
 		return false, nil
 	}
-	now, err := e.read(ctx, 0, "")
+	now, err := e.read(ctx)
 	switch {
-	case err != nil && refusalOf(err) == nil:
+	case isOutage(err):
 		return false, err
 	case now == nil: // the election is new
 		return false, nil
@@ -186,13 +186,11 @@ func (e *Election) missedTerm(ctx context.Context, began time.Time) (bool, error
 	return now.EndedAt != nil && now.EndedAt.After(began), nil
 }
 
-// read returns the election. It waits for up to hold while that has the given version.
-func (e *Election) read(ctx context.Context, hold time.Duration, version string) (*rest.Election, error) {
-	return askAndWait[rest.Election](ctx, e.w.replicas, hold,
-		func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error) {
-			return at.GetElection(ctx, e.c.Name,
-				&rest.GetElectionParams{Group: &e.w.opts.Group, Wait: waitFor(hold, waits), Version: &version})
-		})
+// read returns the election.
+func (e *Election) read(ctx context.Context) (*rest.Election, error) {
+	return ask[rest.Election](ctx, e.w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
+		return at.GetElection(ctx, e.c.Name, &rest.GetElectionParams{Group: &e.w.opts.Group})
+	})
 }
 
 // untilRetry returns the wait after an attempt to begin a term has failed.
@@ -207,7 +205,11 @@ func (e *Election) untilRetry(retry *backoff.ExponentialBackOff, err error) time
 func (e *Election) awaitChange(ctx context.Context, version string) {
 	began := time.Now()
 	hold := min(e.c.TTL/3, longestWait)
-	now, err := e.read(ctx, hold, version)
+	now, err := waitAtTwo[rest.Election](ctx, e.w.replicas, hold,
+		func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error) {
+			return at.GetElection(ctx, e.c.Name,
+				&rest.GetElectionParams{Group: &e.w.opts.Group, Wait: waitFor(hold, waits), Version: &version})
+		})
 	if err != nil || now.Version == version { // an early answer must not cause a busy loop
 		wait(ctx, time.Until(began.Add(min(hold, time.Second/2))))
 	}

@@ -141,20 +141,59 @@ func askInTurn[T any](ctx context.Context, r *replicas, limit, hold time.Duratio
 	for i := range int64(len(r.servers)) {
 		at := (first + i) % int64(len(r.servers))
 		answer, err := askOne[T](ctx, r.servers[at], limit+hold, hold > 0, do)
-		if err == nil || refusalOf(err) != nil {
+		if !isOutage(err) {
 			r.current.Store(at)
 			return answer, err
 		}
-		if _, answered := errors.AsType[*RefusedError](err); answered { // the name may lead to another address by now
-			r.http.CloseIdleConnections()
-		}
-		failed = errors.Join(failed, fmt.Errorf("%s: %w", r.routes[at], err))
+		failed = errors.Join(failed, r.outageAt(at, err))
 		if ctx.Err() != nil {
 			break
 		}
 		hold = 0
 	}
 	return nil, failed
+}
+
+// waitAtTwo sends a long poll to two servers, and returns the first answer. So a server that begins to hang delays
+// nothing. The other request ends by itself, because cancelling it would close its connection.
+func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do waitingCall) (*T, error) {
+	type result struct {
+		at     int64
+		answer *T
+		err    error
+	}
+	first := r.current.Load()
+	count := min(int64(len(r.servers)), 2)
+	results := make(chan result, count)
+	for i := range count {
+		go func() {
+			at := (first + i) % int64(len(r.servers))
+			answer, err := askOne[T](ctx, r.servers[at], r.timeout+hold, true, do)
+			results <- result{at, answer, err}
+		}()
+	}
+	var failed error
+	for range count {
+		got := <-results
+		if !isOutage(got.err) {
+			r.current.Store(got.at)
+			return got.answer, got.err
+		}
+		failed = errors.Join(failed, r.outageAt(got.at, got.err))
+	}
+	return nil, failed
+}
+
+// isOutage reports whether a call has failed, other than by the service's own refusal.
+func isOutage(err error) bool { return err != nil && refusalOf(err) == nil }
+
+// outageAt returns the error of a server that gave no usable answer. It closes the idle connections after an error
+// page, because the server's name may lead to another address by now.
+func (r *replicas) outageAt(at int64, err error) error {
+	if _, answered := errors.AsType[*RefusedError](err); answered {
+		r.http.CloseIdleConnections()
+	}
+	return fmt.Errorf("%s: %w", r.routes[at], err)
 }
 
 func askOne[T any](

@@ -17,8 +17,7 @@ func answeredLease(m *message) bool { return isLease(m) && m.status != 0 }
 
 // standby lets the program wait for another leader, through a proxy's pages, and then releases the election.
 func (s *scene) standby(ctx context.Context) error {
-	candidacy := s.program.candidacy
-	rival := s.post(ctx, electionPath(candidacy, "/acquire"), object{"identity": "worker-check", "ttl_seconds": 600})
+	epoch := s.leadAsRival(ctx)
 	if err := s.launch(ctx, startWithin, answeredLease); err != nil {
 		return err
 	}
@@ -41,11 +40,39 @@ func (s *scene) standby(ctx context.Context) error {
 	if w, runs := s.process.runningAt(time.Now()); runs {
 		return fmt.Errorf("it runs %q although another candidate leads", w.name)
 	}
+	return s.yield(ctx, epoch, "Wait with GET /v1/elections/NAME?wait=&version=")
+}
+
+// hangingStandby gives the program three URLs. The one that it prefers begins to hang while it waits for a release.
+func (s *scene) hangingStandby(ctx context.Context) error {
+	epoch := s.leadAsRival(ctx)
+	if err := s.launchWithList(ctx, answeredLease); err != nil {
+		return err
+	}
+	wait, err := s.awaitMessage(ctx, s.first.at, Timeout, func(m *message) bool { return m.kind == watch })
+	if err != nil {
+		return skipError("it does not wait for a change of its election")
+	}
+	if err := s.until(ctx, wait.at.Add(succession/2)); err != nil {
+		return err
+	}
+	s.proxy.hang(s.newest(answeredLease).replica)
+	return s.yield(ctx, epoch, "One of three replicas hung. Wait at two replicas at once")
+}
+
+// leadAsRival acquires the program's election, and returns the epoch.
+func (s *scene) leadAsRival(ctx context.Context) int64 {
+	path := electionPath(s.program.candidacy, "/acquire")
+	return s.post(ctx, path, object{"identity": "worker-check", "ttl_seconds": 600}).Epoch
+}
+
+// yield releases the rival's term. The program must then lead at once.
+func (s *scene) yield(ctx context.Context, epoch int64, advice string) error {
 	released := time.Now()
-	s.post(ctx, electionPath(candidacy, "/release"), object{"identity": "worker-check", "epoch": rival.Epoch})
-	attempt, err := s.awaitMessage(ctx, released, succession+lineLag, isLease)
+	s.post(ctx, electionPath(s.program.candidacy, "/release"), object{"identity": "worker-check", "epoch": epoch})
+	attempt, err := s.awaitMessage(ctx, released, succession+lineLag, answeredLease)
 	if err != nil || attempt.at.Sub(released) > succession {
-		return fmt.Errorf("it did not try to lead within %s of a release. Wait with GET /v1/elections/NAME?wait=&version=", succession)
+		return fmt.Errorf("it did not try to lead within %s of a release. %s", succession, advice)
 	}
 	return s.awaitWork(ctx, &s.program)
 }

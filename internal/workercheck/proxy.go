@@ -24,6 +24,8 @@ const (
 	acquire
 	renew
 	release
+	// watch is a candidate's wait for a change of its election.
+	watch
 	otherCall
 )
 
@@ -72,6 +74,8 @@ func readMessage(r *http.Request) *message {
 		m.held = path.Base(r.URL.Path) == "held"
 	case r.URL.Path == "/v1/shutdowns":
 		m.kind = shutdown
+	case inElection && r.URL.Query().Has("wait"):
+		m.kind = watch
 	case inElection && r.Method == http.MethodPost:
 		verbs := map[string]kind{"acquire": acquire, "renew": renew, "release": release}
 		m.kind = cmp.Or(verbs[path.Base(rest)], otherCall)
@@ -93,7 +97,7 @@ const (
 	foreign
 	foreignSuccess
 	late
-	// hanging hits the new requests of one replica: the next one that the program uses.
+	// hanging hits the requests of one replica: the one given to hang, or else the next one that the program uses.
 	hanging
 	// These hit open requests too. silent withholds the answers, and cut closes the connections.
 	silent
@@ -149,6 +153,14 @@ func (p *proxy) set(f fault) {
 			cancel()
 		}
 	}
+}
+
+// hang makes one replica hang, also for its open requests.
+func (p *proxy) hang(replica int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.fault = hanging
+	p.hung = replica
 }
 
 func (p *proxy) edit(change func()) {
@@ -245,7 +257,7 @@ func (p *proxy) record(ctx context.Context, m *message, resp *http.Response) err
 	answer, err := io.ReadAll(resp.Body)
 	var f fault
 	p.edit(func() {
-		if p.fault == silent {
+		if p.fault == silent || (p.fault == hanging && p.hung == m.replica) {
 			m.suffer(silent)
 		}
 		f = m.fault

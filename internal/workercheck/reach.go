@@ -134,11 +134,19 @@ func (s *scene) hangingReplicaAndStop(ctx context.Context) error {
 	return s.hangingReplica(ctx)
 }
 
+// launchWithList starts the program with the URLs of three replicas.
+func (s *scene) launchWithList(ctx context.Context, is func(*message) bool) error {
+	s.replicas = 3
+	if err := s.launch(ctx, 5*time.Second+3*s.program.startup, is); err != nil {
+		return skipError("it does not start with a comma-separated list of URLs")
+	}
+	return nil
+}
+
 // hangingReplica gives the program three URLs, and makes the one hang that it uses.
 func (s *scene) hangingReplica(ctx context.Context) error {
-	s.replicas = 3
-	if err := s.launch(ctx, 5*time.Second+3*s.program.startup, answered); err != nil {
-		return skipError("it does not start with a comma-separated list of URLs")
+	if err := s.launchWithList(ctx, answered); err != nil {
+		return err
 	}
 	if err := s.awaitWork(ctx, &s.program); err != nil {
 		return err

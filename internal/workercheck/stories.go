@@ -65,6 +65,7 @@ func stories() []story {
 		{"last worker", false, defaultTimeout, []need{placed}, (*scene).lastWorker},
 		{"same id", false, Timeout, []need{placed, holds}, (*scene).sameID},
 		{"standby", false, Timeout, []need{elects}, (*scene).standby},
+		{"hanging standby", false, Timeout, []need{elects}, (*scene).hangingStandby},
 		{"lost win", false, Timeout, []need{elects, brief}, (*scene).lostWin},
 		{"lost lease", false, Timeout, []need{elects, brief, prints}, (*scene).lostLease},
 		{"slow leader", false, Timeout, []need{elects, brief, prints}, (*scene).slowLeader},

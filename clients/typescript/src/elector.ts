@@ -53,12 +53,15 @@ export class Elector {
   async run(lead: Handler, { signal }: { signal?: AbortSignal } = {}): Promise<void> {
     if (this.#running) throw new TypeError("this Elector is running; create another one");
     this.#running = true;
+    const ended = new AbortController(); // an open long poll would keep the process alive
+    const standing = AbortSignal.any(signal ? [signal, ended.signal] : [ended.signal]);
     try {
       let done = false;
-      while (!done) done = await this.#lead(lead, await this.#win(signal), signal);
+      while (!done) done = await this.#lead(lead, await this.#win(standing), signal);
     } catch (error) {
       if (!(signal?.aborted && (error === signal.reason || isStop(error)))) throw error;
     } finally {
+      ended.abort();
       await this.#call("release", { epoch: 0 }).catch(() => {}); // any term of this identity; else the lease runs out
       this.#running = false;
     }
@@ -78,16 +81,16 @@ export class Elector {
     return sent + this.#ttl * 0.95;
   }
 
-  async #win(signal: AbortSignal | undefined): Promise<number> {
+  async #win(signal: AbortSignal): Promise<number> {
     for (let away = false; ;) {
       try {
-        signal?.throwIfAborted();
+        signal.throwIfAborted();
         const sent = clock();
         const attempt = await this.#call("acquire", { ttl_seconds: this.#ttl, starting: true });
         if (away) this.#service.logger.warn("coordsvc answers again");
         away = false;
         this.#answered = true;
-        signal?.throwIfAborted();
+        signal.throwIfAborted();
         if (attempt.is_leader) {
           this.#deadline = this.#leaseFrom(sent);
           if (this.isLeader) return attempt.epoch;
@@ -104,12 +107,12 @@ export class Elector {
     }
   }
 
-  async #awaitChange(version: string, signal: AbortSignal | undefined): Promise<void> {
+  async #awaitChange(version: string, signal: AbortSignal): Promise<void> {
     const hold = Math.min(this.#ttl / 3, LONGEST_WAIT);
     const held = `&wait=${hold.toFixed(3)}s&version=${encodeURIComponent(version)}`;
     try {
       const earliest = clock() + Math.min(hold, 0.5); // an early answer must not cause a busy loop
-      const now = await this.#service.call<Attempt>(this.#path(), undefined, { hold, held, signal });
+      const now = await this.#service.waitAtTwo<Attempt>(this.#path() + held, hold, signal);
       if (now.version === version && clock() < earliest)
         await sleep((earliest - clock()) * 1000, undefined, { signal });
     } catch (error) {

@@ -32,6 +32,8 @@ interface Call {
   signal?: AbortSignal;
 }
 
+type Timed = Call & { hold: number; timeout: number };
+
 export const clock = (): number => performance.now() / 1000;
 
 /**
@@ -86,21 +88,42 @@ export class Service {
     const failures = [];
     for (const replica of this.#replicas) {
       try {
-        const [status, answer] = await this.#request(replica + path + held, body, { hold, timeout, signal });
-        if (isResult(status, answer)) {
-          this.#replicas = [replica, ...this.#replicas.filter((other) => other !== replica)];
-          return answer as T;
-        }
-        failures.push(`${replica}: ${outage(status, answer)}`);
+        return await this.#ask<T>(replica, path + held, body, { hold, timeout, signal });
       } catch (error) {
-        if (error instanceof Refused) throw error;
-        signal?.throwIfAborted();
-        const { message, code } = error as NodeJS.ErrnoException;
-        failures.push(`${replica}: ${message || code}`);
+        if (!(error instanceof Unreachable)) throw error;
+        failures.push(error.message);
       }
       [hold, held] = [0, ""];
     }
     throw new Unreachable(failures.join("; "));
+  }
+
+  /**
+   * GETs a long poll from two replicas, and resolves to the first answer. So one that begins to hang delays nothing.
+   * The other request stays open until it is answered or `signal` is aborted, so that its connection can be reused.
+   */
+  waitAtTwo<T>(path: string, hold: number, signal: AbortSignal): Promise<T> {
+    const asked = this.#replicas.slice(0, 2);
+    const failures: string[] = [];
+    return new Promise((resolve, reject) => {
+      for (const replica of asked) {
+        this.#ask<T>(replica, path, undefined, { hold, timeout: TIMEOUT, signal }).then(resolve, (error: Error) => {
+          failures.push(error.message);
+          if (!(error instanceof Unreachable)) reject(error);
+          else if (failures.length === asked.length) reject(new Unreachable(failures.join("; ")));
+        });
+      }
+    });
+  }
+
+  async #ask<T>(replica: string, path: string, body: object | undefined, call: Timed): Promise<T> {
+    const [status, answer] = await this.#request(replica + path, body, call).catch((error: NodeJS.ErrnoException) => {
+      call.signal?.throwIfAborted();
+      throw new Unreachable(`${replica}: ${error.message || error.code}`);
+    });
+    if (!isResult(status, answer)) throw new Unreachable(`${replica}: ${outage(status, answer)}`);
+    this.#replicas = [replica, ...this.#replicas.filter((other) => other !== replica)];
+    return answer as T;
   }
 
   /** How long one replica has for a last message. If one hangs, time must be left for the next. */
@@ -123,11 +146,7 @@ export class Service {
     return headers;
   }
 
-  async #request(
-    url: string,
-    body: object | undefined,
-    call: Call & { hold: number; timeout: number },
-  ): Promise<[number, Answer]> {
+  async #request(url: string, body: object | undefined, call: Timed): Promise<[number, Answer]> {
     const options = { method: body ? "POST" : "GET", headers: this.#headers(), ca: this.#ca, signal: call.signal };
     const request = (url.startsWith("https:") ? https : http).request(url, options);
     const timer = setTimeout(

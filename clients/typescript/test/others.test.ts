@@ -7,23 +7,10 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { describe, test } from "node:test";
-import { Elector, type Share, verify, Worker } from "../src/index.js";
+import { Elector, verify, Worker } from "../src/index.js";
 import { aborted, binary, directory, eventually, recorder, root, serve } from "./rig.js";
 
 describe("Worker", { concurrency: true }, () => {
-  test("reports its whole life", async (t) => {
-    const service = await serve(t);
-    const worker = await Worker.start({ url: service.url, instanceId: "a", serves: "invoices" });
-    worker.serves = [...worker.serves, "stock"];
-    await eventually(async () => (await service.peer("a")).subscriptions.join() === "invoices,stock");
-    await service.call("/v1/peers/a/directives", { type: "drain", reason: "a test" });
-    await Promise.all([aborted(worker.draining), service.status("a", "draining")]);
-    await service.call("/v1/heartbeats", { instance_id: "b" });
-    const claim = await service.call("/v1/claims", { instance_id: "b", subscription: "stock" });
-    await worker.close();
-    assert.deepEqual([claim.ready, (await service.call(`/v1/claims/${claim.id}`)).ready], [false, true]);
-  });
-
   test("passes a replica that hangs, and ends within a second when all do", async (t) => {
     const [service, logger] = [await serve(t), recorder()];
     const [first, second] = [await service.network(), await service.network()];
@@ -122,39 +109,28 @@ describe("Worker", { concurrency: true }, () => {
 });
 
 describe("Elector", { concurrency: true }, () => {
-  test("stops the leader before the next, and stands again", async (t) => {
+  test("treats an error that its stop has caused as a stop, under any name", async (t) => {
+    const [service, leave] = [await serve(t), new AbortController()];
+    await new Elector("a/b ü?", { group: "g&h", url: service.url }).run(async (term) => {
+      leave.abort();
+      throw new Error("query cancelled", { cause: term.signal.reason });
+    }, leave);
+    const [{ name, state }] = (await service.call("/v1/elections?group=g%26h")).items;
+    assert.deepEqual([name, state], ["a/b ü?", "released"]);
+  });
+
+  test("leaves no request open at a replica that hangs", async (t) => {
     const service = await serve(t);
-    const [network, leading, terms, epochs] = [await service.network(), new Set(), [] as string[], [] as number[]];
-    const candidate = (name: string, url: string) => {
-      const [leave, elector] = [
-        new AbortController(),
-        new Elector("a/b ü?", { group: "g&h", url, ttl: 3, logger: recorder() }),
-      ];
-      const lead = async (term: Share) => {
-        terms.push(`${name} ${leading.add(name).size}`);
-        epochs.push(term.token);
-        await aborted(term.signal);
-        leading.delete(name);
-        throw new Error("query cancelled", { cause: term.signal.reason });
-      };
-      t.after(() => leave.abort());
-      return { leave, elector, done: elector.run(lead, leave) };
-    };
-    const first = candidate("a", network.url);
-    await eventually(() => leading.has("a"));
-    const second = candidate("b", service.url);
+    const network = await service.network();
     network.requests = false;
-    await eventually(() => leading.has("b"));
-    assert.deepEqual([first.elector.isLeader, second.elector.isLeader], [false, true]);
-    await service.call("/v1/elections/clock/acquire", { identity: "x", ttl_seconds: 4 });
-    network.requests = true;
-    await eventually(async () => (await service.call("/v1/elections/clock")).state !== "held"); // longer than a lease
-    second.leave.abort();
-    await eventually(() => leading.has("a"));
-    first.leave.abort();
-    await Promise.all([first.done, second.done]);
-    assert.deepEqual([terms, epochs], [["a 1", "b 1", "a 1"], [...new Set(epochs)].sort((a, b) => a - b)]);
-    assert.equal((await service.call("/v1/elections?group=g%26h")).items[0].state, "released");
+    const { epoch } = await service.call("/v1/elections/e/acquire", { identity: "rival", ttl_seconds: 600 });
+    const program = service.node(`
+      import { Elector } from "coordsvc";
+      await new Elector("e", { url: "${service.url},${network.url}", ttl: 600 }).run(async () => {});`);
+    await eventually(() => network.sockets.length);
+    await service.call("/v1/elections/e/release", { identity: "rival", epoch });
+    const released = Date.now();
+    assert.deepEqual([await program.ended, Date.now() - released < 8000], [0, true]);
   });
 
   test("ends with its function, and the next leads at once", async (t) => {

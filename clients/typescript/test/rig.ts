@@ -66,7 +66,8 @@ export async function serve(t: TestContext, ...flags: string[]) {
 /** A TCP proxy. `requests` and `answers` say which directions pass; the rest vanishes. */
 async function network(t: TestContext, port: number) {
   const sockets: net.Socket[] = [];
-  const state = { url: "", requests: true, answers: true, drop: () => sockets.splice(0).forEach((s) => s.destroy()) };
+  const drop = () => sockets.splice(0).forEach((s) => s.destroy());
+  const state = { url: "", requests: true, answers: true, sockets, drop };
   const server = net.createServer((client) => {
     const service = net.connect(port, "127.0.0.1");
     sockets.push(client, service);

@@ -216,7 +216,7 @@ class Elector:
         held = f"&wait={hold:.3f}s&version={quote(self._version)}"
         began = clock()
         try:
-            if self._service.call(self._path + self._query, hold=hold, held=held).get("version") == self._version:
+            if self._service.wait_at_two(self._path + self._query + held, hold).get("version") == self._version:
                 time.sleep(max(0.0, began + min(hold, 0.5) - clock()))  # an early answer must not cause a busy loop
         except Refused as refused:
             if refused.status != 404:

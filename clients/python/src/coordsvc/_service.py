@@ -10,11 +10,14 @@ import ssl
 import threading
 import weakref
 from collections.abc import Sequence
+from concurrent.futures import as_completed
+from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
 from ._errors import Refused, Unreachable
+from ._threads import in_thread
 
 Json = dict[str, Any]
 
@@ -131,25 +134,42 @@ class Service:
         self, path: str, body: Json | None = None, *, hold: float = 0.0, held: str = "", timeout: float = TIMEOUT
     ) -> Json:
         """POST a body, or GET. Only the first replica is asked to wait: for `hold` seconds, by the query `held`."""
-        if self.forked:
-            raise RuntimeError("this process was forked; create its own Worker or Elector")
-        method, data = ("GET", None) if body is None else ("POST", json.dumps(body).encode())
         failures = []
         for replica in self._replicas:
             try:
-                status, text = replica.request(method, path + held, data, self._headers(), hold, timeout)
-            except (OSError, ValueError, http.client.HTTPException) as error:
-                failures.append(f"{replica.url}: {str(error) or type(error).__name__}")
-            else:
-                answer = _object(text)
-                # A proxy's page may have any status. Every answer that this package needs has one of these keys.
-                if status < 300 and ("outcome" in answer or "epoch" in answer):
-                    self._prefer(replica)
-                    return answer
-                failures.append(f"{replica.url}: {_outage(status, answer)}")
-                replica.close_idle()  # the name may lead to another address by now
+                return self._ask(replica, path + held, body, hold, timeout)
+            except Unreachable as outage:
+                failures.append(str(outage))
             hold, held = 0.0, ""
         raise Unreachable("; ".join(failures))
+
+    def wait_at_two(self, path: str, hold: float) -> Json:
+        """GET a long poll from two replicas, and return the first answer. So one that begins to hang delays nothing."""
+        polls = [in_thread("watch", partial(self._ask, each, path, None, hold, TIMEOUT)) for each in self._replicas[:2]]
+        failures = []
+        for poll in as_completed(polls):
+            try:
+                return poll.result()
+            except Unreachable as outage:
+                failures.append(str(outage))
+        raise Unreachable("; ".join(failures))
+
+    def _ask(self, replica: _Replica, path: str, body: Json | None, hold: float, timeout: float) -> Json:
+        if self.forked:
+            raise RuntimeError("this process was forked; create its own Worker or Elector")
+        method, data = ("GET", None) if body is None else ("POST", json.dumps(body).encode())
+        try:
+            status, text = replica.request(method, path, data, self._headers(), hold, timeout)
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            raise Unreachable(f"{replica.url}: {str(error) or type(error).__name__}") from None
+        answer = _object(text)
+        # A proxy's page may have any status. Every answer that this package needs has one of these keys.
+        if status < 300 and ("outcome" in answer or "epoch" in answer):
+            self._prefer(replica)
+            return answer
+        outage = _outage(status, answer)
+        replica.close_idle()  # the name may lead to another address by now
+        raise Unreachable(f"{replica.url}: {outage}")
 
     @property
     def farewell_timeout(self) -> float:
