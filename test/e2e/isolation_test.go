@@ -112,12 +112,13 @@ func TestNoWorkMovesWhenOneReplicaOfThreeLosesTheStore(t *testing.T) {
 func TestAnAgentOverTLSReplacesConnectionsThatHaveGoneSilent(t *testing.T) {
 	t.Parallel()
 	const timeout = 12 * time.Second
-	cert, key := certificate(t)
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", timeout.String(), "--tls-cert-file", cert, "--tls-key-file", key)
+	cert := engine.NewCertificate(t)
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", timeout.String(),
+		"--tls-cert-file", cert.File, "--tls-key-file", cert.KeyFile)
 	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
 	s.secure(cert)
-	wrap(t, "https://"+proxy.Addr(), "held", shard, "--tls-ca-file", cert, "--each", "s").awaitLine("s  s")
-	wrap(t, "https://"+proxy.Addr(), "plain", "exec sleep 600", "--tls-ca-file", cert)
+	wrap(t, "https://"+proxy.Addr(), "held", shard, "--tls-ca-file", cert.File, "--each", "s").awaitLine("s  s")
+	wrap(t, "https://"+proxy.Addr(), "plain", "exec sleep 600", "--tls-ca-file", cert.File)
 	awaitJoin(s, "plain")
 	proxy.Silence()
 	silenced := time.Now()

@@ -15,6 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
+
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
@@ -48,11 +50,11 @@ func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
 // An empty COORDSVC_AMQP_URL is what a pod gets from a Secret without RabbitMQ.
 func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 	t.Parallel()
-	cert, key := certificate(t)
+	cert := engine.NewCertificate(t)
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	token := newToken(t, file, "admin")
 	s, err := tryServeIn(t, []string{"COORDSVC_AMQP_URL="}, t.TempDir(),
-		"--auth-file", file, "--tls-cert-file", cert, "--tls-key-file", key)
+		"--auth-file", file, "--tls-cert-file", cert.File, "--tls-key-file", cert.KeyFile)
 	require.NoError(t, err)
 	s.secure(cert)
 	for _, args := range []string{
@@ -60,7 +62,7 @@ func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 		"healthcheck --server " + s.url,
 	} {
 		cmd := command(t.Context(), strings.Fields(args)...)
-		cmd.Env = append(cmd.Env, "COORDSVC_SERVER="+s.url, "COORDSVC_TOKEN="+token, "COORDSVC_TLS_CA_FILE="+cert)
+		cmd.Env = append(cmd.Env, "COORDSVC_SERVER="+s.url, "COORDSVC_TOKEN="+token, "COORDSVC_TLS_CA_FILE="+cert.File)
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, "%s", out)
 	}
@@ -71,7 +73,7 @@ func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 		assert.Equal(t, true, part["ready"], part)
 	}
 	assert.Equal(t, []string{"store", "bus", "elector", "tokens", "certificate"}, parts)
-	assert.Regexp(t, `(?m)^coordsvc_replicas 0$`, curl(t, "--cacert", cert, "--oauth2-bearer", token, s.url+"/metrics"))
+	assert.Regexp(t, `(?m)^coordsvc_replicas 0$`, curl(t, "--cacert", cert.File, "--oauth2-bearer", token, s.url+"/metrics"))
 }
 
 func curl(t *testing.T, args ...string) string {

@@ -3,7 +3,9 @@
 package e2e
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -14,10 +16,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -54,8 +59,8 @@ func TestNginxConfigurationOfTheManual(t *testing.T) {
 	token := newToken(t, file, "admin")
 	flags := strings.Replace(quoted(t, "docs/nginx.md", `coordsvc serve (.*)`)[0], "tokens.yaml", file, 1)
 	s := serve(t, t.TempDir(), strings.Fields(flags)...)
-	cert, _ := certificate(t)
-	origin := behindNginx(t, strings.Split(s.url, "/")[2], cert)
+	cert := engine.NewCertificate(t)
+	origin := behindNginx(t, strings.Split(s.url, "/")[2], cert.File)
 	s.url = origin + "/coordination"
 	s.secure(cert)
 	s = s.with(token)
@@ -69,7 +74,7 @@ func TestNginxConfigurationOfTheManual(t *testing.T) {
 		object{"heartbeats": slices.Repeat([]object{large}, 100)})
 
 	browse := func(args ...string) string {
-		return curl(t, append(args, "-iL", "--cacert", cert, "--cookie", "", "-H", "Accept: text/html")...)
+		return curl(t, append(args, "-iL", "--cacert", cert.File, "--cookie", "", "-H", "Accept: text/html")...)
 	}
 	assert.Contains(t, browse(s.url), `action="/coordination/login`)
 	page := browse(s.url+"/login", "-H", "Origin: "+origin, "-d", "token="+token)
@@ -80,4 +85,44 @@ func TestNginxConfigurationOfTheManual(t *testing.T) {
 	for _, asset := range assets {
 		browse(origin + asset[1])
 	}
+}
+
+// Without the manual's limits, nginx has room for fewer than 400 such workers.
+func TestNginxConfigurationOfTheManualHoldsItsWorkers(t *testing.T) {
+	t.Parallel()
+	const timeout = 15 * time.Second
+	workers := times(400, 5000)
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	token := newToken(t, file, "worker")
+	admin := newToken(t, file, "admin")
+	s := serve(t, t.TempDir(), "--base-path", "/coordination", "--auth-file", file,
+		"--heartbeat-timeout", timeout.String())
+	cert := engine.NewCertificate(t)
+	front := behindNginx(t, strings.Split(s.url, "/")[2], cert.File) + "/coordination"
+	idle := func(ctx context.Context, _ *client.Share) error {
+		<-ctx.Done()
+		return nil
+	}
+	var all []*client.Worker
+	for i := range workers {
+		w, err := client.Start(context.WithoutCancel(t.Context()), client.Options{
+			Servers: []string{front}, CAFile: cert.File, Token: token, InstanceID: fmt.Sprint("w", i),
+			Handlers: map[string]client.Handler{"s": idle},
+		})
+		require.NoError(t, err)
+		t.Cleanup(func() {
+			w.Abandon()
+			<-w.Done()
+		})
+		all = append(all, w)
+		if i%100 == 99 { // thousands of TLS handshakes at once would time out on two cores
+			eventually(t, "it joins", func() bool { return !w.Snapshot().AnsweredAt.IsZero() })
+		}
+	}
+	outlasted := time.Now().Add(timeout)
+	waits := func(w *client.Worker) bool { return w.Snapshot().AnsweredAt.Before(outlasted) }
+	eventually(t, "all get answers for longer than a timeout", func() bool { return !slices.ContainsFunc(all, waits) })
+	ask := func(path string) string { return curl(t, "--cacert", cert.File, "--oauth2-bearer", admin, front+path) }
+	assert.Contains(t, ask("/v1/events?type=peer.stale&limit=1"), `"total":0`)
+	assert.Contains(t, ask("/v1/peers?status=healthy&limit=1"), fmt.Sprintf(`"total":%d`, workers))
 }

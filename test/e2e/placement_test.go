@@ -8,11 +8,7 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
-	"net"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -34,26 +30,11 @@ const shard = `echo "{subscription} {index} $COORDSVC_SUBSCRIPTION"; exec sleep 
 // behindHAProxy runs the shipped configuration with replicas as its backends.
 func behindHAProxy(t *testing.T, replicas ...*service) (url string) {
 	t.Helper()
-	haproxy := program.Need(t, "haproxy")
-	shipped, err := os.ReadFile("../../deploy/haproxy.cfg")
-	require.NoError(t, err)
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	socket, err := listener.(*net.TCPListener).File()
-	require.NoError(t, err)
-	rules, _, _ := strings.Cut(string(shipped), " init-addr") // the rest is for Docker's names
-	lines := []string{strings.Replace(rules, "bind :8080", "bind fd@3", 1)}
-	for i, s := range replicas {
-		lines = append(lines, "\tserver "+identity(i)+" "+strings.TrimPrefix(s.url, "http://"))
+	var urls []string
+	for _, s := range replicas {
+		urls = append(urls, s.url)
 	}
-	config := strings.Join(lines, "\n") + "\n"
-	file := filepath.Join(t.TempDir(), "haproxy.cfg")
-	require.NoError(t, os.WriteFile(file, []byte(config), 0o600))
-	cmd := exec.CommandContext(t.Context(), haproxy, "-n", "100", "-db", "-f", file)
-	cmd.ExtraFiles = []*os.File{socket}
-	require.NoError(t, cmd.Start())
-	t.Cleanup(func() { _, _, _ = cmd.Wait(), socket.Close(), listener.Close() })
-	return "http://" + listener.Addr().String()
+	return engine.StartHAProxy(t, nil, urls...)
 }
 
 // The heartbeat timeout is longer than the test waits, so only the broken connection can show the crash.

@@ -6,7 +6,6 @@ import (
 	"context"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -19,7 +18,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/test/engine"
-	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // restorable is a service with a way to back its store up, as the manual has it. backUp returns the restore.
@@ -47,16 +45,9 @@ func onEmbedded(t *testing.T, args ...string) *restorable {
 
 func onPostgres(t *testing.T, args ...string) *restorable {
 	t.Helper()
-	db, dump := engine.StartPostgres(t, 1), filepath.Join(t.TempDir(), "dump")
-	url := db.URL(db.Addr(1))
-	run := func(name string, args ...string) {
-		out, err := exec.CommandContext(t.Context(), program.Need(t, name), args...).CombinedOutput()
-		require.NoError(t, err, "%s", out)
-	}
-	return &restorable{startCluster(t, url, 1, args...).replicas[0], func() func() {
-		run("pg_dump", "-Fc", "--schema", "coordsvc", "-f", dump, url)
-		return func() { run("pg_restore", "--clean", "--single-transaction", "-d", url, dump) }
-	}}
+	db := engine.StartPostgres(t, 1)
+	s := startCluster(t, db.URL(db.Addr(1)), 1, args...).replicas[0]
+	return &restorable{s, func() func() { return db.BackUp(t) }}
 }
 
 // nextToken waits for an agent's program to start, and returns the token that it prints.

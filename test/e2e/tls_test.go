@@ -3,13 +3,7 @@
 package e2e
 
 import (
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"net/http"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -18,33 +12,13 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/client/rest"
+
+	"github.com/coordsvc/coordsvc/test/engine"
 )
 
-// certificate writes one for 127.0.0.1, which vouches for itself, with its key.
-func certificate(t *testing.T) (cert, key string) {
-	t.Helper()
-	s := httptest.NewTLSServer(http.NotFoundHandler())
-	defer s.Close()
-	dir := t.TempDir()
-	cert, key = filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
-	der, err := x509.MarshalPKCS8PrivateKey(s.TLS.Certificates[0].PrivateKey)
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(cert,
-		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}), 0o600))
-	require.NoError(t, os.WriteFile(key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600))
-	return cert, key
-}
-
 // secure has the test call a service over TLS.
-func (s *service) secure(ca string) {
-	s.t.Helper()
-	text, err := os.ReadFile(ca)
-	require.NoError(s.t, err)
-	roots := x509.NewCertPool()
-	require.True(s.t, roots.AppendCertsFromPEM(text))
-	s.client.Transport = &http.Transport{
-		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, ForceAttemptHTTP2: true,
-	}
+func (s *service) secure(cert *engine.Certificate) {
+	s.client.Transport = cert.Transport()
 	s.url = strings.Replace(s.url, "http://", "https://", 1)
 }
 
@@ -52,9 +26,9 @@ func (s *service) secure(ca string) {
 // agent advertises.
 func TestOverTLSWorkersReplicasAndCommandsReachTheService(t *testing.T) {
 	t.Parallel()
-	cert, key := certificate(t)
-	c := newCluster(t, consulOf(t).Addr(1), "--listen", "0.0.0.0:0", "--insecure-no-auth", "--tls-cert-file", cert,
-		"--tls-key-file", key)
+	cert := engine.NewCertificate(t)
+	c := newCluster(t, consulOf(t).Addr(1), "--listen", "0.0.0.0:0", "--insecure-no-auth", "--tls-cert-file", cert.File,
+		"--tls-key-file", cert.KeyFile)
 	for i := range 2 {
 		c.replicas = append(c.replicas, c.start(i))
 		c.replicas[i].url = strings.Replace(c.replicas[i].url, "[::]", "127.0.0.1", 1)
@@ -62,7 +36,7 @@ func TestOverTLSWorkersReplicasAndCommandsReachTheService(t *testing.T) {
 	}
 	standby := c.replicas[1-c.leader()]
 	events := standby.openStream("/v1/events")
-	w, _ := goWorker(t, "in-go", client.Options{CAFile: cert}, standby)
+	w, _ := goWorker(t, "in-go", client.Options{CAFile: cert.File}, standby)
 	eventually(t, "the worker is heard", func() bool { return w.Snapshot().Status == rest.PeerStatusHealthy })
 	events.awaitEvent(t, "peer.joined")
 
@@ -73,12 +47,12 @@ func TestOverTLSWorkersReplicasAndCommandsReachTheService(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, "%s", out)
 	}
-	run(nil, "heartbeat", "--server", standby.url, "--tls-ca-file", cert, "--instance-id", "by-hand")
-	run([]string{"COORDSVC_TLS_CA_FILE=" + cert}, "agent", "--server", standby.url, "--instance-id", "wrapped", "--",
-		"sleep", "1")
+	run(nil, "heartbeat", "--server", standby.url, "--tls-ca-file", cert.File, "--instance-id", "by-hand")
+	run([]string{"COORDSVC_TLS_CA_FILE=" + cert.File},
+		"agent", "--server", standby.url, "--instance-id", "wrapped", "--", "sleep", "1")
 	run([]string{
 		"COORDSVC_LISTEN=0.0.0.0:" + standby.url[strings.LastIndex(standby.url, ":")+1:],
-		"COORDSVC_TLS_CERT_FILE=" + cert,
+		"COORDSVC_TLS_CERT_FILE=" + cert.File,
 	}, "healthcheck", "--ready")
 	for _, s := range c.replicas {
 		assert.Len(t, items(t, s.get("/v1/peers")), 3)

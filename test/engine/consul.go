@@ -1,9 +1,15 @@
 package engine
 
 import (
+	"bytes"
+	"io"
+	"net/http"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/hashicorp/consul/api"
+	"github.com/stretchr/testify/require"
 )
 
 // Consul is a cluster of Consul servers, each of which is an agent for its clients as well. Nodes are counted from 1.
@@ -44,3 +50,18 @@ func (c *Consul) Leader() int {
 // Wait returns when every node that was not killed answers a consistent read: a leader holds a
 // majority. It fails after a minute.
 func (c *Consul) Wait() { c.wait() }
+
+// BackUp saves a snapshot. The returned function restores it in place.
+func (c *Consul) BackUp(tb testing.TB) (restore func()) {
+	tb.Helper()
+	client, err := api.NewClient(&api.Config{
+		Address: c.Addr(1), Token: c.Token(), Transport: &http.Transport{DisableKeepAlives: true},
+	})
+	require.NoError(tb, err)
+	saved, _, err := client.Snapshot().Save(nil)
+	require.NoError(tb, err)
+	defer saved.Close()
+	snapshot, err := io.ReadAll(saved)
+	require.NoError(tb, err)
+	return func() { require.NoError(tb, client.Snapshot().Restore(nil, bytes.NewReader(snapshot))) }
+}

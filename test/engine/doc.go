@@ -1,6 +1,6 @@
-// Package engine gives a test a Consul or a RabbitMQ of its own: real servers on loopback, one node or three, which
-// can be killed and started again, and a TCP proxy that breaks the way to them. Tests import it; the service
-// does not.
+// Package engine gives a test a PostgreSQL, a Consul or a RabbitMQ of its own: real servers on loopback, one node or
+// three, which can be killed and started again. It also has a TCP proxy that breaks the way to them, and the shipped
+// HAProxy. Tests import it; the service does not.
 //
 // The servers are those of scripts/services, called with a SERVICES_DIR of their own, so that neither two tests nor two
 // packages that run side by side disturb each other. They are gone when the test ends, with all they wrote. A test
@@ -14,6 +14,5 @@
 // test's own goroutine; a shared engine, which belongs to no test, panics. When a test fails,
 // the end of its engines' logs is in its output.
 //
-// It does not build or install by itself, does not talk to the servers in their protocols, and does not limit how long
-// a test uses them.
+// It does not build or install by itself, and does not limit how long a test uses a server.
 package engine

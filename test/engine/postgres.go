@@ -3,10 +3,13 @@ package engine
 import (
 	"context"
 	"net/url"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
 )
@@ -77,3 +80,15 @@ func (p *Postgres) Start(n int) { p.node("start", n) }
 
 // Promote asks the standby n to become a primary.
 func (p *Postgres) Promote(n int) { p.node("promote", n) }
+
+// BackUp dumps coordsvc's schema as the manual describes. The returned function restores it under running replicas.
+func (p *Postgres) BackUp(tb testing.TB) (restore func()) {
+	tb.Helper()
+	dump := filepath.Join(tb.TempDir(), "dump")
+	run := func(name string, args ...string) {
+		out, err := exec.CommandContext(tb.Context(), program.Need(tb, name), args...).CombinedOutput()
+		require.NoError(tb, err, "%s", out)
+	}
+	run("pg_dump", "-Fc", "--schema", "coordsvc", "-f", dump, p.URL(p.Addr(1)))
+	return func() { run("pg_restore", "--clean", "--single-transaction", "-d", p.URL(p.Addr(1)), dump) }
+}

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
-	"strconv"
 	"sync"
 	"syscall"
 	"testing"
@@ -20,9 +18,11 @@ type Proxy struct {
 	pairs        sync.WaitGroup
 
 	mu sync.Mutex
-	// changed is signalled when cut or a pair's end changes.
+	// changed is signalled when a fault ends, or a connection does.
 	changed   *sync.Cond
 	cut       bool
+	deaf      bool
+	delay     time.Duration
 	listener  net.Listener
 	accepting chan struct{}
 	open      map[*pair]bool
@@ -31,7 +31,7 @@ type Proxy struct {
 // NewProxy listens on a loopback port of its own until the test ends, when it resets what is still open.
 func NewProxy(tb testing.TB, target string) *Proxy {
 	tb.Helper()
-	p := &Proxy{target: target, open: map[*pair]bool{}}
+	p := &Proxy{target: target, addr: ReserveAddr(tb), open: map[*pair]bool{}}
 	p.changed = sync.NewCond(&p.mu)
 	p.mu.Lock()
 	err := p.listen()
@@ -55,6 +55,20 @@ func (p *Proxy) Cut() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cut = true
+}
+
+// LoseAnswers lets the client's data pass, and holds back all that the target sends.
+func (p *Proxy) LoseAnswers() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.deaf = true
+}
+
+// Delay holds all data back for a time, in each direction.
+func (p *Proxy) Delay(d time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.delay = d
 }
 
 // Silence turns the open connections into black holes for good, as the loss of a NAT entry does. New ones pass.
@@ -101,11 +115,13 @@ func stopListening(listener net.Listener) {
 	_ = listener.Close() // it is closed either way
 }
 
-// Restore lets everything pass again. After Cut, what was held arrives late, as it would by retransmission.
+// Restore lets everything pass again. What was held arrives late, as it would by retransmission.
 func (p *Proxy) Restore() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cut = false
+	p.deaf = false
+	p.delay = 0
 	p.changed.Broadcast()
 	if p.listener != nil {
 		return
@@ -115,30 +131,15 @@ func (p *Proxy) Restore() {
 	}
 }
 
-// Ports of proxies lie between those of scripts/services and those that the system gives to outgoing connections, so
-// that a port that is refused is still free when it is wanted back.
-const firstPort, portCount = 30000, 2700
-
 func (p *Proxy) listen() error {
-	var config net.ListenConfig
-	for range 200 {
-		addr := p.addr
-		if addr == "" {
-			addr = net.JoinHostPort("127.0.0.1", strconv.Itoa(firstPort+rand.IntN(portCount))) //nolint:gosec // a port is no secret
-		}
-		listener, err := config.Listen(context.Background(), "tcp", addr)
-		if err == nil {
-			p.addr = addr
-			p.listener = listener
-			p.accepting = make(chan struct{})
-			go p.accept(listener, p.accepting)
-			return nil
-		}
-		if p.addr != "" || !errors.Is(err, syscall.EADDRINUSE) {
-			return fmt.Errorf("the proxy to %s cannot listen: %w", p.target, err)
-		}
+	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", p.addr)
+	if err != nil {
+		return fmt.Errorf("the proxy to %s cannot listen: %w", p.target, err)
 	}
-	return fmt.Errorf("the proxy to %s found no free port", p.target)
+	p.listener = listener
+	p.accepting = make(chan struct{})
+	go p.accept(listener, p.accepting)
+	return nil
 }
 
 func (p *Proxy) accept(listener net.Listener, done chan<- struct{}) {
@@ -167,11 +168,15 @@ func (p *Proxy) resetAll() {
 	p.changed.Broadcast()
 }
 
-// passes waits while the way is cut; false means that the connection was reset meanwhile.
-func (p *Proxy) passes(ends *pair) bool {
+// passes waits while data cannot pass to the client, or to the target. It returns false if the connection was reset.
+func (p *Proxy) passes(ends *pair, toClient bool) bool {
+	p.mu.Lock()
+	delay := p.delay
+	p.mu.Unlock()
+	<-time.After(delay)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for (p.cut || ends.silent) && p.open[ends] {
+	for (p.cut || ends.silent || (p.deaf && toClient)) && p.open[ends] {
 		p.changed.Wait()
 	}
 	return p.open[ends]
@@ -191,7 +196,7 @@ func (p *Proxy) serve(ends *pair) {
 
 // connect dials the target once the way is not cut.
 func (p *Proxy) connect(ends *pair) bool {
-	if !p.passes(ends) {
+	if !p.passes(ends, false) {
 		return false
 	}
 	dialer := net.Dialer{Timeout: 5 * time.Second}
@@ -220,7 +225,7 @@ func (p *Proxy) forward(ends *pair, from, to net.Conn) (orderly bool) {
 	buffer := make([]byte, 32<<10)
 	for {
 		n, err := from.Read(buffer)
-		if !p.passes(ends) {
+		if !p.passes(ends, to == ends.client) {
 			return false
 		}
 		if n > 0 {

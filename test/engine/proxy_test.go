@@ -215,3 +215,39 @@ func TestRefuseRefusesWhileAChildProcessIsStarting(t *testing.T) {
 		}
 	}
 }
+
+func TestLoseAnswersPassesRequestsAndHoldsAnswersUntilRestore(t *testing.T) {
+	t.Parallel()
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer listener.Close() //nolint:errcheck // the test is over
+	proxy := engine.NewProxy(t, listener.Addr().String())
+	proxy.LoseAnswers()
+	client := dial(t, proxy.Addr())
+	say(t, client, "request")
+	server, err := listener.Accept()
+	require.NoError(t, err)
+	defer server.Close() //nolint:errcheck // the test is over
+	got, err := hear(server, soon)
+	require.NoError(t, err)
+	assert.Equal(t, "request", got)
+
+	say(t, server, "answer")
+	_, err = hear(client, silence)
+	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+	proxy.Restore()
+	got, err = hear(client, soon)
+	require.NoError(t, err)
+	assert.Equal(t, "answer", got)
+}
+
+func TestDelayHoldsBothDirectionsBack(t *testing.T) {
+	t.Parallel()
+	proxy := engine.NewProxy(t, echo(t))
+	conn := dial(t, proxy.Addr())
+	requireEcho(t, conn, "connected")
+	proxy.Delay(silence)
+	began := time.Now()
+	requireEcho(t, conn, "late")
+	assert.GreaterOrEqual(t, time.Since(began), 2*silence)
+}
