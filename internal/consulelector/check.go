@@ -19,6 +19,8 @@ import (
 const (
 	// checkInterval and checkTimeout say how soon a killed and a frozen replica is noticed.
 	checkInterval, checkTimeout = time.Second, 3 * time.Second
+	// agentTimeout is how long the agent may take to answer during a check. It is below checkTimeout.
+	agentTimeout = 2 * time.Second
 	// deregisterAfter is the least that Consul allows.
 	deregisterAfter = time.Minute
 	// probeFresh: a check that Consul called this recently works, from Consul to this replica.
@@ -65,10 +67,7 @@ func checkPath(id string) string { return "/livez/" + id }
 // run serves Consul's calls and keeps the check registered until ctx ends.
 func (c *check) run(ctx context.Context) {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+checkPath(c.id), func(w http.ResponseWriter, _ *http.Request) {
-		c.probed.Store(int64(elector.Elapsed()))
-		_, _ = w.Write([]byte("ok\n"))
-	})
+	mux.HandleFunc("GET "+checkPath(c.id), c.answer)
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: checkTimeout, IdleTimeout: time.Minute}
 	served := make(chan struct{})
 	go func() {
@@ -79,6 +78,27 @@ func (c *check) run(ctx context.Context) {
 	c.deregister(ctx)
 	_ = server.Close()
 	<-served
+}
+
+// answer serves the agent's call. The check fails if the leader cannot renew its session, because it cannot reach the
+// agent that is calling. Otherwise its session would block the other replicas until the TTL ends. If only the agent's
+// answers were lost, the renewals would even keep that session alive.
+func (c *check) answer(w http.ResponseWriter, r *http.Request) {
+	c.probed.Store(int64(elector.Elapsed()))
+	if c.lock.renewalFailed.Load() && !c.agentAnswers(r.Context()) {
+		http.Error(w, "this replica cannot reach Consul's agent", http.StatusServiceUnavailable)
+		return
+	}
+	_, _ = w.Write([]byte("ok\n"))
+}
+
+// agentAnswers asks for the agent's local state. So an outage of Consul's servers does not fail the check.
+func (c *check) agentAnswers(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
+	defer cancel()
+	_, _, err := c.lock.options.Client.Agent().Service(c.id, (&api.QueryOptions{}).WithContext(ctx))
+	_, refused := errors.AsType[api.StatusError](err)
+	return err == nil || refused
 }
 
 // keepRegistered registers the check, and again when Consul has stopped calling because its agent forgot it.

@@ -29,6 +29,8 @@ type lock struct {
 	options Options
 	// check is nil unless Run answers one.
 	check atomic.Pointer[check]
+	// renewalFailed is true from a failed renewal until the next successful read.
+	renewalFailed atomic.Bool
 }
 
 // Read implements elector.Lock.
@@ -41,6 +43,7 @@ func (l *lock) Read(ctx context.Context, index uint64, wait time.Duration) (elec
 	if err != nil {
 		return elector.Sight{}, l.explain(ctx, err)
 	}
+	l.renewalFailed.Store(false)
 	s := elector.Sight{Index: meta.LastIndex}
 	if s.Index < index {
 		s.Index = 0 // Consul was restored: wait from the beginning
@@ -126,6 +129,7 @@ func (l *lock) acquire(ctx context.Context, session string, h elector.Holder) (b
 func (l *lock) Renew(ctx context.Context, session string) error {
 	entry, _, err := l.options.Client.Session().Renew(session, (&api.WriteOptions{}).WithContext(ctx))
 	if err != nil {
+		l.renewalFailed.Store(true)
 		return l.explain(ctx, err)
 	}
 	seen, err := l.Read(ctx, 0, 0)

@@ -307,3 +307,24 @@ func TestTheDocumentedPolicySuffices(t *testing.T) {
 		})
 	}
 }
+
+// Consul's check still reaches the leader. If only the answers are lost, its renewals reach Consul too.
+func TestALeaderThatCannotReachConsulIsReplacedBeforeItsSessionEnds(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(*engine.Proxy){
+		"refused": (*engine.Proxy).Refuse, "answers lost": (*engine.Proxy).LoseAnswers,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			path := engine.NewProxy(t, consulOf(t).Addr(1))
+			c := startCluster(t, path.Addr(), 1, "--consul-session-ttl", "1h")
+			c.store = consulOf(t).Addr(1)
+			standby := c.start(1)
+			epoch := c.acts(standby, 0)
+			began := time.Now()
+			fault(path)
+			c.acts(standby, epoch)
+			promptly(t, "until the next leader acts", time.Since(began), 6*time.Second)
+		})
+	}
+}
