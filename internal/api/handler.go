@@ -207,11 +207,7 @@ func isAPI(path string) bool {
 	if path == "/v1" || strings.HasPrefix(path, "/v1/") || path == "/docs" || strings.HasPrefix(path, "/docs/") {
 		return true
 	}
-	switch path {
-	case "/livez", "/healthz", "/readyz", "/metrics", "/openapi.yaml":
-		return true
-	}
-	return false
+	return isProbe(path) || path == "/openapi.yaml"
 }
 
 // withoutBase cuts the base path, from the escaped path too.

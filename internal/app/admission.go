@@ -8,8 +8,6 @@ import (
 	"math"
 	"net"
 	"net/http"
-	"path"
-	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -26,6 +24,8 @@ const (
 	maxSurplus    = 16
 	// idleAfter is how long a connection may wait for a request before a new one can replace it.
 	idleAfter = time.Second
+	// surplusBodyWait is how long a surplus connection may take to send its request's body.
+	surplusBodyWait = 100 * time.Millisecond
 )
 
 // connectionLimit reads the limit each time, because prlimit can change it. A standby needs a second connection for
@@ -46,6 +46,8 @@ func connectionLimit(forwards bool) int {
 // admission applies the limit to one server.
 type admission struct {
 	limit func() int
+	// exempt reports whether a surplus connection may ask for a path. Such requests need no further connection.
+	exempt func(path string) bool
 	// refused is called when a caller, which may be a worker, could not get in.
 	refused func()
 
@@ -65,12 +67,12 @@ type waitingConn struct {
 type surplusKey struct{}
 
 // admit makes a server apply the limit, and returns the listener that it must use.
-func admit(server *http.Server, listener net.Listener, limit func() int, refused func()) net.Listener {
-	a := &admission{limit: limit, refused: refused, open: map[net.Conn]*list.Element{}}
+func admit(server *http.Server, listener net.Listener, a *admission) net.Listener {
+	a.open = map[net.Conn]*list.Element{}
 	server.ConnContext = a.accepted
 	server.ConnState = a.changed
 	server.Handler = a.refuseSurplus(server.Handler)
-	return &watchedListener{listener, refused}
+	return &watchedListener{listener, a.outOfFiles}
 }
 
 // accepted makes room for a new connection, or marks it as surplus.
@@ -78,9 +80,7 @@ func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
 	limit := a.limit()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for len(a.open) >= limit && a.waiting.Len() > 0 && time.Since(a.oldest().since) >= idleAfter {
-		a.close(a.oldest().Conn)
-	}
+	a.closeIdle(limit)
 	surplus := len(a.open) >= limit
 	a.open[c] = a.waiting.PushBack(waitingConn{c, time.Now()})
 	if len(a.open) > limit+maxSurplus {
@@ -88,6 +88,22 @@ func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
 		a.refused()
 	}
 	return context.WithValue(ctx, surplusKey{}, surplus)
+}
+
+// outOfFiles handles a connection that could not be accepted, as after the limit was lowered.
+func (a *admission) outOfFiles() {
+	a.refused()
+	limit := a.limit()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.closeIdle(limit)
+}
+
+// closeIdle closes idle connections, the oldest first, until there is room for a new one.
+func (a *admission) closeIdle(limit int) {
+	for len(a.open) >= limit && a.waiting.Len() > 0 && time.Since(a.oldest().since) >= idleAfter {
+		a.close(a.oldest().Conn)
+	}
 }
 
 func (a *admission) oldest() waitingConn {
@@ -125,14 +141,17 @@ func (a *admission) changed(c net.Conn, state http.ConnState) {
 }
 
 func (a *admission) refuseSurplus(next http.Handler) http.Handler {
-	probes := []string{"livez", "healthz", "readyz", "metrics"}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if surplus, _ := r.Context().Value(surplusKey{}).(bool); !surplus {
 			next.ServeHTTP(w, r)
 			return
 		}
 		w.Header().Set("Connection", "close")
-		if slices.Contains(probes, path.Base(r.URL.Path)) {
+		// net/http reads the rest of a body after the answer. A slow one must not keep the probes' place.
+		if r.ContentLength != 0 {
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(surplusBodyWait))
+		}
+		if a.exempt(r.URL.Path) {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -147,14 +166,14 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 type watchedListener struct {
 	net.Listener
 
-	refused func()
+	outOfFiles func()
 }
 
 // Accept implements net.Listener.
 func (l *watchedListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
-		l.refused()
+		l.outOfFiles()
 	}
 	return c, err
 }

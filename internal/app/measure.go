@@ -36,12 +36,6 @@ func (p *parts) observe(method, route string, status int, elapsed time.Duration)
 	p.metrics.RequestTook(route, method, status, elapsed)
 }
 
-// connectionRefused hears of every caller that the limit of open files has kept out.
-func (p *parts) connectionRefused() {
-	p.metrics.Dropped(dropConnection, 1)
-	p.coordinator.CallerRefused()
-}
-
 // state is what the gauges show. It also counts what streams and bus have dropped since the last scrape.
 func (p *parts) state() telemetry.State {
 	s := telemetry.State{Summary: p.coordinator.Reader().Summary(), LongPolls: p.api.Polls()}

@@ -84,6 +84,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 		Elector: p.elector, Coordinator: p.coordinator, Contract: p.contract, BasePath: o.BasePath,
 		Clustered: p.clustered(), ReadOnly: o.ReadOnly, Wait: o.LeaderWait, DialTLS: p.dialTLS, URL: p.replicaURL,
 		Logger: log.With("component", "standby"), Tracer: p.tracing.Tracer(), Forwarded: p.metrics.Forwarded,
+		Refused: func() { p.metrics.Dropped(dropConnection, 1) },
 		Self: cluster.Status{
 			Identity: o.Identity, Run: rand.Text(), Version: o.Build.Version, StartedAt: time.Now().UTC(),
 			URL: cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/"),

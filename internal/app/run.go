@@ -51,8 +51,11 @@ func Run(ctx context.Context, o Options) error {
 	}
 	handler := behindProxies(atRootToo(p.replica, o.BasePath), o.TrustedProxies)
 	r := &running{parts: p, server: NewServer(handler, log), failed: make(chan error, 1)}
-	limit := func() int { return connectionLimit(!p.replica.Active() && p.clustered()) }
-	r.listener = admit(r.server, listener, limit, p.connectionRefused)
+	r.listener = admit(r.server, listener, &admission{
+		limit:   func() int { return connectionLimit(!p.replica.Active() && p.clustered()) },
+		exempt:  func(path string) bool { return p.contract.Local(strings.TrimPrefix(path, o.BasePath)) },
+		refused: func() { p.replica.NoteRefusal("open files") },
+	})
 	r.answer(ctx)
 	fault := r.start(ctx)
 	if fault == nil && ctx.Err() == nil {

@@ -40,6 +40,9 @@ type forwarder struct {
 	// failures counts requests since the last log line. Without a leader, every request fails.
 	failures    atomic.Int64
 	logFailures rate.Sometimes
+	// refused is true if this replica has refused a caller at a limit, and no leader knows that yet.
+	refused     atomic.Bool
+	logRefusals rate.Sometimes
 
 	stopping context.Context //nolint:containedctx // the replica's lifetime
 	// Stop ends readiness, streams and long polls. Other requests go on.
@@ -58,6 +61,7 @@ func newForwarder(o Options) *forwarder {
 	s := &forwarder{opts: o, maxWaiting: 10_000}
 	s.pauses.began = time.Now()
 	s.logFailures.Interval = 10 * time.Second
+	s.logRefusals.Interval = 10 * time.Second
 	// Status reports use the pool too, so that they find silent connections before a caller does.
 	mayReuse := func(r *http.Request) bool { return r.URL.Path == statusPath || s.repeatable(r) }
 	pool := &connections{dialTLS: o.DialTLS, repeatable: mayReuse, idle: make(chan *connection, maxIdle)}

@@ -173,6 +173,7 @@ func TestAwait_SoManyWaitAndNoMore(t *testing.T) {
 		status, answer, took := r.ask(http.MethodGet, "/v1/peers", "")
 		assert.Equal(t, http.StatusServiceUnavailable, status)
 		assert.Contains(t, answer, "too many requests wait")
+		assert.True(t, r.refused.Load(), "the next leader must learn of it")
 		assert.Zero(t, took)
 		waiting.Wait()
 	})

@@ -23,6 +23,8 @@ type Status struct {
 	Parts     []model.PartHealth `json:"parts"`
 	// ReplicaURL is where the other replicas reach it; URL is for people.
 	ReplicaURL string `json:"replica_url,omitempty"`
+	// Refused is true if it has refused a caller at one of its limits since its last accepted status.
+	Refused bool `json:"refused,omitempty"`
 	// SentAt is by its own clock.
 	SentAt time.Time `json:"said_at"`
 }

@@ -39,6 +39,8 @@ type Options struct {
 	Tracer trace.Tracer
 	// Forwarded counts a forwarded request.
 	Forwarded func(answered bool)
+	// Refused counts a caller that a limit of this replica has kept out.
+	Refused func()
 	// DialTLS connects to replicas with https:// URLs.
 	DialTLS func(ctx context.Context, network, address string) (net.Conn, error)
 }

@@ -51,6 +51,7 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 		case errors.Is(err, errNoLeader):
 			return nil, reason
 		case err != nil:
+			s.noteOwnLimit(err)
 			return nil, err
 		case s.pauses.since(arrived):
 			return nil, errPaused
@@ -68,6 +69,7 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 			r = withoutWaiting(r)
 			continue
 		case notConnected(err):
+			s.noteOwnLimit(err)
 		default:
 			reason = errLost
 			if r.Context().Err() != nil || !s.repeatable(r) {

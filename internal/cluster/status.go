@@ -24,6 +24,12 @@ func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err
 	status.ReplicaURL = r.ownURL(ctx)
 	status.Parts = r.opts.Coordinator.Health()
 	status.SentAt = time.Now()
+	status.Refused = r.refused.Swap(false)
+	defer func() {
+		if status.Refused && !accepted {
+			r.refused.Store(true)
+		}
+	}()
 	text, err := json.Marshal(status)
 	if err != nil {
 		return false, err
@@ -68,6 +74,9 @@ func (r *Replica) serveStatus(w http.ResponseWriter, in *http.Request) {
 	if err := json.NewDecoder(http.MaxBytesReader(w, in.Body, maxKept)).Decode(&status); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
+	}
+	if status.Refused && status.Run != r.self.Run {
+		r.noteStandbyRefusal(status.Identity)
 	}
 	_ = json.NewEncoder(w).Encode(r.receive(status)) // the sender repeats it anyway
 }

@@ -66,6 +66,6 @@ func (c *Coordinator) stepDownOnFailingWrites(ctx context.Context) {
 	}
 }
 
-// CallerRefused records that this replica refused a connection, because it reached the limit of open files. The caller
-// may have been a worker sending a heartbeat, so the monitor restarts all heartbeat timeouts.
+// CallerRefused records that a replica has refused a caller at one of its own limits. The caller may have been a worker
+// sending a heartbeat, so the monitor restarts all heartbeat timeouts.
 func (c *Coordinator) CallerRefused() { c.monitor.NoteRefusal() }

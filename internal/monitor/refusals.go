@@ -5,19 +5,16 @@ import (
 	"time"
 )
 
-// refusals tracks the callers that this replica could not let in. Only Tick uses the times.
+// refusals tracks the callers that a replica could not let in. Only Tick uses excusedAt.
 type refusals struct {
-	pending             atomic.Bool
-	excusedAt, loggedAt time.Time
+	pending   atomic.Bool
+	excusedAt time.Time
 }
 
-const (
-	// excuseEvery limits how often refusals restart the timeouts, because that takes time in a large fleet.
-	excuseEvery = 300 * time.Millisecond
-	logEvery    = 10 * time.Second
-)
+// excuseEvery limits how often refusals restart the timeouts, because that takes time in a large fleet.
+const excuseEvery = 300 * time.Millisecond
 
-// NoteRefusal records that this replica could not let a caller in.
+// NoteRefusal records that a replica could not let a caller in.
 func (m *Monitor) NoteRefusal() { m.refusals.pending.Store(true) }
 
 // excuseRefused restarts all heartbeat timeouts after a refusal, because the service cannot know whose it was.
@@ -30,8 +27,4 @@ func (m *Monitor) excuseRefused(now time.Time) {
 	m.Presence.RestartAll()
 	m.disconnects.Reset()
 	m.beginGrace()
-	if now.Sub(r.loggedAt) >= logEvery {
-		r.loggedAt = now
-		m.opts.Logger.Warn("limit of open files reached; refusing connections, and pausing stale detection")
-	}
 }

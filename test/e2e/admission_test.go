@@ -15,11 +15,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// crowded returns a service that may open 128 files, and whose client connects anew for each request.
-func crowded(t *testing.T) *service {
-	t.Helper()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "4s")
-	require.NoError(t, unix.Prlimit(s.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 128, Max: 128}, nil))
+// crowd lets a replica open only 128 files, and makes its client connect anew for each request.
+func (s *service) crowd() *service {
+	s.t.Helper()
+	require.NoError(s.t, unix.Prlimit(s.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 128, Max: 128}, nil))
 	s.client = &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
 	return s
 }
@@ -50,7 +49,7 @@ func heartbeatStatus(s *service) int {
 
 func TestIdleConnectionsKeepNoWorkerOut(t *testing.T) {
 	t.Parallel()
-	s := crowded(t)
+	s := serve(t, t.TempDir()).crowd()
 	occupy(t, s, 200, "")
 	began := time.Now()
 	eventually(t, "a heartbeat is answered", func() bool { return heartbeatStatus(s) == http.StatusOK })
@@ -59,7 +58,23 @@ func TestIdleConnectionsKeepNoWorkerOut(t *testing.T) {
 
 func TestAWorkerThatCannotGetInDoesNotTurnStale(t *testing.T) {
 	t.Parallel()
-	s := crowded(t)
+	t.Run("to a single replica", func(t *testing.T) {
+		t.Parallel()
+		s := serve(t, t.TempDir(), "--heartbeat-timeout", "4s")
+		keepOut(t, s.crowd())
+	})
+	t.Run("to a standby", func(t *testing.T) {
+		t.Parallel()
+		c := startCluster(t, postgresURL(t), 2, "--heartbeat-timeout", "4s")
+		leader := c.leader()
+		keepOut(t, c.replicas[1-leader].crowd())
+		assert.Contains(t, c.replicas[leader].logged(), "a standby is refusing callers")
+	})
+}
+
+// keepOut fills a replica with streams for longer than the heartbeat timeout.
+func keepOut(t *testing.T, s *service) {
+	t.Helper()
 	require.Equal(t, http.StatusOK, heartbeatStatus(s))
 	stream := "GET /v1/events HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: text/event-stream\r\n\r\n"
 	var releases []func()
@@ -74,7 +89,7 @@ func TestAWorkerThatCannotGetInDoesNotTurnStale(t *testing.T) {
 	assert.Equal(t, http.StatusServiceUnavailable, heartbeatStatus(s))
 	assert.Contains(t, curl(t, s.url+"/readyz"), "ready")
 	assert.Regexp(t, `coordsvc_dropped_total\{reason="connection_limit"\} [1-9]`, curl(t, s.url+"/metrics"))
-	assert.Contains(t, s.logged(), "limit of open files reached")
+	assert.Contains(t, s.logged(), "limit reached; refusing callers")
 
 	for _, release := range releases {
 		release()
@@ -82,4 +97,30 @@ func TestAWorkerThatCannotGetInDoesNotTurnStale(t *testing.T) {
 	eventually(t, "it gets in again", func() bool { return heartbeatStatus(s) == http.StatusOK })
 	assert.Empty(t, s.events("peer.stale"))
 	eventually(t, "a crash is noticed again", func() bool { return s.status("a") == "stale" })
+}
+
+func TestProbesAnswerAfterTheLimitWasLoweredBelowTheOpenConnections(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	occupy(t, s, 200, "GET /livez HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
+	s.get("/v1/peers")                          // the service has accepted them all
+	s.crowd().client.Timeout = 20 * time.Second // idle connections end by themselves only after two minutes
+	s.get("/livez")
+}
+
+func TestProbesAnswerWhileBodiesStall(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir()).crowd()
+	const stalled = "POST /v1/heartbeats HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n" +
+		"Content-Length: 100\r\n\r\n{"
+	eventually(t, "they fill the service", func() bool {
+		occupy(t, s, 20, stalled)
+		return heartbeatStatus(s) != http.StatusOK
+	})
+	occupy(t, s, 40, stalled)
+	answers := func() bool {
+		status, _, _ := s.try(http.MethodGet, "/livez", nil)
+		return status == http.StatusOK
+	}
+	assert.Eventually(t, answers, 20*time.Second, 100*time.Millisecond, "the bodies time out only after 30 s")
 }
