@@ -15,7 +15,7 @@ SUITE    := $(BIN)/suite $(BIN)/gotestsum
 RELEASED := $(patsubst testdata/%,$(BIN)/%/coordsvc,$(wildcard testdata/released/*))
 
 PYTHON_PROGRAMS := $(addprefix ../../,deploy/examples/python test/e2e/compat/testdata test/e2e/testdata \
-  test/e2e/clients/testdata/stories)
+  test/e2e/clients/testdata/stories test/e2e/faults/testdata)
 
 # Without paths in them, the packages of all checkouts share Go's build cache. Without the tables that only a debugger
 # reads, they compile faster.
@@ -172,6 +172,11 @@ chaos: test-deps ## End to end in full, one test after the other: twenty stops, 
 	COORDSVC_FULL=1 $(GO) test -timeout 60m -count=1 -v -parallel 1 -tags e2e ./test/e2e
 	COORDSVC_FULL=1 $(GO) test -count=1 -run LossOfAQueuesNode -tags integration,chaos ./internal/amqpbus
 
+.PHONY: faults
+faults: test-deps ## All clients against three replicas under random faults, from 20 seeds, and planted defects; FAULTS_START=N FAULTS_SEEDS=1 for one again
+	COORDSVC_FULL=1 FAULTS_SEEDS=$${FAULTS_SEEDS:-20} FAULTS_SECONDS=$${FAULTS_SECONDS:-120} \
+	  $(GO) test -tags e2e,faults -count=1 -v -parallel 7 -timeout 0 ./test/e2e/faults
+
 .PHONY: agent-cycles
 agent-cycles: ## The agent in full: 1,000 starts and stops without a lost signal, a minute of its memory
 	COORDSVC_FULL=1 $(GO) test -timeout 20m -count=1 -v -run 'NoSignalIsLost|AgentNeedsLittleMemory' -tags e2e ./test/e2e
@@ -194,7 +199,7 @@ bench-parts: ## Benchmark the coordinator, the store and the API separately
 lint: lint-go lint-contract lint-python lint-shell ## golangci-lint, the OpenAPI document, ruff and mypy, shell scripts
 
 lint-go: $(BIN)/golangci-lint
-	$(BIN)/golangci-lint run --build-tags chaos,e2e,integration,lint,load,mistakes,reference ./...
+	$(BIN)/golangci-lint run --build-tags chaos,e2e,faults,integration,lint,load,mistakes,reference ./...
 	cd $(TOOLS) && $(CURDIR)/$(BIN)/golangci-lint run ./...
 
 lint-contract: $(BIN)/openapilint

@@ -57,10 +57,10 @@ func TestAcquireElection_AHolderThatReceivesNoAnswersLosesItsTerm(t *testing.T) 
 			return won
 		}
 		require.True(t, wins("a", true))
-		time.Sleep(14 * time.Second)
+		time.Sleep(5*time.Second - 1)
 		require.True(t, wins("a", true), "the first answer may have been lost")
 		require.True(t, wins("a", true))
-		time.Sleep(14 * time.Second)
+		time.Sleep(time.Nanosecond)
 		require.True(t, wins("a", true), "it may have stopped during an outage")
 		for range 14 {
 			time.Sleep(time.Second)

@@ -42,12 +42,12 @@ func (r *Rules) Acquire(
 }
 
 // MayStart reports whether an acquire with starting=true may proceed. A candidate sends that flag while it believes
-// that it does not lead. If the store has had it as the leader for a whole TTL, it has missed the responses or had to
-// stop. MayStart then allows one such request in the term, and sets Restarted. It rejects later ones, so that the lease
-// expires. Otherwise a candidate that receives no responses would renew the lease forever, and block the election.
+// that it does not lead. If the store has had it as the leader for a third of the TTL, it has missed the responses or
+// had to stop. MayStart then allows one such request in the term, and sets Restarted. It rejects later ones, so that
+// the lease expires. Otherwise a candidate that receives no responses would renew the lease forever.
 func MayStart(d *state.Draft, k model.ElectionKey, identity string) bool {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
-	if !e.Active() || e.Identity != identity || d.Now.Sub(e.AcquiredAt) < e.TTL {
+	if !e.Active() || e.Identity != identity || d.Now.Sub(e.AcquiredAt) < e.TTL/3 {
 		return true
 	}
 	if e.Restarted {

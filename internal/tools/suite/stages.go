@@ -45,8 +45,8 @@ func stages() []stage {
 		{name: "tools", dir: "internal/tools", packages: []string{"./..."}},
 		// The program under test is another process, so the race detector would watch only the tests.
 		{
-			name: "e2e", repeat: true, tag: "e2e", flags: []string{"-p", "2", "-parallel", "10"},
-			packages: []string{"./test/e2e", "./test/e2e/tour"},
+			name: "e2e", repeat: true, tag: "e2e", flags: []string{"-p", "3", "-parallel", "10"},
+			packages: []string{"./test/e2e", "./test/e2e/faults", "./test/e2e/tour"},
 		},
 		// The browser keeps two cores busy. Beside it, the workers of the stage "e2e" would run much longer.
 		{

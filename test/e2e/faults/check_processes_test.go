@@ -1,0 +1,75 @@
+package faults
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	sampleEvery = 2 * time.Second
+	// warmUp is how many samples of a process belong to its start. window is how many are compared at once.
+	warmUp, window = 2, 4
+)
+
+// allowance is how much a process may use: a share of one core, and growth over its life.
+type allowance struct {
+	core                float64
+	files, threads, mib int
+}
+
+var (
+	workerAllowance  = allowance{core: 0.1, files: 40, threads: 20, mib: 60}
+	replicaAllowance = allowance{core: 0.2, files: 150, threads: 20, mib: 60}
+)
+
+// checkProcesses demands that no process ends by itself, spins, or keeps growing.
+func (h *history) checkProcesses() (all []finding) {
+	for _, l := range h.lives {
+		if l.exit != "" {
+			all = append(all, found("exit", "%s %s", l.label, l.exit))
+		}
+		allowed := workerAllowance
+		if l.group == "" {
+			allowed = replicaAllowance
+		}
+		if len(l.samples) >= warmUp+2*window {
+			all = append(all, h.checkSpin(l, allowed)...)
+			all = append(all, checkGrowth(l, allowed)...)
+		}
+	}
+	return all
+}
+
+func (h *history) checkSpin(l *life, allowed allowance) []finding {
+	for i := warmUp; i+window < len(l.samples); i++ {
+		first := l.samples[i]
+		last := l.samples[i+window]
+		if share := float64(last.cpu-first.cpu) / float64(last.at-first.at); share > allowed.core {
+			return []finding{found("spin", "%s used %.2f cores %s", l.label, share, h.during(first.at))}
+		}
+	}
+	return nil
+}
+
+func checkGrowth(l *life, allowed allowance) (all []finding) {
+	for _, resource := range []struct {
+		name    string
+		allowed int
+		of      func(sample) int
+	}{
+		{"open files", allowed.files, func(s sample) int { return s.files }},
+		{"threads", allowed.threads, func(s sample) int { return s.threads }},
+		{"MiB", allowed.mib, func(s sample) int { return s.mib }},
+	} {
+		var values []int
+		for _, s := range l.samples[warmUp:] {
+			values = append(values, resource.of(s))
+		}
+		first := slices.Min(values[:window])
+		last := slices.Min(values[len(values)-window:])
+		if last-first > resource.allowed {
+			all = append(all, found("leak", "%s grew from %d to %d %s", l.label, first, last, resource.name))
+		}
+	}
+	return all
+}

@@ -1,0 +1,54 @@
+//go:build e2e
+
+package faults
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// fullForm is true under `make faults`, when no other test runs. Only then are times held against their promises.
+var fullForm = os.Getenv("COORDSVC_FULL") != ""
+
+func number(t *testing.T, variable string, fallback uint64) uint64 {
+	t.Helper()
+	text := os.Getenv(variable)
+	if text == "" {
+		return fallback
+	}
+	n, err := strconv.ParseUint(text, 10, 32)
+	require.NoError(t, err, variable)
+	return n
+}
+
+func TestRealClientsKeepThePromisesUnderFaults(t *testing.T) {
+	programs := buildPrograms(t)
+	languages := []string{"go", "python", "node", "agent"}
+	first := number(t, "FAULTS_START", 1)
+	lasts := time.Duration(number(t, "FAULTS_SECONDS", 60)) * time.Second
+	table := &gapTable{longest: map[string]map[string]time.Duration{}}
+	t.Cleanup(func() { t.Log("\n" + table.String()) })
+	for i := range number(t, "FAULTS_SEEDS", 1) {
+		s := setting{seed: first + i, languages: languages, recovery: 3 * heartbeatTimeout}
+		t.Run(fmt.Sprint("seed ", s.seed), func(t *testing.T) {
+			t.Parallel()
+			t.Logf("Consul: %t, TLS: %t", s.onConsul(), s.withTLS())
+			w := newWorld(t, programs, s)
+			w.playFor(lasts)
+			w.playRestore()
+			for _, f := range w.allFindings() {
+				if f.timed() && !fullForm {
+					t.Logf("%s, perhaps because the machine is busy: %s", f.check, f.text)
+					continue
+				}
+				t.Errorf("%s: %s", f.check, f.text)
+			}
+			w.edit(table.add)
+		})
+	}
+}

@@ -1,0 +1,124 @@
+//go:build e2e
+
+package faults
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// awaitRecovery waits until all work runs once, and the API says so.
+func (w *world) awaitRecovery(after string, limit time.Duration) {
+	var unrest []finding
+	within(limit, func() bool {
+		unrest = w.unrest()
+		return len(unrest) == 0
+	})
+	for _, f := range unrest {
+		w.report(found(f.check, "%s after %s: %s", seconds(limit), after, f.text))
+	}
+}
+
+// unrest compares what really runs with what should run, and with what the API says.
+func (w *world) unrest() (all []finding) {
+	for _, group := range allGroups {
+		claimed, err := w.ownersByAPI(group)
+		if err != nil {
+			return []finding{found("recovery", "%v", err)}
+		}
+		for _, each := range worksOf(group) {
+			api := claimed[each.name]
+			switch running := w.running(each); {
+			case len(running) != 1:
+				all = append(all, found("recovery", "%s runs %d times; the API has %s", each, len(running), api))
+			case api != describe(running[0].owner.id, running[0].token):
+				all = append(all, found("api", "%s runs, but the API has %s", running[0], api))
+			}
+		}
+	}
+	for _, group := range placedGroups {
+		all = append(all, w.comparePeers(group)...)
+	}
+	return all
+}
+
+func (w *world) running(each work) (runs []*run) {
+	w.edit(func(h *history) {
+		runs = slices.DeleteFunc(h.runsOf(each), func(r *run) bool { return r.to != never })
+	})
+	return runs
+}
+
+func describe(owner string, token int64) string {
+	return fmt.Sprintf("%q with the token %d", owner, token)
+}
+
+// ownersByAPI describes the owner of each name of a group.
+func (w *world) ownersByAPI(group string) (map[string]string, error) {
+	if group == election {
+		var e struct {
+			Leader string `json:"current_leader"`
+			Epoch  int64  `json:"epoch"`
+		}
+		err := w.call("GET", "/v1/elections/chief?group="+group, nil, &e)
+		id, _, _ := strings.Cut(e.Leader, "/")
+		return map[string]string{"chief": describe(id, e.Epoch)}, err
+	}
+	var list struct {
+		Items []struct {
+			Subscription, Owner, Condition, Reason string
+			Token                                  int64    `json:"fencing_token"`
+			ServedBy                               []string `json:"served_by"`
+		}
+	}
+	err := w.call("GET", "/v1/workloads/"+group+"/subscriptions", nil, &list)
+	owners := map[string]string{}
+	for _, x := range list.Items {
+		owners[x.Subscription] = describe(x.Owner, x.Token)
+		// After two crashes in a row, a subscription counts as failing until its run has proved healthy.
+		served := x.Condition == "served" || x.Reason == "failing"
+		if !served || !slices.Equal(x.ServedBy, []string{x.Owner}) {
+			owners[x.Subscription] += fmt.Sprintf(", %s (%s), served by %v", x.Condition, x.Reason, x.ServedBy)
+		}
+	}
+	return owners, err
+}
+
+// comparePeers demands that the healthy peers of a group are its living processes.
+func (w *world) comparePeers(group string) []finding {
+	var list struct {
+		Items []struct {
+			ID string `json:"instance_id"`
+		}
+	}
+	if err := w.call("GET", "/v1/peers?status=healthy&group="+group, nil, &list); err != nil {
+		return []finding{found("recovery", "%v", err)}
+	}
+	var healthy, alive []string
+	for _, peer := range list.Items {
+		healthy = append(healthy, peer.ID)
+	}
+	for _, s := range w.slots[group] {
+		alive = append(alive, s.id)
+	}
+	slices.Sort(healthy)
+	slices.Sort(alive)
+	if !slices.Equal(healthy, alive) {
+		return []finding{found("api", "%v are alive, but the API has %v as healthy", alive, healthy)}
+	}
+	return nil
+}
+
+// forgetCrashes resumes all subscriptions. Otherwise the service would rightly suspect them of causing the test's
+// kills, and each fault's gap would depend on the faults before it.
+func (w *world) forgetCrashes() {
+	for _, group := range placedGroups {
+		for _, each := range worksOf(group) {
+			w.must("POST", each.path()+"/resume", nil, nil)
+		}
+	}
+}
+
+func (w work) path() string { return "/v1/workloads/" + w.group + "/subscriptions/" + w.name }

@@ -1,0 +1,25 @@
+// The TypeScript package's worker under faults. Its arguments are a group, an instance id and a version.
+import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+
+const { Elector, run } = await import(process.env.FAULTS_PACKAGE);
+const [group, instanceId, version] = process.argv.slice(2);
+const logger = { warn: (...words) => console.error(new Date().toISOString(), ...words) };
+
+const say = (what, share) =>
+  console.log([what, share.subscription, share.token, Date.now() * 1000, process.pid].join(" "));
+
+async function work(share) {
+  say("start", share);
+  if (!share.signal.aborted) await once(share.signal, "abort");
+  await sleep(200);
+  say("stop", share);
+}
+
+if (group === "election") {
+  const terminated = new AbortController();
+  process.once("SIGTERM", () => terminated.abort());
+  await new Elector("chief", { group, instanceId, logger }).run(work, terminated);
+} else {
+  await run(work, "s-{0..7}", { group, instanceId, logger, labels: { version } });
+}
