@@ -125,6 +125,8 @@ type leadRun struct {
 	running context.Context //nolint:containedctx // the lifetime of the term's requests
 	// expiry stops it at the end of the lease, also while an answer is waited for.
 	expiry *time.Timer
+	// deposed is true once the service has answered that the term is over.
+	deposed bool
 }
 
 // run stands for election until the candidacy ends.
@@ -148,6 +150,12 @@ func (e *Election) run(ctx context.Context) {
 				e.withdraw(err)
 				return
 			}
+			continue
+		}
+		if attempt.IsLeader && attempt.Epoch == e.Epoch() {
+			// Its release of that term has not arrived yet. If it led again, a late release would admit a second leader.
+			e.release(attempt.Epoch)
+			wait(ctx, e.untilRetry(retry, nil))
 			continue
 		}
 		retry.Reset()
@@ -231,8 +239,12 @@ func (e *Election) serveTerm(ctx context.Context, epoch int64) {
 	leading.expiry.Stop()
 	leads := e.Leads()
 	e.set(epoch, time.Time{})
-	if leads && !e.c.Once {
-		e.release(epoch)
+	if e.c.Once || leading.deposed {
+		return
+	}
+	// After an expiry too: if only the answers were lost, the renewals have kept the lease alive.
+	e.release(epoch)
+	if leads {
 		wait(ctx, e.c.TTL/3) // lets another candidate have the next term
 	}
 }
@@ -247,6 +259,7 @@ func (e *Election) renew(leading *leadRun) (answered bool) {
 		e.set(leading.epoch, sent)
 		leading.expiry.Reset(e.left())
 	default:
+		leading.deposed = !attempt.IsLeader || attempt.Epoch != leading.epoch
 		e.set(leading.epoch, time.Time{})
 		leading.stop()
 	}

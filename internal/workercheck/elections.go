@@ -108,6 +108,23 @@ func (s *scene) lostLease(ctx context.Context) error {
 	return s.awaitWork(ctx, &s.program)
 }
 
+// deafLeader lets the program's renewals arrive, and withholds their answers.
+func (s *scene) deafLeader(ctx context.Context) error {
+	if err := s.begin(ctx); err != nil {
+		return err
+	}
+	epoch := s.election(ctx, s.program.candidacy).Epoch
+	s.proxy.set(deaf)
+	ended := func() bool {
+		now := s.election(ctx, s.program.candidacy)
+		return now.State != "held" || now.Epoch != epoch
+	}
+	if err := s.await(ctx, s.program.lease()+Timeout, ended); err != nil {
+		return fmt.Errorf("its renewals kept the term alive, although no answer came: %w. Release a term that has run out", err)
+	}
+	return nil
+}
+
 func (s *scene) slowLeader(ctx context.Context) error {
 	s.stopTakes = (s.program.lease()/3 + slowly).Truncate(time.Second)
 	if err := s.begin(ctx); err != nil {

@@ -97,6 +97,8 @@ const (
 	foreign
 	foreignSuccess
 	late
+	// deaf forwards the request, and withholds the answer.
+	deaf
 	// hanging hits the requests of one replica: the one given to hang, or else the next one that the program uses.
 	hanging
 	// These hit open requests too. silent withholds the answers, and cut closes the connections.
@@ -263,7 +265,7 @@ func (p *proxy) record(ctx context.Context, m *message, resp *http.Response) err
 		f = m.fault
 	})
 	switch f { //nolint:exhaustive // the others never reach the service
-	case loseAnswer, loseWin, silent, cut:
+	case loseAnswer, loseWin, deaf, silent, cut:
 		<-ctx.Done()
 		return ctx.Err()
 	case late:

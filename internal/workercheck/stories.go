@@ -68,6 +68,7 @@ func stories() []story {
 		{"hanging standby", false, Timeout, []need{elects}, (*scene).hangingStandby},
 		{"lost win", false, Timeout, []need{elects, brief}, (*scene).lostWin},
 		{"lost lease", false, Timeout, []need{elects, brief, prints}, (*scene).lostLease},
+		{"deaf leader", false, Timeout, []need{elects, brief}, (*scene).deafLeader},
 		{"slow leader", false, Timeout, []need{elects, brief, prints}, (*scene).slowLeader},
 	}
 }

@@ -25,6 +25,8 @@ export class Elector {
   readonly #service: Service;
   readonly #ttl: number;
   #deadline = 0;
+  /** The epoch of the last term that it lost. It never leads under that epoch again. */
+  #lostEpoch = 0;
   #running = false;
   #answered = false;
 
@@ -56,13 +58,18 @@ export class Elector {
     const ended = new AbortController(); // an open long poll would keep the process alive
     const standing = AbortSignal.any(signal ? [signal, ended.signal] : [ended.signal]);
     try {
-      let done = false;
-      while (!done) done = await this.#lead(lead, await this.#win(standing), signal);
+      for (;;) {
+        const epoch = await this.#win(standing);
+        if (await this.#lead(lead, epoch, signal)) return;
+        standing.throwIfAborted();
+        this.#lostEpoch = epoch;
+        await this.#release(epoch); // if only the answers were lost, the renewals have kept the lease alive
+      }
     } catch (error) {
       if (!(signal?.aborted && (error === signal.reason || isStop(error)))) throw error;
     } finally {
       ended.abort();
-      await this.#call("release", { epoch: 0 }).catch(() => {}); // any term of this identity; else the lease runs out
+      await this.#release(0);
       this.#running = false;
     }
   }
@@ -74,6 +81,11 @@ export class Elector {
   #call(verb: string, body: object, signal?: AbortSignal): Promise<Attempt> {
     const timeout = Math.min(verb === "release" ? this.#service.farewellTimeout : TIMEOUT, this.#ttl / 3);
     return this.#service.call(this.#path(`/${verb}`), { identity: this.identity, ...body }, { timeout, signal });
+  }
+
+  /** The epoch 0 means any term of this identity. If the call fails, the lease runs out. */
+  async #release(epoch: number): Promise<void> {
+    await this.#call("release", { epoch }).catch(() => {});
   }
 
   /** A twentieth of the lease is for clocks of different rates. */
@@ -91,7 +103,10 @@ export class Elector {
         away = false;
         this.#answered = true;
         signal.throwIfAborted();
-        if (attempt.is_leader) {
+        if (attempt.is_leader && attempt.epoch === this.#lostEpoch) {
+          await this.#release(attempt.epoch); // if it led again, a late release would admit a second leader
+          await this.#awaitChange(attempt.version, signal);
+        } else if (attempt.is_leader) {
           this.#deadline = this.#leaseFrom(sent);
           if (this.isLeader) return attempt.epoch;
         } else {

@@ -63,6 +63,7 @@ class Elector:
         self._path, self._query = f"/v1/elections/{quote(name, safe='')}", f"?group={quote(group, safe='')}"
         self._identity = f"{instance_id or default_instance_id()}/{secrets.token_hex(8)}"
         self._term = _Term(0, 0.0)
+        self._given_up = 0  # the epoch of the last term that run() lost. It never leads under that epoch again.
         self._other: str | None = None
         self._version, self._running = "", False
         self._unanswered: concurrent.futures.Future[Json] | None = None  # an acquire that may have won
@@ -151,10 +152,17 @@ class Elector:
                 await self._win()
                 if await self._lead(lead, self._term):
                     return
+                # If only the answers were lost, the renewals have kept the lease alive.
+                self._given_up = self.epoch
+                await self._release_lost_term()
         finally:
             self._running = False
             with contextlib.suppress(Unreachable, Refused):
                 await self.release()
+
+    async def _release_lost_term(self) -> None:
+        with contextlib.suppress(Unreachable, Refused):
+            await asyncio.wrap_future(in_thread("release", lambda: self._release(self._given_up, None)))
 
     async def _win(self) -> None:
         away = False
@@ -208,7 +216,10 @@ class Elector:
         self._unanswered = in_thread("acquire", lambda: self._call("acquire", body))
         answer = await asyncio.wrap_future(self._unanswered)
         self._unanswered, self._version = None, answer["version"]
-        self._adopt(answer, sent, starting)
+        if answer["is_leader"] and answer["epoch"] == self._given_up:
+            await self._release_lost_term()  # if it led again, a late release would admit a second leader
+        else:
+            self._adopt(answer, sent, starting)
         return self.is_leader
 
     def _watch(self) -> None:
