@@ -148,7 +148,14 @@ func (c *Coordinator) runClock(ctx context.Context) {
 
 // Tick advances the clock of all timeouts. A leading replica calls it every 100 ms. Tests that control time call it
 // themselves.
-func (c *Coordinator) Tick() { c.monitor.Tick() }
+func (c *Coordinator) Tick() {
+	// A term outlasts an outage of the store if a write is being retried. Until the leader has renewed its lock, it
+	// refuses all heartbeats, so that time must not count against the workers.
+	if !c.opts.Elector.IsLeader() {
+		c.monitor.NoteRefusal()
+	}
+	c.monitor.Tick()
+}
 
 // Turn applies the queued commands and the expired timeouts, and stores the result as one ledger entry. It is for tests
 // that control time.

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -69,5 +71,45 @@ func TestAcquireElection_AHolderThatReceivesNoAnswersLosesItsTerm(t *testing.T) 
 		}
 		time.Sleep(2 * time.Second)
 		assert.True(t, wins("b", true))
+	})
+}
+
+// doubting is an elector whose renewals can fail while its term goes on.
+type doubting struct {
+	alone
+
+	inDoubt atomic.Bool
+}
+
+func (d *doubting) IsLeader() bool { return !d.inDoubt.Load() }
+
+// The writer takes no turn during the outage, because it is retrying a write.
+func TestTick_NoWorkerTurnsStaleWhileTheLeaderIsInDoubt(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		elector := &doubting{}
+		o := Options{Store: &memory{}, Elector: elector, Limits: model.DefaultLimits(), Patience: time.Minute}
+		o.Rules.Config = model.DefaultConfig()
+		c := New(o)
+		_, err := c.Begin(t.Context(), "term")
+		require.NoError(t, err)
+		go func() {
+			_, err := c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "a"})
+			assert.NoError(t, err)
+		}()
+		statusAfter := func(d time.Duration, inDoubt bool) model.Status {
+			elector.inDoubt.Store(inDoubt)
+			for range d / monitor.TickEvery {
+				time.Sleep(monitor.TickEvery)
+				c.Tick()
+			}
+			elector.inDoubt.Store(false)
+			require.NoError(t, c.Turn(t.Context()))
+			return c.View().Peers.Get(state.Name(model.DefaultGroup, "a")).Status
+		}
+		assert.Equal(t, model.StatusHealthy, statusAfter(time.Second, false))
+		assert.Equal(t, model.StatusHealthy, statusAfter(time.Minute, true))
+		assert.Equal(t, model.StatusHealthy, statusAfter(14*time.Second, false))
+		assert.Equal(t, model.StatusStale, statusAfter(2*time.Second, false))
 	})
 }

@@ -19,8 +19,9 @@ type workerFault struct {
 	play       func(s *slot, rng *rand.Rand)
 }
 
-// unnoticed is the promise for a fault that must not stop any handler.
-func unnoticed(string) promise { return promise{steady: true} }
+// unnoticed is the promise for a fault that must not stop any handler. Balancing may move one meanwhile, and the fault
+// may delay the next owner's answer by one heartbeat.
+func unnoticed(string) promise { return promise{gap: heartbeatTimeout / 3, steady: true} }
 
 // orderly is the promise for a handover.
 func orderly(string) promise { return promise{gap: time.Second} }
