@@ -153,7 +153,7 @@ func (e *Election) run(ctx context.Context) {
 			continue
 		}
 		if attempt.IsLeader && attempt.Epoch == e.Epoch() {
-			// Its release of that term has not arrived yet. If it led again, a late release would admit a second leader.
+			// Its release of that term may still arrive. If it led again, that release would admit a second leader.
 			e.release(attempt.Epoch)
 			wait(ctx, e.untilRetry(retry, nil))
 			continue

@@ -96,7 +96,12 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 				return createResult[*state.Election]{d.Elections.Get(state.Name(stored.Group, stored.Name)), false}, nil
 			}
 		}
+		// EndInheritedTerm may have ended a term in the default group, so look the election up again.
 		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
+		if leads {
+			// Expiries come last in a ledger entry. The old lease must not end the term that this answer grants.
+			c.monitor.Leases.Replace(state.Name(is.Group, is.Name), t.TTL)
+		}
 		return createResult[*state.Election]{is, leads}, refused
 	})
 	switch {
@@ -107,7 +112,7 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 		c.opts.Metrics.Acquire("lost")
 	default:
 		k = done.record.Key()
-		// Start the lease's timer only now that the result is stored. The worker started its own timer when it sent the
+		// Restart the lease's timer now that the result is stored. The worker started its own timer when it sent the
 		// request. So the worker's lease always ends first.
 		c.renew(done.record)
 		c.opts.Metrics.Acquire("won")

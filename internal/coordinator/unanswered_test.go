@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -88,21 +87,14 @@ func TestTick_NoWorkerTurnsStaleWhileTheLeaderIsInDoubt(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		elector := &doubting{}
-		o := Options{Store: &memory{}, Elector: elector, Limits: model.DefaultLimits(), Patience: time.Minute}
-		o.Rules.Config = model.DefaultConfig()
-		c := New(o)
-		_, err := c.Begin(t.Context(), "term")
-		require.NoError(t, err)
+		c := byHand(t, elector)
 		go func() {
 			_, err := c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "a"})
 			assert.NoError(t, err)
 		}()
 		statusAfter := func(d time.Duration, inDoubt bool) model.Status {
 			elector.inDoubt.Store(inDoubt)
-			for range d / monitor.TickEvery {
-				time.Sleep(monitor.TickEvery)
-				c.Tick()
-			}
+			tickFor(c, d)
 			elector.inDoubt.Store(false)
 			require.NoError(t, c.Turn(t.Context()))
 			return c.View().Peers.Get(state.Name(model.DefaultGroup, "a")).Status
