@@ -3269,6 +3269,14 @@ components:
           nullable: true
           minimum: 0
           description: With `can_serve`, the `revision` of the newest list that the worker has applied.
+        unanswered_seconds:
+          type: number
+          format: double
+          nullable: true
+          minimum: 0
+          description: |
+            In a held heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
+            reaches the heartbeat timeout although the service has answered, the worker times out as if it were cut off.
         work:
           type: object
           nullable: true
@@ -4222,6 +4230,8 @@ components:
           description: |
             Send `true` while the candidate does not lead. It then never wins an epoch from before the service's last
             restart or failover. After a restore of the store, such an epoch can be below one that is in use.
+            From a third of a lease after a win, the holder may send `true` only once more in that term. Later such
+            attempts lose until the lease has run out, because the holder evidently receives no answers.
         group:
           type: string
           nullable: true

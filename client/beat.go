@@ -133,6 +133,9 @@ func (b *beater) next() func(context.Context) exchange {
 	}
 	m := b.w.message()
 	x := exchange{sent: time.Now(), seen: b.seen, vacated: b.replaced && reportsNothing(m)}
+	if b.held && x.seen == "" {
+		m.UnansweredSeconds = new(x.sent.Sub(b.w.Snapshot().AnsweredAt).Seconds())
+	}
 	hold := b.overdue()
 	b.newest = x
 	b.open = true

@@ -214,9 +214,9 @@ func (e *Election) awaitChange(ctx context.Context, version string) {
 	began := time.Now()
 	hold := min(e.c.TTL/3, longestWait)
 	now, err := waitAtTwo[rest.Election](ctx, e.w.replicas, hold,
-		func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error) {
+		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.GetElection(ctx, e.c.Name,
-				&rest.GetElectionParams{Group: &e.w.opts.Group, Wait: waitFor(hold, waits), Version: &version})
+				&rest.GetElectionParams{Group: &e.w.opts.Group, Wait: waitFor(hold, true), Version: &version})
 		})
 	if err != nil || now.Version == version { // an early answer must not cause a busy loop
 		wait(ctx, time.Until(began.Add(min(hold, time.Second/2))))

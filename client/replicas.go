@@ -140,7 +140,8 @@ func askInTurn[T any](ctx context.Context, r *replicas, limit, hold time.Duratio
 	var failed error
 	for i := range int64(len(r.servers)) {
 		at := (first + i) % int64(len(r.servers))
-		answer, err := askOne[T](ctx, r.servers[at], limit+hold, hold > 0, do)
+		answer, err := askOne[T](ctx, r.servers[at], limit+hold,
+			func(ctx context.Context, at *rest.Client) (*http.Response, error) { return do(ctx, at, hold > 0) })
 		if !isOutage(err) {
 			r.current.Store(at)
 			return answer, err
@@ -156,7 +157,7 @@ func askInTurn[T any](ctx context.Context, r *replicas, limit, hold time.Duratio
 
 // waitAtTwo sends a long poll to two servers, and returns the first answer. So a server that begins to hang delays
 // nothing. The other request ends by itself, because cancelling it would close its connection.
-func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do waitingCall) (*T, error) {
+func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do call) (*T, error) {
 	type result struct {
 		at     int64
 		answer *T
@@ -168,7 +169,7 @@ func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do w
 	for i := range count {
 		go func() {
 			at := (first + i) % int64(len(r.servers))
-			answer, err := askOne[T](ctx, r.servers[at], r.timeout+hold, true, do)
+			answer, err := askOne[T](ctx, r.servers[at], r.timeout+hold, do)
 			results <- result{at, answer, err}
 		}()
 	}
@@ -196,12 +197,10 @@ func (r *replicas) outageAt(at int64, err error) error {
 	return fmt.Errorf("%s: %w", r.routes[at], err)
 }
 
-func askOne[T any](
-	ctx context.Context, server *rest.Client, limit time.Duration, waits bool, do waitingCall,
-) (*T, error) {
+func askOne[T any](ctx context.Context, server *rest.Client, limit time.Duration, do call) (*T, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %s", limit))
 	defer cancel()
-	resp, err := do(ctx, server, waits)
+	resp, err := do(ctx, server)
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}

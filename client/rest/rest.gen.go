@@ -436,6 +436,8 @@ type AcquireRequest struct {
 
 	// Starting Send `true` while the candidate does not lead. It then never wins an epoch from before the service's last
 	// restart or failover. After a restore of the store, such an epoch can be below one that is in use.
+	// From a third of a lease after a win, the holder may send `true` only once more in that term. Later such
+	// attempts lose until the lease has run out, because the holder evidently receives no answers.
 	Starting *bool `json:"starting,omitempty"`
 
 	// TTLSeconds How long the lease lasts from each acquire and renew.
@@ -1145,6 +1147,10 @@ type HeartbeatRequest struct {
 	// Transient The process is one run of a job. Unless it fails, the service emits no event for its start and end, and
 	// forgets it 15 s after it has finished. Send it in every message. The default is false.
 	Transient *bool `json:"transient,omitempty"`
+
+	// UnansweredSeconds In a held heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
+	// reaches the heartbeat timeout although the service has answered, the worker times out as if it were cut off.
+	UnansweredSeconds *float64 `json:"unanswered_seconds,omitempty"`
 
 	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
 	Work *map[string]Work `json:"work,omitempty"`

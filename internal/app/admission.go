@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/wire"
+	"github.com/coordsvc/coordsvc/internal/cluster"
 )
 
 // The service keeps its connections below its limit of open files, so that the store and the probes always get one.
@@ -156,9 +156,7 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 			return
 		}
 		a.refused()
-		w.Header().Set("Retry-After", "1")
-		wire.WriteProblem(w, http.StatusServiceUnavailable, "urn:coordsvc:problem:unavailable",
-			"The service is unavailable", "this replica has as many connections as its limit of open files allows")
+		cluster.Refuse(w, r, "Nothing was done: this replica has as many connections as its limit of open files allows.")
 	})
 }
 

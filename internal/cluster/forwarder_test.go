@@ -121,14 +121,14 @@ func TestRefuse_ARefusalIsWellFormedWhateverItQuotes(t *testing.T) {
 	const detail = `switch to "<b>"`
 	in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody)
 	w := httptest.NewRecorder()
-	refuse(w, in, detail)
+	Refuse(w, in, detail)
 	var problem struct{ Detail string }
 	require.NoError(t, json.Unmarshal(w.Body.Bytes(), &problem))
 	assert.Equal(t, detail, problem.Detail)
 
 	in.Header.Set("Accept", "text/html")
 	w = httptest.NewRecorder()
-	refuse(w, in, detail)
+	Refuse(w, in, detail)
 	assert.Contains(t, w.Body.String(), "&lt;b&gt;")
 }
 

@@ -38,14 +38,14 @@ func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
 		})
 	}
 	if errors.Is(err, errLost) {
-		refuse(w, r, "The leader was lost before it answered. The request may or may not have been applied.")
+		Refuse(w, r, "The leader was lost before it answered. The request may or may not have been applied.")
 		return
 	}
-	refuse(w, r, "Nothing was done: "+err.Error()+".")
+	Refuse(w, r, "Nothing was done: "+err.Error()+".")
 }
 
-// refuse answers that the service cannot help now. A page asks again by itself.
-func refuse(w http.ResponseWriter, r *http.Request, detail string) {
+// Refuse answers that the service cannot help now. A page asks again by itself.
+func Refuse(w http.ResponseWriter, r *http.Request, detail string) {
 	h := w.Header()
 	h.Set("Retry-After", "1")
 	h.Set("Connection", "close") // a balancer of connections may lead the next one to another replica

@@ -83,7 +83,7 @@ func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 		}
 		r.Handler.ServeHTTP(w, in)
 	case r.opts.Clustered && r.pauses.recent():
-		refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
+		Refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
 	case r.Leads(), readsPage && r.Active() && r.opts.Elector.Address() == ports.Address{}: // see AsOf
 		r.Handler.ServeHTTP(w, in)
 	default:

@@ -96,9 +96,15 @@ func (c *check) answer(w http.ResponseWriter, r *http.Request) {
 func (c *check) agentAnswers(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()
-	_, _, err := c.lock.options.Client.Agent().Service(c.id, (&api.QueryOptions{}).WithContext(ctx))
+	err := c.lookUp(ctx)
 	_, refused := errors.AsType[api.StatusError](err)
 	return err == nil || refused
+}
+
+// lookUp asks the agent for this replica's service.
+func (c *check) lookUp(ctx context.Context) error {
+	_, _, err := c.lock.options.Client.Agent().Service(c.id, (&api.QueryOptions{}).WithContext(ctx))
+	return err
 }
 
 // keepRegistered registers the check, and again when Consul has stopped calling because its agent forgot it.
@@ -146,7 +152,7 @@ func (c *check) ids() []string { return []string{c.id + "-1", c.id + "-2"} }
 // had yet to tell Consul's servers that the check recovered takes them for told, and they refuse sessions for a
 // minute or longer.
 func (c *check) ensureRegistered(ctx context.Context) error {
-	_, _, err := c.lock.options.Client.Agent().Service(c.id, (&api.QueryOptions{}).WithContext(ctx))
+	err := c.lookUp(ctx)
 	var status api.StatusError
 	switch {
 	case err == nil:

@@ -24,7 +24,7 @@ func (c *Coordinator) answerIfCutOff(hb *model.Heartbeat, seen string) (reply He
 	name := state.Name(groupOf(hb), hb.InstanceID)
 	since, quotes := c.monitor.Presence.Confirm(name, hb, seen != "")
 	now := c.opts.Now()
-	if since.IsZero() || now.Sub(since) < c.rules.Timeout(groupOf(hb)) {
+	if since.IsZero() || !c.missedAnswersForATimeout(hb, now, now.Sub(since)) {
 		return reply, false
 	}
 	p := c.monitor.Peer(name)
@@ -44,6 +44,17 @@ func (c *Coordinator) answerIfCutOff(hb *model.Heartbeat, seen string) (reply He
 	}
 	reply.ETag = etag(&reply)
 	return reply, true
+}
+
+// missedAnswersForATimeout prefers the worker's own count. The service's count begins only with the first retry, and
+// cannot tell a lost reply from a lost confirmation. But in a grace period, the worker's count includes an outage of
+// the service.
+func (c *Coordinator) missedAnswersForATimeout(hb *model.Heartbeat, now time.Time, unconfirmed time.Duration) bool {
+	timeout := c.rules.Timeout(groupOf(hb))
+	if hb.UnansweredSeconds == 0 || !c.monitor.GraceUntil(now).IsZero() {
+		return unconfirmed >= timeout
+	}
+	return unconfirmed >= promptly && hb.UnansweredSeconds >= timeout.Seconds()
 }
 
 // expectConfirmation notes the reply to a held heartbeat that quoted no etag.

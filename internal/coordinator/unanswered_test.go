@@ -105,3 +105,39 @@ func TestTick_NoWorkerTurnsStaleWhileTheLeaderIsInDoubt(t *testing.T) {
 		assert.Equal(t, model.StatusStale, statusAfter(2*time.Second, false))
 	})
 }
+
+func TestHeldHeartbeat_AWorkersOwnCountOfLostAnswers(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		// retryAfter separates two heartbeats without an etag. The second one reports unanswered.
+		retryAfter time.Duration
+		unanswered float64
+		refused    bool
+		want       model.Status
+	}{
+		"a timeout":               {retryAfter: time.Second, unanswered: 15, want: model.StatusStale},
+		"just short of a timeout": {retryAfter: time.Second, unanswered: 14.999, want: model.StatusHealthy},
+		"a reply is on its way":   {retryAfter: time.Second - 1, unanswered: 60, want: model.StatusHealthy},
+		"in a grace period":       {retryAfter: time.Second, unanswered: 60, refused: true, want: model.StatusHealthy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := inMemory(t, Options{})
+				if tc.refused {
+					c.CallerRefused()
+					time.Sleep(time.Second)
+				}
+				hb := model.Heartbeat{InstanceID: "a", Incarnation: "1", CanServe: []string{"s"}}
+				_, err := c.HeldHeartbeat(t.Context(), nil, hb, "")
+				require.NoError(t, err)
+				time.Sleep(tc.retryAfter)
+				hb.UnansweredSeconds = tc.unanswered
+				_, err = c.HeldHeartbeat(t.Context(), nil, hb, "")
+				require.NoError(t, err)
+				time.Sleep(100 * time.Millisecond)
+				assert.Equal(t, tc.want, c.View().Peers.Get(state.Name(model.DefaultGroup, "a")).Status)
+			})
+		})
+	}
+}

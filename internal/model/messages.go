@@ -85,7 +85,9 @@ type Heartbeat struct {
 	Cannot   map[string]string
 	// Follows is the revision of the newest list that it has applied.
 	Follows int64
-	Work    map[string]Work
+	// UnansweredSeconds is the time since it sent the last heartbeat that was answered. It is 0 if it does not say.
+	UnansweredSeconds float64
+	Work              map[string]Work
 }
 
 // Key is the peer the heartbeat belongs to.

@@ -140,6 +140,9 @@ func (l Limits) offer(wrong *FieldErrors, h *Heartbeat) {
 	if h.Follows < 0 {
 		wrong.Add("/follows", "is negative; send the revision of the newest list that was applied, or 0")
 	}
+	if h.UnansweredSeconds < 0 {
+		wrong.Add("/unanswered_seconds", "is negative; send the time since the last answered heartbeat, or leave it out")
+	}
 	size := 0
 	for name, reason := range h.Cannot {
 		if fault := l.idFault(name, l.IDBytes); fault != "" {

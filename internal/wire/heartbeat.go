@@ -20,6 +20,7 @@ type Heartbeat struct {
 	Capacity      int64             `json:"capacity,omitzero"`
 	Cannot        map[string]string `json:"cannot,omitempty"`
 	Follows       int64             `json:"follows,omitzero"`
+	Unanswered    float64           `json:"unanswered_seconds,omitzero"`
 	Work          map[string]Work   `json:"work,omitempty"`
 }
 
@@ -51,6 +52,7 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 		InFlightCount: Value(h.InFlightCount), HasInFlight: h.InFlightCount != nil,
 		Pending: h.Pending, HasPending: h.Pending != nil,
 		Progress: Value(h.Progress), HasProgress: h.Progress != nil, Transient: h.Transient,
+		UnansweredSeconds: h.Unanswered,
 	}
 }
 

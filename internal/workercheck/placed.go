@@ -114,6 +114,10 @@ func (s *scene) cutOffAndContinue(ctx context.Context) error {
 	if name, stopped := s.stoppedSince(&hit); stopped {
 		return fmt.Errorf("it stopped %q during an outage. With when_cut_off: continue, keep working", name)
 	}
+	if m := s.newest(isBeat); m.held && m.UnansweredSeconds < m.at.Sub(hit.at).Seconds()-lineLag.Seconds() {
+		return fmt.Errorf("it sent unanswered_seconds: %.1f after %.1f s of an outage. Send the time since the last "+
+			"heartbeat that was answered", m.UnansweredSeconds, m.at.Sub(hit.at).Seconds())
+	}
 	return nil
 }
 

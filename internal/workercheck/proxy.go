@@ -31,14 +31,15 @@ const (
 
 // message is a request of the program.
 type message struct {
-	Group         string   `json:"group"`
-	InstanceID    string   `json:"instance_id"`
-	Incarnation   string   `json:"incarnation"`
-	Subscriptions []string `json:"subscriptions"`
-	Pending       []string `json:"pending"`
-	CanServe      []string `json:"can_serve"`
-	Finished      bool     `json:"finished"`
-	TTLSeconds    float64  `json:"ttl_seconds"`
+	Group             string   `json:"group"`
+	InstanceID        string   `json:"instance_id"`
+	Incarnation       string   `json:"incarnation"`
+	Subscriptions     []string `json:"subscriptions"`
+	Pending           []string `json:"pending"`
+	CanServe          []string `json:"can_serve"`
+	Finished          bool     `json:"finished"`
+	TTLSeconds        float64  `json:"ttl_seconds"`
+	UnansweredSeconds float64  `json:"unanswered_seconds"`
 
 	kind     kind
 	held     bool

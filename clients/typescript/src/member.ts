@@ -159,7 +159,14 @@ export abstract class Member {
 
   async #heartbeat(waiting: { hold?: number; held?: string }): Promise<Reply> {
     const { signal } = this.#ended;
-    const body = { ...this.#who, timestamp: new Date().toISOString(), labels: this.#labels, ...this.describe() };
+    const unanswered = clock() - this.answeredAt;
+    const body = {
+      ...this.#who,
+      timestamp: new Date().toISOString(),
+      labels: this.#labels,
+      ...this.describe(),
+      unanswered_seconds: !waiting.held && Number.isFinite(unanswered) ? unanswered : undefined,
+    };
     try {
       return await this.service.call("/v1/heartbeats/held", body, { ...waiting, signal });
     } catch (error) {

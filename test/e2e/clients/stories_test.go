@@ -91,7 +91,7 @@ func TestWorkerCheckOnlyWarnsOfTheReleasedClients(t *testing.T) {
 				t.Helper()
 				return pythonWorker(t, program.Baseline.Source(t, "clients/python"), "placed")
 			},
-			[]string{"foreign answers", "same id"},
+			[]string{"foreign answers", "cut off and continue", "same id"},
 		},
 		"agent": {
 			func(t *testing.T) []string {

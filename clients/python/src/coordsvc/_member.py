@@ -145,6 +145,8 @@ class Member(ABC):
         stamp = datetime.datetime.now(datetime.UTC).isoformat()
         body = {**self.who, "timestamp": stamp, "labels": self._labels, **self.describe()}
         seen = self._seen
+        if not seen and math.isfinite(self.answered_at):
+            body["unanswered_seconds"] = now - self.answered_at
         vacated = self._replaced and self.vacated()
         # An open heartbeat is never cancelled: a broken connection suggests a crash. The service answers the older
         # one when the next arrives.
