@@ -510,6 +510,164 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/pause:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    post:
+      tags: [workloads]
+      operationId: pauseSubscriptions
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-repeatable: true
+      summary: Pause a range or a whole group
+      description: |
+        The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
+        paused already: repeat the request.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/PauseManyRequest'}
+            examples:
+              some:
+                value: {subscriptions: ['invoices-{0..15}'], reason: the table is being migrated, duration_seconds: 3600}
+      responses:
+        '200':
+          description: The subscriptions that were changed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Remedied'}
+              examples:
+                one:
+                  value: {changed: [stock], skipped: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/resume:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    post:
+      tags: [workloads]
+      operationId: resumeSubscriptions
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-repeatable: true
+      summary: Resume a range or a whole group
+      description: |
+        The same as resuming each subscription. The service also forgets their bad runs.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Selection'}
+            examples:
+              some:
+                value: {all: true}
+      responses:
+        '200':
+          description: The subscriptions that were changed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Remedied'}
+              examples:
+                one:
+                  value: {changed: [stock], skipped: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/retry:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    post:
+      tags: [workloads]
+      operationId: retrySubscriptions
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-repeatable: true
+      summary: Try subscriptions now
+      description: |
+        Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
+        an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Selection'}
+            examples:
+              some:
+                value: {subscriptions: [stock]}
+      responses:
+        '200':
+          description: The subscriptions that were changed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Remedied'}
+              examples:
+                one:
+                  value: {changed: [stock], skipped: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/restart:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    post:
+      tags: [workloads]
+      operationId: restartSubscriptions
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      summary: Restart subscriptions on other workers
+      description: |
+        Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
+        again. Subscriptions that have no owner, or are stopping, are skipped.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Selection'}
+            examples:
+              some:
+                value: {subscriptions: [stock]}
+      responses:
+        '200':
+          description: The subscriptions that were changed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Remedied'}
+              examples:
+                one:
+                  value: {changed: [stock], skipped: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}/subscriptions:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -623,7 +781,7 @@ paths:
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
       summary: Resume a subscription
-      description: Ends a pause, a rest after crashes, and the wait after a failed start.
+      description: Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
       responses:
         '200':
           description: The subscription.
@@ -1421,7 +1579,8 @@ paths:
       description: |
         After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
         target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
-        expires. An assignment is only a request. For exclusive ownership, the target must claim.
+        expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
+        `can_serve` would ignore it, so the request gets 422.
       requestBody:
         required: true
         content:
@@ -3447,6 +3606,7 @@ components:
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
         updated_at: {type: string, format: date-time, nullable: true, description: 'Null if the group declares nothing.'}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
+        capacity: {$ref: '#/components/schemas/Capacity'}
         changes: {$ref: '#/components/schemas/WorkloadChanges'}
     Rollout:
       type: object
@@ -3524,6 +3684,11 @@ components:
       properties:
         group: {type: string}
         subscription: {type: string}
+        state:
+          type: string
+          description: >-
+            One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled` or `paused`.
+            More may be added.
         condition: {$ref: '#/components/schemas/PlacementCondition'}
         phase:
           type: string
@@ -3591,6 +3756,48 @@ components:
           items: {$ref: '#/components/schemas/Placement'}
         next_cursor: {type: string, nullable: true}
         total: {type: integer, minimum: 0}
+    Selection:
+      type: object
+      properties:
+        subscriptions:
+          type: array
+          maxItems: 1000
+          description: Names, or ranges such as `invoices-{0..15}`. If the group lacks one, nothing is changed.
+          items: {type: string, minLength: 1, maxLength: 255}
+        all: {type: boolean, description: 'Send true in place of `subscriptions`, for the whole group.'}
+    PauseManyRequest:
+      type: object
+      required: [reason]
+      properties:
+        subscriptions:
+          type: array
+          maxItems: 1000
+          description: Names, or ranges such as `invoices-{0..15}`. If the group lacks one, nothing is changed.
+          items: {type: string, minLength: 1, maxLength: 255}
+        all: {type: boolean, description: 'Send true in place of `subscriptions`, for the whole group.'}
+        reason: {type: string, minLength: 1, maxLength: 255, description: 'Shown on the dashboard and in the event.'}
+        duration_seconds:
+          type: number
+          format: double
+          minimum: 1
+          maximum: 31536000
+          description: The service resumes the subscriptions after this time. The default is never.
+    Remedied:
+      type: object
+      required: [changed, skipped]
+      properties:
+        changed:
+          type: array
+          description: The subscriptions to which the call applied.
+          items: {type: string}
+        skipped: {type: integer, minimum: 0, description: 'How many of the chosen ones it did not apply to.'}
+    Capacity:
+      type: object
+      required: [workers, places, used]
+      properties:
+        workers: {type: integer, minimum: 0, description: 'The healthy workers that send `can_serve`.'}
+        places: {type: integer, minimum: 0, description: 'The sum of their capacities. One without a limit has `--max-subscriptions`.'}
+        used: {type: integer, minimum: 0, description: 'The subscriptions that have an owner, even a draining one.'}
     PauseRequest:
       type: object
       required: [reason]

@@ -511,6 +511,18 @@ type AssignmentRequest struct {
 // target left.
 type AssignmentState string
 
+// Capacity defines model for Capacity.
+type Capacity struct {
+	// Places The sum of their capacities. One without a limit has `--max-subscriptions`.
+	Places int `json:"places"`
+
+	// Used The subscriptions that have an owner, even a draining one.
+	Used int `json:"used"`
+
+	// Workers The healthy workers that send `can_serve`.
+	Workers int `json:"workers"`
+}
+
 // Claim defines model for Claim.
 type Claim struct {
 	// ClaimedAt When it was made.
@@ -1340,6 +1352,21 @@ type Pause struct {
 	Until *time.Time `json:"until"`
 }
 
+// PauseManyRequest defines model for PauseManyRequest.
+type PauseManyRequest struct {
+	// All Send true in place of `subscriptions`, for the whole group.
+	All *bool `json:"all,omitempty"`
+
+	// DurationSeconds The service resumes the subscriptions after this time. The default is never.
+	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
+
+	// Reason Shown on the dashboard and in the event.
+	Reason string `json:"reason"`
+
+	// Subscriptions Names, or ranges such as `invoices-{0..15}`. If the group lacks one, nothing is changed.
+	Subscriptions *[]string `json:"subscriptions,omitempty"`
+}
+
 // PauseRequest defines model for PauseRequest.
 type PauseRequest struct {
 	// DurationSeconds The service resumes the subscription after this time. The default is never.
@@ -1490,8 +1517,11 @@ type Placement struct {
 	Since time.Time `json:"since"`
 
 	// Stalled It is behind and its position does not move, or its handler has stopped reporting.
-	Stalled      bool   `json:"stalled"`
-	Subscription string `json:"subscription"`
+	Stalled bool `json:"stalled"`
+
+	// State One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled` or `paused`. More may be added.
+	State        *string `json:"state,omitempty"`
+	Subscription string  `json:"subscription"`
 
 	// Work The progress in the newest heartbeat; null if it has none.
 	Work *Work `json:"work"`
@@ -1625,6 +1655,15 @@ type RejectedHeartbeat struct {
 	Problem Problem `json:"problem"`
 }
 
+// Remedied defines model for Remedied.
+type Remedied struct {
+	// Changed The subscriptions to which the call applied.
+	Changed []string `json:"changed"`
+
+	// Skipped How many of the chosen ones it did not apply to.
+	Skipped int `json:"skipped"`
+}
+
 // Replica defines model for Replica.
 type Replica struct {
 	// Identity Its stable, unique name.
@@ -1722,6 +1761,15 @@ type Run struct {
 
 	// Version The worker's label `version`.
 	Version *string `json:"version"`
+}
+
+// Selection defines model for Selection.
+type Selection struct {
+	// All Send true in place of `subscriptions`, for the whole group.
+	All *bool `json:"all,omitempty"`
+
+	// Subscriptions Names, or ranges such as `invoices-{0..15}`. If the group lacks one, nothing is changed.
+	Subscriptions *[]string `json:"subscriptions,omitempty"`
 }
 
 // ShutdownNotification The original protocol's message, with its defaults filled in.
@@ -2059,6 +2107,7 @@ type Work struct {
 // Workload defines model for Workload.
 type Workload struct {
 	AlertAfterSeconds   float64          `json:"alert_after_seconds"`
+	Capacity            *Capacity        `json:"capacity,omitempty"`
 	Changes             *WorkloadChanges `json:"changes,omitempty"`
 	Counts              WorkloadCounts   `json:"counts"`
 	Group               string           `json:"group"`
@@ -2643,6 +2692,18 @@ type RotateWebhookSecretJSONRequestBody = RotateSecretRequest
 // PutWorkloadJSONRequestBody defines body for PutWorkload for application/json ContentType.
 type PutWorkloadJSONRequestBody = WorkloadRequest
 
+// PauseSubscriptionsJSONRequestBody defines body for PauseSubscriptions for application/json ContentType.
+type PauseSubscriptionsJSONRequestBody = PauseManyRequest
+
+// RestartSubscriptionsJSONRequestBody defines body for RestartSubscriptions for application/json ContentType.
+type RestartSubscriptionsJSONRequestBody = Selection
+
+// ResumeSubscriptionsJSONRequestBody defines body for ResumeSubscriptions for application/json ContentType.
+type ResumeSubscriptionsJSONRequestBody = Selection
+
+// RetrySubscriptionsJSONRequestBody defines body for RetrySubscriptions for application/json ContentType.
+type RetrySubscriptionsJSONRequestBody = Selection
+
 // PauseSubscriptionJSONRequestBody defines body for PauseSubscription for application/json ContentType.
 type PauseSubscriptionJSONRequestBody = PauseRequest
 
@@ -2755,7 +2816,8 @@ type ClientInterface interface {
 	//
 	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
 	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
-	// expires. An assignment is only a request. For exclusive ownership, the target must claim.
+	// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
+	// `can_serve` would ignore it, so the request gets 422.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2766,7 +2828,8 @@ type ClientInterface interface {
 	//
 	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
 	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
-	// expires. An assignment is only a request. For exclusive ownership, the target must claim.
+	// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
+	// `can_serve` would ignore it, so the request gets 422.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3468,6 +3531,84 @@ type ClientInterface interface {
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkload(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// PauseSubscriptionsWithBody Pause a range or a whole group
+	//
+	// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
+	// paused already: repeat the request.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/pause (the `PauseSubscriptions` operationId).
+	PauseSubscriptionsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PauseSubscriptions Pause a range or a whole group
+	//
+	// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
+	// paused already: repeat the request.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/pause (the `PauseSubscriptions` operationId).
+	PauseSubscriptions(ctx context.Context, group GroupPath, body PauseSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RestartSubscriptionsWithBody Restart subscriptions on other workers
+	//
+	// Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
+	// again. Subscriptions that have no owner, or are stopping, are skipped.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/restart (the `RestartSubscriptions` operationId).
+	RestartSubscriptionsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RestartSubscriptions Restart subscriptions on other workers
+	//
+	// Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
+	// again. Subscriptions that have no owner, or are stopping, are skipped.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/restart (the `RestartSubscriptions` operationId).
+	RestartSubscriptions(ctx context.Context, group GroupPath, body RestartSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ResumeSubscriptionsWithBody Resume a range or a whole group
+	//
+	// The same as resuming each subscription. The service also forgets their bad runs.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
+	ResumeSubscriptionsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ResumeSubscriptions Resume a range or a whole group
+	//
+	// The same as resuming each subscription. The service also forgets their bad runs.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
+	ResumeSubscriptions(ctx context.Context, group GroupPath, body ResumeSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RetrySubscriptionsWithBody Try subscriptions now
+	//
+	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
+	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
+	RetrySubscriptionsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RetrySubscriptions Try subscriptions now
+	//
+	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
+	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
+	RetrySubscriptions(ctx context.Context, group GroupPath, body RetrySubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetRollout Judge a rollout
 	//
 	// It compares the values of the label `version` among the workers that send `can_serve`.
@@ -3519,7 +3660,7 @@ type ClientInterface interface {
 
 	// ResumeSubscription Resume a subscription
 	//
-	// Ends a pause, a rest after crashes, and the wait after a failed start.
+	// Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
 	//
 	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
 	ResumeSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3597,7 +3738,8 @@ func (c *Client) ListAssignments(ctx context.Context, params *ListAssignmentsPar
 //
 // After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
 // target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
-// expires. An assignment is only a request. For exclusive ownership, the target must claim.
+// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
+// `can_serve` would ignore it, so the request gets 422.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3618,7 +3760,8 @@ func (c *Client) CreateAssignmentWithBody(ctx context.Context, contentType strin
 //
 // After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
 // target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
-// expires. An assignment is only a request. For exclusive ownership, the target must claim.
+// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
+// `can_serve` would ignore it, so the request gets 422.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -5030,6 +5173,164 @@ func (c *Client) PutWorkload(ctx context.Context, group GroupPath, params *PutWo
 	return c.Client.Do(req)
 }
 
+// PauseSubscriptionsWithBody Pause a range or a whole group
+//
+// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
+// paused already: repeat the request.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/pause (the `PauseSubscriptions` operationId).
+func (c *Client) PauseSubscriptionsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPauseSubscriptionsRequestWithBody(c.Server, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PauseSubscriptions Pause a range or a whole group
+//
+// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
+// paused already: repeat the request.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/pause (the `PauseSubscriptions` operationId).
+func (c *Client) PauseSubscriptions(ctx context.Context, group GroupPath, body PauseSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPauseSubscriptionsRequest(c.Server, group, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RestartSubscriptionsWithBody Restart subscriptions on other workers
+//
+// Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
+// again. Subscriptions that have no owner, or are stopping, are skipped.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/restart (the `RestartSubscriptions` operationId).
+func (c *Client) RestartSubscriptionsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRestartSubscriptionsRequestWithBody(c.Server, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RestartSubscriptions Restart subscriptions on other workers
+//
+// Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
+// again. Subscriptions that have no owner, or are stopping, are skipped.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/restart (the `RestartSubscriptions` operationId).
+func (c *Client) RestartSubscriptions(ctx context.Context, group GroupPath, body RestartSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRestartSubscriptionsRequest(c.Server, group, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ResumeSubscriptionsWithBody Resume a range or a whole group
+//
+// The same as resuming each subscription. The service also forgets their bad runs.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
+func (c *Client) ResumeSubscriptionsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewResumeSubscriptionsRequestWithBody(c.Server, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ResumeSubscriptions Resume a range or a whole group
+//
+// The same as resuming each subscription. The service also forgets their bad runs.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
+func (c *Client) ResumeSubscriptions(ctx context.Context, group GroupPath, body ResumeSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewResumeSubscriptionsRequest(c.Server, group, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RetrySubscriptionsWithBody Try subscriptions now
+//
+// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
+// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
+func (c *Client) RetrySubscriptionsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRetrySubscriptionsRequestWithBody(c.Server, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RetrySubscriptions Try subscriptions now
+//
+// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
+// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
+func (c *Client) RetrySubscriptions(ctx context.Context, group GroupPath, body RetrySubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRetrySubscriptionsRequest(c.Server, group, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetRollout Judge a rollout
 //
 // It compares the values of the label `version` among the workers that send `can_serve`.
@@ -5141,7 +5442,7 @@ func (c *Client) PauseSubscription(ctx context.Context, group GroupPath, name Su
 
 // ResumeSubscription Resume a subscription
 //
-// Ends a pause, a rest after crashes, and the wait after a failed start.
+// Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
 //
 // Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
 func (c *Client) ResumeSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8402,6 +8703,194 @@ func NewPutWorkloadRequestWithBody(server string, group GroupPath, params *PutWo
 	return req, nil
 }
 
+// NewPauseSubscriptionsRequest calls the generic PauseSubscriptions builder with application/json body
+func NewPauseSubscriptionsRequest(server string, group GroupPath, body PauseSubscriptionsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPauseSubscriptionsRequestWithBody(server, group, "application/json", bodyReader)
+}
+
+// NewPauseSubscriptionsRequestWithBody constructs an http.Request for the PauseSubscriptions method, with any body, and a specified content type
+func NewPauseSubscriptionsRequestWithBody(server string, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/pause", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewRestartSubscriptionsRequest calls the generic RestartSubscriptions builder with application/json body
+func NewRestartSubscriptionsRequest(server string, group GroupPath, body RestartSubscriptionsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRestartSubscriptionsRequestWithBody(server, group, "application/json", bodyReader)
+}
+
+// NewRestartSubscriptionsRequestWithBody constructs an http.Request for the RestartSubscriptions method, with any body, and a specified content type
+func NewRestartSubscriptionsRequestWithBody(server string, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/restart", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewResumeSubscriptionsRequest calls the generic ResumeSubscriptions builder with application/json body
+func NewResumeSubscriptionsRequest(server string, group GroupPath, body ResumeSubscriptionsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewResumeSubscriptionsRequestWithBody(server, group, "application/json", bodyReader)
+}
+
+// NewResumeSubscriptionsRequestWithBody constructs an http.Request for the ResumeSubscriptions method, with any body, and a specified content type
+func NewResumeSubscriptionsRequestWithBody(server string, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/resume", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewRetrySubscriptionsRequest calls the generic RetrySubscriptions builder with application/json body
+func NewRetrySubscriptionsRequest(server string, group GroupPath, body RetrySubscriptionsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRetrySubscriptionsRequestWithBody(server, group, "application/json", bodyReader)
+}
+
+// NewRetrySubscriptionsRequestWithBody constructs an http.Request for the RetrySubscriptions method, with any body, and a specified content type
+func NewRetrySubscriptionsRequestWithBody(server string, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/retry", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewGetRolloutRequest constructs an http.Request for the GetRollout method
 func NewGetRolloutRequest(server string, group GroupPath, params *GetRolloutParams) (*http.Request, error) {
 	var err error
@@ -8809,7 +9298,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
 	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
-	// expires. An assignment is only a request. For exclusive ownership, the target must claim.
+	// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
+	// `can_serve` would ignore it, so the request gets 422.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8820,7 +9310,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
 	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
-	// expires. An assignment is only a request. For exclusive ownership, the target must claim.
+	// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
+	// `can_serve` would ignore it, so the request gets 422.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9594,6 +10085,84 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkloadWithResponse(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWorkloadResponse, error)
 
+	// PauseSubscriptionsWithBodyWithResponse Pause a range or a whole group
+	//
+	// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
+	// paused already: repeat the request.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/pause (the `PauseSubscriptions` operationId).
+	PauseSubscriptionsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PauseSubscriptionsResponse, error)
+
+	// PauseSubscriptionsWithResponse Pause a range or a whole group
+	//
+	// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
+	// paused already: repeat the request.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/pause (the `PauseSubscriptions` operationId).
+	PauseSubscriptionsWithResponse(ctx context.Context, group GroupPath, body PauseSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*PauseSubscriptionsResponse, error)
+
+	// RestartSubscriptionsWithBodyWithResponse Restart subscriptions on other workers
+	//
+	// Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
+	// again. Subscriptions that have no owner, or are stopping, are skipped.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/restart (the `RestartSubscriptions` operationId).
+	RestartSubscriptionsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestartSubscriptionsResponse, error)
+
+	// RestartSubscriptionsWithResponse Restart subscriptions on other workers
+	//
+	// Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
+	// again. Subscriptions that have no owner, or are stopping, are skipped.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/restart (the `RestartSubscriptions` operationId).
+	RestartSubscriptionsWithResponse(ctx context.Context, group GroupPath, body RestartSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*RestartSubscriptionsResponse, error)
+
+	// ResumeSubscriptionsWithBodyWithResponse Resume a range or a whole group
+	//
+	// The same as resuming each subscription. The service also forgets their bad runs.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
+	ResumeSubscriptionsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ResumeSubscriptionsResponse, error)
+
+	// ResumeSubscriptionsWithResponse Resume a range or a whole group
+	//
+	// The same as resuming each subscription. The service also forgets their bad runs.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
+	ResumeSubscriptionsWithResponse(ctx context.Context, group GroupPath, body ResumeSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*ResumeSubscriptionsResponse, error)
+
+	// RetrySubscriptionsWithBodyWithResponse Try subscriptions now
+	//
+	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
+	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
+	RetrySubscriptionsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RetrySubscriptionsResponse, error)
+
+	// RetrySubscriptionsWithResponse Try subscriptions now
+	//
+	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
+	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
+	RetrySubscriptionsWithResponse(ctx context.Context, group GroupPath, body RetrySubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*RetrySubscriptionsResponse, error)
+
 	// GetRolloutWithResponse Judge a rollout
 	//
 	// It compares the values of the label `version` among the workers that send `can_serve`.
@@ -9653,7 +10222,7 @@ type ClientWithResponsesInterface interface {
 
 	// ResumeSubscriptionWithResponse Resume a subscription
 	//
-	// Ends a pause, a rest after crashes, and the wait after a failed start.
+	// Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -16505,6 +17074,534 @@ func (r PutWorkloadResponse) ContentType() string {
 	return ""
 }
 
+// PauseSubscriptionsResponse401Headers the declared response headers of an HTTP 401 response for PauseSubscriptions
+type PauseSubscriptionsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// PauseSubscriptionsResponse429Headers the declared response headers of an HTTP 429 response for PauseSubscriptions
+type PauseSubscriptionsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// PauseSubscriptionsResponse503Headers the declared response headers of an HTTP 503 response for PauseSubscriptions
+type PauseSubscriptionsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type PauseSubscriptionsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Remedied
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *PauseSubscriptionsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *PauseSubscriptionsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *PauseSubscriptionsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PauseSubscriptionsResponse) GetJSON200() *Remedied {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r PauseSubscriptionsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r PauseSubscriptionsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PauseSubscriptionsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PauseSubscriptionsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PauseSubscriptionsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// RestartSubscriptionsResponse401Headers the declared response headers of an HTTP 401 response for RestartSubscriptions
+type RestartSubscriptionsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// RestartSubscriptionsResponse429Headers the declared response headers of an HTTP 429 response for RestartSubscriptions
+type RestartSubscriptionsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// RestartSubscriptionsResponse503Headers the declared response headers of an HTTP 503 response for RestartSubscriptions
+type RestartSubscriptionsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type RestartSubscriptionsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Remedied
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *RestartSubscriptionsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *RestartSubscriptionsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *RestartSubscriptionsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RestartSubscriptionsResponse) GetJSON200() *Remedied {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r RestartSubscriptionsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r RestartSubscriptionsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RestartSubscriptionsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RestartSubscriptionsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RestartSubscriptionsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ResumeSubscriptionsResponse401Headers the declared response headers of an HTTP 401 response for ResumeSubscriptions
+type ResumeSubscriptionsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ResumeSubscriptionsResponse429Headers the declared response headers of an HTTP 429 response for ResumeSubscriptions
+type ResumeSubscriptionsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ResumeSubscriptionsResponse503Headers the declared response headers of an HTTP 503 response for ResumeSubscriptions
+type ResumeSubscriptionsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ResumeSubscriptionsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Remedied
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ResumeSubscriptionsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ResumeSubscriptionsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ResumeSubscriptionsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ResumeSubscriptionsResponse) GetJSON200() *Remedied {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ResumeSubscriptionsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ResumeSubscriptionsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ResumeSubscriptionsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ResumeSubscriptionsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ResumeSubscriptionsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// RetrySubscriptionsResponse401Headers the declared response headers of an HTTP 401 response for RetrySubscriptions
+type RetrySubscriptionsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// RetrySubscriptionsResponse429Headers the declared response headers of an HTTP 429 response for RetrySubscriptions
+type RetrySubscriptionsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// RetrySubscriptionsResponse503Headers the declared response headers of an HTTP 503 response for RetrySubscriptions
+type RetrySubscriptionsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type RetrySubscriptionsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Remedied
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *RetrySubscriptionsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *RetrySubscriptionsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *RetrySubscriptionsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RetrySubscriptionsResponse) GetJSON200() *Remedied {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r RetrySubscriptionsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r RetrySubscriptionsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RetrySubscriptionsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RetrySubscriptionsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RetrySubscriptionsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetRolloutResponse401Headers the declared response headers of an HTTP 401 response for GetRollout
 type GetRolloutResponse401Headers struct {
 	WWWAuthenticate *string
@@ -17284,7 +18381,8 @@ func (c *ClientWithResponses) ListAssignmentsWithResponse(ctx context.Context, p
 //
 // After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
 // target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
-// expires. An assignment is only a request. For exclusive ownership, the target must claim.
+// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
+// `can_serve` would ignore it, so the request gets 422.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17301,7 +18399,8 @@ func (c *ClientWithResponses) CreateAssignmentWithBodyWithResponse(ctx context.C
 //
 // After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
 // target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
-// expires. An assignment is only a request. For exclusive ownership, the target must claim.
+// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
+// `can_serve` would ignore it, so the request gets 422.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -18501,6 +19600,132 @@ func (c *ClientWithResponses) PutWorkloadWithResponse(ctx context.Context, group
 	return ParsePutWorkloadResponse(rsp)
 }
 
+// PauseSubscriptionsWithBodyWithResponse Pause a range or a whole group
+//
+// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
+// paused already: repeat the request.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/pause (the `PauseSubscriptions` operationId).
+func (c *ClientWithResponses) PauseSubscriptionsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PauseSubscriptionsResponse, error) {
+	rsp, err := c.PauseSubscriptionsWithBody(ctx, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePauseSubscriptionsResponse(rsp)
+}
+
+// PauseSubscriptionsWithResponse Pause a range or a whole group
+//
+// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
+// paused already: repeat the request.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/pause (the `PauseSubscriptions` operationId).
+func (c *ClientWithResponses) PauseSubscriptionsWithResponse(ctx context.Context, group GroupPath, body PauseSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*PauseSubscriptionsResponse, error) {
+	rsp, err := c.PauseSubscriptions(ctx, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePauseSubscriptionsResponse(rsp)
+}
+
+// RestartSubscriptionsWithBodyWithResponse Restart subscriptions on other workers
+//
+// Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
+// again. Subscriptions that have no owner, or are stopping, are skipped.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/restart (the `RestartSubscriptions` operationId).
+func (c *ClientWithResponses) RestartSubscriptionsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestartSubscriptionsResponse, error) {
+	rsp, err := c.RestartSubscriptionsWithBody(ctx, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRestartSubscriptionsResponse(rsp)
+}
+
+// RestartSubscriptionsWithResponse Restart subscriptions on other workers
+//
+// Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
+// again. Subscriptions that have no owner, or are stopping, are skipped.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/restart (the `RestartSubscriptions` operationId).
+func (c *ClientWithResponses) RestartSubscriptionsWithResponse(ctx context.Context, group GroupPath, body RestartSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*RestartSubscriptionsResponse, error) {
+	rsp, err := c.RestartSubscriptions(ctx, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRestartSubscriptionsResponse(rsp)
+}
+
+// ResumeSubscriptionsWithBodyWithResponse Resume a range or a whole group
+//
+// The same as resuming each subscription. The service also forgets their bad runs.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
+func (c *ClientWithResponses) ResumeSubscriptionsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ResumeSubscriptionsResponse, error) {
+	rsp, err := c.ResumeSubscriptionsWithBody(ctx, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseResumeSubscriptionsResponse(rsp)
+}
+
+// ResumeSubscriptionsWithResponse Resume a range or a whole group
+//
+// The same as resuming each subscription. The service also forgets their bad runs.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
+func (c *ClientWithResponses) ResumeSubscriptionsWithResponse(ctx context.Context, group GroupPath, body ResumeSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*ResumeSubscriptionsResponse, error) {
+	rsp, err := c.ResumeSubscriptions(ctx, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseResumeSubscriptionsResponse(rsp)
+}
+
+// RetrySubscriptionsWithBodyWithResponse Try subscriptions now
+//
+// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
+// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
+func (c *ClientWithResponses) RetrySubscriptionsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RetrySubscriptionsResponse, error) {
+	rsp, err := c.RetrySubscriptionsWithBody(ctx, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRetrySubscriptionsResponse(rsp)
+}
+
+// RetrySubscriptionsWithResponse Try subscriptions now
+//
+// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
+// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
+func (c *ClientWithResponses) RetrySubscriptionsWithResponse(ctx context.Context, group GroupPath, body RetrySubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*RetrySubscriptionsResponse, error) {
+	rsp, err := c.RetrySubscriptions(ctx, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRetrySubscriptionsResponse(rsp)
+}
+
 // GetRolloutWithResponse Judge a rollout
 //
 // It compares the values of the label `version` among the workers that send `can_serve`.
@@ -18596,7 +19821,7 @@ func (c *ClientWithResponses) PauseSubscriptionWithResponse(ctx context.Context,
 
 // ResumeSubscriptionWithResponse Resume a subscription
 //
-// Ends a pause, a rest after crashes, and the wait after a failed start.
+// Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -25338,6 +26563,522 @@ func ParsePutWorkloadResponse(rsp *http.Response) (*PutWorkloadResponse, error) 
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers PutWorkloadResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePauseSubscriptionsResponse parses an HTTP response from a PauseSubscriptionsWithResponse call
+func ParsePauseSubscriptionsResponse(rsp *http.Response) (*PauseSubscriptionsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PauseSubscriptionsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Remedied
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers PauseSubscriptionsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers PauseSubscriptionsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers PauseSubscriptionsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRestartSubscriptionsResponse parses an HTTP response from a RestartSubscriptionsWithResponse call
+func ParseRestartSubscriptionsResponse(rsp *http.Response) (*RestartSubscriptionsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RestartSubscriptionsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Remedied
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers RestartSubscriptionsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers RestartSubscriptionsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers RestartSubscriptionsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseResumeSubscriptionsResponse parses an HTTP response from a ResumeSubscriptionsWithResponse call
+func ParseResumeSubscriptionsResponse(rsp *http.Response) (*ResumeSubscriptionsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ResumeSubscriptionsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Remedied
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ResumeSubscriptionsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ResumeSubscriptionsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ResumeSubscriptionsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRetrySubscriptionsResponse parses an HTTP response from a RetrySubscriptionsWithResponse call
+func ParseRetrySubscriptionsResponse(rsp *http.Response) (*RetrySubscriptionsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RetrySubscriptionsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Remedied
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers RetrySubscriptionsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers RetrySubscriptionsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers RetrySubscriptionsResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

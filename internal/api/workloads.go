@@ -104,31 +104,6 @@ func (h *handlers) GetPlacement(
 	return apigen.GetPlacement200JSONResponse(out), err
 }
 
-func (h *handlers) PauseSubscription(
-	ctx context.Context, r apigen.PauseSubscriptionRequestObject,
-) (apigen.PauseSubscriptionResponseObject, error) {
-	if s := r.Body.DurationSeconds; s != nil && *s < 1 {
-		return nil, model.Invalid("/duration_seconds", "must be at least 1; leave it out for a pause without an end")
-	}
-	p, err := h.service.Pause(ctx, model.SubscriptionKey{Group: r.Group, Subscription: r.Name}, r.Body.Reason,
-		duration(wire.Value(r.Body.DurationSeconds)))
-	return apigen.PauseSubscription200JSONResponse(placement(p)), err
-}
-
-func (h *handlers) ResumeSubscription(
-	ctx context.Context, r apigen.ResumeSubscriptionRequestObject,
-) (apigen.ResumeSubscriptionResponseObject, error) {
-	p, err := h.service.Resume(ctx, model.SubscriptionKey{Group: r.Group, Subscription: r.Name})
-	return apigen.ResumeSubscription200JSONResponse(placement(p)), err
-}
-
-func (h *handlers) ForceHandover(
-	ctx context.Context, r apigen.ForceHandoverRequestObject,
-) (apigen.ForceHandoverResponseObject, error) {
-	p, err := h.service.ForceHandover(ctx, model.SubscriptionKey{Group: r.Group, Subscription: r.Name})
-	return apigen.ForceHandover200JSONResponse(placement(p)), err
-}
-
 func workload(w *query.Workload) apigen.Workload {
 	return apigen.Workload{
 		Group: w.Group, Subscriptions: orEmpty(w.Subscriptions), Place: !w.WatchOnly,
@@ -136,6 +111,7 @@ func workload(w *query.Workload) apigen.Workload {
 		ReturnWithinSeconds: w.ReturnWithin.Seconds(), ReportWithinSeconds: new(w.ReportWithin.Seconds()),
 		WhenCutOff: apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
 		UpdatedAt:  timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
+		Capacity: &apigen.Capacity{Workers: w.Capacity.Workers, Places: w.Capacity.Places, Used: w.Capacity.Used},
 	}
 }
 
@@ -150,7 +126,7 @@ func placement(p query.Placement) apigen.Placement {
 		Group: p.Group, Subscription: p.Subscription, Condition: apigen.PlacementCondition(p.Condition()),
 		Phase: string(p.Phase), Since: shown(p.Since), Owner: orNull(p.Owner.ID), FencingToken: signed(p.Token),
 		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
-		Reason: orNull(p.Obstacle), RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)),
+		State: new(string(p.State)), Reason: orNull(p.Obstacle), RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)),
 	}
 	if p.FailedOn != "" {
 		out.Failure = &p.Failure

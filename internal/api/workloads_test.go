@@ -58,6 +58,7 @@ func tourWorkloads(h *harness) {
 	h.want(200, "GET", path+"/subscriptions/a%2Fb", nil).decode(t, &p)
 	require.Len(t, *p.Runs, 1)
 	assert.Equal(t, "forced", *(*p.Runs)[0].End)
+	tourRemedies(h, path)
 	h.want(404, "GET", path+"/subscriptions/typo", nil)
 	h.want(404, "POST", path+"/subscriptions/typo/resume", nil)
 	h.want(204, "DELETE", path, nil)
@@ -126,4 +127,34 @@ func TestListEvents_FiltersBySubscriptionAndTime(t *testing.T) {
 		assert.Equal(t, want, list.Total, filter)
 	}
 	assert.Contains(t, h.want(422, "GET", "/v1/events?since=yesterday", nil).problem(t).Detail, "/since")
+}
+
+func tourRemedies(h *harness, path string) {
+	t := h.t
+	changes := func(remedy, body string) (out apigen.Remedied) {
+		h.want(200, "POST", path+"/"+remedy, body).decode(t, &out)
+		return out
+	}
+	assert.Equal(t, []string{"p-0", "p-1"}, changes("pause", `{"subscriptions":["p-{0..1}"],"reason":"x"}`).Changed)
+	var p apigen.Placement
+	h.want(200, "GET", path+"/subscriptions/p-1", nil).decode(t, &p)
+	assert.Equal(t, "paused", *p.State)
+	assert.Equal(t, apigen.Remedied{Changed: []string{}, Skipped: 2}, changes("retry", `{"subscriptions":["p-0","p-1"]}`))
+	assert.Equal(t, apigen.Remedied{Changed: []string{}, Skipped: 1}, changes("restart", `{"subscriptions":["p-0"]}`))
+	h.want(404, "POST", path+"/resume", `{"subscriptions":["p-{0..2}"]}`)
+	h.want(404, "POST", "/v1/workloads/typo/resume", `{"all":true}`)
+	for _, body := range []string{
+		`{}`, `{"subscriptions":[]}`, `{"all":true,"subscriptions":["p-0"]}`, `{"subscriptions":["p-{1..0}"]}`,
+	} {
+		h.want(422, "POST", path+"/resume", body)
+	}
+	var w apigen.Workload
+	h.want(200, "GET", path, nil).decode(t, &w)
+	assert.Equal(t, 2, w.Counts.Paused, "a refused call changes nothing")
+	assert.Equal(t, 1, w.Capacity.Workers)
+	assert.Equal(t, []string{"a/b", "p-0", "p-1"}, changes("resume", `{"all":true}`).Changed)
+
+	refused := h.want(422, "POST", "/v1/assignments",
+		`{"group":"eu/orders","target_instance_id":"w","subscriptions":["p-0"]}`).problem(t)
+	assert.Contains(t, refused.Detail, "sends can_serve")
 }

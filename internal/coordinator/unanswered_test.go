@@ -37,7 +37,12 @@ func TestHeldHeartbeat_AWorkerThatReceivesNoAnswersTimesOut(t *testing.T) {
 				return c.View().Peers.Get(state.Name(model.DefaultGroup, "a")).Status
 			}
 			assert.Equal(t, model.StatusHealthy, send(60, true))
-			_, err := c.Pause(t.Context(), model.SubscriptionKey{Group: "default", Subscription: "s"}, "a change", 0)
+			_, err := c.Remedy(
+				t.Context(),
+				"default",
+				[]string{"s"},
+				model.Remedy{Kind: model.RemedyPause, Reason: "x"},
+			)
 			require.NoError(t, err)
 			assert.Equal(t, model.StatusHealthy, send(14, false))
 			assert.Equal(t, model.StatusStale, send(4, false))

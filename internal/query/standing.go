@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -20,7 +21,14 @@ type Standing struct {
 	Moving int
 	// LastDeadline is the latest deadline of all draining peers, or zero if none drains.
 	LastDeadline time.Time
+	// Reported counts the subscriptions that peers serve, or served when they left.
+	Reported int
+	// Failing has a few rollouts whose newest version is failing.
+	Failing []FailingVersion
 }
+
+// FailingVersion is a version that should not be rolled out further.
+type FailingVersion struct{ Group, Version string }
 
 // Standstill is a subscription that no peer works on.
 type Standstill struct {
@@ -40,9 +48,12 @@ const oldestNamed = 3
 func (rd *Reader) Standing(group string) Standing {
 	v := rd.view()
 	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Running() }
+	moving := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && o.Running() }
 	orphans := v.OldestOrphans(group, stopped)
 	unserved := v.Placements.Select(group, state.Unserved)
 	s := Standing{Still: orphans.Len, Stopped: orphans.Len, Moving: v.Peers.Orphaned(group) - orphans.Len}
+	s.Reported = v.Peers.Subscriptions(group).Len
+	s.Failing = failingVersions(v, group, rd.now())
 	for _, o := range first(orphans, sampled/10) {
 		key := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
 		s.Oldest = append(s.Oldest, Standstill{key, stoppedAt(o)})
@@ -51,10 +62,13 @@ func (rd *Reader) Standing(group string) Standing {
 		if v.OrphansOfSubscription(x.Group, x.Subscription, stopped).Len == 0 {
 			key := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
 			s.Still++
+			s.Moving -= min(v.OrphansOfSubscription(x.Group, x.Subscription, moving).Len, 1) // it counts only once
 			s.Oldest = append(s.Oldest, Standstill{key, x.DownSince})
 		}
 	}
-	slices.SortStableFunc(s.Oldest, func(a, b Standstill) int { return a.Since.Compare(b.Since) })
+	slices.SortStableFunc(s.Oldest, func(a, b Standstill) int {
+		return cmp.Or(a.Since.Compare(b.Since), ranges.Compare(a.Subscription, b.Subscription))
+	})
 	s.Still = max(s.Still, unserved.Len)
 	s.Oldest = s.Oldest[:min(len(s.Oldest), oldestNamed)]
 	for like, class := range v.Peers.Classes(group, "", "") {
@@ -65,6 +79,24 @@ func (rd *Reader) Standing(group string) Standing {
 		}
 	}
 	return s
+}
+
+// failingVersions judges only the groups in which some version is failing, because that reads all their subscriptions.
+func failingVersions(v *state.State, group string, now time.Time) (failing []FailingVersion) {
+	for name, f := range v.Fleets.From(group) {
+		if group != "" && name != group || len(failing) == oldestNamed {
+			break
+		}
+		if !v.Placements.AnyVersionFailing(f.Group) {
+			continue
+		}
+		if versions := versionReports(v, f.Group, "", now); len(versions) > 1 {
+			if judged := versions[len(versions)-1]; len(judged.Failing) > 0 {
+				failing = append(failing, FailingVersion{f.Group, judged.Name})
+			}
+		}
+	}
+	return failing
 }
 
 // stoppedAt returns when an orphan's former owner last worked on it. For a drain, that is later than the orphan's

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -24,7 +25,7 @@ type Subscription struct {
 	Claim  *Claim
 	Orphan *Orphan
 	// Placement is nil unless the subscription is declared or offered.
-	Placement *state.Placement
+	Placement *Placement
 }
 
 // SubscriptionQuery filters and pages subscriptions that any peer lists. Order is by group, then name.
@@ -33,6 +34,8 @@ type SubscriptionQuery struct {
 	Group string
 	// Q matches a substring of the name, case-insensitively.
 	Q string
+	// Numeric puts a-2 before a-10, unless the list is longer than MaxExamined.
+	Numeric bool
 }
 
 // Subscription returns a subscription with its peers, or ErrNotFound if no peer lists it.
@@ -50,7 +53,9 @@ func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) 
 	name := state.Name(k.Group, k.Subscription)
 	sub.ServedBy, sub.Serving = named(v.Peers.Serving(k.Group, k.Subscription))
 	sub.OtherBy, sub.Other = named(v.Peers.FormerlyServing(k.Group, k.Subscription))
-	sub.Placement = v.Placements.Get(name)
+	if x := v.Placements.Get(name); x != nil && !x.Retired {
+		sub.Placement = new(rd.DescribePlacement(v, x))
+	}
 	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated),
 		v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining)); p != nil {
 		sub.Leaving = new(rd.describePeer(v, p))
@@ -79,6 +84,13 @@ func (rd *Reader) Subscriptions(q SubscriptionQuery) (model.List[Subscription], 
 	list := listing[model.SubscriptionKey, Subscription]{
 		kind: "s", of: v.Peers.Subscriptions(q.Group), bounded: true,
 		show: func(k model.SubscriptionKey) Subscription { return rd.describeSubscription(v, k) },
+	}
+	if q.Numeric && list.of.Len <= MaxExamined {
+		byKey := make(map[string]model.SubscriptionKey, list.of.Len)
+		for _, k := range list.of.From("") {
+			byKey[state.Name(k.Group, ranges.SortKey(k.Subscription))] = k
+		}
+		list.of = state.Sorted(byKey)
 	}
 	if q.Q == "" {
 		return list.page(q.Page)

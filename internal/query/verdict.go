@@ -56,6 +56,19 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	}
 	v := rd.view()
 	now := rd.now()
+	report := judge(v, group, version, now)
+	since := now
+	if n := len(report.Versions); n > 0 {
+		since = cmp.Or(report.Versions[n-1].Began, now)
+	}
+	for _, x := range v.Placements.All(group) {
+		report.LongestGap = max(report.LongestGap, longestGap(v, x, since, now))
+	}
+	return report, nil
+}
+
+// judge returns a report without the longest gap, which takes most of the time.
+func judge(v *state.State, group, version string, now time.Time) RolloutReport {
 	report := RolloutReport{Versions: versionReports(v, group, version, now), Counts: countsOf(v, group)}
 	var judged VersionReport
 	if n := len(report.Versions); n > 0 {
@@ -65,7 +78,6 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	moving = moving || report.Counts.Served == 0 && report.Counts.Missing > 0
 	for _, x := range v.Placements.All(group) {
 		moving = moving || unsettled(x, judged.Name)
-		report.LongestGap = max(report.LongestGap, longestGap(v, x, cmp.Or(judged.Began, now), now))
 	}
 	switch {
 	case len(judged.Failing) > 0:
@@ -75,7 +87,7 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	default:
 		report.Verdict = VerdictComplete
 	}
-	return report, nil
+	return report
 }
 
 // unsettled reports whether a subscription is moving, or may yet make a version failing.
@@ -167,8 +179,7 @@ func longestGap(v *state.State, x *state.Placement, since, now time.Time) (longe
 		if run.ReadyAt.IsZero() || run.End.Bad() && run.EndedAt.Sub(run.ReadyAt) < state.LeastProof {
 			continue
 		}
-		// After these ends, the subscription was not meant to run, or its owner ran on.
-		if run.End != model.RunPaused && run.End != model.RunCutOff {
+		if leavesGap(&run) {
 			longest = max(longest, resumed.Sub(run.EndedAt))
 		}
 		if run.ReadyAt.Before(since) {

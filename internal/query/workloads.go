@@ -2,8 +2,10 @@ package query
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ranges"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -13,6 +15,23 @@ import (
 type Workload struct {
 	state.Workload
 	Counts
+
+	Capacity Capacity
+}
+
+// Capacity is the room on a group's workers. A worker without a limit of its own has that of the service.
+type Capacity struct {
+	// Workers counts the healthy workers that send can_serve, and Places adds up their capacities.
+	Workers, Places int
+	// Used counts the subscriptions that have an owner, even a draining one.
+	Used int
+}
+
+func capacityOf(v *state.State, group string) Capacity {
+	return Capacity{
+		Workers: v.Peers.CountIn(group, model.StatusHealthy) - v.Peers.Choosers(group), Places: v.Peers.Places(group),
+		Used: v.Placements.Owned(group),
+	}
 }
 
 // Counts counts a group's declared and offered subscriptions by condition. Missing includes Unserved, whose alarm has
@@ -34,6 +53,11 @@ type Move = rules.Move
 type Placement struct {
 	state.Placement
 
+	State WorkState
+	// StopsSlowly is true if the owner was told to stop some seconds ago, and has not.
+	StopsSlowly bool
+	// Placed is true if the service chooses the subscription's owner. Otherwise it only watches.
+	Placed bool
 	// Obstacle is the reason why the subscription is not served, or "".
 	Obstacle string
 	// ServedBy names up to 20 healthy peers that report the subscription. Lag is the largest lag among them and the
@@ -55,6 +79,7 @@ func (rd *Reader) Workload(group string) (Workload, error) {
 func DescribeWorkload(v *state.State, group string) Workload {
 	return Workload{
 		*cmp.Or(v.Workloads.Get(group), &state.Workload{Workload: model.DefaultWorkload(group)}), countsOf(v, group),
+		capacityOf(v, group),
 	}
 }
 
@@ -62,13 +87,44 @@ func DescribeWorkload(v *state.State, group string) Workload {
 func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placement {
 	p := Placement{Placement: *x, Obstacle: rules.Obstacle(v, x)}
 	p.ServedBy, _ = named(v.Peers.Serving(x.Group, x.Subscription))
+	offered := x.Last != "" || v.Offers.Any(x.Group, x.Subscription)
+	p.Placed = offered && !v.Workloads.Of(x.Group).WatchOnly
+	stalled := false
 	for _, id := range append([]string{x.Owner.ID}, p.ServedBy...) {
+		stalled = stalled || v.Stalls.Get(state.Name(x.Group, id, x.Subscription)) != nil
 		lag, known := rd.monitor.Lags.Of(model.PeerKey{Group: x.Group, InstanceID: id}, x.Subscription)
 		if known && (p.Lag == nil || lag.BehindSeconds > p.Lag.BehindSeconds) {
 			p.Lag = new(lagIn(v, &lag))
 		}
 	}
+	now := rd.now()
+	p.State = stateOf(x, stalled, now)
+	p.StopsSlowly = stopsSlowly(x, now)
 	return p
+}
+
+// Names returns a group's declared and offered subscriptions in numeric order, or ErrNotFound.
+func (rd *Reader) Names(group string) (names []string, _ error) {
+	if _, err := rd.Workload(group); err != nil {
+		return nil, err
+	}
+	for _, x := range rd.view().Placements.All(group) {
+		names = append(names, x.Subscription)
+	}
+	slices.SortFunc(names, ranges.Compare)
+	return names, nil
+}
+
+// Expand returns the names for which checked patterns stand. It returns ErrNotFound if the group lacks one of them.
+func (rd *Reader) Expand(group string, patterns []string) ([]string, error) {
+	v := rd.view()
+	names := ranges.Expand(patterns)
+	for _, name := range names {
+		if v.Placements.Get(state.Name(group, name)) == nil && !v.Wanted(group, name) {
+			return nil, model.NotFound("declared or offered subscription", group+"/"+name)
+		}
+	}
+	return names, nil
 }
 
 // Placement returns a subscription that should run, or ErrNotFound.
@@ -82,8 +138,9 @@ func (rd *Reader) Placement(k model.SubscriptionKey) (Placement, error) {
 }
 
 // Runs returns a subscription's runs, the newest first. The first may be still open.
-func (rd *Reader) Runs(k model.SubscriptionKey) []state.Run {
-	v := rd.view()
+func (rd *Reader) Runs(k model.SubscriptionKey) []state.Run { return runsOf(rd.view(), k) }
+
+func runsOf(v *state.State, k model.SubscriptionKey) []state.Run {
 	runs := v.Runs.Of(k.Group, k.Subscription)
 	x := v.Placements.Get(state.Name(k.Group, k.Subscription))
 	if !x.Owned() || x.Run.End.Bad() { // a bad run is in the history before its owner has stopped

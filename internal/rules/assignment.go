@@ -10,6 +10,10 @@ import (
 
 // Assign creates an assignment, which asks one peer to serve some subscriptions.
 func (r *Rules) Assign(d *state.Draft, a *model.Assignment) (*state.Assignment, error) {
+	if d.Peers.Get(state.Name(a.Group, a.TargetInstanceID)).Placed() && !d.Workloads.Of(a.Group).WatchOnly {
+		return nil, model.Invalid("/target_instance_id", "sends can_serve, so it runs only what the service places on "+
+			"it, and ignores assignments. To move a subscription, restart it")
+	}
 	if d.Assignments.CountFor(a.Group, a.TargetInstanceID) >= r.maxOpen() {
 		return nil, fmt.Errorf("%w: %s has %d open assignments", model.ErrLimit, a.TargetInstanceID,
 			r.maxOpen())

@@ -80,7 +80,10 @@ const (
 
 // pick returns the best worker for a subscription, or nil if none can take it. It also returns nil for the first
 // seconds of a new group, while more workers are joining.
-func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
+func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer { return r.pickExcept(d, x, "") }
+
+// pickExcept is pick among the workers with another instance id.
+func (r *Rules) pickExcept(d *state.Draft, x *state.Placement, id string) *state.Peer {
 	f := d.Fleets.Get(x.Group)
 	if f == nil || gathering(&d.State, x.Group) {
 		return nil
@@ -91,7 +94,7 @@ func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
 	if x.Failing() {
 		candidates = failingCandidates
 	}
-	admits := func(p *state.Peer) bool { return trialAdmits(d, p, x) }
+	admits := func(p *state.Peer) bool { return p.ID != id && trialAdmits(d, p, x) }
 	return r.bestWorker(&d.State, x, candidates, admits, func(p *state.Peer) rank {
 		own := rankByBadRuns(d, x, p)
 		own.hangs = x.HangsOn(p)

@@ -57,8 +57,8 @@ func TestForceHandover_AvoidsEveryHangingProcess(t *testing.T) {
 		c.send(id, func(hb *model.Heartbeat) {
 			hb.Subscriptions, hb.Pending, hb.Follows = nil, []string{"s"}, int64(c.draft.Number)
 		})
-		require.NoError(t, c.edit(Resume, "s"))
-		require.NoError(t, c.edit(ForceHandover, "s"))
+		require.True(t, c.edit(model.RemedyResume, "s"))
+		require.True(t, c.edit(model.RemedyForce, "s"))
 	}
 	assert.Equal(t, []string{"s"}, c.list("c"))
 }

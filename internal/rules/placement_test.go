@@ -82,10 +82,18 @@ func (c *crew) record(sub string) *state.Placement {
 	return c.draft.Placements.Get(state.Name(model.DefaultGroup, sub))
 }
 
-func (c *crew) edit(rule func(*state.Draft, model.SubscriptionKey) error, sub string) error {
-	return c.entry(func(d *state.Draft) error {
-		return rule(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub})
-	})
+// remedy reports whether a remedy has changed a subscription.
+func (c *crew) remedy(m model.Remedy, sub string) (applied bool) {
+	require.NoError(c.t, c.entry(func(d *state.Draft) error {
+		changed, _ := c.rules.Remedy(d, model.DefaultGroup, []string{sub}, m)
+		applied = len(changed) == 1
+		return nil
+	}))
+	return applied
+}
+
+func (c *crew) edit(kind model.RemedyKind, sub string) bool {
+	return c.remedy(model.Remedy{Kind: kind}, sub)
 }
 
 // events returns the newest entry's events about subscriptions.
@@ -197,9 +205,11 @@ func (c *crew) finish(id string) {
 }
 
 func (c *crew) pause(sub string, until time.Time) {
-	require.NoError(c.t, c.edit(func(d *state.Draft, k model.SubscriptionKey) error {
-		return Pause(d, k, "migration", until)
-	}, sub))
+	m := model.Remedy{Kind: model.RemedyPause, Reason: "migration"}
+	if !until.IsZero() {
+		m.Length = until.Sub(c.now)
+	}
+	require.True(c.t, c.remedy(m, sub))
 }
 
 func TestPlace_AlarmWorksWithoutPlacedWorkers(t *testing.T) {
@@ -294,15 +304,15 @@ func TestPause_LeavesNoOrphanAndRefusesClaims(t *testing.T) {
 	assert.Equal(t, state.Paused, c.record("s").Condition())
 	_, err := c.claims("x", "s")
 	require.ErrorIs(t, err, model.ErrClaimDelayed)
-	require.ErrorIs(t, c.edit(Resume, "typo"), model.ErrNotFound)
-	require.NoError(t, c.edit(Resume, "s"))
+	require.False(t, c.edit(model.RemedyResume, "typo"))
+	require.True(t, c.edit(model.RemedyResume, "s"))
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 
 func TestForceHandover_IsNeededIfAHandlerNeverStops(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
-	require.ErrorIs(t, c.edit(ForceHandover, "s"), model.ErrNotStopping)
+	require.False(t, c.edit(model.RemedyForce, "s"))
 	c.send("a", func(hb *model.Heartbeat) { hb.CanServe = []string{"u"} })
 	c.send("a", func(hb *model.Heartbeat) {
 		hb.Subscriptions, hb.Pending, hb.Follows = nil, []string{"s"}, int64(c.draft.Number)
@@ -311,7 +321,7 @@ func TestForceHandover_IsNeededIfAHandlerNeverStops(t *testing.T) {
 	assert.Contains(t, c.events(), "subscription.unserved [s] stopping")
 	c.wait(time.Hour)
 	assert.Empty(t, c.list("b"))
-	require.NoError(t, c.edit(ForceHandover, "s"))
+	require.True(t, c.edit(model.RemedyForce, "s"))
 	assert.Equal(t, []string{"s"}, c.list("b"))
 }
 
@@ -333,7 +343,7 @@ func TestPlace_CrashLoopBacksOffThenNeedsAnOperator(t *testing.T) {
 	crash()
 	c.wait(time.Hour)
 	require.Empty(t, c.list("a"))
-	require.NoError(t, c.edit(Resume, "s"))
+	require.True(t, c.edit(model.RemedyResume, "s"))
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 

@@ -65,7 +65,7 @@ func TestCloseRun_RecordsHowEachRunEnded(t *testing.T) {
 		},
 		"a forced": func(c *crew) {
 			c.pause("s", time.Time{})
-			require.NoError(t, c.edit(ForceHandover, "s"))
+			require.True(t, c.edit(model.RemedyForce, "s"))
 		},
 		"a removed the worker no longer offers it": func(c *crew) {
 			c.send("a", func(hb *model.Heartbeat) { hb.CanServe = []string{"u"} })

@@ -15,7 +15,7 @@ func (r *Rules) workerOf(hb *model.Heartbeat) *state.Worker {
 		return nil
 	}
 	w := &state.Worker{
-		OfferID: state.OfferID(hb.CanServe), Capacity: r.maxServed(), Refusals: hb.Cannot,
+		OfferID: state.OfferID(hb.CanServe), Capacity: r.MaxServed(), Refusals: hb.Cannot,
 		SeenRevision: uint64(hb.Follows),
 	}
 	if hb.Capacity > 0 {
@@ -24,8 +24,8 @@ func (r *Rules) workerOf(hb *model.Heartbeat) *state.Worker {
 	return w
 }
 
-// maxServed returns the most subscriptions that one heartbeat may report.
-func (r *Rules) maxServed() int {
+// MaxServed returns the most subscriptions that one heartbeat may report.
+func (r *Rules) MaxServed() int {
 	if r.MaxSubscriptions > 0 {
 		return r.MaxSubscriptions
 	}

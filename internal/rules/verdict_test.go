@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func (c *crew) failing(id string) bool { return c.draft.Placements.VersionFailing(c.peer(id)) }
@@ -34,7 +36,7 @@ func badCanary(t *testing.T) *crew {
 func TestPlace_AVersionFailsUntilItIsCleared(t *testing.T) {
 	t.Parallel()
 	for name, clears := range map[string]func(*crew){
-		"a resume": func(c *crew) { require.NoError(t, c.edit(Resume, "s")) },
+		"a resume": func(c *crew) { require.True(t, c.edit(model.RemedyResume, "s")) },
 		"a pause":  func(c *crew) { c.pause("s", time.Time{}) },
 		"an hour":  func(c *crew) { c.wait(time.Hour) },
 		"a run that proves itself there": func(c *crew) {

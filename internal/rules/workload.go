@@ -3,7 +3,6 @@ package rules
 import (
 	"fmt"
 	"reflect"
-	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -50,79 +49,6 @@ func Undeclare(d *state.Draft, group string) error {
 	}
 	d.PutWorkload(group, nil)
 	return nil
-}
-
-// editPlacement applies change to a copy of a subscription's placement, and stores the copy.
-func editPlacement(d *state.Draft, k model.SubscriptionKey, change func(*state.Placement) error) error {
-	old := placementOf(d, k.Group, k.Subscription)
-	if old == nil {
-		return model.NotFound("declared or offered subscription", k.Group+"/"+k.Subscription)
-	}
-	x := *old
-	if err := change(&x); err != nil {
-		return err
-	}
-	d.PutPlacement(x.Name(), &x)
-	return nil
-}
-
-// Pause makes the owner stop a subscription. A paused subscription raises no alarm. If until is zero, the pause lasts
-// until an operator resumes the subscription.
-func Pause(d *state.Draft, k model.SubscriptionKey, reason string, until time.Time) error {
-	return editPlacement(d, k, func(x *state.Placement) error {
-		since := d.Now.UTC()
-		if x.Pause != nil {
-			since = x.Pause.Since
-		}
-		x.Pause = &state.Pause{Reason: reason, Since: since, Until: until.UTC()}
-		d.Emit(model.EventSubscriptionPaused, model.EventData{
-			Group: k.Group, Subscriptions: []string{k.Subscription}, Reason: reason, Deadline: optional(until),
-		})
-		return nil
-	})
-}
-
-// Resume lets a subscription be placed again at once. It ends an operator's pause, and any wait after crashes or failed
-// starts.
-func Resume(d *state.Draft, k model.SubscriptionKey) error {
-	return editPlacement(d, k, func(x *state.Placement) error {
-		if x.Pause != nil || x.Resting {
-			d.Emit(model.EventSubscriptionResumed, model.EventData{
-				Group: k.Group, Subscriptions: []string{k.Subscription}, Reason: "operator",
-			})
-		}
-		forgetFailures(x)
-		x.Pause = nil
-		x.Resting = false
-		x.BadRuns = nil
-		x.Streak = 0
-		x.FirstFailing = nil
-		x.NotBefore = time.Time{}
-		x.AwaitsReturn = false
-		return nil
-	})
-}
-
-// maxAbandoned limits the length of Placement.Abandoned. Each forced handover adds one process to that list.
-const maxAbandoned = 10
-
-// ForceHandover frees a subscription whose owner does not stop. Only the fencing token then protects the data from that
-// owner.
-func ForceHandover(d *state.Draft, k model.SubscriptionKey) error {
-	return editPlacement(d, k, func(x *state.Placement) error {
-		if x.Phase != model.PhaseStopping {
-			return fmt.Errorf("%w, but %s. Pause it, or drain its owner", model.ErrNotStopping, x.Phase)
-		}
-		earlier := x.Abandoned[max(0, len(x.Abandoned)-maxAbandoned+1):]
-		x.Abandoned = append(slices.Clone(earlier), x.Owner)
-		o := ownership{Placement: x, d: d}
-		if !o.Run.End.Bad() {
-			o.Run.End = model.RunForced
-			o.Run.Detail = d.Actor
-		}
-		o.makeFree()
-		return nil
-	})
 }
 
 // claimObstacle returns an error if a claim would interfere with the service's own placement. A subscription cannot be

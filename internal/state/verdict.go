@@ -62,6 +62,12 @@ func (t *Placements) FailingOn(group, version string, after time.Time) iter.Seq[
 	}
 }
 
+// AnyVersionFailing reports whether a subscription of the group makes any version failing.
+func (t *Placements) AnyVersionFailing(group string) bool {
+	_, found := t.span(t.byFailingVersion, group).first("")
+	return found
+}
+
 // VersionFailing reports whether a worker's version is failing. If the worker has no version label, it ignores the
 // subscriptions that were already failing when the worker's process started.
 func (t *Placements) VersionFailing(p *Peer) bool {

@@ -6,6 +6,7 @@
 //	screen.go               the frame, and tables       kit.go, text.go      sentences, names and times
 //	headline.go             the line above everything   share.go             one rendering for many readers
 //	actions.go              asking before acting        actions_*.go         what each action asks and does
+//	group.go                a group's verdict           seats.go, timeline.go   its squares, and its history
 //	result.go               the outcome of an action    live.go              the stream
 //
 // # Pages

@@ -98,12 +98,12 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 			f.leave(fmt.Sprint("orders", i), 5*time.Minute+time.Duration(i)*time.Second)
 		}
 		for _, path := range everyList() {
-			f.shows(path, "15 subscriptions stand still, the oldest for 1 min, in billing. "+
+			f.shows(path, "15 subscriptions stand still. The oldest is in billing, for 1 min. "+
 				"210 subscriptions are being handed over, the last by 00:07:43. billing.", "12 more")
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}
 		f.shows("/", "(15) coordsvc", "15 Standing still 210 Handing over 340 Peers 250 Healthy 84 Draining 6 Stale")
-		f.shows("/#fleet", "Last drain ends billing 60 1 15 orders 90 1 until 00:07:43 mail 50 1")
+		f.shows("/#fleet", "Last drain ends billing 135 of 150 60 1 15 orders 225 of 225 90 1 until 00:07:43 mail")
 		assert.Len(t, names(t, f.site, "/orphans?work=still"), 15)
 		f.shows("/orphans?work=moving", "Orphans 50 of 210")
 		f.shows("/actions/dismiss?all=1&work=still", "Dismiss 15 orphans ?")
@@ -213,19 +213,26 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 			}
 			f.must(f.Heartbeat(t.Context(), f.running[id]))
 		}
+		f.live(4 * time.Second)
 		hb := f.running["a"]
+		hb.Follows = int64(f.View().Number)
 		hb.Work = map[string]model.Work{"x/y": {BehindSeconds: 90, Position: 7, HasPosition: true}}
 		f.running["a"] = hb
-		f.live(10 * time.Second)
+		f.live(6 * time.Second)
 		const page, object = "/subscriptions/x%2Fy", "?subscription=default%2Fx%252Fy"
-		f.shows(page, "Served Pause Runs on a Since 00:00:0", "Behind 1 min 30 s at position 7", "b would get it.")
+		f.shows(
+			page,
+			"Served Restart elsewhere Pause Runs on a Since 00:00:10",
+			"Behind 1 min 30 s at position 7",
+			"b would get it.",
+		)
 		assert.Equal(
 			t,
-			"x/y is paused",
+			"Paused x/y",
 			resultOf(t, f.site, do(t, f.site, "/actions/pause"+object, "reason", "new schema")),
 		)
 		f.shows(page, "new schema until 01:00:10 Resume", "subscription.paused", "paused, but still running")
-		assert.Equal(t, "x/y is resumed", resultOf(t, f.site, do(t, f.site, "/actions/resume"+object)))
+		assert.Equal(t, "Resumed x/y", resultOf(t, f.site, do(t, f.site, "/actions/resume"+object)))
 		f.shows("/actions/resume"+object, "is not paused")
 	})
 }

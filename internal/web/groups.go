@@ -27,7 +27,8 @@ func (p *screen) groupFigures() []groupFigure {
 		return groupFigure{counts, p.Reader.Standing(g.Group), p.Reader.Rollout(g.Group), total - ended}
 	})
 	slices.SortStableFunc(list, func(a, b groupFigure) int {
-		return -cmp.Or(a.Still-b.Still, a.Overdue-b.Overdue, a.Stalled-b.Stalled, a.Moving-b.Moving)
+		return -cmp.Or(a.Still-b.Still, a.Overdue-b.Overdue, len(a.Failing)-len(b.Failing), a.Stalled-b.Stalled,
+			a.Moving-b.Moving)
 	})
 	return list
 }
@@ -40,10 +41,10 @@ func (p *screen) groupTable(groups []groupFigure) node {
 			behind = all(behindText(lags[0].BehindSeconds), dim(p.subscriptionLink(g.Group, lags[0].Subscription)))
 		}
 		versions := each(g.Versions, func(v query.Version) string { return v.Name })
-		r := row(elementID("g", g.Group), p.linkTo(p.at("/", paramGroup, g.Group), name(g.Group)), g.workers,
-			few(versions, len(versions), namesShown, name),
-			p.linkTo(p.set(paramGroup, g.Group).stillList(g.Standing), tally(red, g.Still)),
-			tally(pick(g.Subscriptions.Unserved > 0, red, blue), g.Subscriptions.Missing), behind,
+		served, total := p.running(g.Group, g.Subscriptions)
+		r := row(elementID("g", g.Group), p.groupLink(g.Group),
+			when(total > 0, say("{} of {}", served, total)), g.workers, few(versions, len(versions), namesShown, name),
+			p.linkTo(p.groupView(g.Group), tally(red, g.Still)), behind,
 			all(p.countdown(g.LastDeadline, false), below(mark(warning, plural(g.Overdue, "1 overdue", "{} overdue")))))
 		r.Key = pick(g.Still > 0, red, "")
 		r.Urgent = g.Still > 0
@@ -58,10 +59,10 @@ func (p *screen) groupTable(groups []groupFigure) node {
 func groupColumns() []views.Column {
 	return []views.Column{
 		{Name: "Group"},
+		{Name: "Served", Width: views.WidthState},
 		{Name: "Workers", Width: views.WidthCount},
 		{Name: "Versions", Width: views.WidthEvents, Wide: true},
 		{Name: "Standing still", Width: views.WidthShare},
-		{Name: "Missing", Width: views.WidthCount},
 		{Name: "Furthest behind", Width: views.WidthEvents, Wide: true},
 		{Name: "Last drain ends", Width: views.WidthState},
 	}
@@ -82,10 +83,11 @@ func (p *screen) rollouts(groups []groupFigure) node {
 				workers += v.Peers
 				subs += v.Subscriptions
 			}
+			subs = max(subs, g.Subscriptions.Declared-g.Subscriptions.Paused) // with those that are down
 			unlabelled := max(g.workers-g.Peers[model.StatusStale]-workers, 0)
 			older := each(g.Versions[:len(g.Versions)-1], func(v query.Version) string { return v.Name })
 			return row(elementID("v", g.Group),
-				all(p.linkTo(p.at("/peers", paramGroup, g.Group, paramBy, "version"), name(g.Group)),
+				all(p.groupLink(g.Group),
 					below(say("{} → {}", few(older, len(older), namesShown, name), newest.Name))),
 				all(say("{} of {} workers", newest.Peers, workers), bar(newest.Peers, workers, false),
 					below(say("began {}", p.ago(newest.Began))),
@@ -117,6 +119,7 @@ func (p *screen) rolloutWaits(g *groupFigure, newest query.Version) node {
 	)
 	draining := g.Peers[model.StatusDraining]
 	return all(
+		when(len(g.Failing) > 0, block("late", say("{} is failing. Do not go on.", newest.Name))),
 		block(
 			"",
 			p.linkTo(p.at("/drains", paramGroup, g.Group), plural(draining, "1 worker drains", "{} workers drain")),

@@ -13,14 +13,23 @@ func (p *screen) headline() node {
 	s := p.standing
 	key := pick(p.standing.Moving > 0, blue, green)
 	still := say("Nothing stands still.")
+	counts, _ := p.counts(p.group())
+	if missing := counts.Subscriptions.Missing; missing > 0 && s.Moving == 0 { // no alarm is raised yet
+		key = blue
+		still = plural(missing, "1 subscription is not served.", "{} subscriptions are not served.")
+	}
+	if counts.Stalled+len(s.Failing) > 0 {
+		key = amber
+	}
 	var oldest []node
 	for _, x := range s.Oldest {
 		oldest = append(oldest, p.subscriptionLink(x.Group, x.Subscription))
 	}
 	if oldest != nil {
 		key = red
-		still = plural(s.Still, "1 subscription stands still, for {}, in {}.",
-			"{} subscriptions stand still, the oldest for {}, in {}.", p.age(s.Oldest[0].Since), s.Oldest[0].Group)
+		still = plural(s.Still, "1 subscription stands still in {}, for {}.",
+			"{} subscriptions stand still. The oldest is in {}, for {}.", p.groupLink(s.Oldest[0].Group),
+			p.age(s.Oldest[0].Since))
 		oldest = append(oldest, p.linkTo(p.stillList(s), plural(s.Still-len(oldest), "1 more", "{} more")))
 	}
 	moving := plural(s.Moving, "1 subscription is being handed over, by {}.",
@@ -51,21 +60,30 @@ func (p *screen) troubles() node {
 	})
 	elsewhere := 0
 	stalled := 0
+	var stalls view
 	if p.has(paramGroup) {
 		elsewhere = max(p.Reader.Standing("").Still-p.standing.Still, 0)
 	}
 	for _, g := range p.groups() {
 		stalled += g.Stalled
+		if g.Stalled > 0 {
+			stalls = pick(stalled == g.Stalled, p.groupView(g.Group), p.beside("/subscriptions"))
+		}
 	}
 	counts, _ := p.counts(p.group())
 	chip := func(key string, to view, n int, one, many string) node {
 		return span("trouble", p.linkTo(to, mark(key, plural(n, one, many))))
 	}
+	failing := each(p.standing.Failing, func(v query.FailingVersion) node {
+		sentence := say("{} is failing in {}", versionName(v.Version), v.Group)
+		return span("trouble", p.linkTo(p.groupView(v.Group), mark(amber, sentence)))
+	})
 	return all(
+		join(" ", failing),
 		chip(red, p.at("/"), elsewhere, "1 stands still in another group", "{} stand still in other groups"),
 		chip(amber, p.beside("/subscriptions"), p.dismissed(""),
 			"1 dismissed, not served", "{} dismissed, not served"),
-		chip(amber, p.beside("/subscriptions"), stalled, "1 subscription is stalled", "{} subscriptions are stalled"),
+		chip(amber, stalls, stalled, "1 subscription is stalled", "{} subscriptions are stalled"),
 		chip(
 			amber,
 			p.beside("/elections"),

@@ -24,7 +24,10 @@ func (p *screen) orphanList() []node {
 		)))
 	if p.get(paramState) != string(model.OrphanResolved) && list.Total > 0 {
 		t.Bulk = p.bulk(paramOrphan, list.Total, "dismiss", "Dismiss")
-		t.links(p.action("Plan takeovers", "plan", paramGroup, cmp.Or(p.group(), firstGroup(list.Items)))...)
+	}
+	unplaced := func(o query.Orphan) bool { return o.State != model.OrphanResolved && p.placed(&o) == nil }
+	if i := slices.IndexFunc(list.Items, unplaced); i >= 0 {
+		t.links(p.action("Plan takeovers", "plan", paramGroup, list.Items[i].Group)...)
 	}
 	return []node{p.filter("Search subscriptions", paramWork, paramState, paramClaim, paramCause), t}
 }
@@ -39,17 +42,19 @@ func orphanColumns() []views.Column {
 	}
 }
 
-func firstGroup(list []query.Orphan) string {
-	if len(list) == 0 {
-		return ""
+// placed returns the subscription of an unresolved orphan if the service chooses its next owner, and otherwise nil.
+func (p *screen) placed(o *query.Orphan) *query.Placement {
+	x, err := p.Reader.Placement(model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})
+	if err != nil || !x.Placed || o.State == model.OrphanResolved {
+		return nil
 	}
-	return list[0].Group
+	return &x
 }
 
-// orphans is the extract beside the overview, or beside one peer.
-func (p *screen) orphans() node {
+// orphans is the extract for one peer, or for all if the id is "".
+func (p *screen) orphans(id string) node {
 	list, err := p.Reader.Orphans(query.OrphanQuery{
-		Page: model.Page{Limit: orphansPerPage}, Group: p.group(), InstanceID: p.id, MostUrgent: true,
+		Page: model.Page{Limit: orphansPerPage}, Group: p.group(), InstanceID: id, MostUrgent: true,
 		State: pick(p.has(paramOrphans), nil, unresolved()),
 	})
 	p.failed(err)
@@ -65,9 +70,9 @@ func (p *screen) orphans() node {
 			all(p.fate(o), p.orphanActions(o)),
 		))
 	})
-	more := p.beside("/orphans", paramInstance, p.id, paramState, p.get(paramOrphans))
+	more := p.beside("/orphans", paramInstance, id, paramState, p.get(paramOrphans))
 	return t.links(p.toggle(paramOrphans, "with resolved", "open only")).
-		or(pick(p.id == "", "No open orphans.", "This peer has no open orphans.")).note(p.dismissedNote(p.id)).
+		or(pick(id == "", "No open orphans.", "This peer has no open orphans.")).note(p.dismissedNote(id)).
 		note(p.linkTo(more, plural(list.Total-len(list.Items), "and 1 more", "and {} more")))
 }
 
@@ -76,9 +81,11 @@ func unresolved() []model.OrphanState {
 }
 
 // dismissed counts the subscriptions whose orphans were dismissed, and that no peer serves.
-func (p *screen) dismissed(instance string) int {
+func (p *screen) dismissed(instance string) int { return p.dismissedIn(p.group(), instance) }
+
+func (p *screen) dismissedIn(group, instance string) int {
 	list, _ := p.Reader.Orphans(query.OrphanQuery{ // only a cursor can be refused
-		Page: model.Page{Limit: 1}, Group: p.group(), InstanceID: instance, Unattended: true,
+		Page: model.Page{Limit: 1}, Group: group, InstanceID: instance, Unattended: true,
 	})
 	return list.Total
 }
@@ -130,16 +137,13 @@ func (p *screen) orphanRow(o *query.Orphan) views.Row {
 }
 
 func (p *screen) orphanActions(o *query.Orphan) node {
-	return when(o.State != model.OrphanResolved, rowActions(slices.Concat(
-		p.releaseAction(o.Claim),
-		p.action(
-			"Assign",
-			"assign",
-			paramOrphan,
-			o.ID,
-		),
-		p.action("Dismiss", "dismiss", paramOrphan, o.ID),
-	), o.Subscription))
+	remedies := p.action("Assign", "assign", paramOrphan, o.ID)
+	if x := p.placed(o); x != nil {
+		remedies = p.remediesOf(x)
+	}
+	return when(o.State != model.OrphanResolved, rowActions(
+		slices.Concat(p.releaseAction(o.Claim), remedies, p.action("Dismiss", "dismiss", paramOrphan, o.ID)),
+		o.Subscription))
 }
 
 // fate says who takes an orphan over.
@@ -148,6 +152,7 @@ func (p *screen) fate(o *query.Orphan) node {
 	var fate node
 	c := o.Claim
 	a := o.Assignment
+	x := p.placed(o)
 	switch {
 	case o.State == model.OrphanResolved:
 		fate = all(mark(green, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("now served by {}", covered))
@@ -162,6 +167,8 @@ func (p *screen) fate(o *query.Orphan) node {
 	case a != nil:
 		fate = all(mark(amber, "asked"), p.peerLink(o.Group, a.Target),
 			when(a.EndedAt.IsZero(), dim(say("valid {}", p.countdown(a.ExpiresAt, false)))))
+	case x != nil:
+		fate = cmp.Or(p.cause(x), say("It moves when another worker has room."))
 	default:
 		fate = all(mark(orphanStatus(o).Key, "unclaimed"), say("covered by {}", covered))
 	}

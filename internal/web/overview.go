@@ -18,7 +18,7 @@ func (p *screen) overview() []node {
 	return p.withPeers(func() []node {
 		groups := p.groupFigures()
 		return append([]node{p.groupTable(groups), p.rollouts(groups)},
-			columns([]node{p.filter(searchPeers, paramStatus), p.peers()}, p.orphans(), p.events(eventsOf{}))...)
+			columns([]node{p.filter(searchPeers, paramStatus), p.peers()}, p.orphans(""), p.events(eventsOf{}))...)
 	})
 }
 
@@ -60,19 +60,30 @@ func (p *screen) tiles() node {
 	g, total := p.counts(p.group())
 	var tiles []views.Tile
 	add := func(key, label string, n int, to view, note string, noted int) {
-		tiles = append(tiles, views.Tile{
-			Status: status(key, label), Count: grouped(n), Href: p.url(to),
-			Note:   pick(noted > 0, fmt.Sprintf(note, grouped(noted)), ""),
-			Active: to.route == p.route && to.get(paramStatus)+to.get(paramFlag) == p.get(paramStatus)+p.get(paramFlag),
-		})
+		filter := p.get(paramStatus) + p.get(paramFlag)
+		active := to.route == p.route && to.get(paramStatus)+to.get(paramFlag) == filter
+		if n+noted > 0 || active && filter != "" {
+			tiles = append(tiles, views.Tile{
+				Status: status(key, label), Count: grouped(n), Href: p.url(to), Active: active,
+				Note: pick(noted > 0, fmt.Sprintf(note, grouped(noted)), ""),
+			})
+		}
 	}
 	only := func(param, value string, n int) {
 		add(value, capital(value), n, p.beside(p.route, param, value), "%s", 0)
 	}
-	add(red, "Standing still", p.standing.Still, p.stillList(p.standing), "%s claimed", g.OpenClaims)
-	if p.standing.Moving > 0 { // the claims may belong to either
-		tiles[0].Note = ""
+	served := 0
+	known := 0
+	for _, g := range p.groups() {
+		n, of := p.running(g.Group, g.Subscriptions)
+		served += n
+		known += of
 	}
+	if len(p.sum.Groups) <= query.MaxGroups || p.has(paramGroup) { // otherwise the sums lack some groups
+		add("served", "Served", served, p.beside("/subscriptions"), "of %s", known)
+	}
+	claimed := pick(p.standing.Moving > 0 || p.standing.Still == 0, 0, g.OpenClaims) // they may belong to either
+	add(red, "Standing still", p.standing.Still, p.stillList(p.standing), "%s claimed", claimed)
 	add("moving", "Handing over", p.standing.Moving, p.beside("/orphans", paramWork, workMoving), "%s", 0)
 	ended := g.Peers[model.StatusTerminated]
 	add("all", "Peers", total-ended, p.beside(p.route), "+%s ended", ended)
@@ -82,7 +93,16 @@ func (p *screen) tiles() node {
 	only(paramFlag, flagOverdue, g.Overdue)
 	only(paramFlag, flagStuck, g.Stuck)
 	only(paramFlag, flagFlapping, g.Flapping)
-	return views.Tiles(tiles)
+	return when(tiles != nil, views.Tiles(tiles))
+}
+
+// running counts a group's subscriptions that are served, and all that should be.
+func (p *screen) running(group string, c query.Counts) (served, total int) {
+	if c.Declared > 0 {
+		return c.Served, c.Declared
+	}
+	s := p.Reader.Standing(group)
+	return max(s.Reported-s.Stopped-p.dismissedIn(group, ""), 0), s.Reported
 }
 
 // plainHost matches what may stand in a command that a reader pastes into a shell.

@@ -38,7 +38,7 @@ func (p *screen) peer() []node {
 		section("Subscriptions", cmp.Or(items("tags", subs), dim("None reported."))),
 		section("If it leaves", p.successors(key)), section("Labels", pairs(x.Labels)),
 		section("Shutdown metadata", code(n.Metadata)))
-	return columns([]node{detail}, p.orphans(), p.events(eventsOf{instance: p.id}))
+	return columns([]node{detail}, p.orphans(p.id), p.events(eventsOf{instance: p.id}))
 }
 
 func (m moment) peerFacts(x *query.Peer) []views.Fact {
@@ -125,5 +125,5 @@ func (p *screen) formerPeer(key model.PeerKey) []node {
 				return p.subscriptionLink(key.Group, s)
 			})))),
 		p.eventPanel(only, events),
-	}, p.orphans())
+	}, p.orphans(p.id))
 }

@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -17,8 +16,8 @@ type Commands interface {
 	RemovePeer(ctx context.Context, key model.PeerKey) error
 	RequestDrain(ctx context.Context, key model.PeerKey, reason string) (d state.Directive, created bool, err error)
 	WithdrawDrain(ctx context.Context, key model.PeerKey) error
-	Pause(ctx context.Context, k model.SubscriptionKey, reason string, d time.Duration) (query.Placement, error)
-	Resume(ctx context.Context, k model.SubscriptionKey) (query.Placement, error)
+	Remedy(ctx context.Context, group string, names []string, m model.Remedy) (changed []string, err error)
+	Choose(group string, patterns []string) (names []string, err error)
 	DismissOrphan(ctx context.Context, id, reason string) (query.Orphan, error)
 	ReleaseClaim(ctx context.Context, id string) (query.Claim, error)
 	Assign(ctx context.Context, a model.Assignment) (state.Assignment, error)
@@ -40,6 +39,11 @@ type Reader interface {
 	Lags(group string, most int) []query.Lag
 	Lag(peer model.PeerKey, subscription string) *query.Lag
 	Placement(k model.SubscriptionKey) (query.Placement, error)
+	Names(group string) ([]string, error)
+	Runs(k model.SubscriptionKey) []state.Run
+	Timeline(k model.SubscriptionKey) query.Timeline
+	Board(group string) (query.Board, error)
+	Troubles(group string) []query.Trouble
 	Standing(group string) query.Standing
 	Rollout(group string) query.Rollout
 	Successors(key model.PeerKey) []query.Move

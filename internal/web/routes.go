@@ -20,6 +20,7 @@ type route struct {
 func routes() []route {
 	return []route{
 		{"/", "Overview", (*screen).overview},
+		{"/groups", "Group", (*screen).groupPage},
 		{"/peers", "Peers", (*screen).peerList},
 		{"/subscriptions", "Subscriptions", (*screen).subscriptions},
 		{"/drains", "Drains", (*screen).drains},
@@ -29,6 +30,7 @@ func routes() []route {
 		{"/events", "Events", (*screen).journal},
 		{"/webhooks", "Webhooks", (*screen).webhooks},
 		{"/system", "System", (*screen).system},
+		{"/groups/", "", (*screen).groupPage},
 		{"/peers/", "", (*screen).peer},
 		{"/subscriptions/", "", (*screen).subscription},
 		{"/plans/", "", (*screen).plan},
@@ -97,8 +99,9 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 func (p *screen) navigation() (links []views.Link) {
 	group := pick(len(p.groups()) > 0, p.group(), "")
 	for _, page := range routes() {
-		if page.label != "" {
-			l := p.to(page.label, p.at(page.path, paramGroup, group))
+		to := pick(page.path == "/groups", p.groupView(group), p.at(page.path, paramGroup, group))
+		if page.label != "" && (page.path != "/groups" || group != "") {
+			l := p.to(page.label, to)
 			l.Current = p.under(page.path)
 			links = append(links, l)
 		}

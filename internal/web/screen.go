@@ -186,6 +186,8 @@ func (p *screen) inGroup(group string) node {
 	return when(!p.has(paramGroup) && len(p.sum.Groups) > 1, below(name(group)))
 }
 
+func (p *screen) groupLink(group string) node { return p.linkTo(p.groupView(group), name(group)) }
+
 func (p *screen) peerLink(group, id string) node {
 	return p.linkTo(p.record("/peers", group, id), podName(id))
 }

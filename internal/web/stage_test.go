@@ -31,6 +31,7 @@ type stage struct {
 	placed  []query.Placement
 	lags    []query.Lag
 	moves   []query.Move
+	board   *query.Board
 	// pageSize cuts pages short, so that paging shows with few peers.
 	pageSize int
 	notices  chan query.Invalidation

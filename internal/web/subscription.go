@@ -2,7 +2,6 @@ package web
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"time"
 
@@ -30,7 +29,7 @@ func (p *screen) subscription() []node {
 	}
 	s.Group = key.Group
 	s.Name = p.id
-	s.Placement = pick(unplaced == nil, &x.Placement, nil)
+	s.Placement = pick(unplaced == nil, &x, nil)
 	st, since := p.subscriptionStatus(&s)
 	if st.Key == amber && len(former.Items) > 0 && former.Items[0].Resolution == model.ResolvedRetired {
 		st = status(grey, "Retired")
@@ -38,15 +37,15 @@ func (p *screen) subscription() []node {
 	owner := ownerOf(&s)
 	detail := views.Detail(
 		"subscription",
-		all(name(p.id), below(name(s.Group))),
+		all(name(p.id), below(p.groupLink(s.Group))),
 		block(
 			"state",
 			views.Badge(st),
 			when(x.Pause != nil && s.Serving > 0, span("flag late", "paused, but still running")),
 			span("", say("for {}", since)),
-			when(s.Serving == 0 || x.Pause != nil || keepsFailing(&s), span("", p.obstacle(&x))),
+			when(unplaced == nil, span("", p.cause(&x))),
 		),
-		views.Buttons(p.pauseActions(&s)),
+		when(unplaced == nil, views.Buttons(p.remediesOf(&x))),
 		views.Facts(
 			fact("Runs on", p.servedBy(&s)),
 			fact("Since", p.clock(ownedSince(&s, events))),
@@ -67,8 +66,10 @@ func (p *screen) subscription() []node {
 					views.Badge(orphanStatus(o)), p.clock(o.OpenedAt), all(p.fate(o), p.orphanActions(o))),
 			)
 		})
+	history := cmp.Or(p.runs(key), node(owners.or("No worker has left it as an orphan.")))
+	timeline := p.Reader.Timeline(key)
 	return columns(
-		[]node{detail, owners.or("No worker has left it as an orphan. Its events show other changes.")},
+		[]node{detail, p.timeline("Who ran it", key.Group, &timeline, 1), history},
 		p.eventPanel(only, events),
 	)
 }
@@ -148,61 +149,4 @@ func (p *screen) standIns(s *query.Subscription, owner string) node {
 	return all(items("named", each(peers[:min(len(peers), namesShown)], func(x query.Peer) node {
 		return all(p.peerLink(x.Group, x.InstanceID), dim(peerLoad(&x)))
 	})), block("text dim", "These are healthy and lightly loaded. They have not offered to run it."))
-}
-
-func (p *screen) pauseActions(s *query.Subscription) []views.Link {
-	switch x := s.Placement; {
-	case x == nil:
-		return nil
-	case x.Pause != nil || x.Resting:
-		return p.action("Resume", "resume", paramSubscription, pairValue(s.Group, s.Name))
-	}
-	return p.action("Pause", "pause", paramSubscription, pairValue(s.Group, s.Name))
-}
-
-func (f *form) chosenPlacement() (model.SubscriptionKey, query.Placement, error) {
-	group, id, _ := pairOf(f.values.Get(paramSubscription))
-	key := model.SubscriptionKey{Group: group, Subscription: id}
-	x, err := f.Reader.Placement(key)
-	return key, x, missing(err, "declared subscription")
-}
-
-func (f *form) askPause() (*question, error) {
-	key, x, err := f.chosenPlacement()
-	q := asking("Pause", say("Pause {}?", x.Subscription), x.Group, x.Subscription)
-	q.Group = x.Group
-	q.Danger = true
-	q.Effects = nodes("A worker that got it from coordsvc stops it. A worker that chose it itself keeps running it.",
-		"No alarm is raised for it until the pause ends.")
-	q.Fields = []views.Field{
-		field(paramFor, "For", "1h", "1 hour", "15m", "15 minutes", "24h", "24 hours", "0s", "Until it is resumed"),
-		{Name: paramReason, Label: "Reason", Hint: "Required", Required: true, Max: "255"},
-	}
-	if x.Pause != nil {
-		q.already = sayOf("%s is paused already", x.Subscription)
-	}
-	q.do = func(ctx context.Context) (outcome, error) {
-		length, err := f.duration(paramFor)
-		if err == nil {
-			_, err = f.Service.Pause(ctx, key, f.values.Get(paramReason), length)
-		}
-		return done(sayOf("%s is paused", x.Subscription)), err
-	}
-	return q, err
-}
-
-func (f *form) askResume() (*question, error) {
-	key, x, err := f.chosenPlacement()
-	q := asking("Resume", say("Resume {}?", x.Subscription), x.Group, x.Subscription)
-	q.Group = x.Group
-	q.Effects = nodes("It goes to a worker with room, and raises its alarm if none serves it.")
-	q.Facts = []views.Fact{fact("Reason", f.obstacle(&x))}
-	if x.Pause == nil && !x.Resting {
-		q.already = sayOf("%s is not paused", x.Subscription)
-	}
-	q.do = func(ctx context.Context) (outcome, error) {
-		_, err := f.Service.Resume(ctx, key)
-		return done(sayOf("%s is resumed", x.Subscription)), err
-	}
-	return q, err
 }

@@ -15,7 +15,7 @@ const subscriptionsPerPage, urgentShown = 50, 25
 // subscriptions lists who runs what, by name. Trouble stands above the first page, and first in a search.
 func (p *screen) subscriptions() []node {
 	list, err := p.Reader.Subscriptions(query.SubscriptionQuery{
-		Page: p.page(subscriptionsPerPage), Group: p.group(), Q: p.get(paramQ),
+		Page: p.page(subscriptionsPerPage), Group: p.group(), Q: p.get(paramQ), Numeric: true,
 	})
 	p.failed(err)
 	parts := []node{p.filter("Search subscriptions")}
@@ -101,19 +101,15 @@ func conditionOf(s *query.Subscription) int {
 	case !s.ConflictSince.IsZero():
 		return isContested
 	}
-	return pick(s.Serving == 0 || keepsFailing(s), isUnserved, isServed)
-}
-
-// keepsFailing is true if the subscription counts as missing, even while a worker reports it.
-func keepsFailing(s *query.Subscription) bool {
-	return s.Placement != nil && s.Placement.Failing() && !s.Placement.DownSince.IsZero()
+	troubled := s.Placement != nil && s.Placement.State != query.StateServed && s.Placement.State != query.StatePaused
+	return pick(s.Serving == 0 || troubled, isUnserved, isServed)
 }
 
 func byUrgency(a, b query.Subscription) int { return conditionOf(&a) - conditionOf(&b) }
 
 func (m moment) subscriptionStatus(s *query.Subscription) (st views.Status, since node) {
-	if x := s.Placement; x != nil && (s.Serving == 0 && x.Pause != nil || conditionOf(s) == isUnserved) {
-		return m.placementStatus(x)
+	if x := s.Placement; x != nil && conditionOf(s) != isContested && (x.Placed || conditionOf(s) == isUnserved) {
+		return stateStatus(x), m.stateAge(x)
 	}
 	if s.Orphan != nil {
 		since = m.orphanAge(s.Orphan)

@@ -113,6 +113,14 @@ func (v view) record(list, group, id string) view {
 	return v.at(list+"/"+url.PathEscape(id), paramGroup, pick(group == model.DefaultGroup, "", group))
 }
 
+// groupView is the page of a group. A name of dots goes into the query.
+func (v view) groupView(group string) view {
+	if group == "." || group == ".." {
+		return v.at("/groups", paramGroup, group)
+	}
+	return v.at("/groups/" + url.PathEscape(group))
+}
+
 // under reports whether the view is a page, or one of its records.
 func (v view) under(path string) bool { return v.route == path || strings.HasPrefix(v.route, path+"/") }
 

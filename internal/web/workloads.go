@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -22,7 +23,7 @@ func (p *screen) declared() node {
 		declaredColumns(), listOf(groups, len(groups)),
 		func(g *query.GroupSummary) views.Row {
 			c := g.Subscriptions
-			return row(elementID("w", g.Group), p.linkTo(p.at(p.route, paramGroup, g.Group), name(g.Group)), c.Declared,
+			return row(elementID("w", g.Group), p.groupLink(g.Group), c.Declared,
 				c.Served, tally(pick(c.Unserved > 0, red, blue), c.Missing), tally(grey, c.Paused))
 		}))
 }
@@ -43,6 +44,9 @@ func (p *screen) notRunning() node {
 	for _, condition := range []state.Condition{state.Unserved, state.Missing, state.Paused} {
 		list, err := p.Reader.Placements(p.group(), model.Page{Limit: missingShown}, condition)
 		p.failed(err)
+		slices.SortFunc(list.Items, func(a, b query.Placement) int {
+			return cmp.Or(cmp.Compare(a.Group, b.Group), ranges.Compare(a.Subscription, b.Subscription))
+		})
 		down.Items = append(down.Items, list.Items...)
 		down.Total += list.Total
 	}
@@ -50,7 +54,6 @@ func (p *screen) notRunning() node {
 		down.Total > 0,
 		extract(p, "missing", "Not running", missingColumns(), down,
 			func(x *query.Placement) views.Row {
-				st, since := p.placementStatus(&x.Placement)
 				workers := pick(x.Owned(), []string{x.Owner.ID}, x.ServedBy)
 				return row(
 					elementID("m", x.Group, x.Subscription),
@@ -58,8 +61,8 @@ func (p *screen) notRunning() node {
 						p.subscriptionLink(x.Group, x.Subscription),
 						p.inGroup(x.Group),
 					),
-					all(views.Badge(st), below(since)),
-					p.obstacle(x),
+					all(views.Badge(stateStatus(x)), below(p.stateAge(x))),
+					all(p.cause(x), block("", rowActions(p.remediesOf(x), x.Subscription))),
 					p.peerLinks(x.Group, workers, len(workers)),
 				)
 			}),
@@ -73,34 +76,6 @@ func missingColumns() []views.Column {
 		{Name: "Why", Width: views.WidthOwner, Wide: true},
 		{Name: "Worker", Width: views.WidthFate, Wide: true},
 	}
-}
-
-func (m moment) placementStatus(x *state.Placement) (st views.Status, since node) {
-	if x.Pause != nil {
-		return status(grey, "Paused"), m.age(x.Pause.Since)
-	}
-	return pick(x.Unserved, status(red, "Unserved"), status(blue, "Missing")), m.age(x.DownSince)
-}
-
-// obstacle says why a subscription does not run.
-func (m moment) obstacle(x *query.Placement) node {
-	if x.Pause != nil {
-		return all(name(x.Pause.Reason), below(say("until {}", m.clock(x.Pause.Until))))
-	}
-	return all(map[string]node{
-		"no_worker": say("No healthy worker serves or offers it."),
-		"no_room":   say("Every worker that offers it is full, stuck or refuses it."),
-		"gathering": say("The first workers have joined. Placement waits a few seconds for more."),
-		"starting":  say("It is starting."),
-		"stopping":  say("Its owner has yet to stop it."),
-		"failed":    say("It failed on {}: {}", x.FailedOn, cmp.Or(x.Failure, "no reason given")),
-		"failing": pick(x.FailedOn == "", say("Its owners keep crashing. It counts as served once a run lasts."),
-			say("It keeps failing, last on {}: {}", x.FailedOn, cmp.Or(x.Failure, "no reason given"))),
-		"resting": pick(x.NotBefore.IsZero(), say("Its owners crashed repeatedly. It rests until it is resumed."),
-			say("Its owners crashed repeatedly.")),
-		"awaiting_return": say("It waits for {} to come back.", x.Last),
-		"claimed":         say("A worker has claimed it, and has not started."),
-	}[x.Obstacle], when(x.Obstacle != "", below(say("until {}", m.clock(x.NotBefore)))))
 }
 
 func (p *screen) behind() node {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -77,7 +78,10 @@ func declaring() *stage {
 	add := func(name, obstacle string, x state.Placement) {
 		x.Group, x.Subscription, x.Phase = "orders", name, pick(x.Phase == "", model.PhaseFree, x.Phase)
 		x.DownSince = ago(pick(x.Unserved, 4*time.Minute, 2*time.Second))
-		s.placed = append(s.placed, query.Placement{Placement: x, Obstacle: obstacle})
+		is := cmp.Or(map[string]query.WorkState{
+			"resting": query.StateResting, "starting": query.StateStarting, "": query.StatePaused,
+		}[obstacle], query.StateWaiting)
+		s.placed = append(s.placed, query.Placement{Placement: x, Obstacle: obstacle, State: is, Placed: true})
 	}
 	add("orders.returns", "no_worker", state.Placement{Unserved: true})
 	add("orders.poison", "resting", state.Placement{Unserved: true, NotBefore: now.Add(time.Minute)})
@@ -113,8 +117,8 @@ func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
 			}))
 			<-time.After(4 * time.Second)
 		}
-		f.shows("/", "1 subscription stands still, for under a minute, in default. p2", "default 1 1 1 1 min 30 s p1")
-		f.shows("/subscriptions", "default 3 2 1", "p2 Unserved under a minute No healthy worker")
+		f.shows("/", "1 subscription stands still in default, for under a minute. p2", "default 2 of 3 1 1 1 min 30 s p1")
+		f.shows("/subscriptions", "default 3 2 1", "p2 Waiting under a minute No healthy worker")
 		assert.Regexp(t, "Furthest behind .* p1 1 min 30 s a p0 3", f.reads("/subscriptions"))
 	})
 }

@@ -4,6 +4,7 @@ package load
 
 import (
 	"context"
+	"fmt"
 	"runtime"
 	"slices"
 	"testing"
@@ -36,28 +37,31 @@ func BenchmarkPage(b *testing.B) {
 	for _, path := range []string{
 		"/", "/peers", "/peers?sort=load", "/peers?by=version", "/subscriptions",
 	} {
-		b.Run(path, func(b *testing.B) {
-			var times []float64
-			heaviest := int64(0)
-			for b.Loop() {
-				for range 50 {
-					took, size, err := crowd.Page(b.Context(), address, path)
-					if err != nil {
-						b.Fatal(err)
-					}
-					times, heaviest = append(times, took.Seconds()*1000), max(heaviest, size)
-					<-time.After(30 * time.Millisecond)
-				}
+		b.Run(path, func(b *testing.B) { measurePage(b, address, path) })
+	}
+}
+
+func measurePage(b *testing.B, address, path string) {
+	b.Helper()
+	var times []float64
+	heaviest := int64(0)
+	for b.Loop() {
+		for range 50 {
+			took, size, err := crowd.Page(b.Context(), address, path)
+			if err != nil {
+				b.Fatal(err)
 			}
-			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(median(times), "ms-median")
-			b.ReportMetric(times[len(times)*95/100], "ms-p95")
-			b.ReportMetric(float64(heaviest)/1024, "KiB")
-			if slow := times[len(times)*95/100]; slow >= 50 || heaviest > 100<<10 {
-				b.Errorf("p95 is %.1f ms and the heaviest answer %d bytes; promised are less than 50 ms and at most 100 KiB",
-					slow, heaviest)
-			}
-		})
+			times, heaviest = append(times, took.Seconds()*1000), max(heaviest, size)
+			<-time.After(30 * time.Millisecond)
+		}
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(median(times), "ms-median")
+	b.ReportMetric(times[len(times)*95/100], "ms-p95")
+	b.ReportMetric(float64(heaviest)/1024, "KiB")
+	if slow := times[len(times)*95/100]; slow >= 50 || heaviest > 100<<10 {
+		b.Errorf("p95 is %.1f ms and the heaviest answer %d bytes; promised are less than 50 ms and at most 100 KiB",
+			slow, heaviest)
 	}
 }
 
@@ -132,4 +136,23 @@ func inUse() int64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc + m.StackInuse)
+}
+
+// BenchmarkGroupPage reports the same for the page of a group with 10,000 subscriptions. Each has moved three times.
+func BenchmarkGroupPage(b *testing.B) {
+	const subscriptions, moves = 10_000, 3
+	for _, workers := range []int{20, 1000} {
+		b.Run(fmt.Sprint(workers, " workers"), func(b *testing.B) {
+			service := spawn(b, "--heartbeat-timeout", "15s")
+			for i := range workers {
+				placedWorker(b, "http://"+service.address, "g", fmt.Sprint("w", i), "p-{1..10000}", func() {})
+			}
+			for range moves {
+				await(b, service.address, "/v1/workloads/g/subscriptions?condition=served", subscriptions)
+				post(b, service.address, "/v1/workloads/g/restart", `{"all": true}`)
+			}
+			await(b, service.address, "/v1/workloads/g/subscriptions?condition=served", subscriptions)
+			measurePage(b, service.address, "/groups/g")
+		})
+	}
 }

@@ -307,7 +307,7 @@ func (f *fleet) recover() {
 	f.pass(25 * time.Second)
 	for _, x := range f.stored().Placements.All() {
 		f.operate(func(ctx context.Context, r *replica) error {
-			_, err := r.Resume(ctx, model.SubscriptionKey{Group: "g", Subscription: x.Subscription})
+			_, err := r.Remedy(ctx, "g", []string{x.Subscription}, model.Remedy{Kind: model.RemedyResume})
 			return err
 		})
 	}

@@ -92,13 +92,14 @@ func (f *fleet) step() {
 		}
 		delete(p.running, sub)
 	default:
-		k, pause := model.SubscriptionKey{Group: "g", Subscription: fmt.Sprint("s", 1+f.rnd.IntN(3))}, f.chance(50)
-		f.ask(&worker{}, func(ctx context.Context, r *replica) (err error) {
-			if pause {
-				_, err = r.Pause(ctx, k, "a test", 0)
-			} else {
-				_, err = r.Resume(ctx, k)
-			}
+		names := []string{fmt.Sprint("s", 1+f.rnd.IntN(3))}
+		kinds := []model.RemedyKind{model.RemedyPause, model.RemedyResume}
+		if f.chance(25) {
+			kinds = []model.RemedyKind{model.RemedyRestart, model.RemedyRetry}
+		}
+		remedy := model.Remedy{Kind: kinds[f.rnd.IntN(2)], Reason: "a test"}
+		f.ask(&worker{}, func(ctx context.Context, r *replica) error {
+			_, err := r.Remedy(ctx, "g", names, remedy)
 			return err
 		})
 	}

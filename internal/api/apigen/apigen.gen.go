@@ -511,6 +511,18 @@ type AssignmentRequest struct {
 // target left.
 type AssignmentState string
 
+// Capacity defines model for Capacity.
+type Capacity struct {
+	// Places The sum of their capacities. One without a limit has `--max-subscriptions`.
+	Places int `json:"places"`
+
+	// Used The subscriptions that have an owner, even a draining one.
+	Used int `json:"used"`
+
+	// Workers The healthy workers that send `can_serve`.
+	Workers int `json:"workers"`
+}
+
 // Claim defines model for Claim.
 type Claim struct {
 	// ClaimedAt When it was made.
@@ -1340,6 +1352,21 @@ type Pause struct {
 	Until *time.Time `json:"until"`
 }
 
+// PauseManyRequest defines model for PauseManyRequest.
+type PauseManyRequest struct {
+	// All Send true in place of `subscriptions`, for the whole group.
+	All *bool `json:"all,omitempty"`
+
+	// DurationSeconds The service resumes the subscriptions after this time. The default is never.
+	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
+
+	// Reason Shown on the dashboard and in the event.
+	Reason string `json:"reason"`
+
+	// Subscriptions Names, or ranges such as `invoices-{0..15}`. If the group lacks one, nothing is changed.
+	Subscriptions *[]string `json:"subscriptions,omitempty"`
+}
+
 // PauseRequest defines model for PauseRequest.
 type PauseRequest struct {
 	// DurationSeconds The service resumes the subscription after this time. The default is never.
@@ -1490,8 +1517,11 @@ type Placement struct {
 	Since time.Time `json:"since"`
 
 	// Stalled It is behind and its position does not move, or its handler has stopped reporting.
-	Stalled      bool   `json:"stalled"`
-	Subscription string `json:"subscription"`
+	Stalled bool `json:"stalled"`
+
+	// State One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled` or `paused`. More may be added.
+	State        *string `json:"state,omitempty"`
+	Subscription string  `json:"subscription"`
 
 	// Work The progress in the newest heartbeat; null if it has none.
 	Work *Work `json:"work"`
@@ -1625,6 +1655,15 @@ type RejectedHeartbeat struct {
 	Problem Problem `json:"problem"`
 }
 
+// Remedied defines model for Remedied.
+type Remedied struct {
+	// Changed The subscriptions to which the call applied.
+	Changed []string `json:"changed"`
+
+	// Skipped How many of the chosen ones it did not apply to.
+	Skipped int `json:"skipped"`
+}
+
 // Replica defines model for Replica.
 type Replica struct {
 	// Identity Its stable, unique name.
@@ -1722,6 +1761,15 @@ type Run struct {
 
 	// Version The worker's label `version`.
 	Version *string `json:"version"`
+}
+
+// Selection defines model for Selection.
+type Selection struct {
+	// All Send true in place of `subscriptions`, for the whole group.
+	All *bool `json:"all,omitempty"`
+
+	// Subscriptions Names, or ranges such as `invoices-{0..15}`. If the group lacks one, nothing is changed.
+	Subscriptions *[]string `json:"subscriptions,omitempty"`
 }
 
 // ShutdownNotification The original protocol's message, with its defaults filled in.
@@ -2059,6 +2107,7 @@ type Work struct {
 // Workload defines model for Workload.
 type Workload struct {
 	AlertAfterSeconds   float64          `json:"alert_after_seconds"`
+	Capacity            *Capacity        `json:"capacity,omitempty"`
 	Changes             *WorkloadChanges `json:"changes,omitempty"`
 	Counts              WorkloadCounts   `json:"counts"`
 	Group               string           `json:"group"`
@@ -2643,6 +2692,18 @@ type RotateWebhookSecretJSONRequestBody = RotateSecretRequest
 // PutWorkloadJSONRequestBody defines body for PutWorkload for application/json ContentType.
 type PutWorkloadJSONRequestBody = WorkloadRequest
 
+// PauseSubscriptionsJSONRequestBody defines body for PauseSubscriptions for application/json ContentType.
+type PauseSubscriptionsJSONRequestBody = PauseManyRequest
+
+// RestartSubscriptionsJSONRequestBody defines body for RestartSubscriptions for application/json ContentType.
+type RestartSubscriptionsJSONRequestBody = Selection
+
+// ResumeSubscriptionsJSONRequestBody defines body for ResumeSubscriptions for application/json ContentType.
+type ResumeSubscriptionsJSONRequestBody = Selection
+
+// RetrySubscriptionsJSONRequestBody defines body for RetrySubscriptions for application/json ContentType.
+type RetrySubscriptionsJSONRequestBody = Selection
+
 // PauseSubscriptionJSONRequestBody defines body for PauseSubscription for application/json ContentType.
 type PauseSubscriptionJSONRequestBody = PauseRequest
 
@@ -2837,6 +2898,18 @@ type ServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx echo.Context, group GroupPath, params PutWorkloadParams) error
+	// PauseSubscriptions Pause a range or a whole group
+	// (POST /v1/workloads/{group}/pause)
+	PauseSubscriptions(ctx echo.Context, group GroupPath) error
+	// RestartSubscriptions Restart subscriptions on other workers
+	// (POST /v1/workloads/{group}/restart)
+	RestartSubscriptions(ctx echo.Context, group GroupPath) error
+	// ResumeSubscriptions Resume a range or a whole group
+	// (POST /v1/workloads/{group}/resume)
+	ResumeSubscriptions(ctx echo.Context, group GroupPath) error
+	// RetrySubscriptions Try subscriptions now
+	// (POST /v1/workloads/{group}/retry)
+	RetrySubscriptions(ctx echo.Context, group GroupPath) error
 	// GetRollout Judge a rollout
 	// (GET /v1/workloads/{group}/rollout)
 	GetRollout(ctx echo.Context, group GroupPath, params GetRolloutParams) error
@@ -4208,6 +4281,70 @@ func (w *ServerInterfaceWrapper) PutWorkload(ctx echo.Context) error {
 	return err
 }
 
+// PauseSubscriptions converts echo context to params.
+func (w *ServerInterfaceWrapper) PauseSubscriptions(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.PauseSubscriptions(ctx, group)
+	return err
+}
+
+// RestartSubscriptions converts echo context to params.
+func (w *ServerInterfaceWrapper) RestartSubscriptions(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.RestartSubscriptions(ctx, group)
+	return err
+}
+
+// ResumeSubscriptions converts echo context to params.
+func (w *ServerInterfaceWrapper) ResumeSubscriptions(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ResumeSubscriptions(ctx, group)
+	return err
+}
+
+// RetrySubscriptions converts echo context to params.
+func (w *ServerInterfaceWrapper) RetrySubscriptions(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.RetrySubscriptions(ctx, group)
+	return err
+}
+
 // GetRollout converts echo context to params.
 func (w *ServerInterfaceWrapper) GetRollout(ctx echo.Context) error {
 	var err error
@@ -4424,6 +4561,10 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.GET(options.BaseURL+"/v1/workloads/:group", wrapper.GetWorkload, options.OperationMiddlewares["getWorkload"]...)
 	router.PUT(options.BaseURL+"/v1/workloads/:group", wrapper.PutWorkload, options.OperationMiddlewares["putWorkload"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/rollout", wrapper.GetRollout, options.OperationMiddlewares["getRollout"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/pause", wrapper.PauseSubscriptions, options.OperationMiddlewares["pauseSubscriptions"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/resume", wrapper.ResumeSubscriptions, options.OperationMiddlewares["resumeSubscriptions"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/retry", wrapper.RetrySubscriptions, options.OperationMiddlewares["retrySubscriptions"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/restart", wrapper.RestartSubscriptions, options.OperationMiddlewares["restartSubscriptions"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions", wrapper.ListPlacements, options.OperationMiddlewares["listPlacements"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.GetPlacement, options.OperationMiddlewares["getPlacement"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/pause", wrapper.PauseSubscription, options.OperationMiddlewares["pauseSubscription"]...)
@@ -14027,6 +14168,774 @@ func (response PutWorkload503ApplicationProblemPlusJSONResponse) VisitPutWorkloa
 	return err
 }
 
+type PauseSubscriptionsRequestObject struct {
+	Group GroupPath `json:"group"`
+	Body  *PauseSubscriptionsJSONRequestBody
+}
+
+type PauseSubscriptionsResponseObject interface {
+	VisitPauseSubscriptionsResponse(w http.ResponseWriter) error
+}
+
+type PauseSubscriptions200JSONResponse Remedied
+
+func (response PauseSubscriptions200JSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions400ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions401ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions403ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions404ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions413ApplicationProblemPlusJSONResponse struct {
+	TooLargeApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions413ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(413)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions415ApplicationProblemPlusJSONResponse struct {
+	UnsupportedMediaTypeApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions415ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(415)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions422ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions429ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions500ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type PauseSubscriptions503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response PauseSubscriptions503ApplicationProblemPlusJSONResponse) VisitPauseSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptionsRequestObject struct {
+	Group GroupPath `json:"group"`
+	Body  *RestartSubscriptionsJSONRequestBody
+}
+
+type RestartSubscriptionsResponseObject interface {
+	VisitRestartSubscriptionsResponse(w http.ResponseWriter) error
+}
+
+type RestartSubscriptions200JSONResponse Remedied
+
+func (response RestartSubscriptions200JSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions400ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions401ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions403ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions404ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions413ApplicationProblemPlusJSONResponse struct {
+	TooLargeApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions413ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(413)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions415ApplicationProblemPlusJSONResponse struct {
+	UnsupportedMediaTypeApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions415ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(415)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions422ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions429ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions500ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RestartSubscriptions503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response RestartSubscriptions503ApplicationProblemPlusJSONResponse) VisitRestartSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptionsRequestObject struct {
+	Group GroupPath `json:"group"`
+	Body  *ResumeSubscriptionsJSONRequestBody
+}
+
+type ResumeSubscriptionsResponseObject interface {
+	VisitResumeSubscriptionsResponse(w http.ResponseWriter) error
+}
+
+type ResumeSubscriptions200JSONResponse Remedied
+
+func (response ResumeSubscriptions200JSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions400ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions401ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions403ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions404ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions413ApplicationProblemPlusJSONResponse struct {
+	TooLargeApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions413ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(413)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions415ApplicationProblemPlusJSONResponse struct {
+	UnsupportedMediaTypeApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions415ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(415)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions422ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions429ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions500ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ResumeSubscriptions503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response ResumeSubscriptions503ApplicationProblemPlusJSONResponse) VisitResumeSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptionsRequestObject struct {
+	Group GroupPath `json:"group"`
+	Body  *RetrySubscriptionsJSONRequestBody
+}
+
+type RetrySubscriptionsResponseObject interface {
+	VisitRetrySubscriptionsResponse(w http.ResponseWriter) error
+}
+
+type RetrySubscriptions200JSONResponse Remedied
+
+func (response RetrySubscriptions200JSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions400ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions401ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions403ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions404ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions413ApplicationProblemPlusJSONResponse struct {
+	TooLargeApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions413ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(413)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions415ApplicationProblemPlusJSONResponse struct {
+	UnsupportedMediaTypeApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions415ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(415)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions422ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions429ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions500ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type RetrySubscriptions503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response RetrySubscriptions503ApplicationProblemPlusJSONResponse) VisitRetrySubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type GetRolloutRequestObject struct {
 	Group  GroupPath `json:"group"`
 	Params GetRolloutParams
@@ -15179,6 +16088,18 @@ type StrictServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx context.Context, request PutWorkloadRequestObject) (PutWorkloadResponseObject, error)
+	// PauseSubscriptions Pause a range or a whole group
+	// (POST /v1/workloads/{group}/pause)
+	PauseSubscriptions(ctx context.Context, request PauseSubscriptionsRequestObject) (PauseSubscriptionsResponseObject, error)
+	// RestartSubscriptions Restart subscriptions on other workers
+	// (POST /v1/workloads/{group}/restart)
+	RestartSubscriptions(ctx context.Context, request RestartSubscriptionsRequestObject) (RestartSubscriptionsResponseObject, error)
+	// ResumeSubscriptions Resume a range or a whole group
+	// (POST /v1/workloads/{group}/resume)
+	ResumeSubscriptions(ctx context.Context, request ResumeSubscriptionsRequestObject) (ResumeSubscriptionsResponseObject, error)
+	// RetrySubscriptions Try subscriptions now
+	// (POST /v1/workloads/{group}/retry)
+	RetrySubscriptions(ctx context.Context, request RetrySubscriptionsRequestObject) (RetrySubscriptionsResponseObject, error)
 	// GetRollout Judge a rollout
 	// (GET /v1/workloads/{group}/rollout)
 	GetRollout(ctx context.Context, request GetRolloutRequestObject) (GetRolloutResponseObject, error)
@@ -17151,6 +18072,198 @@ func (sh *strictHandler) PutWorkload(ctx echo.Context, group GroupPath, params P
 		return err
 	} else if validResponse, ok := response.(PutWorkloadResponseObject); ok {
 		return validResponse.VisitPutWorkloadResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// PauseSubscriptions operation middleware
+func (sh *strictHandler) PauseSubscriptions(ctx echo.Context, group GroupPath) error {
+	var request PauseSubscriptionsRequestObject
+
+	request.Group = group
+
+	var body PauseSubscriptionsJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.PauseSubscriptions(ctx.Request().Context(), request.(PauseSubscriptionsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "PauseSubscriptions")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(PauseSubscriptionsResponseObject); ok {
+		return validResponse.VisitPauseSubscriptionsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// RestartSubscriptions operation middleware
+func (sh *strictHandler) RestartSubscriptions(ctx echo.Context, group GroupPath) error {
+	var request RestartSubscriptionsRequestObject
+
+	request.Group = group
+
+	var body RestartSubscriptionsJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.RestartSubscriptions(ctx.Request().Context(), request.(RestartSubscriptionsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "RestartSubscriptions")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(RestartSubscriptionsResponseObject); ok {
+		return validResponse.VisitRestartSubscriptionsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// ResumeSubscriptions operation middleware
+func (sh *strictHandler) ResumeSubscriptions(ctx echo.Context, group GroupPath) error {
+	var request ResumeSubscriptionsRequestObject
+
+	request.Group = group
+
+	var body ResumeSubscriptionsJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.ResumeSubscriptions(ctx.Request().Context(), request.(ResumeSubscriptionsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ResumeSubscriptions")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ResumeSubscriptionsResponseObject); ok {
+		return validResponse.VisitResumeSubscriptionsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// RetrySubscriptions operation middleware
+func (sh *strictHandler) RetrySubscriptions(ctx echo.Context, group GroupPath) error {
+	var request RetrySubscriptionsRequestObject
+
+	request.Group = group
+
+	var body RetrySubscriptionsJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.RetrySubscriptions(ctx.Request().Context(), request.(RetrySubscriptionsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "RetrySubscriptions")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(RetrySubscriptionsResponseObject); ok {
+		return validResponse.VisitRetrySubscriptionsResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

@@ -67,7 +67,9 @@ type Result struct {
 // Panel is a heading over a table or a list. Its element has the id part-ID.
 type Panel struct {
 	ID, Count string
-	Title     Node
+	// Key colours its edge like a Status.
+	Key   string
+	Title Node
 	// Links stand beside the heading.
 	Links []Link
 	Bulk  *Bulk

@@ -36,7 +36,7 @@ func TestEveryStatusShowsWithoutReloading(t *testing.T) {
 
 	stop()
 	b.until(status("worker-1") + ` === "Stale"`)
-	b.until(`document.getElementById("tile-stale").querySelector(".count").textContent === "1"`)
+	b.until(`document.getElementById("tile-stale")?.querySelector(".count").textContent === "1"`)
 	s.beat("worker-1", nil)
 	b.until(status("worker-1") + ` === "Healthy"`)
 	s.post("/v1/shutdowns", map[string]any{"instance_id": "worker-1", "intent": "graceful", "drain_timeout_seconds": 0})

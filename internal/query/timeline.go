@@ -1,0 +1,265 @@
+package query
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Timeline shows who ran a few subscriptions, and when none did.
+type Timeline struct {
+	From, To time.Time
+	// Tracks are sorted by their downtime, the longest first.
+	Tracks []Track
+}
+
+// Track is the history of one subscription.
+type Track struct {
+	Subscription string
+	// Spans are sorted by time, and lie within the timeline.
+	Spans []Span
+	// Down adds up the gaps.
+	Down time.Duration
+}
+
+// SpanKind says what a subscription did during a Span.
+type SpanKind string
+
+// The kinds of spans.
+const (
+	SpanRun     SpanKind = "run"
+	SpanGap     SpanKind = "gap"
+	SpanPause   SpanKind = "pause"
+	SpanStalled SpanKind = "stalled"
+)
+
+// Span is one period of a Track. Run is the run that lasted for it, or else the one before it.
+type Span struct {
+	Kind     SpanKind
+	From, To time.Time
+	Run      state.Run
+}
+
+const (
+	// lookBack is the longest time that a timeline covers.
+	lookBack = 24 * time.Hour
+	// tracksShown is how many subscriptions a group's timeline has.
+	tracksShown = 8
+	// rankedRuns is how many of a group's newest runs count in the choice of those subscriptions.
+	rankedRuns = 20_000
+	// axisSteps is the resolution of a timeline. Its end moves in such steps, so that a page changes less often.
+	axisSteps = 300
+)
+
+// Timeline returns the timeline of one subscription.
+func (rd *Reader) Timeline(k model.SubscriptionKey) Timeline {
+	v := rd.view()
+	x := v.Placements.Get(state.Name(k.Group, k.Subscription))
+	if x == nil {
+		return Timeline{}
+	}
+	return drawTimeline(v, []*state.Placement{x}, rd.now())
+}
+
+func timelineOf(v *state.State, group string, now time.Time) Timeline {
+	return drawTimeline(v, longestDown(v, group, now), now)
+}
+
+// downtime estimates for how long a subscription was down. It reads the runs from the newest to the oldest.
+type downtime struct {
+	placement *state.Placement
+	total     time.Duration
+	// resumed is when the run began that was read last.
+	resumed time.Time
+}
+
+func (d *downtime) add(run *state.Run) {
+	if run.ReadyAt.IsZero() || !run.ReadyAt.Before(d.resumed) { // it never ran, or a correction repeats it
+		return
+	}
+	if leavesGap(run) {
+		d.total += max(d.resumed.Sub(run.EndedAt), 0)
+	}
+	d.resumed = run.ReadyAt
+}
+
+// leavesGap is false if the subscription was not meant to run after a run's end, or if its owner ran on.
+func leavesGap(run *state.Run) bool {
+	return run.End != model.RunPaused && run.End != model.RunCutOff
+}
+
+// longestDown chooses the subscriptions for a group's timeline. One pass over the newest history is much faster than a
+// lookup for each subscription.
+func longestDown(v *state.State, group string, now time.Time) (chosen []*state.Placement) {
+	all := make([]downtime, 0, v.Placements.In(group, ""))
+	for _, x := range v.Placements.All(group) {
+		d := downtime{placement: x, resumed: now}
+		switch {
+		case x.Owned() && !x.Run.ReadyAt.IsZero():
+			d.resumed = x.Run.ReadyAt
+		case x.Pause != nil:
+			d.resumed = x.Pause.Since
+		case x.Last == "" && !x.DownSince.IsZero():
+			d.total = now.Sub(x.DownSince)
+		}
+		if s := stallOf(v, x); s != nil {
+			d.total += now.Sub(s.Since)
+		}
+		all = append(all, d)
+	}
+	addHistory(v, group, all, now.Add(-lookBack))
+	longer := func(a, b *downtime) int {
+		if order := cmp.Compare(b.total.Truncate(time.Second), a.total.Truncate(time.Second)); order != 0 {
+			return order
+		}
+		return ranges.Compare(a.placement.Subscription, b.placement.Subscription)
+	}
+	var top []*downtime
+	for i := range all {
+		if len(top) < tracksShown || longer(&all[i], top[len(top)-1]) < 0 {
+			at, _ := slices.BinarySearchFunc(top, &all[i], longer)
+			top = slices.Insert(top, at, &all[i])
+			top = top[:min(len(top), tracksShown)]
+		}
+	}
+	for _, d := range top {
+		chosen = append(chosen, d.placement)
+	}
+	return chosen
+}
+
+func addHistory(v *state.State, group string, all []downtime, since time.Time) {
+	byName := make(map[string]*downtime, len(all))
+	for i := range all {
+		byName[all[i].placement.Subscription] = &all[i]
+	}
+	read := 0
+	for _, entry := range v.Runs.Backward() {
+		for i := range entry.Runs {
+			run := &entry.Runs[i]
+			if run.Group != group {
+				continue
+			}
+			read++
+			if d := byName[run.Subscription]; d != nil && run.EndedAt.After(since) {
+				d.add(run)
+			}
+		}
+		if read >= rankedRuns {
+			return
+		}
+	}
+}
+
+// stallOf returns the stall of a subscription's owner, or nil.
+func stallOf(v *state.State, x *state.Placement) *state.Stall {
+	if v.Stalls.Len() == 0 {
+		return nil
+	}
+	return v.Stalls.Get(state.Name(x.Group, x.Owner.ID, x.Subscription))
+}
+
+func drawTimeline(v *state.State, placements []*state.Placement, now time.Time) (t Timeline) {
+	earliest := now
+	for _, x := range placements {
+		if spans := spansOf(v, x, now); len(spans) > 0 {
+			t.Tracks = append(t.Tracks, Track{Subscription: x.Subscription, Spans: spans})
+			earliest = slices.MinFunc([]time.Time{earliest, spans[0].From}, time.Time.Compare)
+		}
+	}
+	length := windowFor(now.Sub(earliest))
+	step := length / axisSteps
+	t.To = now.Truncate(step).Add(step)
+	t.From = t.To.Add(-length)
+	for i := range t.Tracks {
+		t.Tracks[i].clip(t.From, now, t.To)
+	}
+	return t
+}
+
+// windowFor returns a round length that covers the history, up to lookBack.
+func windowFor(history time.Duration) time.Duration {
+	for _, minutes := range []int{1, 2, 4, 8, 20, 40, 60, 120, 240, 480, 720} {
+		if length := time.Duration(minutes) * time.Minute; history < length-length/axisSteps {
+			return length
+		}
+	}
+	return lookBack
+}
+
+// clip drops what precedes the timeline, adds up the gaps, and extends the open spans to the timeline's end.
+func (t *Track) clip(from, now, to time.Time) {
+	t.Spans = slices.DeleteFunc(t.Spans, func(s Span) bool { return !s.To.After(from) })
+	for i := range t.Spans {
+		s := &t.Spans[i]
+		s.From = latest(s.From, from)
+		if s.Kind == SpanGap {
+			t.Down += s.To.Sub(s.From)
+		}
+		if s.To.Equal(now) {
+			s.To = to
+		}
+	}
+}
+
+// spansOf returns a subscription's runs, and what lay between them.
+func spansOf(v *state.State, x *state.Placement, now time.Time) (spans []Span) {
+	// idle is the span that follows the newest run, until the next one is ready.
+	idle := Span{Kind: SpanGap, From: x.DownSince}
+	endIdle := func(at time.Time) {
+		if idle.To = at; !idle.From.IsZero() && idle.From.Before(at) {
+			spans = append(spans, idle)
+		}
+	}
+	runs := runsOf(v, model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription})
+	if len(runs) > 0 {
+		idle.From = time.Time{}
+	}
+	for _, run := range slices.Backward(runs) {
+		if run.ReadyAt.IsZero() {
+			idle = afterUnreadyRun(idle, &run, endIdle)
+			continue
+		}
+		endIdle(run.ReadyAt)
+		spans = append(spans, Span{Kind: SpanRun, From: run.ReadyAt, To: cmp.Or(run.EndedAt, now), Run: run})
+		idle = Span{Kind: idleAfter(&run), From: run.EndedAt, Run: run}
+	}
+	if x.Pause != nil && !x.Owned() {
+		paused := latest(x.Pause.Since, idle.From)
+		endIdle(paused)
+		idle = Span{Kind: SpanPause, From: paused}
+	}
+	if x.Pause != nil || !x.DownSince.IsZero() { // otherwise a peer that chooses its own work may serve it
+		endIdle(now)
+	}
+	if s := stallOf(v, x); s != nil {
+		spans = append(spans, Span{Kind: SpanStalled, From: s.Since, To: now, Run: x.CurrentRun()})
+	}
+	return spans
+}
+
+// afterUnreadyRun continues or begins a gap with a run that has not started.
+func afterUnreadyRun(idle Span, run *state.Run, endIdle func(time.Time)) Span {
+	if idle.Kind != SpanGap || idle.From.IsZero() {
+		endIdle(run.GrantedAt)
+		idle = Span{Kind: SpanGap, From: run.GrantedAt}
+	}
+	if run.End.Bad() {
+		idle.Run = *run
+	}
+	return idle
+}
+
+func idleAfter(run *state.Run) SpanKind {
+	switch {
+	case leavesGap(run):
+		return SpanGap
+	case run.End == model.RunPaused:
+		return SpanPause
+	}
+	return SpanRun
+}

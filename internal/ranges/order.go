@@ -1,0 +1,40 @@
+package ranges
+
+import (
+	"cmp"
+	"strings"
+)
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+// Compare orders names as people count: partition-2 comes before partition-10.
+func Compare(a, b string) int {
+	common := 0
+	for common < len(a) && common < len(b) && a[common] == b[common] {
+		common++
+	}
+	for common > 0 && isDigit(a[common-1]) {
+		common--
+	}
+	return cmp.Compare(SortKey(a[common:]), SortKey(b[common:]))
+}
+
+// SortKey returns a key whose bytes sort as Compare orders the names. Different names have different keys.
+func SortKey(name string) string {
+	var key strings.Builder
+	key.Grow(len(name) + 4)
+	for name != "" {
+		digits := 0
+		for digits < len(name) && isDigit(name[digits]) {
+			digits++
+		}
+		if digits > 0 { // a longer number is a larger one
+			key.WriteByte('0')
+			key.WriteRune(rune('0' + digits))
+		}
+		next := max(digits, 1)
+		key.WriteString(name[:next])
+		name = name[next:]
+	}
+	return key.String()
+}

@@ -1,0 +1,207 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// remedyWords are the texts of one remedy. In title and done, {} and %s stand for the subscriptions.
+type remedyWords struct {
+	button, title, done string
+	// needless says why the remedy has changed nothing.
+	needless string
+	effects  []any
+	danger   bool
+}
+
+func wordsOf(kind model.RemedyKind) remedyWords {
+	return map[model.RemedyKind]remedyWords{
+		model.RemedyPause: {
+			button: "Pause", title: "Pause {}?", done: "Paused %s", needless: "It no longer exists", danger: true,
+			effects: []any{
+				"A worker that got it from coordsvc stops it. A worker that chose it itself keeps running it.",
+				"No alarm is raised for it until the pause ends.",
+			},
+		},
+		model.RemedyResume: {
+			button: "Resume", title: "Resume {}?", done: "Resumed %s", needless: "It no longer exists",
+			effects: []any{
+				"It goes to a worker with room, and raises its alarm if none serves it.",
+				"Its earlier failures and crashes no longer count.",
+			},
+		},
+		model.RemedyRetry: {
+			button: "Try now", title: "Try {} now?", done: "Ended the wait of %s",
+			needless: "It is being tried already",
+			effects: []any{
+				"It starts at once on a worker with room. If it fails again, the next wait is longer.",
+				"Its alarm ends when a run has lasted.",
+			},
+		},
+		model.RemedyRestart: {
+			button: "Restart elsewhere", title: "Restart {} on another worker?", done: "Restarting %s",
+			needless: "It has no running owner now",
+			effects: []any{
+				"Its owner stops it. Another worker then starts it, with a new fencing token.",
+				"If no other worker has room, the same one starts it again.",
+			},
+		},
+		model.RemedyForce: {
+			button: "Force handover", title: "Force the handover of {}?", done: "Forced the handover of %s",
+			needless: "Its owner has stopped it meanwhile", danger: true,
+			effects: []any{
+				"The next worker starts it, although the old one may still run it.",
+				"Only the fencing token then protects your data.",
+			},
+		},
+	}[kind]
+}
+
+// remediesFor returns what helps a subscription in its state, the likeliest first.
+func remediesFor(x *query.Placement) []model.RemedyKind {
+	switch {
+	case x.StopsSlowly && x.Pause != nil:
+		return []model.RemedyKind{model.RemedyForce, model.RemedyResume}
+	case x.Pause != nil:
+		return []model.RemedyKind{model.RemedyResume}
+	case !x.Placed:
+		return []model.RemedyKind{model.RemedyPause}
+	case x.StopsSlowly:
+		return []model.RemedyKind{model.RemedyForce, model.RemedyPause}
+	case x.State == query.StateFailing, x.Resting, !x.NotBefore.IsZero():
+		return []model.RemedyKind{model.RemedyRetry, model.RemedyPause}
+	case x.Owned() && x.Phase != model.PhaseStopping:
+		return []model.RemedyKind{model.RemedyRestart, model.RemedyPause}
+	}
+	return []model.RemedyKind{model.RemedyPause}
+}
+
+// remedies links what helps a subscription. The pairs name the subscriptions on which the links act.
+func (p *screen) remedies(x *query.Placement, pairs ...string) (links []views.Link) {
+	for _, kind := range remediesFor(x) {
+		action := pick(kind == model.RemedyRetry, "try-now", string(kind)) // "retry" is for a webhook's delivery
+		links = append(links, p.action(wordsOf(kind).button, action, pairs...)...)
+	}
+	return links
+}
+
+func (p *screen) remediesOf(x *query.Placement) []views.Link {
+	return p.remedies(x, paramSubscription, pairValue(x.Group, x.Subscription))
+}
+
+// askRemedy returns the question of a remedy. It is about one subscription, those with one trouble, or a whole group.
+func askRemedy(kind model.RemedyKind) func(*form) (*question, error) {
+	return func(f *form) (*question, error) {
+		group, names, err := f.chosenSubscriptions()
+		if err != nil {
+			return nil, err
+		}
+		first, err := f.Reader.Placement(model.SubscriptionKey{Group: group, Subscription: names[0]})
+		if err != nil {
+			return nil, missing(err, "declared subscription")
+		}
+		words := wordsOf(kind)
+		subject := pick(len(names) == 1, name(names[0]), say("{} subscriptions", len(names)))
+		q := asking(words.button, say(words.title, subject), append([]string{group}, names...)...)
+		q.Group = group
+		q.Danger = words.danger
+		q.Effects = nodes(words.effects...)
+		q.once = kind == model.RemedyRestart // a second restart would look like the first
+		if len(names) == 1 {
+			q.Facts = []views.Fact{fact("Status", views.Badge(stateStatus(&first))), fact("Cause", f.cause(&first))}
+			q.already = pointless(kind, &first)
+		} else {
+			q.Facts = []views.Fact{fact("Subscriptions", few(names, len(names), namedInList, name))}
+		}
+		if kind == model.RemedyPause {
+			q.Fields = f.pauseFields()
+		}
+		q.do = func(ctx context.Context) (outcome, error) { return f.remedy(ctx, kind, group, names) }
+		return q, nil
+	}
+}
+
+// pointless says why a pause or a resume is not needed, or returns "".
+func pointless(kind model.RemedyKind, x *query.Placement) string {
+	switch {
+	case kind == model.RemedyPause && x.Pause != nil:
+		return sayOf("%s is paused already", x.Subscription)
+	case kind == model.RemedyResume && x.Pause == nil && !x.Resting:
+		return sayOf("%s is not paused", x.Subscription)
+	}
+	return ""
+}
+
+func (f *form) chosenSubscriptions() (group string, names []string, err error) {
+	if group, id, valid := pairOf(f.values.Get(paramSubscription)); valid {
+		return group, []string{id}, nil
+	}
+	group = f.values.Get(paramGroup)
+	if f.values.Get(paramAll) != "" {
+		if names, err = f.Reader.Names(group); len(names) == 0 {
+			return group, nil, missing(pick(err == nil, model.ErrNotFound, err), "declared subscription")
+		}
+		return group, names, nil
+	}
+	key := query.TroubleKey{State: query.WorkState(f.values.Get(paramState)), Obstacle: f.values.Get(paramCause)}
+	troubles := f.Reader.Troubles(group)
+	if i := slices.IndexFunc(troubles, func(t query.Trouble) bool { return t.TroubleKey == key }); i >= 0 {
+		return group, troubles[i].Names, nil
+	}
+	return group, nil, unprocessable("Nothing matches", "No subscription is in that state now. Go back to see.")
+}
+
+func (f *form) pauseFields() []views.Field {
+	fields := []views.Field{
+		field(paramFor, "For", "1h", "1 hour", "15m", "15 minutes", "24h", "24 hours", "0s", "Until it is resumed"),
+		{Name: paramReason, Label: "Reason", Hint: "Required", Required: true, Max: "255"},
+	}
+	if f.values.Get(paramAll) != "" {
+		fields = append(fields, views.Field{
+			Name: paramSubs, Label: "Only these", Max: "2000",
+			Hint: "Names or ranges with commas between, such as invoices-{0..15}, stock. Empty: all.",
+		})
+	}
+	return fields
+}
+
+func (f *form) remedy(ctx context.Context, kind model.RemedyKind, group string, names []string) (outcome, error) {
+	m := model.Remedy{Kind: kind, Reason: f.values.Get(paramReason)}
+	var err error
+	if kind == model.RemedyPause {
+		if m.Length, err = f.duration(paramFor); err != nil {
+			return outcome{}, err
+		}
+	}
+	if only := strings.TrimSpace(f.values.Get(paramSubs)); only != "" {
+		names, err = f.Service.Choose(group, splitList(only))
+		if errors.Is(err, model.ErrNotFound) {
+			return outcome{}, unprocessable(capital(err.Error()), "Check the names.")
+		} else if err != nil {
+			return outcome{}, err
+		}
+	}
+	changed, err := f.Service.Remedy(ctx, group, names, m)
+	if err != nil || len(changed) == 0 {
+		return unchanged(wordsOf(kind).needless), err
+	}
+	what := pick(len(changed) == 1, changed[0], counted(len(changed), "", "subscriptions"))
+	out := done(sayOf(wordsOf(kind).done, what))
+	out.objects = len(changed)
+	return out, nil
+}
+
+func splitList(text string) (list []string) {
+	for item := range strings.SplitSeq(text, ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			list = append(list, item)
+		}
+	}
+	return pick(list == nil, []string{text}, list)
+}

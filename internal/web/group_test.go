@@ -1,0 +1,126 @@
+package web
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+)
+
+// crew is a fleet whose workers follow their lists.
+type crew struct {
+	*fleet
+
+	workers []*model.Heartbeat
+}
+
+func (c *crew) join(id string, canServe ...string) *model.Heartbeat {
+	hb := &model.Heartbeat{InstanceID: id, Incarnation: "1", CanServe: canServe, HasSubscriptions: true}
+	c.workers = append(c.workers, hb)
+	return hb
+}
+
+// work lets time pass. Each worker sends two heartbeats a second.
+func (c *crew) work(d time.Duration) {
+	for range d / (time.Second / 2) {
+		for _, hb := range c.workers {
+			reply, err := c.Heartbeat(c.t.Context(), *hb)
+			require.NoError(c.t, err)
+			if reply.List != nil {
+				hb.Follows = int64(reply.List.Revision)
+				hb.Subscriptions = each(reply.List.Grants, func(g model.Grant) string { return g.Subscription })
+			}
+		}
+		<-time.After(time.Second / 2)
+	}
+}
+
+func withCrew(t *testing.T, test func(*testing.T, *crew)) {
+	t.Helper()
+	withFleet(t, func(t *testing.T, f *fleet) { test(t, &crew{fleet: f}) })
+}
+
+func TestTimeline_ACrashIsAGapAndAPauseIsNot(t *testing.T) {
+	withCrew(t, func(t *testing.T, c *crew) {
+		c.join("a", "s")
+		c.work(time.Minute)
+		c.workers = nil
+		c.join("b", "s")
+		c.work(time.Minute)
+		do(t, c.site, "/actions/pause?subscription=default%2Fs", "reason", "x")
+		c.work(time.Minute)
+		do(t, c.site, "/actions/resume?subscription=default%2Fs")
+		c.work(time.Minute)
+
+		track := c.Reader().Timeline(model.SubscriptionKey{Group: "default", Subscription: "s"}).Tracks[0]
+		spans := slices.DeleteFunc(track.Spans, func(s query.Span) bool { return s.To.Sub(s.From) < 2*time.Second })
+		assert.Equal(t, []string{"run a", "gap a", "run b", "pause b", "run b"},
+			each(spans, func(s query.Span) string { return string(s.Kind) + " " + s.Run.ID }))
+		assert.InDelta(t, 16, track.Down.Seconds(), 2, "the heartbeat timeout, and the two starts")
+		c.shows("/groups/default#timeline", "crashed on a", "2 owners")
+		c.shows("/subscriptions/s#runs", "Runs 3", "paused x", "crashed")
+	})
+}
+
+func TestTimeline_TheSubscriptionsThatWereDownLongestComeFirst(t *testing.T) {
+	withCrew(t, func(t *testing.T, c *crew) {
+		c.join("steady", "p-{1..20}")
+		c.join("doomed", "z")
+		c.work(10 * time.Second)
+		c.workers = c.workers[:1]
+		c.join("heir", "z")
+		c.work(time.Minute)
+		b, err := c.Reader().Board("default")
+		require.NoError(t, err)
+		assert.Equal(t, strings.Fields("z p-1 p-2 p-3 p-4 p-5 p-6 p-7"),
+			each(b.Timeline.Tracks, func(t query.Track) string { return t.Subscription }))
+	})
+}
+
+func TestOrphanList_PlacedWorkShowsItsObstacleAndNoAssignment(t *testing.T) {
+	withCrew(t, func(t *testing.T, c *crew) {
+		c.join("a", "p-{1..2}").Capacity = 1
+		c.join("b", "p-{1..2}").Capacity = 1
+		c.work(10 * time.Second)
+		c.workers = c.workers[:1]
+		c.work(time.Minute)
+		c.shows("/orphans", "Every worker that offers it is full", "Pause")
+		for _, useless := range []string{"unclaimed", "Assign p-", "Plan takeovers"} {
+			assert.NotContains(t, c.reads("/orphans#orphans"), useless)
+		}
+		c.shows("/groups/default", "1 of 2 served on 1 worker", "1 worker, 1 of 1 places used, 1 waits.")
+	})
+}
+
+func TestAskRemedy_PausesARangeOrAWholeGroup(t *testing.T) {
+	withCrew(t, func(t *testing.T, c *crew) {
+		c.join("a", "p-{1..120}")
+		c.work(10 * time.Second)
+		c.shows("/subscriptions#subscriptions", "p-1 Served a p-2 Served a p-3 Served")
+		const pause = "/actions/pause?group=default&all=1"
+		refused := do(t, c.site, pause, "reason", "x", "subscriptions", "p-{100..130}")
+		assert.Contains(t, refused.Body.String(), "p-121")
+		assert.Equal(t, "Paused 11 subscriptions",
+			resultOf(t, c.site, do(t, c.site, pause, "reason", "x", "subscriptions", "p-{1..10}, p-99,")))
+		assert.Equal(t, "Paused 120 subscriptions", resultOf(t, c.site, do(t, c.site, pause, "reason", "x")))
+		c.work(2 * time.Second)
+		c.shows("/groups/default", "0 of 120 served", "120 subscriptions are paused.")
+		do(t, c.site, "/actions/resume?group=default&state=paused")
+		c.work(2 * time.Second)
+		c.shows("/groups/default", "120 of 120 served", "Nothing needs attention.")
+	})
+}
+
+func TestGroupPage_ShowsWorkersThatChooseTheirOwnWork(t *testing.T) {
+	withFleet(t, func(_ *testing.T, f *fleet) {
+		f.crash("gone")
+		f.beat("a", "x", "y")
+		f.shows("/groups/default", "2 of 3 served on 1 worker", "1 orphan needs a worker.", "a 2 served", "work-gone")
+	})
+}

@@ -1,0 +1,186 @@
+package web
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+const (
+	// seatsShown is how many workers of a version have their own row. The others share one.
+	seatsShown = 24
+	// namedSquares is the most subscriptions whose squares are large, and show their names on hover.
+	namedSquares = 1000
+	// mostSquares bounds the squares of a page. In a larger group, one square stands for several subscriptions.
+	mostSquares = 20_000
+	// leastRoomShown is how many free places a row draws at least. It draws no more than its subscriptions otherwise.
+	leastRoomShown = 24
+	// room is the kind of a square for a free place.
+	room = "room"
+)
+
+// scale says how a group's squares are drawn.
+type scale struct {
+	named bool
+	// per is how many subscriptions one square stands for.
+	per int
+}
+
+func scaleOf(b *query.Board) scale {
+	total := len(b.Unowned)
+	for i := range b.Seats {
+		total += len(b.Seats[i].Squares)
+	}
+	return scale{named: total <= namedSquares, per: 1 + (total-1)/mostSquares}
+}
+
+// seats draws one square for each subscription, on the row of its worker.
+func (p *screen) seats(b *query.Board) node {
+	sc := scaleOf(b)
+	m := views.Map{Dense: !sc.named, Scale: plural(sc.per, "One square is one subscription.", "One square is {}.")}
+	for _, seats := range byVersion(b) {
+		m.Sections = append(m.Sections, p.seatSection(seats, sc))
+	}
+	if len(b.Unowned) > 0 {
+		m.Sections = append(m.Sections, views.MapSection{Rows: []views.MapRow{{
+			ID: "unowned", Who: say("On no worker"), Squares: sc.squares(b.Unowned, 0), Note: stateCounts(b.Unowned),
+		}}})
+	}
+	drawn := map[string]bool{}
+	for _, section := range m.Sections {
+		for _, r := range section.Rows {
+			for _, s := range r.Squares {
+				drawn[s.Kind] = true
+			}
+		}
+	}
+	for _, kind := range append(each(query.WorkStates(), func(s query.WorkState) string { return string(s) }), room) {
+		if drawn[kind] {
+			m.Legend = append(m.Legend, kind)
+		}
+	}
+	return when(m.Sections != nil, views.DrawMap(&m))
+}
+
+// byVersion splits the seats. The version that began last comes last.
+func byVersion(b *query.Board) (parts [][]query.Seat) {
+	for rest := b.Seats; len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[n].Version == rest[0].Version {
+			n++
+		}
+		parts = append(parts, rest[:n])
+		rest = rest[n:]
+	}
+	if len(parts) > versionsShown { // each worker may have its own version
+		return [][]query.Seat{b.Seats}
+	}
+	began := func(seats []query.Seat) int {
+		return slices.IndexFunc(b.Versions, func(v query.VersionReport) bool { return v.Name == seats[0].Version })
+	}
+	slices.SortStableFunc(parts, func(a, b []query.Seat) int { return began(a) - began(b) })
+	return parts
+}
+
+const versionsShown = 6
+
+func (p *screen) seatSection(seats []query.Seat, sc scale) (section views.MapSection) {
+	version := seats[0].Version
+	total := 0
+	for i := range seats {
+		total += len(seats[i].Squares)
+	}
+	section.Title = all(when(version == seats[len(seats)-1].Version, name(version)),
+		dim(counted(len(seats), "worker,", "workers,"), counted(total, "subscription", "subscriptions")))
+	if len(seats) > seatsShown {
+		seats = slices.Clone(seats)
+		slices.SortStableFunc(seats, func(a, b query.Seat) int { return calm(&a) - calm(&b) })
+	}
+	shown := min(len(seats), seatsShown)
+	for i := range seats[:shown] {
+		s := &seats[i]
+		section.Rows = append(section.Rows, views.MapRow{
+			ID: elementID("w", s.ID), Who: p.peerLink(p.group(), s.ID), Squares: sc.squares(s.Squares, roomOf(s)),
+			Note: p.seatNote(s),
+		})
+	}
+	if rest := seats[shown:]; len(rest) > 0 {
+		var squares []query.Square
+		free := 0
+		for i := range rest {
+			squares = append(squares, rest[i].Squares...)
+			free += roomOf(&rest[i])
+		}
+		section.Rows = append(section.Rows, views.MapRow{
+			ID: elementID("rest", version), Squares: sc.squares(squares, free), Note: stateCounts(squares),
+			Who:  p.linkTo(p.beside("/peers"), plural(len(rest), "1 more worker", "{} more workers")),
+			Wide: true,
+		})
+	}
+	return section
+}
+
+// calm is 1 for a worker on which nothing happens, and otherwise 0.
+func calm(s *query.Seat) int {
+	unusual := func(q query.Square) bool { return q.State != query.StateServed }
+	return pick(
+		s.Status == model.StatusHealthy && s.FailedHere == nil && !slices.ContainsFunc(s.Squares, unusual),
+		1,
+		0,
+	)
+}
+
+// seatNote says in words what the row's squares show.
+func (p *screen) seatNote(s *query.Seat) node {
+	failed := slices.SortedFunc(slices.Values(s.FailedHere), ranges.Compare)
+	return join(" · ", nodes(
+		when(s.Status == model.StatusDraining, mark(blue, "drains", p.countdown(s.Deadline, false))),
+		when(s.Status == model.StatusStale || s.Status == model.StatusTerminated, mark(amber, s.Status)),
+		stateCounts(s.Squares),
+		when(s.Capacity > 0, dim(pick(roomOf(s) > 0, say("room for {}", roomOf(s)), say("full")))),
+		say("{} failed here", p.subscriptionLinks(p.group(), failed, 1)),
+	))
+}
+
+func stateCounts(squares []query.Square) node {
+	counts := map[query.WorkState]int{}
+	for _, s := range squares {
+		counts[s.State]++
+	}
+	var parts []node
+	for _, s := range slices.Backward(query.WorkStates()) {
+		if n := counts[s]; n > 0 {
+			parts = append(parts, span(pick(s == query.StateServed, "dim", "name"), n, s))
+		}
+	}
+	return join(", ", parts)
+}
+
+// squares draws subscriptions, and then the free places. Without names, equal states stand together.
+func (sc scale) squares(list []query.Square, free int) (squares []views.Squares) {
+	if sc.named {
+		byName := func(a, b query.Square) int { return ranges.Compare(a.Name, b.Name) }
+		for _, s := range slices.SortedFunc(slices.Values(list), byName) {
+			squares = append(squares, views.Squares{Kind: string(s.State), Count: 1, Title: s.Name})
+		}
+	} else {
+		counts := map[query.WorkState]int{}
+		for _, s := range list {
+			counts[s.State]++
+		}
+		for _, s := range query.WorkStates() {
+			squares = sc.add(squares, string(s), counts[s])
+		}
+	}
+	return sc.add(squares, room, min(free, max(len(list), leastRoomShown)))
+}
+
+func (sc scale) add(squares []views.Squares, kind string, n int) []views.Squares {
+	if n == 0 {
+		return squares
+	}
+	return append(squares, views.Squares{Kind: kind, Count: (n + sc.per - 1) / sc.per})
+}

@@ -1,0 +1,132 @@
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+const (
+	// leastGap is the shortest gap that is drawn. A shorter one is an ordinary handover.
+	leastGap = time.Second
+	// leastPercent keeps a short gap visible, and labelPercent is the room that a label needs.
+	leastPercent, labelPercent = 0.4, 8
+	axisTicks                  = 4
+)
+
+// timeline draws who ran some of a group's subscriptions. total counts them all.
+func (p *screen) timeline(title, group string, t *query.Timeline, total int) node {
+	if len(t.Tracks) == 0 {
+		return nil
+	}
+	tracks := extract(p, "timeline", title, timelineColumns(), listOf(t.Tracks, len(t.Tracks)),
+		func(track *query.Track) views.Row {
+			return row(elementID("k", track.Subscription), p.subscriptionLink(group, track.Subscription),
+				all(views.DrawTrack(drawTrack(t, track)), below(p.lastGap(track))), trackTotals(track))
+		})
+	tracks.Count = "last " + length(t.To.Sub(t.From)) + pick(len(t.Tracks) > 1, ", the longest down first", "")
+	var ticks []any
+	for at := t.From; !at.After(t.To); at = at.Add(t.To.Sub(t.From) / axisTicks) {
+		ticks = append(ticks, p.clock(at))
+	}
+	tracks.Rows = append([]views.Row{row("axis", span("vh", "Time"), block("axis", ticks...), nil)}, tracks.Rows...)
+	return tracks.note(p.linkTo(p.beside("/subscriptions"),
+		plural(max(total-len(t.Tracks), 0), "1 more subscription", "{} more subscriptions")))
+}
+
+func timelineColumns() []views.Column {
+	return []views.Column{
+		{Name: "Subscription", Width: views.WidthWhen},
+		{Name: "Owners", Wide: true},
+		{Name: "Down", Width: views.WidthWhen, Wide: true},
+	}
+}
+
+func drawTrack(t *query.Timeline, track *query.Track) (drawn views.Track) {
+	percent := func(d time.Duration) float64 { return 100 * float64(d) / float64(t.To.Sub(t.From)) }
+	text := func(percent float64) string { return strconv.FormatFloat(percent, 'f', 2, 64) + "%" }
+	var above []views.Stretch
+	var words []string
+	for _, s := range track.Spans {
+		if s.Kind == query.SpanGap && s.To.Sub(s.From) < leastGap {
+			continue
+		}
+		width := max(percent(s.To.Sub(s.From)), leastPercent)
+		label := map[query.SpanKind]string{
+			query.SpanRun: s.Run.ID, query.SpanGap: "down", query.SpanPause: "paused", query.SpanStalled: "stalled",
+		}[s.Kind]
+		stretch := views.Stretch{
+			Kind: string(s.Kind), X: text(min(percent(s.From.Sub(t.From)), 100-width)), Width: text(width),
+			Label: pick(width >= labelPercent, label, ""),
+			Title: fmt.Sprintf("%s for %s", strings.TrimSpace(label+" "+versionOf(&s)), length(s.To.Sub(s.From))),
+		}
+		words = append(words, stretch.Title)
+		if s.Kind == query.SpanRun {
+			drawn.Stretches = append(drawn.Stretches, stretch)
+		} else {
+			above = append(above, stretch)
+		}
+	}
+	drawn.Stretches = append(drawn.Stretches, above...) // a widened gap must not be covered by the next run
+	drawn.Label = strings.Join(words, ", then ")
+	return drawn
+}
+
+func versionOf(s *query.Span) string {
+	return pick(s.Kind == query.SpanRun && s.Run.Version != "", "("+s.Run.Version+")", "")
+}
+
+// lastGap says what caused the newest gap.
+func (p *screen) lastGap(track *query.Track) (cause node) {
+	for i := range track.Spans {
+		if s := &track.Spans[i]; s.Kind == query.SpanGap && s.To.Sub(s.From) >= leastGap && s.Run.End != "" {
+			cause = all(p.clock(s.Run.EndedAt), p.runEnd(&s.Run))
+		}
+	}
+	return cause
+}
+
+func trackTotals(track *query.Track) node {
+	owners := map[string]bool{}
+	for i := range track.Spans {
+		if s := &track.Spans[i]; s.Kind == query.SpanRun {
+			owners[s.Run.ID] = true
+		}
+	}
+	down := pick(track.Down >= leastGap, mark(red, length(track.Down)), dim(length(track.Down)))
+	return join(" · ", nodes(down, dim(counted(len(owners), "owner", "owners"))))
+}
+
+// runEnd says how a run ended, and where.
+func (p *screen) runEnd(run *state.Run) node {
+	where := all(podName(run.ID), when(run.Version != "", say("({})", run.Version)))
+	return cmp.Or(say("{} on {}: {}", nodeOf(spaced(run.End)), where, run.Detail),
+		say("{} on {}", nodeOf(spaced(run.End)), where))
+}
+
+// runs lists the runs of a subscription, the newest first.
+func (p *screen) runs(key model.SubscriptionKey) node {
+	runs := p.Reader.Runs(key)
+	return when(len(runs) > 0, extract(p, "runs", "Runs", runColumns(), listOf(runs, len(runs)),
+		func(run *state.Run) views.Row {
+			ended := all(mark(pick(run.End.Bad(), amber, ""), spaced(run.End)), below(name(run.Detail)))
+			return row("run-"+decimal(run.Token), all(p.peerLink(run.Group, run.ID), below(name(run.Version))),
+				p.clock(run.GrantedAt), p.clock(run.EndedAt), cmp.Or(ended, dim("open")))
+		}))
+}
+
+func runColumns() []views.Column {
+	return []views.Column{
+		{Name: "Worker"},
+		{Name: "From", Width: views.WidthShare},
+		{Name: "Until", Width: views.WidthShare},
+		{Name: "End", Width: views.WidthOwner, Wide: true},
+	}
+}
