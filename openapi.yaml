@@ -1870,8 +1870,8 @@ paths:
         `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
         about a peer.
 
-        At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
-        the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
+        At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
+        `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
       requestBody:
         required: true
         content:
@@ -4745,6 +4745,13 @@ components:
       required: [url]
       properties:
         url: {type: string, minLength: 1, maxLength: 2048, description: 'http or https. Credentials in it are used and never shown again.'}
+        format:
+          type: string
+          nullable: true
+          description: >-
+            `slack`, `teams` or `pagerduty` sends a sentence, the cause and a link in place of the event. The URL is then a
+            secret, and `event_types` defaults to `subscription.*`.
+        routing_key: {type: string, nullable: true, description: 'With `pagerduty`, the integration key. It is never shown again.'}
         event_types:
           type: array
           nullable: true
@@ -4775,6 +4782,8 @@ components:
       description: If you send a URL or header value back as it was shown, the stored value stays.
       properties:
         url: {type: string, nullable: true, minLength: 1, maxLength: 2048, description: 'http or https.'}
+        format: {type: string, nullable: true, description: 'It must stay as it is.'}
+        routing_key: {type: string, nullable: true, description: 'With `pagerduty`, a new integration key.'}
         event_types:
           type: array
           nullable: true
@@ -4814,7 +4823,8 @@ components:
       required: [id, url, event_types, groups, headers, description, enabled, disabled_reason, disabled_at, created_at, updated_at, old_secret_expires_at, counts]
       properties:
         id: {type: string, description: 'The webhook''s id.'}
-        url: {type: string, description: 'The endpoint''s URL. A password in it is not shown.'}
+        url: {type: string, description: 'The endpoint''s URL. A password in it is not shown. With a format, only its host is.'}
+        format: {type: string, nullable: true, description: '`slack`, `teams` or `pagerduty`. Without one, it receives the events. More may be added.'}
         event_types:
           type: array
           description: The event types that it receives, as patterns such as `orphan.*`.

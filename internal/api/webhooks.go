@@ -19,6 +19,8 @@ func (h *handlers) CreateWebhook(
 		Headers:     wire.Value(b.Headers),
 		Description: wire.Value(b.Description),
 		Secret:      wire.Value(b.Secret),
+		Format:      wire.Value(b.Format),
+		RoutingKey:  wire.Value(b.RoutingKey),
 		Disabled:    b.Enabled != nil && !*b.Enabled,
 	})
 	return apigen.CreateWebhook201JSONResponse{
@@ -49,7 +51,7 @@ func (h *handlers) UpdateWebhook(
 	b := r.Body
 	w, err := h.opts.Webhooks.Patch(ctx, r.ID, webhook.Patch{
 		URL: b.URL, EventTypes: b.EventTypes, Groups: b.Groups, Headers: b.Headers, Description: b.Description,
-		Enabled: b.Enabled,
+		Enabled: b.Enabled, Format: b.Format, RoutingKey: b.RoutingKey,
 	})
 	return apigen.UpdateWebhook200JSONResponse(endpoint(w)), err
 }
@@ -83,6 +85,7 @@ func endpoint(w webhook.Webhook) apigen.Webhook {
 	return apigen.Webhook{
 		ID:                 w.ID,
 		URL:                w.URL,
+		Format:             orNull(w.Format),
 		EventTypes:         orEmpty(w.EventTypes),
 		Groups:             orEmpty(w.Groups),
 		Headers:            orEmptyMap(w.Headers),

@@ -35,6 +35,8 @@ type Options struct {
 
 	// AdvertiseURL is where people find this replica; "" for the address it listens on.
 	AdvertiseURL string
+	// DashboardURL is where people find any replica; "" for AdvertiseURL.
+	DashboardURL string
 
 	// ReplicaURL is where the other replicas reach this one, without a path; "" for the address it listens on.
 	ReplicaURL string

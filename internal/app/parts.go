@@ -79,6 +79,8 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	if p.engines, err = openEngines(ctx, &p.options, listen, p.tracing.Tracer(), p.log); err != nil {
 		return nil, err
 	}
+	advertised := cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/")
+	p.options.DashboardURL = cmp.Or(o.DashboardURL, advertised)
 	p.buildCoordinator()
 	p.replica = cluster.New(cluster.Options{
 		Elector: p.elector, Coordinator: p.coordinator, Contract: p.contract, BasePath: o.BasePath,
@@ -87,7 +89,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 		Refused: func() { p.metrics.Dropped(dropConnection, 1) },
 		Self: cluster.Status{
 			Identity: o.Identity, Run: rand.Text(), Version: o.Build.Version, StartedAt: time.Now().UTC(),
-			URL: cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/"),
+			URL: advertised,
 		},
 	})
 	if err := p.buildHTTP(); err != nil {
@@ -249,7 +251,7 @@ func (p *parts) webhookOptions() webhook.Options {
 		Elector: p.elector, Logger: p.log, Metrics: p.metrics, Tracer: p.tracing.Tracer(),
 		RetrySchedule: w.RetrySchedule, Timeout: w.Timeout, QueueLimit: w.QueueLimit, StopGrace: webhookGrace,
 		AllowNetworks: w.AllowNetworks, DenyNetworks: w.DenyNetworks, Proxy: w.Proxy,
-		UserAgent: "coordsvc/" + p.options.Build.Version,
+		UserAgent: "coordsvc/" + p.options.Build.Version, DashboardURL: p.options.DashboardURL,
 	}
 }
 

@@ -63,16 +63,21 @@ func (v *validator) fault(setting, format string, args ...any) {
 	v.faults = append(v.faults, Fault{setting, fmt.Sprintf(format, args...)})
 }
 
+func (v *validator) link(setting, value, example string) {
+	u, err := url.Parse(value)
+	if value != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
+		v.fault(setting, "%q is not a URL such as %s", value, example)
+	}
+}
+
 func (v *validator) serving(o *Options) {
 	if o.BasePath != "" &&
 		(!strings.HasPrefix(o.BasePath, "/") || strings.HasSuffix(o.BasePath, "/") || !cleanPath(o.BasePath)) {
 		v.fault("base-path", "%q is not a path such as /coordination: it starts with a slash and does not end with one",
 			o.BasePath)
 	}
-	if u, err := url.Parse(o.AdvertiseURL); o.AdvertiseURL != "" &&
-		(err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
-		v.fault("advertise-url", "%q is not a URL such as https://replica-1.internal/", o.AdvertiseURL)
-	}
+	v.link("advertise-url", o.AdvertiseURL, "https://replica-1.internal/")
+	v.link("dashboard-url", o.DashboardURL, "https://coordsvc.example.com/")
 	if u, err := url.Parse(bracketed(o.ReplicaURL)); o.ReplicaURL != "" &&
 		(err != nil || u.Host == "" || u.Scheme != o.scheme() || u.Path != "") {
 		v.fault("replica-url", "%q is not a URL such as %s://10.0.0.7:8080, without a path", o.ReplicaURL, o.scheme())

@@ -2,6 +2,7 @@ package model
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 )
@@ -176,6 +177,15 @@ type EventData struct {
 	WebhookID string `json:"webhook_id,omitempty"`
 	URL       string `json:"url,omitempty"`
 	Reason    string `json:"reason,omitempty"`
+}
+
+// About returns the event's subscriptions as a new list, whichever key has them.
+func (d *EventData) About() []string {
+	about := slices.Clone(d.Subscriptions)
+	if d.Subscription != "" {
+		about = append(about, d.Subscription)
+	}
+	return about
 }
 
 // orphanData is the data of an orphan.* event: its keys always stand, null or empty where they do not apply, so

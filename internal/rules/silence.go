@@ -27,16 +27,16 @@ func silenceMatches(s *state.Silence, e *model.Event) bool {
 		s.InstanceID != "" && !glob.MatchPlain(s.InstanceID, e.Data.InstanceID) {
 		return false
 	}
-	about := e.Data.Subscriptions
-	if e.Data.Subscription != "" || len(about) == 0 {
-		about = append(slices.Clip(about), e.Data.Subscription)
+	about := e.Data.About()
+	if len(about) == 0 {
+		about = []string{""}
 	}
 	return s.Subscription == "" ||
 		!slices.ContainsFunc(about, func(name string) bool { return !glob.MatchPlain(s.Subscription, name) })
 }
 
-// withhold counts an event that a silence has suppressed. It also stores orphan.detected events, so that they can be
-// sent when the silence ends.
+// withhold counts an event that a silence has suppressed. It also stores alarms and orphan.detected events, so that
+// they can be sent when the silence ends.
 func withhold(
 	d *state.Draft, s *state.Silence, e *model.Event, text json.RawMessage, eventKey string, endpoints int,
 ) {
@@ -44,15 +44,12 @@ func withhold(
 	counted.Silenced += endpoints
 	d.Silenced += endpoints
 	d.PutSilence(&counted)
-	if e.Type != model.EventOrphanDetected {
+	if e.Type != model.EventOrphanDetected && !raisesAlarm(e.Type) {
 		return
 	}
-	w := &state.Withheld{
-		Silence: s.ID, At: eventKey, Event: text, Peer: state.Name(e.Data.Group, e.Data.InstanceID),
-		Orphans: e.Data.OrphanIDs,
-	}
-	for _, earlier := range d.Withheld.AboutPeer(w.Peer) {
-		if slices.Equal(earlier.Orphans, w.Orphans) { // every claim that expires repeats the event
+	w := &state.Withheld{Silence: s.ID, At: eventKey, Event: text, Parsed: *e}
+	for _, earlier := range d.Withheld.AboutPeer(w.Peer()) {
+		if obsolete(d, &earlier.Parsed, e) {
 			d.ForgetWithheld(earlier)
 			break
 		}
@@ -60,8 +57,21 @@ func withhold(
 	d.PutWithheld(w)
 }
 
-// forgetWithheld deletes each suppressed orphan.detected event of a peer that no longer has an unresolved orphan to
-// report.
+// obsolete reports whether a suppressed event can be dropped when a newer one is stored. So their number stays bounded.
+func obsolete(d *state.Draft, earlier, newer *model.Event) bool {
+	if earlier.Type == model.EventOrphanDetected { // every claim that expires repeats the event
+		return slices.Equal(earlier.Data.OrphanIDs, newer.Data.OrphanIDs)
+	}
+	// An alarm of this ledger entry may be emitted before its record is written.
+	return earlier.Timestamp.Before(newer.Timestamp) && len(StillAlarmed(&d.State, earlier)) == 0
+}
+
+// lasts reports whether the trouble of a suppressed event is still there.
+func lasts(d *state.Draft, e *model.Event, isOpen func(orphan string) bool) bool {
+	return slices.ContainsFunc(e.Data.OrphanIDs, isOpen) || len(StillAlarmed(&d.State, e)) > 0
+}
+
+// forgetWithheld deletes a peer's suppressed events whose trouble is over.
 func forgetWithheld(d *state.Draft, name string) {
 	withheld := d.Withheld.AboutPeer(name)
 	if len(withheld) == 0 {
@@ -73,7 +83,7 @@ func forgetWithheld(d *state.Draft, name string) {
 			d.MarkPeer(name, nil) // continue in the next entry
 			return
 		}
-		if !slices.ContainsFunc(w.Orphans, open) {
+		if !lasts(d, &w.Parsed, open) {
 			d.ForgetWithheld(w)
 		}
 	}
@@ -82,8 +92,8 @@ func forgetWithheld(d *state.Draft, name string) {
 // silenceRetention is how long an ended silence is kept.
 const silenceRetention = 24 * time.Hour
 
-// endSilences sends the suppressed events of the silences that have ended. It skips events whose orphans have all been
-// resolved meanwhile. It also deletes old silences.
+// endSilences sends the suppressed events of the silences that have ended. It skips events whose trouble has ended
+// meanwhile. It also deletes old silences.
 func endSilences(d *state.Draft) {
 	for s := range state.WhileRoom(d, d.Silences.Ended(d.Now)) {
 		for w := range state.Consume(d, func() *state.Withheld { return d.Withheld.First(s.ID) }) {
@@ -108,14 +118,11 @@ func endSilences(d *state.Draft) {
 // which webhooks are left, and the next entry continues.
 func sendWithheld(d *state.Draft, w *state.Withheld) {
 	d.ForgetWithheld(w)
-	var e model.Event
-	if err := json.Unmarshal(w.Event, &e); err != nil {
-		panic(err) // Emit wrote it
-	}
+	e := w.Parsed
 	to := w.PendingWebhooks
 	rest := *w
 	if len(to) == 0 {
-		if !slices.ContainsFunc(w.Orphans, isOpen(d, w.Peer)) {
+		if !lasts(d, &e, isOpen(d, w.Peer())) {
 			return
 		}
 		if s := silencing(d, &e); s != nil { // another silence still matches
@@ -129,14 +136,31 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 			}
 		}
 	}
+	text := withoutEnded(d, w)
 	for i, id := range to {
-		d.PutDelivery(NewDelivery(d.Now, id, &e, w.Event, w.At))
+		d.PutDelivery(NewDelivery(d.Now, id, &e, text, w.At))
 		if d.Full() && i+1 < len(to) {
 			rest.PendingWebhooks = to[i+1:]
 			d.PutWithheld(&rest)
 			return
 		}
 	}
+}
+
+// withoutEnded returns a suppressed event without the subscriptions whose alarm has ended. The silence has dropped the
+// events that said so.
+func withoutEnded(d *state.Draft, w *state.Withheld) json.RawMessage {
+	e := w.Parsed
+	open := StillAlarmed(&d.State, &e)
+	if len(open) == 0 || len(open) >= len(e.Data.Subscriptions) {
+		return w.Event
+	}
+	e.Data.Subscriptions = open
+	text, err := json.Marshal(e)
+	if err != nil {
+		panic(err) // Emit has encoded it before
+	}
+	return text
 }
 
 // isOpen returns a function that reports whether an id belongs to one of a peer's unresolved orphans.

@@ -43,8 +43,12 @@ func (r *Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage,
 		return nil
 	}
 	if s := silencing(d, e); s != nil {
-		withhold(d, s, e, text, eventKey, len(to))
-		return nil
+		wanted := len(to)
+		// A silence must not keep an alert open that was triggered before it.
+		to = slices.DeleteFunc(to, func(id string) bool {
+			return d.Webhooks.Get(id).Format != state.FormatPagerDuty || raisesAlarm(e.Type)
+		})
+		withhold(d, s, e, text, eventKey, wanted-len(to))
 	}
 	return slices.DeleteFunc(to, func(id string) bool {
 		full := Waiting(&d.State, id) >= r.Sending.Queue ||
@@ -70,9 +74,15 @@ func wants(w *state.Webhook, e *model.Event) bool {
 	if !w.Enabled || w.Deleted || len(w.Groups) > 0 && e.Data.Group != "" && !slices.Contains(w.Groups, e.Data.Group) {
 		return false
 	}
-	return slices.ContainsFunc(w.EventTypes, func(pattern string) bool {
-		return model.MatchEventType(pattern, e.Type)
-	})
+	kind := e.Type
+	if w.Format == state.FormatPagerDuty { // it gets only alarms, each with its end
+		alarm := AlarmOf(kind)
+		if alarm == nil {
+			return false
+		}
+		kind = alarm.Raised
+	}
+	return slices.ContainsFunc(w.EventTypes, func(pattern string) bool { return model.MatchEventType(pattern, kind) })
 }
 
 // DeliveryID returns the id of an event's delivery to a webhook. It is the same for every attempt and every leader, so
@@ -242,15 +252,19 @@ func disable(d *state.Draft, w *state.Webhook, reason string) {
 	w.UpdatedAt = d.Now.UTC()
 	d.PutWebhook(w)
 	d.Emit(model.EventWebhookDisabled, model.EventData{
-		WebhookID: w.ID, URL: PublicURL(w.URL), Reason: reason,
+		WebhookID: w.ID, URL: PublicURL(w), Reason: reason,
 	})
 }
 
-// PublicURL returns a URL without credentials and query, so that it is safe in events and logs.
-func PublicURL(raw string) string {
-	u, err := url.Parse(raw)
+// PublicURL returns a webhook's URL without credentials and query, so that it is safe in events and logs. With a
+// format, the path is a secret too.
+func PublicURL(w *state.Webhook) string {
+	u, err := url.Parse(w.URL)
 	if err != nil {
 		return "[redacted]"
+	}
+	if w.Format != "" {
+		return u.Scheme + "://" + u.Host + "/[redacted]"
 	}
 	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath}).String()
 }

@@ -209,7 +209,9 @@ func (d *Draft) MarkAllDirty() {
 		d.MarkPeer(Name(r.Group, r.ID), nil)
 	}
 	for _, w := range d.Withheld.All() {
-		d.MarkPeer(w.Peer, nil)
+		if w.Parsed.Data.InstanceID != "" {
+			d.MarkPeer(w.Peer(), nil)
+		}
 	}
 	for name, peers := range d.Peers.tallies[d.Peers.subscriptionCounts].counts.Scan {
 		if group, sub, _ := strings.Cut(name, sep); peers > 1 {

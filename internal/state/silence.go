@@ -71,7 +71,7 @@ func (d *Draft) PutSilence(s *Silence) { put(d, &d.Silences.Table, s.ID, s) }
 // ForgetSilence removes a silence's record.
 func (d *Draft) ForgetSilence(id string) { put(d, &d.Silences.Table, id, nil) }
 
-// Withheld is an orphan.detected event that a silence suppressed. If one of its orphans is still open when the silence
+// Withheld is an alarm or an orphan.detected event that a silence suppressed. If its trouble lasts until the silence
 // ends, the event is sent then.
 type Withheld struct {
 	Silence string          `json:"silence"`
@@ -81,10 +81,8 @@ type Withheld struct {
 	// ledger entry.
 	PendingWebhooks []string `json:"to,omitempty"`
 
-	// Peer is the name of the peer that the event is about. Orphans are the ids of the event's orphans. Both are parsed
-	// from Event.
-	Peer    string   `json:"-"`
-	Orphans []string `json:"-"`
+	// Parsed is Event, decoded.
+	Parsed model.Event `json:"-"`
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -93,12 +91,11 @@ func (w *Withheld) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, (*stored)(w)); err != nil {
 		return err
 	}
-	var e model.Event
-	err := json.Unmarshal(w.Event, &e)
-	w.Peer = Name(e.Data.Group, e.Data.InstanceID)
-	w.Orphans = e.Data.OrphanIDs
-	return err
+	return json.Unmarshal(w.Event, &w.Parsed)
 }
+
+// Peer returns the name of the peer that the event is about. Its id is "" for an event about no peer.
+func (w *Withheld) Peer() string { return Name(w.Parsed.Data.Group, w.Parsed.Data.InstanceID) }
 
 // WithheldEvents is the table of suppressed events, keyed by silence id and event key.
 type WithheldEvents struct {
@@ -111,7 +108,7 @@ func newWithheld() WithheldEvents {
 	t := WithheldEvents{Table: newTable[Withheld]("withheld")}
 	t.byPeer = t.addIndex(func(w *Withheld, list func(key ...string)) {
 		if len(w.PendingWebhooks) == 0 {
-			list(w.Peer)
+			list(w.Peer())
 		}
 	})
 	return t

@@ -25,6 +25,9 @@ type Webhook struct {
 	CreatedAt      time.Time         `json:"created_at"`
 	UpdatedAt      time.Time         `json:"updated_at"`
 	Secret         string            `json:"secret"`
+	// Format is "" for a receiver of the events themselves. RoutingKey is the secret of PagerDuty's integration.
+	Format     Format `json:"format,omitempty"`
+	RoutingKey string `json:"routing_key,omitempty"`
 	// OldSecret is the secret before the last rotation. Until OldSecretUntil, deliveries are signed with both secrets.
 	OldSecret      string    `json:"old_secret,omitempty"`
 	OldSecretUntil time.Time `json:"old_secret_until,omitzero"`
@@ -36,6 +39,16 @@ type Webhook struct {
 	// deliveries.
 	Deleted bool `json:"deleted,omitempty"`
 }
+
+// Format names a service for people. The URL of such a webhook is a secret.
+type Format string
+
+// The formats.
+const (
+	FormatSlack     Format = "slack"
+	FormatTeams     Format = "teams"
+	FormatPagerDuty Format = "pagerduty"
+)
 
 // Webhooks is the table of webhooks, keyed by id.
 type Webhooks struct {

@@ -43,7 +43,7 @@ func silenceColumns() []views.Column {
 	}
 }
 
-const afterSilence = "When the silence ends, each silenced orphan that is still open is sent once. Nothing else is."
+const afterSilence = "When the silence ends, each silenced alarm or orphan that still lasts is sent once. Nothing else is."
 
 func (f *form) askSilence() (*question, error) {
 	q := asking("Silence deliveries", say("Silence deliveries for maintenance?"))

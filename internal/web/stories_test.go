@@ -165,7 +165,7 @@ var stories = []story{
 	{"silence-ask", "/actions/silence?back=%2Fwebhooks", silencing, "Silence deliveries for maintenance?"},
 	{
 		"silence-end", "/actions/end-silence?back=%2Fwebhooks&silence=sil_1", silencing,
-		"each silenced orphan that is still open is sent once",
+		"each silenced alarm or orphan that still lasts is sent once",
 	},
 	{"silence-over", "/actions/end-silence?back=%2Fwebhooks&silence=sil_3", silencing, "The silence has already ended"},
 	{"webhooks-none", "/webhooks", rollout, "No webhooks yet"},

@@ -25,7 +25,7 @@ func (p *screen) webhooks() []node {
 			c := w.Counts
 			return row(
 				elementID("w", w.ID),
-				all(p.linkTo(p.endpointAt(w.ID), name(w.URL)), below(name(w.Description))),
+				all(p.linkTo(p.endpointAt(w.ID), name(w.URL)), below(w.Format, name(w.Description))),
 				p.endpointState(
 					w,
 				),
@@ -41,8 +41,8 @@ func (p *screen) webhooks() []node {
 					rowActions(p.retryAllAction(w), w.URL),
 				),
 			)
-		}).or(block("text", "No webhooks yet. Register an endpoint to receive orphan events:"),
-		p.curlPost("/v1/webhooks", `{"url": "https://example.com/hook", "event_types": ["orphan.*"]}`))
+		}).or(block("text", "No webhooks yet. Register one to send alarms to Slack, Teams or PagerDuty:"),
+		p.curlPost("/v1/webhooks", `{"format": "slack", "url": "https://hooks.slack.com/services/…"}`))
 	return columns([]node{t, p.silences()},
 		p.events(eventsOf{types: "webhook.*", none: "No endpoint was disabled recently.", allGroups: true}))
 }

@@ -102,12 +102,14 @@ func newClient(o *Options, g guard) *client {
 func (c *client) close() { c.http.CloseIdleConnections() }
 
 // send makes one attempt. It answers errCut when ctx was cut, and no other error: a failure is in the attempt.
-func (c *client) send(ctx context.Context, w *state.Webhook, d *state.Delivery) (state.Attempt, verdict, error) {
+func (c *client) send(
+	ctx context.Context, w *state.Webhook, d *state.Delivery, body []byte,
+) (state.Attempt, verdict, error) {
 	started := time.Now()
 	at := c.now()
 	ctx, span := c.beginAttempt(ctx, w.URL, d)
 	defer span.End()
-	answer, v, err := c.exchange(ctx, w, d, at)
+	answer, v, err := c.exchange(ctx, w, d, body, at)
 	if errors.Is(context.Cause(ctx), errCut) && answer.Status == 0 {
 		return state.Attempt{}, verdict{outcome: OutcomeCut}, errCut
 	}
@@ -121,13 +123,13 @@ func (c *client) send(ctx context.Context, w *state.Webhook, d *state.Delivery) 
 }
 
 func (c *client) exchange(
-	ctx context.Context, w *state.Webhook, d *state.Delivery, at time.Time,
+	ctx context.Context, w *state.Webhook, d *state.Delivery, body []byte, at time.Time,
 ) (state.Attempt, verdict, error) {
 	failed := verdict{outcome: OutcomeError}
 	timeout := fmt.Errorf("no answer within %s", c.timeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, timeout)
 	defer cancel()
-	req, err := c.request(ctx, w, d, at)
+	req, err := c.request(ctx, w, d, body, at)
 	if err != nil {
 		return state.Attempt{}, failed, err
 	}
@@ -151,13 +153,13 @@ func (c *client) exchange(
 }
 
 func (c *client) request(
-	ctx context.Context, w *state.Webhook, d *state.Delivery, at time.Time,
+	ctx context.Context, w *state.Webhook, d *state.Delivery, body []byte, at time.Time,
 ) (*http.Request, error) {
-	signature, err := signAll(secrets(w, at), d.ID, at, d.Event)
+	signature, err := signAll(secrets(w, at), d.ID, at, body)
 	if err != nil {
 		return nil, fmt.Errorf("sign: %w", err)
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.URL, bytes.NewReader(d.Event))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.URL, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("build request: %w", err)
 	}

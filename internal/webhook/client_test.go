@@ -24,7 +24,7 @@ func sendOnce(t *testing.T, url string, adapt func(*Options)) (state.Attempt, ve
 	c := newClient(&opts, newGuard(opts.AllowNetworks, opts.DenyNetworks))
 	t.Cleanup(c.close)
 	a, v, err := c.send(t.Context(), &state.Webhook{URL: url, Secret: newSecret()},
-		&state.Delivery{ID: "msg_1", Event: []byte(`{}`)})
+		&state.Delivery{ID: "msg_1", Event: []byte(`{}`)}, []byte(`{}`))
 	require.NoError(t, err)
 	return a, v
 }
@@ -165,7 +165,7 @@ func TestAttempt_ConnectionsAreUsedAgain(t *testing.T) {
 	})
 	for range 5 {
 		_, v, err := c.send(t.Context(), &state.Webhook{URL: rc.URL, Secret: newSecret()},
-			&state.Delivery{ID: "msg_1", Event: []byte(`{}`)})
+			&state.Delivery{ID: "msg_1", Event: []byte(`{}`)}, []byte(`{}`))
 		require.NoError(t, err)
 		require.True(t, v.success)
 	}
@@ -220,7 +220,7 @@ func TestAttempt_CutAttemptWasNotMade(t *testing.T) {
 		cut(errCut)
 	}()
 	_, v, err := c.send(ctx, &state.Webhook{URL: rc.URL, Secret: newSecret()},
-		&state.Delivery{ID: "msg_1", Event: []byte(`{}`)})
+		&state.Delivery{ID: "msg_1", Event: []byte(`{}`)}, []byte(`{}`))
 	require.ErrorIs(t, err, errCut)
 	assert.Equal(t, OutcomeCut, v.outcome)
 }

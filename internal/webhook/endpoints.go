@@ -6,9 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"maps"
-	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -18,6 +17,8 @@ import (
 
 const (
 	defaultEventTypes = "orphan.*"
+	// peoplesEventTypes is the default of a webhook with a format.
+	peoplesEventTypes = "subscription.*"
 	// redacted stands for a header value in views; sent back, it leaves the value as it is.
 	redacted = "[redacted]"
 
@@ -75,7 +76,12 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 		ID: newWebhookID(now), URL: req.URL, EventTypes: checkEventTypes(req.EventTypes, &f),
 		Groups: checkGroups(req.Groups, &f), Headers: checkHeaders(req.Headers, &f), Description: req.Description,
 		Enabled: !req.Disabled, CreatedAt: now, UpdatedAt: now, Secret: checkSecret(req.Secret, &f),
+		Format: state.Format(strings.ToLower(strings.TrimSpace(req.Format))), RoutingKey: strings.TrimSpace(req.RoutingKey),
 	}
+	if w.Format != "" && req.EventTypes == nil {
+		w.EventTypes = []string{peoplesEventTypes}
+	}
+	checkFormat(w, &f)
 	checkDescription(req.Description, &f)
 	if req.Disabled {
 		w.DisabledReason = reasonRequest
@@ -183,13 +189,14 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 		return Webhook{}, err
 	}
 	var f fields
-	if req.URL != nil && *req.URL != redactURL(known.URL) {
+	if req.URL != nil && *req.URL != shownURL(known) {
 		// It may have to ask for the host's address, and the writer does not wait for that
 		e.checkURL(ctx, *req.URL, &f)
 	}
 	w, err := e.change(ctx, id, func(w *state.Webhook, now time.Time) error {
 		f := slices.Clone(f)
 		patch(w, &req, now, &f)
+		checkFormat(w, &f)
 		return f.err()
 	})
 	if err != nil {
@@ -200,11 +207,17 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 }
 
 func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
-	if req.URL != nil && *req.URL != redactURL(w.URL) {
+	if req.URL != nil && *req.URL != shownURL(w) {
 		w.URL = *req.URL
 	}
 	if req.EventTypes != nil {
 		w.EventTypes = checkEventTypes(*req.EventTypes, f)
+	}
+	if req.Format != nil && state.Format(*req.Format) != w.Format { // without its format, the URL would be shown
+		f.add("/format", "cannot be changed; register another webhook")
+	}
+	if req.RoutingKey != nil {
+		w.RoutingKey = strings.TrimSpace(*req.RoutingKey)
 	}
 	if req.Groups != nil {
 		w.Groups = checkGroups(*req.Groups, f)
@@ -283,9 +296,9 @@ func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret
 func (e *Webhooks) view(w *state.Webhook) Webhook {
 	s := e.ledger.View()
 	v := Webhook{
-		ID: w.ID, URL: redactURL(w.URL), EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
+		ID: w.ID, URL: shownURL(w), EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
-		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt,
+		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt, Format: string(w.Format),
 		Counts: Counts{
 			Pending: rules.Waiting(s, w.ID), Delivered: s.Deliveries.Count(w.ID, "delivered"),
 			Dead: s.Deliveries.Count(w.ID, "dead"), FailingSince: w.FailingSince,
@@ -318,7 +331,7 @@ func (e *Webhooks) Test(ctx context.Context, id string) (state.Delivery, error) 
 		}
 		event := model.Event{
 			ID: newTestEventID(), Type: model.EventWebhookTest, Timestamp: d.Now.UTC(),
-			Data: model.EventData{Epoch: d.Epoch, WebhookID: id, URL: rules.PublicURL(w.URL)},
+			Data: model.EventData{Epoch: d.Epoch, WebhookID: id, URL: rules.PublicURL(w)},
 		}
 		body, err := json.Marshal(&event)
 		if err != nil {
@@ -369,21 +382,4 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error)
 		return state.Delivery{}, err
 	}
 	return *again, nil
-}
-
-// redactURL hides the password.
-func redactURL(raw string) string {
-	u, err := url.Parse(raw)
-	if err != nil {
-		return redacted
-	}
-	return u.Redacted()
-}
-
-func redactHeaders(headers map[string]string) map[string]string {
-	shown := maps.Clone(headers)
-	for name := range shown {
-		shown[name] = redacted
-	}
-	return shown
 }

@@ -41,6 +41,9 @@ type Options struct {
 	// Random yields jitter in [0, 1).
 	Random func() float64
 
+	// DashboardURL is where the links in messages for people lead.
+	DashboardURL string
+
 	// RetrySchedule holds the waits between attempts; after the last a delivery is dead. nil: DefaultRetrySchedule;
 	// empty, but not nil: one attempt.
 	RetrySchedule []time.Duration

@@ -74,8 +74,8 @@ func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 	if _, leads := s.e.opts.Elector.Fence(); !leads {
 		return wait
 	}
-	for id, w := range v.Webhooks.All() {
-		for s.room(id) {
+	for _, w := range v.Webhooks.All() {
+		for s.room(w) {
 			next, after := s.next(v, w)
 			if next == nil {
 				wait = min(wait, after)
@@ -87,10 +87,11 @@ func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 	return max(wait, shortestNap)
 }
 
-// room: the first attempt of an endpoint needs none, so that no endpoint holds another up.
-func (s *sender) room(webhook string) bool {
-	n := len(s.busy[webhook])
-	return n == 0 || n < s.e.opts.AttemptsPerEndpoint && s.shared < s.e.opts.SharedAttempts
+// room reports whether another attempt may start. An endpoint's first needs no room, so that none holds another up.
+// Messages for people go one at a time, so that they arrive in order.
+func (s *sender) room(w *state.Webhook) bool {
+	n := len(s.busy[w.ID])
+	return n == 0 || w.Format == "" && n < s.e.opts.AttemptsPerEndpoint && s.shared < s.e.opts.SharedAttempts
 }
 
 // next is the delivery to an endpoint whose turn it is: what a person waits for, then what is due for longest. Where
@@ -178,7 +179,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 	if d.AttemptCount == 0 && !d.Test {
 		e.opts.Metrics.FirstAttempt(e.opts.Now().Sub(d.EventTimestamp))
 	}
-	a, v, err := e.client.send(ctx, w, d)
+	a, v, err := e.send(ctx, w, d)
 	e.opts.Metrics.Attempt(v.outcome, a.Duration)
 	if err != nil {
 		return end // it was not made
@@ -191,6 +192,22 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 		end.pausedUntil = e.opts.Now().Add(v.retryAfter)
 	}
 	return end
+}
+
+// send posts the bodies of one attempt until one fails, and returns the last answer.
+func (e *Webhooks) send(ctx context.Context, w *state.Webhook, d *state.Delivery) (state.Attempt, verdict, error) {
+	all, err := bodies(e.ledger.View(), w, d, e.opts.DashboardURL)
+	if err != nil {
+		return state.Attempt{At: e.opts.Now(), Error: err.Error()}, verdict{outcome: OutcomeError}, nil
+	}
+	a := state.Attempt{At: e.opts.Now(), Response: "nothing was sent: other alarms of this kind keep the alert open"}
+	v := verdict{outcome: OutcomeSuccess, success: true}
+	for _, body := range all {
+		if a, v, err = e.client.send(ctx, w, d, body); !v.success {
+			break
+		}
+	}
+	return a, v, err
 }
 
 // record takes an attempt down. It goes on until that is done or another replica leads: an attempt that is made twice

@@ -33,7 +33,7 @@ func TestSend_SilentConnectionsCostOneAttempt(t *testing.T) {
 			t.Cleanup(c.close)
 			delivered := func(path string) bool {
 				endpoint := &state.Webhook{URL: "https://" + proxy.Addr() + path, Secret: newSecret()}
-				_, v, err := c.send(t.Context(), endpoint, &state.Delivery{ID: "msg_1", Event: []byte(`{}`)})
+				_, v, err := c.send(t.Context(), endpoint, &state.Delivery{ID: "msg_1", Event: []byte(`{}`)}, []byte(`{}`))
 				return err == nil && v.success
 			}
 			var sending sync.WaitGroup

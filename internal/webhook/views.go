@@ -2,9 +2,13 @@ package webhook
 
 import (
 	"errors"
+	"maps"
+	"net/url"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // ErrWebhookDisabled says that the webhook takes no deliveries until it is enabled again (HTTP 409).
@@ -24,6 +28,8 @@ type Registration struct {
 	Description string
 	// Secret is `whsec_` and base64 of 24 to 64 bytes; "": one is made.
 	Secret string
+	// Format is slack, teams, pagerduty, or "" for the events themselves. Only pagerduty has a RoutingKey.
+	Format, RoutingKey string
 	// Disabled registers without delivering yet.
 	Disabled bool
 }
@@ -37,6 +43,8 @@ type Patch struct {
 	Headers     *map[string]string
 	Description *string
 	Enabled     *bool
+	// Format must be what it was.
+	Format, RoutingKey *string
 }
 
 // RotateSecret asks for a new secret.
@@ -50,9 +58,9 @@ type RotateSecret struct {
 // Webhook is an endpoint as it is shown.
 type Webhook struct {
 	ID string
-	// URL has its password redacted.
-	URL        string
-	EventTypes []string
+	// URL has its password redacted. With a Format, its path and query are too.
+	URL, Format string
+	EventTypes  []string
 	// Groups is empty for every group.
 	Groups []string
 	// Headers has every value redacted.
@@ -88,4 +96,21 @@ type DeliveriesRequest struct {
 	model.Page
 	// Status is pending, delivered, dead, or "" for all.
 	Status string
+}
+
+// shownURL hides a webhook's password. With a format, it hides all but the host.
+func shownURL(w *state.Webhook) string {
+	u, err := url.Parse(w.URL)
+	if err != nil || w.Format != "" {
+		return rules.PublicURL(w)
+	}
+	return u.Redacted()
+}
+
+func redactHeaders(headers map[string]string) map[string]string {
+	shown := maps.Clone(headers)
+	for name := range shown {
+		shown[name] = redacted
+	}
+	return shown
 }

@@ -1986,6 +1986,9 @@ type Webhook struct {
 	// EventTypes The event types that it receives, as patterns such as `orphan.*`.
 	EventTypes []string `json:"event_types"`
 
+	// Format `slack`, `teams` or `pagerduty`. Without one, it receives the events. More may be added.
+	Format *string `json:"format,omitempty"`
+
 	// Groups The groups whose events it receives; empty for all.
 	Groups []string `json:"groups"`
 
@@ -2004,7 +2007,7 @@ type Webhook struct {
 	// UpdatedAt When it was last changed.
 	UpdatedAt time.Time `json:"updated_at"`
 
-	// URL The endpoint's URL. A password in it is not shown.
+	// URL The endpoint's URL. A password in it is not shown. With a format, only its host is.
 	URL string `json:"url"`
 }
 
@@ -2049,11 +2052,17 @@ type WebhookPatch struct {
 	// EventTypes Replaces all of them.
 	EventTypes *[]string `json:"event_types,omitempty"`
 
+	// Format It must stay as it is.
+	Format *string `json:"format,omitempty"`
+
 	// Groups Replaces all of them; an empty list means all groups.
 	Groups *[]string `json:"groups,omitempty"`
 
 	// Headers Replaces all of them.
 	Headers *map[string]string `json:"headers,omitempty"`
+
+	// RoutingKey With `pagerduty`, a new integration key.
+	RoutingKey *string `json:"routing_key,omitempty"`
 
 	// URL http or https.
 	URL *string `json:"url,omitempty"`
@@ -2070,11 +2079,17 @@ type WebhookRequest struct {
 	// EventTypes Patterns such as `orphan.*` (the default). `*` matches every type.
 	EventTypes *[]string `json:"event_types,omitempty"`
 
+	// Format `slack`, `teams` or `pagerduty` sends a sentence, the cause and a link in place of the event. The URL is then a secret, and `event_types` defaults to `subscription.*`.
+	Format *string `json:"format,omitempty"`
+
 	// Groups Only events of these groups. Events without a group always match. The default is all groups.
 	Groups *[]string `json:"groups,omitempty"`
 
 	// Headers Sent with every attempt; for the endpoint's own authentication.
 	Headers *map[string]string `json:"headers,omitempty"`
+
+	// RoutingKey With `pagerduty`, the integration key. It is never shown again.
+	RoutingKey *string `json:"routing_key,omitempty"`
 
 	// Secret `whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.
 	Secret *string `json:"secret,omitempty"`

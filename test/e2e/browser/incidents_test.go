@@ -193,7 +193,8 @@ func stalledSubscription(i *incident) {
 
 func handlerDoesNotStop(i *incident) {
 	i.agent("a", `trap '' TERM; rm "$BROKEN"`, "--each", "stock", "--overstay")
-	require.Eventually(i.t, func() bool { _, err := os.Stat(i.broken); return err != nil }, patience, 50*time.Millisecond)
+	trapped := func() bool { _, err := os.Stat(i.broken); return err != nil }
+	require.Eventually(i.t, trapped, patience, 50*time.Millisecond)
 	i.agent("b", "", "--each", "stock")
 	i.s.post("/v1/workloads/orders/restart", map[string]any{"all": true})
 	i.showsCause("#part-verdict", "a was told to stop it")

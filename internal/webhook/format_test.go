@@ -1,0 +1,209 @@
+package webhook
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+const routingKey = "0123456789abcdef0123456789abcdef"
+
+// schemaOf compiles our account of what a service documents, for the parts that we send.
+func schemaOf(t *testing.T, format state.Format) *jsonschema.Schema {
+	t.Helper()
+	compiler := jsonschema.NewCompiler()
+	compiler.AssertFormat()
+	schema, err := compiler.Compile("testdata/formats/" + string(format) + ".schema.json")
+	require.NoError(t, err)
+	return schema
+}
+
+func TestBodies_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
+	t.Parallel()
+	v := state.New()
+	for format, mostBytes := range map[state.Format]int{
+		state.FormatSlack: 40_000, state.FormatTeams: 28_000, state.FormatPagerDuty: 512_000,
+	} {
+		schema := schemaOf(t, format)
+		for _, text := range []string{
+			"x", "<!channel> <@U1> <http://a|b> @here\n[a](http://b) {{DATE(1)}}", strings.Repeat("&", 255),
+			strings.Repeat("\x01", 255), strings.Repeat("🙂", 63),
+		} {
+			for _, kind := range append(model.EventTypes(), model.EventWebhookTest) {
+				all := []string{text, text, text, text, text}
+				e := model.Event{ID: "evt_1", Type: kind, Timestamp: time.Now(), Data: model.EventData{
+					Group: text, InstanceID: text, Subscriptions: all, Peers: all, Reason: text, Detail: text,
+				}}
+				d := &state.Delivery{}
+				var err error
+				d.Event, err = json.Marshal(e)
+				require.NoError(t, err)
+				sent, err := bodies(&v, &state.Webhook{Format: format, RoutingKey: routingKey}, d, "https://c.example/")
+				require.NoError(t, err)
+				require.NotEmpty(t, sent)
+				for _, body := range sent {
+					var payload any
+					require.NoError(t, json.Unmarshal(body, &payload))
+					require.NoError(t, schema.Validate(payload), "%s %s", format, body)
+					require.Less(t, len(body), mostBytes)
+				}
+			}
+		}
+	}
+}
+
+func (r *rig) declare(group string, names ...string) {
+	r.t.Helper()
+	w := model.DefaultWorkload(group)
+	w.Subscriptions = names
+	w.AlertAfter = time.Second
+	_, err := r.c.Declare(r.t.Context(), w, false)
+	require.NoError(r.t, err)
+}
+
+func (r *rig) serves(group string, names ...string) {
+	r.t.Helper()
+	_, err := r.c.Heartbeat(r.t.Context(), model.Heartbeat{Group: group, InstanceID: "w", Subscriptions: names})
+	require.NoError(r.t, err)
+}
+
+func (r *rig) silence() (end func()) {
+	r.t.Helper()
+	s, err := r.w.CreateSilence(r.t.Context(), SilenceCreate{Subscription: "*", Duration: new(time.Hour), Reason: "x"})
+	require.NoError(r.t, err)
+	return func() { require.NoError(r.t, r.w.EndSilence(r.t.Context(), s.ID)) }
+}
+
+func TestMessageOf_AnAlarmHasASentenceItsCauseAndALink(t *testing.T) {
+	t.Parallel()
+	rc := newReceiver(t, nil)
+	r := newRig(t, func(o *Options) { o.DashboardURL = "https://c.example/base/?group=x" })
+	r.create(Registration{URL: rc.URL, Format: "Slack"})
+	r.declare("eu/orders", "p-{1..5}")
+	var got struct {
+		Blocks []struct{ Text struct{ Text string } }
+	}
+	require.NoError(t, json.Unmarshal(rc.next(t).body, &got))
+	require.Len(t, got.Blocks, 3)
+	assert.Equal(t, "p-1, p-2, p-3 and 2 more in eu/orders are not served.", got.Blocks[0].Text.Text)
+	assert.Equal(t, "No healthy worker serves or offers it.", got.Blocks[1].Text.Text)
+	assert.Equal(t, "<https://c.example/base/groups?group=eu%2Forders|Open the dashboard>", got.Blocks[2].Text.Text)
+}
+
+type page struct {
+	Action string `json:"event_action"`
+	Key    string `json:"dedup_key"`
+}
+
+func (rc *receiver) nextPage(t *testing.T) (p page) {
+	t.Helper()
+	body := rc.next(t).body
+	var payload any
+	require.NoError(t, json.Unmarshal(body, &payload))
+	require.NoError(t, schemaOf(t, state.FormatPagerDuty).Validate(payload))
+	require.NoError(t, json.Unmarshal(body, &p))
+	return p
+}
+
+func TestPagerDuty_ResolvesWhatItTriggeredWhenTheLastAlarmEndsEvenInASilence(t *testing.T) {
+	t.Parallel()
+	rc := newReceiver(t, nil)
+	r := newRig(t, nil)
+	hook := r.create(Registration{
+		URL: rc.URL, Format: "pagerduty", RoutingKey: routingKey, EventTypes: []string{"subscription.unserved"},
+	})
+	r.declare("orders", "a", "b")
+	triggered := rc.nextPage(t)
+	assert.Equal(t, "trigger", triggered.Action)
+	r.serves("orders", "a")
+	r.await("the first end", func() bool { return r.webhook(hook.ID).Counts.Delivered == 2 })
+	assert.Empty(t, rc.requests, "b is still unserved")
+	r.silence()
+	r.serves("orders", "a", "b")
+	assert.Equal(t, page{"resolve", triggered.Key}, rc.nextPage(t))
+}
+
+func TestPagerDuty_ALateRetryDoesNotReopenAnAlert(t *testing.T) {
+	t.Parallel()
+	rc := newReceiver(t, statuses(http.StatusInternalServerError, http.StatusAccepted))
+	r := newRig(t, func(o *Options) { o.RetrySchedule = []time.Duration{time.Hour} })
+	hook := r.create(Registration{URL: rc.URL, Format: "pagerduty", RoutingKey: routingKey})
+	r.declare("orders", "a")
+	failed := rc.next(t).header.Get("webhook-id")
+	r.serves("orders", "a")
+	assert.Equal(t, "resolve", rc.nextPage(t).Action)
+	_, err := r.w.Retry(t.Context(), failed)
+	require.NoError(t, err)
+	assert.Equal(t, "resolve", rc.nextPage(t).Action)
+
+	_, err = r.w.Test(t.Context(), hook.ID)
+	require.NoError(t, err)
+	test := rc.nextPage(t)
+	assert.Equal(t, page{"resolve", test.Key}, rc.nextPage(t))
+}
+
+func TestEndSilence_SendsTheAlarmsThatBeganInItAndStillLast(t *testing.T) {
+	t.Parallel()
+	rc := newReceiver(t, nil)
+	r := newRig(t, nil)
+	hook := r.create(Registration{URL: rc.URL, EventTypes: []string{"subscription.*"}})
+	end := r.silence()
+	r.declare("orders", "a", "b")
+	r.declare("mail", "c")
+	r.await("the alarms", func() bool { return r.c.View().Placements.In("", state.Unserved) == 3 })
+	r.serves("orders", "a")
+	r.serves("mail", "c")
+	r.await("two ends", func() bool { return r.c.View().Placements.In("", state.Unserved) == 1 })
+	r.restart()
+	end()
+	var e model.Event
+	require.NoError(t, json.Unmarshal(rc.next(t).body, &e))
+	assert.Equal(t, model.EventSubscriptionUnserved, e.Type)
+	assert.Equal(t, []string{"b"}, e.Data.Subscriptions)
+	assert.Len(t, r.deliveries(hook.ID), 1)
+}
+
+func TestShownURL_TheURLOfAFormatIsASecret(t *testing.T) {
+	t.Parallel()
+	rc := newReceiver(t, statuses(http.StatusGone))
+	r := newRig(t, nil)
+	hook := r.create(Registration{URL: rc.URL + "/services/hush?sig=hush", Format: "teams"})
+	assert.Equal(t, rc.URL+"/[redacted]", hook.URL)
+	assert.Equal(t, []string{"subscription.*"}, hook.EventTypes)
+	_, err := r.w.Patch(t.Context(), hook.ID, Patch{URL: &hook.URL, Format: &hook.Format})
+	require.NoError(t, err)
+	_, err = r.w.Patch(t.Context(), hook.ID, Patch{Format: new("")})
+	require.ErrorContains(t, err, "cannot be changed")
+	_, err = r.w.Test(t.Context(), hook.ID)
+	require.NoError(t, err)
+	assert.Equal(t, "/services/hush?sig=hush", rc.next(t).path)
+	r.declare("orders", "a")
+	r.await("it to be disabled", func() bool { return !r.webhook(hook.ID).Enabled })
+	shown, err := json.Marshal([]any{r.webhook(hook.ID), r.deliveries(hook.ID), r.events(model.EventWebhookDisabled)})
+	require.NoError(t, err)
+	assert.NotContains(t, string(shown)+r.logs.String(), "hush")
+}
+
+func TestCheckFormat_NamesTheMistake(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, nil)
+	for want, req := range map[string]Registration{
+		"none of slack, teams and pagerduty": {Format: "discord"},
+		`needs "format": "pagerduty"`:        {Format: "slack", RoutingKey: routingKey},
+		"32 characters":                      {Format: "pagerduty"},
+		"has no alarm":                       {Format: "pagerduty", RoutingKey: routingKey, EventTypes: []string{"orphan.*"}},
+	} {
+		req.URL = "http://127.0.0.1:9/"
+		_, err := r.w.Create(t.Context(), req)
+		assert.ErrorContains(t, err, want)
+	}
+}
