@@ -3379,8 +3379,8 @@ type ClientInterface interface {
 	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
 	// about a peer.
 	//
-	// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
-	// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
+	// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
+	// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3395,8 +3395,8 @@ type ClientInterface interface {
 	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
 	// about a peer.
 	//
-	// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
-	// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
+	// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
+	// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4821,8 +4821,8 @@ func (c *Client) ListSilences(ctx context.Context, reqEditors ...RequestEditorFn
 // `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
 // about a peer.
 //
-// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
-// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
+// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
+// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4847,8 +4847,8 @@ func (c *Client) CreateSilenceWithBody(ctx context.Context, contentType string, 
 // `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
 // about a peer.
 //
-// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
-// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
+// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
+// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -9913,8 +9913,8 @@ type ClientWithResponsesInterface interface {
 	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
 	// about a peer.
 	//
-	// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
-	// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
+	// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
+	// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9929,8 +9929,8 @@ type ClientWithResponsesInterface interface {
 	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
 	// about a peer.
 	//
-	// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
-	// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
+	// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
+	// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -19308,8 +19308,8 @@ func (c *ClientWithResponses) ListSilencesWithResponse(ctx context.Context, reqE
 // `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
 // about a peer.
 //
-// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
-// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
+// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
+// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -19330,8 +19330,8 @@ func (c *ClientWithResponses) CreateSilenceWithBodyWithResponse(ctx context.Cont
 // `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
 // about a peer.
 //
-// At the end, the service delivers each silenced `orphan.detected` whose orphan is still open. It never delivers
-// the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
+// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
+// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

@@ -73,10 +73,20 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	e.checkURL(ctx, req.URL, &f)
 	now := e.opts.Now().UTC()
 	w := &state.Webhook{
-		ID: newWebhookID(now), URL: req.URL, EventTypes: checkEventTypes(req.EventTypes, &f),
-		Groups: checkGroups(req.Groups, &f), Headers: checkHeaders(req.Headers, &f), Description: req.Description,
-		Enabled: !req.Disabled, CreatedAt: now, UpdatedAt: now, Secret: checkSecret(req.Secret, &f),
-		Format: state.Format(strings.ToLower(strings.TrimSpace(req.Format))), RoutingKey: strings.TrimSpace(req.RoutingKey),
+		ID:          newWebhookID(now),
+		URL:         req.URL,
+		EventTypes:  checkEventTypes(req.EventTypes, &f),
+		Groups:      checkGroups(req.Groups, &f),
+		Headers:     checkHeaders(req.Headers, &f),
+		Description: req.Description,
+		Enabled:     !req.Disabled,
+		CreatedAt:   now,
+		UpdatedAt:   now,
+		Secret:      checkSecret(req.Secret, &f),
+		Format: state.Format(
+			strings.ToLower(strings.TrimSpace(req.Format)),
+		),
+		RoutingKey: strings.TrimSpace(req.RoutingKey),
 	}
 	if w.Format != "" && req.EventTypes == nil {
 		w.EventTypes = []string{peoplesEventTypes}

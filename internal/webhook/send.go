@@ -198,7 +198,8 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 func (e *Webhooks) send(ctx context.Context, w *state.Webhook, d *state.Delivery) (state.Attempt, verdict, error) {
 	all, err := bodies(e.ledger.View(), w, d, e.opts.DashboardURL)
 	if err != nil {
-		return state.Attempt{At: e.opts.Now(), Error: err.Error()}, verdict{outcome: OutcomeError}, nil
+		failed := state.Attempt{At: e.opts.Now(), Error: err.Error()}
+		return failed, verdict{outcome: OutcomeError}, nil //nolint:nilerr // the attempt has the error
 	}
 	a := state.Attempt{At: e.opts.Now(), Response: "nothing was sent: other alarms of this kind keep the alert open"}
 	v := verdict{outcome: OutcomeSuccess, success: true}
