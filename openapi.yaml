@@ -4748,10 +4748,11 @@ components:
         format:
           type: string
           nullable: true
+          maxLength: 32
           description: >-
             `slack`, `teams` or `pagerduty` sends a sentence, the cause and a link in place of the event. The URL is then a
             secret, and `event_types` defaults to `subscription.*`.
-        routing_key: {type: string, nullable: true, description: 'With `pagerduty`, the integration key. It is never shown again.'}
+        routing_key: {type: string, nullable: true, maxLength: 32, description: 'With `pagerduty`, the integration key. It is never shown again.'}
         event_types:
           type: array
           nullable: true
@@ -4782,8 +4783,8 @@ components:
       description: If you send a URL or header value back as it was shown, the stored value stays.
       properties:
         url: {type: string, nullable: true, minLength: 1, maxLength: 2048, description: 'http or https.'}
-        format: {type: string, nullable: true, description: 'It must stay as it is.'}
-        routing_key: {type: string, nullable: true, description: 'With `pagerduty`, a new integration key.'}
+        format: {type: string, nullable: true, maxLength: 32, description: 'It must stay as it is.'}
+        routing_key: {type: string, nullable: true, maxLength: 32, description: 'With `pagerduty`, a new integration key.'}
         event_types:
           type: array
           nullable: true

@@ -211,7 +211,8 @@ func spansOf(v *state.State, x *state.Placement, now time.Time) (spans []Span) {
 	// idle is the span that follows the newest run, until the next one is ready.
 	idle := Span{Kind: SpanGap, From: x.DownSince}
 	endIdle := func(at time.Time) {
-		if idle.To = at; !idle.From.IsZero() && idle.From.Before(at) {
+		idle.To = at
+		if !idle.From.IsZero() && idle.From.Before(at) {
 			spans = append(spans, idle)
 		}
 	}

@@ -199,7 +199,8 @@ func (f *form) remedy(ctx context.Context, kind model.RemedyKind, group string, 
 
 func splitList(text string) (list []string) {
 	for item := range strings.SplitSeq(text, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			list = append(list, item)
 		}
 	}

@@ -113,8 +113,9 @@ func TestGroupPageShowsTheCauseOfEachIncidentAndItsRemedyWorks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			i := &incident{tab: openTab(t), broken: filepath.Join(t.TempDir(), "broken")}
-			i.s = startService(t, "--heartbeat-timeout", "6s", "--stuck-after", "2s")
+			// The service starts first, so that it outlives the tab.
+			s := startService(t, "--heartbeat-timeout", "6s", "--stuck-after", "2s")
+			i := &incident{s: s, tab: openTab(t), broken: filepath.Join(t.TempDir(), "broken")}
 			require.NoError(t, os.WriteFile(i.broken, nil, 0o600))
 			play(i)
 		})
