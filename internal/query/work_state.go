@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// WorkState is the one word that says what a subscription does now. docs/concepts.md has the table.
+// WorkState is the one word that says what a subscription does now.
 type WorkState string
 
 // The states of a subscription.

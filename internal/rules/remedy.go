@@ -12,8 +12,8 @@ import (
 // maxAbandoned limits the length of Placement.Abandoned. Each forced handover adds one process to that list.
 const maxAbandoned = 10
 
-// Applies reports whether a remedy has an effect on a subscription in its current state.
-func Applies(kind model.RemedyKind, x *state.Placement) bool {
+// applies reports whether a remedy has an effect on a subscription in its current state.
+func applies(kind model.RemedyKind, x *state.Placement) bool {
 	switch kind {
 	case model.RemedyRetry:
 		return x.Pause == nil && (x.Resting || !x.NotBefore.IsZero())
@@ -40,7 +40,7 @@ func (r *Rules) Remedy(d *state.Draft, group string, names []string, m model.Rem
 			break
 		}
 		old := placementOf(d, group, name)
-		if old == nil || !Applies(m.Kind, old) {
+		if old == nil || !applies(m.Kind, old) {
 			continue
 		}
 		o := ownership{Placement: new(*old), r: r, d: d}

@@ -33,7 +33,7 @@ func (p *screen) groupPage() []node {
 }
 
 func (p *screen) groupTotals(b *query.Board) node {
-	served, total := p.running(p.group(), b.Counts)
+	served, total := p.running(p.group(), b.Counts, &p.standing)
 	workers := 0
 	room := 0
 	for i := range b.Seats {

@@ -41,7 +41,7 @@ func (p *screen) groupTable(groups []groupFigure) node {
 			behind = all(behindText(lags[0].BehindSeconds), dim(p.subscriptionLink(g.Group, lags[0].Subscription)))
 		}
 		versions := each(g.Versions, func(v query.Version) string { return v.Name })
-		served, total := p.running(g.Group, g.Subscriptions)
+		served, total := p.running(g.Group, g.Subscriptions, &g.Standing)
 		r := row(elementID("g", g.Group), p.groupLink(g.Group),
 			when(total > 0, say("{} of {}", served, total)), g.workers, few(versions, len(versions), namesShown, name),
 			p.linkTo(p.groupView(g.Group), tally(red, g.Still)), behind,

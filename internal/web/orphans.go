@@ -44,8 +44,11 @@ func orphanColumns() []views.Column {
 
 // placed returns the subscription of an unresolved orphan if the service chooses its next owner, and otherwise nil.
 func (p *screen) placed(o *query.Orphan) *query.Placement {
+	if o.State == model.OrphanResolved {
+		return nil
+	}
 	x, err := p.Reader.Placement(model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})
-	if err != nil || !x.Placed || o.State == model.OrphanResolved {
+	if err != nil || !x.Placed {
 		return nil
 	}
 	return &x

@@ -72,14 +72,8 @@ func (p *screen) tiles() node {
 	only := func(param, value string, n int) {
 		add(value, capital(value), n, p.beside(p.route, param, value), "%s", 0)
 	}
-	served := 0
-	known := 0
-	for _, g := range p.groups() {
-		n, of := p.running(g.Group, g.Subscriptions)
-		served += n
-		known += of
-	}
 	if len(p.sum.Groups) <= query.MaxGroups || p.has(paramGroup) { // otherwise the sums lack some groups
+		served, known := p.runningInAll()
 		add("served", "Served", served, p.beside("/subscriptions"), "of %s", known)
 	}
 	claimed := pick(p.standing.Moving > 0 || p.standing.Still == 0, 0, g.OpenClaims) // they may belong to either
@@ -96,13 +90,27 @@ func (p *screen) tiles() node {
 	return when(tiles != nil, views.Tiles(tiles))
 }
 
-// running counts a group's subscriptions that are served, and all that should be.
-func (p *screen) running(group string, c query.Counts) (served, total int) {
+// running counts a group's subscriptions that are served, and all that should be. It reads s only if the group has
+// no declared or offered subscriptions.
+func (p *screen) running(group string, c query.Counts, s *query.Standing) (served, total int) {
 	if c.Declared > 0 {
 		return c.Served, c.Declared
 	}
-	s := p.Reader.Standing(group)
 	return max(s.Reported-s.Stopped-p.dismissedIn(group, ""), 0), s.Reported
+}
+
+// runningInAll adds up running for the groups that the view covers.
+func (p *screen) runningInAll() (served, total int) {
+	for _, g := range p.groups() {
+		var s query.Standing
+		if g.Subscriptions.Declared == 0 {
+			s = p.Reader.Standing(g.Group)
+		}
+		n, of := p.running(g.Group, g.Subscriptions, &s)
+		served += n
+		total += of
+	}
+	return served, total
 }
 
 // plainHost matches what may stand in a command that a reader pastes into a shell.

@@ -96,8 +96,7 @@ func (p *screen) seatSection(seats []query.Seat, sc scale) (section views.MapSec
 	section.Title = all(when(version == seats[len(seats)-1].Version, name(version)),
 		dim(counted(len(seats), "worker,", "workers,"), counted(total, "subscription", "subscriptions")))
 	if len(seats) > seatsShown {
-		seats = slices.Clone(seats)
-		slices.SortStableFunc(seats, func(a, b query.Seat) int { return calm(&a) - calm(&b) })
+		seats = eventfulFirst(seats)
 	}
 	shown := min(len(seats), seatsShown)
 	for i := range seats[:shown] {
@@ -123,14 +122,18 @@ func (p *screen) seatSection(seats []query.Seat, sc scale) (section views.MapSec
 	return section
 }
 
-// calm is 1 for a worker on which nothing happens, and otherwise 0.
-func calm(s *query.Seat) int {
+// eventfulFirst moves the workers on which nothing happens to the end.
+func eventfulFirst(seats []query.Seat) []query.Seat {
 	unusual := func(q query.Square) bool { return q.State != query.StateServed }
-	return pick(
-		s.Status == model.StatusHealthy && s.FailedHere == nil && !slices.ContainsFunc(s.Squares, unusual),
-		1,
-		0,
-	)
+	var eventful, calm []query.Seat
+	for _, s := range seats {
+		if s.Status == model.StatusHealthy && s.FailedHere == nil && !slices.ContainsFunc(s.Squares, unusual) {
+			calm = append(calm, s)
+		} else {
+			eventful = append(eventful, s)
+		}
+	}
+	return append(eventful, calm...)
 }
 
 // seatNote says in words what the row's squares show.
@@ -145,11 +148,16 @@ func (p *screen) seatNote(s *query.Seat) node {
 	))
 }
 
-func stateCounts(squares []query.Square) node {
+func countStates(squares []query.Square) map[query.WorkState]int {
 	counts := map[query.WorkState]int{}
 	for _, s := range squares {
 		counts[s.State]++
 	}
+	return counts
+}
+
+func stateCounts(squares []query.Square) node {
+	counts := countStates(squares)
 	var parts []node
 	for _, s := range slices.Backward(query.WorkStates()) {
 		if n := counts[s]; n > 0 {
@@ -167,10 +175,7 @@ func (sc scale) squares(list []query.Square, free int) (squares []views.Squares)
 			squares = append(squares, views.Squares{Kind: string(s.State), Count: 1, Title: s.Name})
 		}
 	} else {
-		counts := map[query.WorkState]int{}
-		for _, s := range list {
-			counts[s.State]++
-		}
+		counts := countStates(list)
 		for _, s := range query.WorkStates() {
 			squares = sc.add(squares, string(s), counts[s])
 		}
