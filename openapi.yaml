@@ -2264,6 +2264,27 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/backup:
+    get:
+      tags: [leader]
+      operationId: getBackup
+      x-coordsvc-scopes: [admin]
+      x-coordsvc-binding: {covers: all}
+      summary: Download a backup
+      description: |
+        All stored data as of one instant, for `coordsvc store restore`. It holds the webhooks' secrets. The service keeps
+        working meanwhile. `coordsvc store backup` makes this call, and checks that the file is complete.
+      responses:
+        '200':
+          description: The backup.
+          content:
+            application/gzip:
+              schema: {type: string, format: binary}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/groups:
     get:
       tags: [peers]
@@ -3965,6 +3986,9 @@ components:
           minimum: 0
           nullable: true
           description: Until the deadline, in the service's clock; null when there is no drain.
+        never_seen:
+          type: boolean
+          description: True if the service has no heartbeat from this peer. Its `group` or `instance_id` may be wrong.
     NodeTermination:
       type: object
       description: The handler's event, in the form of the template in docs/guides/aws.md.

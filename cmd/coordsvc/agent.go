@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -187,6 +188,12 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 		o.Worker.Subscriptions[i] = strings.TrimSpace(name)
 	}
 	o.Worker.Subscriptions = slices.DeleteFunc(o.Worker.Subscriptions, func(name string) bool { return name == "" })
+	if err := cmp.Or(checkWhole("each", o.Each), checkWhole("subscriptions", o.Worker.Subscriptions),
+		checkIndex(o.Each, args)); err != nil {
+		return err
+	}
+	s.warnOfLiterals(o.Each...)
+	s.warnOfRanges("subscriptions", o.Worker.Subscriptions)
 	o.Worker.CAFile = orDefault(o.Worker.CAFile, s.getenv(envCAFile))
 	if o.Worker.TokenFile == "" {
 		o.Worker.Token = s.getenv(envToken)

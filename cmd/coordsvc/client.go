@@ -7,15 +7,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"os"
-	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
-	"github.com/cenkalti/backoff/v5"
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/internal/certs"
@@ -25,8 +23,6 @@ const (
 	envServer     = "COORDSVC_SERVER"
 	envCAFile     = "COORDSVC_TLS_CA_FILE"
 	defaultServer = "http://127.0.0.1:8080"
-	// maxAnswer bounds what is read of an answer: the largest lists a workload's 10,000 names.
-	maxAnswer = 16 << 20
 )
 
 // clientFlags are the flags that all client commands share.
@@ -41,10 +37,14 @@ type clientFlags struct {
 	timeout       time.Duration
 	retries       int
 	quiet         bool
+	output        outputFormat
+	// current counts up to the server that answered last.
+	current int
 }
 
 func (f *clientFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.server, "server", "", "the service's URL [COORDSVC_SERVER] (default "+defaultServer+")")
+	cmd.Flags().StringVar(&f.server, "server", "",
+		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
 	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
 		"a file with the bearer token; unset: the token is read from ["+envToken+"]")
 	f.registerTrust(cmd)
@@ -75,19 +75,21 @@ func (f *clientFlags) transport() (*http.Transport, error) {
 	return t, nil
 }
 
-func (f *clientFlags) base() (string, error) {
-	server := f.server
-	if server == "" {
-		server = f.streams.getenv(envServer)
+// servers returns the replicas' URLs. It drops a query, because people copy the URL from the dashboard.
+func (f *clientFlags) servers() (all []string, _ error) {
+	list := orDefault(f.server, f.streams.getenv(envServer), defaultServer)
+	for _, server := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
+		u, err := url.Parse(server)
+		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return nil, usageError("--server: %q is not a URL such as %s", server, defaultServer)
+		}
+		base := url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host, Path: u.Path, RawPath: u.RawPath}
+		all = append(all, strings.TrimSuffix(base.String(), "/"))
 	}
-	if server == "" {
-		server = defaultServer
+	if all == nil {
+		return nil, usageError("--server: %q is not a URL such as %s", list, defaultServer)
 	}
-	u, err := url.Parse(server)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return "", usageError("--server: %q is not a URL such as %s", server, defaultServer)
-	}
-	return strings.TrimSuffix(u.String(), "/"), nil
+	return all, nil
 }
 
 // refusal is an answer that is no success.
@@ -121,35 +123,18 @@ func (r *refusal) again() bool {
 // call makes one call, with repeats while that can help. The messages may be repeated safely: a heartbeat is a
 // state, and a second shutdown notification joins the first one's drain.
 func (f *clientFlags) call(ctx context.Context, method, path string, body any) ([]byte, error) {
-	base, err := f.base()
+	c, err := f.connect()
 	if err != nil {
 		return nil, err
 	}
-	token, err := tokenOf(f.streams, f.tokenFile)
-	if err != nil {
-		return nil, err
-	}
-	transport, err := f.transport()
-	if err != nil {
-		return nil, err
-	}
-	defer transport.CloseIdleConnections()
-	client := &http.Client{Transport: transport}
-	var payload []byte
+	defer c.close()
+	r := request{method: method, path: path}
 	if body != nil {
-		if payload, err = json.Marshal(body); err != nil {
+		if r.payload, err = json.Marshal(body); err != nil {
 			return nil, usageError("write the request: %w", err)
 		}
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, f.timeout, fmt.Errorf("no answer within %s", f.timeout))
-	defer cancel()
-	waits := &backoff.ExponentialBackOff{
-		InitialInterval: 200 * time.Millisecond, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: 2 * time.Second,
-	}
-	answer, err := backoff.Retry(ctx,
-		func() ([]byte, error) { return attempt(ctx, client, method, base+path, token, payload) },
-		backoff.WithBackOff(waits), backoff.WithMaxTries(uint(max(f.retries, 0))+1), backoff.WithMaxElapsedTime(0))
-	return answer, classify(base, err)
+	return c.fetch(ctx, r)
 }
 
 // tokenOf reads the bearer token from a file where one is named, else from the environment; "" for none.
@@ -164,40 +149,6 @@ func tokenOf(s *streams, file string) (string, error) {
 	return strings.TrimSpace(string(text)), nil
 }
 
-func attempt(ctx context.Context, client *http.Client, method, target, token string, payload []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(payload))
-	if err != nil {
-		return nil, backoff.Permanent(err)
-	}
-	req.Header.Set("Accept", "application/json")
-	if token != "" {
-		req.Header.Set("Authorization", "Bearer "+token)
-	}
-	if payload != nil {
-		req.Header.Set("Content-Type", "application/json")
-	}
-	resp, err := client.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
-	if err != nil {
-		return nil, fmt.Errorf("read the answer: %w", err)
-	}
-	if resp.StatusCode < 300 {
-		return answer, nil
-	}
-	refused := readRefusal(resp.StatusCode, answer)
-	if !refused.again() {
-		return nil, backoff.Permanent(refused)
-	}
-	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && seconds > 0 {
-		return nil, errors.Join(refused, backoff.RetryAfter(seconds))
-	}
-	return nil, refused
-}
-
 func readRefusal(status int, answer []byte) *refusal {
 	var problem struct {
 		Title, Detail string
@@ -206,14 +157,16 @@ func readRefusal(status int, answer []byte) *refusal {
 	r := &refusal{status: status}
 	if json.Unmarshal(answer, &problem) == nil {
 		r.title = problem.Title
-		r.detail = problem.Detail
 		r.errors = problem.Errors
+		if len(r.errors) == 0 { // otherwise the detail only repeats them
+			r.detail = problem.Detail
+		}
 	}
 	return r
 }
 
 // classify gives an error its exit code.
-func classify(base string, err error) error {
+func classify(servers []string, err error) error {
 	var refused *refusal
 	switch {
 	case err == nil:
@@ -223,7 +176,7 @@ func classify(base string, err error) error {
 	case errors.As(err, &refused):
 		return &exitError{exitRefused, refused}
 	}
-	return &exitError{exitUnreachable, fmt.Errorf("cannot reach %s: %w", base, err)}
+	return &exitError{exitUnreachable, fmt.Errorf("cannot reach %s: %w", strings.Join(servers, ", "), err)}
 }
 
 func (f *clientFlags) print(answer []byte) {

@@ -104,7 +104,7 @@ func TestCall_ARefusalNamesTheFieldsAndHasItsExitCode(t *testing.T) {
 	})
 	code, _, errOut := execute(t, nil, "heartbeat", "--server", s.URL, "--instance-id", "w1")
 	assert.Equal(t, exitRefused, code)
-	assert.Equal(t, "the service answered 422: Invalid: one field\n  /load_factor: must be finite", errOut)
+	assert.Equal(t, "the service answered 422: Invalid\n  /load_factor: must be finite", errOut)
 	assert.Len(t, s.asked, 1, "a refusal is not asked again")
 }
 
@@ -176,7 +176,7 @@ func TestShutdownWaitsUntilTheDrainHasEnded(t *testing.T) {
 		"forgotten": {answers: []answer{accepted, {status: 404, body: "{}"}}},
 		"cancelled": {
 			answers: []answer{accepted, {status: 200, body: `{"status":"healthy"}`}}, code: exitFailed,
-			text: "the drain was cancelled or superseded: the peer is healthy",
+			text: "the drain was cancelled, superseded or never begun: w/1 is healthy",
 		},
 		"too long": {
 			answers: []answer{accepted, {status: 200, body: `{"status":"draining"}`}}, code: exitWaitEnded,

@@ -19,6 +19,7 @@ func configCommand(s *streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	flags := newSettingFlags(s)
+	var output outputFormat
 	check := &cobra.Command{
 		Use:   "check",
 		Short: "Check the configuration, and print the effective settings",
@@ -27,13 +28,26 @@ func configCommand(s *streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if output.json {
+				items := []map[string]string{}
+				for _, shown := range shownSettings(flags.all, &config) {
+					items = append(
+						items,
+						map[string]string{"name": shown.Name, "value": shown.Value, "origin": shown.Origin},
+					)
+				}
+				return s.printJSON(map[string]any{"items": items})
+			}
 			s.printf("%s", effective(flags.all, &config))
 			return nil
 		},
 	}
-	flags.register(check,
+	flags.register(
+		check,
 		`Check the flags, environment and file as serve would. Print the effective settings as YAML, with each value's origin.
-Passwords are redacted. If a setting is wrong, the exit code is 2.`)
+Passwords are redacted. If a setting is wrong, the exit code is 2. -o json prints JSON.`,
+	)
+	output.register(check)
 	parent.AddCommand(check)
 	return parent
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/agent"
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
 // loaded is the configuration in force, and where each value came from.
@@ -260,37 +261,8 @@ func explain(faults []app.Fault, origins map[string]given) []string {
 
 // didYouMean suggests the nearest of the known names, when one is near.
 func didYouMean(name string, known []string) string {
-	best := ""
-	distance := 4
-	for _, candidate := range slices.Sorted(slices.Values(known)) {
-		if d := editDistance(strings.ReplaceAll(name, "-", "_"), candidate); d < distance {
-			best = candidate
-			distance = d
-		}
+	if best := spelling.Nearest(name, known); best != "" {
+		return "; did you mean " + best + "?"
 	}
-	if best == "" {
-		return ""
-	}
-	return "; did you mean " + best + "?"
-}
-
-// editDistance counts the letters to add, drop or change to get from a to b.
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			change := diagonal
-			if a[i] != b[j] {
-				change++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(change, row[j]+1, row[j+1]+1)
-		}
-	}
-	return row[len(b)]
+	return ""
 }

@@ -44,6 +44,7 @@ The default is ` + defaultServer + `.`,
 	cmd.Flags().StringVar(&client.server, "url", "", "the service's URL")
 	cmd.Flags().StringVar(&client.server, "server", "", "the same as --url ["+envServer+"]")
 	client.registerTrust(cmd)
+	client.output.register(cmd) // the answer is JSON either way
 	cmd.Flags().BoolVar(&ready, "ready", false, "check readiness instead of liveness")
 	cmd.Flags().DurationVar(&client.timeout, "timeout", 3*time.Second, "timeout of the call")
 	cmd.Flags().BoolVarP(&client.quiet, "quiet", "q", false, "do not print the answer")

@@ -34,7 +34,7 @@ var unexpanded = regexp.MustCompile(`\$\([A-Z_][A-Z0-9_]*\)`)
 
 // fields are those of the message; what was not given stays out, because an absent key means something
 // else than a zero.
-func (p *peerFlags) fields(cmd *cobra.Command) (map[string]any, error) {
+func (p *peerFlags) fields(cmd *cobra.Command, s *streams) (map[string]any, error) {
 	if p.instanceID == "" {
 		return nil, usageError("--instance-id is missing")
 	}
@@ -46,9 +46,10 @@ func (p *peerFlags) fields(cmd *cobra.Command) (map[string]any, error) {
 	for i, name := range p.subscriptions {
 		p.subscriptions[i] = strings.TrimSpace(name)
 		if strings.Contains(name, ",") {
-			cmd.PrintErrf("coordsvc: %q is one subscription; repeat --subscription for several\n", name)
+			s.warnf("%q is one subscription; repeat --subscription for several", name)
 		}
 	}
+	s.warnOfRanges("subscription", p.subscriptions)
 	fields := map[string]any{"instance_id": p.instanceID}
 	if p.group != "" {
 		fields["group"] = p.group
@@ -84,7 +85,7 @@ func heartbeatCommand(s *streams) *cobra.Command {
 		Example: `  coordsvc heartbeat --instance-id w1 --group orders --subscription eu --subscription us
   coordsvc heartbeat --instance-id w1 --group orders --no-subscriptions --in-flight-count 0`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			message, err := peer.fields(cmd)
+			message, err := peer.fields(cmd, s)
 			if err != nil {
 				return err
 			}

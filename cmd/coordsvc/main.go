@@ -31,8 +31,10 @@ const (
 	exitRefused
 	// exitUnreachable: no service answered, or it could not take the request now.
 	exitUnreachable
-	// exitWaitEnded: --wait ended before the drain did.
+	// exitWaitEnded: the time ran out before a drain or a rollout ended.
 	exitWaitEnded
+	// exitRolloutFails: the version that `workload wait` waited for is failing.
+	exitRolloutFails
 )
 
 // exitError carries an exit code to main; without an error there is nothing to say besides.
@@ -98,24 +100,26 @@ func rootCommand(s *streams) *cobra.Command {
 		Use:   "coordsvc",
 		Short: "Tracks worker processes, and hands their work over when they crash or leave",
 		Long: `coordsvc tracks worker processes that share subscriptions. It detects workers that crash or shut down.
-It lets exactly one survivor take over each subscription, and calls your webhooks.
+It gives each subscription one owner, moves it when that worker is gone, and calls your webhooks if nothing runs it.
 
 A subscription is a named unit of work. A peer is a worker process. To drain is to finish work before stopping.
 
   coordsvc serve                      starts the service on http://127.0.0.1:8080; needs no settings
   coordsvc demo                       starts it with a simulated fleet
-  coordsvc heartbeat --instance-id w1 --subscription orders
-                                      sends a heartbeat from a script
-  coordsvc agent --instance-id w1 --subscriptions orders -- ./worker
-                                      runs a program as a worker, with heartbeats and a drain
+  coordsvc agent --group orders --each 'invoices-{0..7}' -- ./worker --shard {index}
+                                      runs a program once for each subscription that this agent gets
+  coordsvc status                     shows how much of each group runs
   coordsvc workload show orders       lists a group's subscriptions and their owners
+  coordsvc workload wait orders --version v2
+                                      waits until a rollout is complete, or fails
 
 Exit codes: 0 done · 1 failed · 2 wrong flags or configuration · 3 the service refused ·
-4 the service cannot be reached or cannot take the request now · 5 --wait ran out.
+4 the service cannot be reached or cannot take the request now · 5 the wait ran out · 6 the rollout fails.
 The agent exits with its program's code instead.`,
 		SilenceErrors: true, SilenceUsage: true,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Args:             cobra.NoArgs,
+		PersistentPreRun: func(cmd *cobra.Command, _ []string) { s.warnOfIgnoredVariables(cmd) },
+		RunE:             func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetOut(s.out)
 	root.SetErr(s.err)
@@ -126,7 +130,8 @@ The agent exits with its program's code instead.`,
 	root.AddCommand(
 		serveCommand(s), configCommand(s), versionCommand(s), healthcheckCommand(s),
 		heartbeatCommand(s), shutdownCommand(s), agentCommand(s), tokenCommand(s), installCommand(s), demoCommand(s),
-		workloadCommand(s), workerCheckCommand(s), storeCommand(s))
+		workloadCommand(s), workerCheckCommand(s), storeCommand(s), statusCommand(s), peersCommand(s), drainCommand(s),
+		eventsCommand(s))
 	root.AddCommand(buildTimeCommands(s)...)
 	wrapArgs(root)
 	return root

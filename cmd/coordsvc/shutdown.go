@@ -3,13 +3,13 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
 )
 
 func shutdownCommand(s *streams) *cobra.Command {
@@ -24,11 +24,11 @@ func shutdownCommand(s *streams) *cobra.Command {
 With --wait, the command returns when the worker has finished or its drain window has ended.
 With --finished it reports that the worker has stopped, so that the next owner can begin at once.`,
 		Example: `  # before the worker is stopped
-  coordsvc shutdown --instance-id "$HOSTNAME" --drain-timeout 45s
+  coordsvc shutdown --group orders --instance-id "$HOSTNAME" --drain-timeout 45s
   # after it has stopped
-  coordsvc shutdown --instance-id "$HOSTNAME" --finished`,
+  coordsvc shutdown --group orders --instance-id "$HOSTNAME" --finished`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			message, err := peer.fields(cmd)
+			message, err := peer.fields(cmd, s)
 			if err != nil {
 				return err
 			}
@@ -40,6 +40,7 @@ With --finished it reports that the worker has stopped, so that the next owner c
 				return err
 			}
 			client.print(answer)
+			warnOfUnknownPeer(s, answer)
 			if !wait.wait {
 				return nil
 			}
@@ -53,6 +54,14 @@ With --finished it reports that the worker has stopped, so that the next owner c
 		"longest time for --wait; 0: the drain window plus 10s (exit code 5 when it runs out)")
 	client.register(cmd)
 	return cmd
+}
+
+func warnOfUnknownPeer(s *streams, answer []byte) {
+	var reply rest.ShutdownReply
+	if json.Unmarshal(answer, &reply) == nil && reply.NeverSeen != nil && *reply.NeverSeen {
+		s.warnf("the group %q has had no heartbeat from %q; check --group and --instance-id",
+			reply.Notification.Group, reply.Notification.InstanceID)
+	}
 }
 
 // shutdownFlags are the notification's own fields.
@@ -107,11 +116,6 @@ type waitFlags struct {
 	timeout time.Duration
 }
 
-// pollEvery is how often --wait looks.
-const pollEvery = 500 * time.Millisecond
-
-var errStillDraining = errors.New("still draining")
-
 // until polls the peer until its drain has ended.
 func (w *waitFlags) until(ctx context.Context, client *clientFlags, peer *peerFlags, answer []byte) error {
 	limit := w.timeout
@@ -124,52 +128,7 @@ func (w *waitFlags) until(ctx context.Context, client *clientFlags, peer *peerFl
 		}
 		limit = time.Duration(reply.Remaining*float64(time.Second)) + 10*time.Second
 	}
-	ranOut := &exitError{exitWaitEnded, fmt.Errorf("%s is still draining after %s", peer.instanceID, limit)}
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, ranOut)
-	defer cancel()
-	path := "/v1/peers/" + url.PathEscape(peer.instanceID)
-	if peer.group != "" {
-		path += "?group=" + url.QueryEscape(peer.group)
-	}
-	ticker := time.NewTicker(pollEvery)
-	defer ticker.Stop()
-	for {
-		if err := drained(ctx, client, path); !errors.Is(err, errStillDraining) && ctx.Err() == nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-ticker.C:
-		}
-	}
-}
-
-// drained looks once. A service that is away for a moment does not end the wait.
-func drained(ctx context.Context, client *clientFlags, path string) error {
-	answer, err := client.call(ctx, http.MethodGet, path, nil)
-	var refused *refusal
-	var exit *exitError
-	switch {
-	case errors.As(err, &refused) && refused.status == http.StatusNotFound:
-		return nil // forgotten: there is nothing left to wait for
-	case errors.As(err, &exit) && exit.code == exitUnreachable:
-		return errStillDraining
-	case err != nil:
-		return err
-	}
-	var peer struct {
-		Status  string `json:"status"`
-		Overdue bool   `json:"overdue"`
-	}
-	if err := json.Unmarshal(answer, &peer); err != nil {
-		return fmt.Errorf("read the peer: %w", err)
-	}
-	switch {
-	case peer.Status == "terminated" && !peer.Overdue:
-		return nil
-	case peer.Status == "terminated", peer.Status == "draining":
-		return errStillDraining
-	}
-	return fmt.Errorf("the drain was cancelled or superseded: the peer is %s", peer.Status)
+	return await(ctx, client, limit, func(ctx context.Context) error {
+		return hasLeft(ctx, client, &rest.Peer{Group: peer.group, InstanceID: peer.instanceID})
+	})
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
@@ -12,10 +13,10 @@ import (
 
 func storeCommand(s *streams) *cobra.Command {
 	parent := &cobra.Command{
-		Use: "store", Short: "Prepare a store, or move to another one",
+		Use: "store", Short: "Back up or restore the data, prepare a store, or move to another one",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	parent.AddCommand(storeSchemaCommand(s), storeCopyCommand(s))
+	parent.AddCommand(storeSchemaCommand(s), storeCopyCommand(s), storeBackupCommand(s), storeRestoreCommand(s))
 	return parent
 }
 
@@ -46,28 +47,39 @@ func storeCopyCommand(s *streams) *cobra.Command {
 				return err
 			}
 			n, err := app.CopyStore(cmd.Context(), config.options, copying)
-			if invalid, is := errors.AsType[*app.InvalidOptionsError](err); is {
-				return &configError{explain(invalid.Faults, config.origins)}
-			} else if err != nil && cmd.Context().Err() != nil {
-				return errors.New("the copy was interrupted; run it again before you start a replica")
-			} else if err != nil {
-				return err
+			if err != nil {
+				return explainCopy(cmd.Context(), err, config.origins)
 			}
 			s.printf("Copied %d records from %s to %s. Start the replicas on the new store, and never on the old one.\n",
 				n, copying.From, copying.To)
 			return nil
 		},
 	}
-	flags.register(cmd, "")
-	cmd.SetHelpFunc(nil)
-	cmd.Long = `Copy the data of a stopped service to another store. Fencing tokens, epochs and event ids keep growing.
+	registerStoreFlags(cmd, flags, `Copy the data of a stopped service to another store. Fencing tokens, epochs and event ids keep growing.
 The source keeps its data. After an interruption, run the command again.
 
-Set both stores' addresses as for serve: see coordsvc serve --help.`
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = true })
+Set both stores' addresses as for serve: see coordsvc serve --help.`)
 	cmd.Flags().StringVar(&copying.From, "from", "", "the source: embedded, postgres or consul")
 	cmd.Flags().StringVar(&copying.To, "to", "", "the target: embedded, postgres or consul")
 	cmd.Flags().StringVar(&copying.ToCluster, "to-cluster", "", "the target's cluster, if it differs from --cluster")
 	cmd.Flags().BoolVar(&copying.Replace, "replace", false, "delete what the target holds for this cluster")
 	return cmd
+}
+
+// registerStoreFlags registers the service's settings, and leaves them out of the help.
+func registerStoreFlags(cmd *cobra.Command, flags *settingFlags, help string) {
+	flags.register(cmd, "")
+	cmd.SetHelpFunc(nil)
+	cmd.Long = help
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = true })
+}
+
+func explainCopy(ctx context.Context, err error, origins map[string]given) error {
+	if invalid, is := errors.AsType[*app.InvalidOptionsError](err); is {
+		return &configError{explain(invalid.Faults, origins)}
+	}
+	if ctx.Err() != nil {
+		return errors.New("the copy was interrupted; run it again before you start a replica")
+	}
+	return err
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -82,6 +81,7 @@ Tokens of one name must have the same scope, groups and instances.`,
 
 func tokenListCommand(s *streams) *cobra.Command {
 	file := &authFileFlag{streams: s}
+	var output outputFormat
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the entries of the token file, without their secrets",
@@ -97,21 +97,28 @@ func tokenListCommand(s *streams) *cobra.Command {
 			for _, warning := range tokens.Warnings() {
 				_, _ = fmt.Fprintln(s.err, "coordsvc: warning:", warning)
 			}
-			return listTokens(s, tokens.Entries())
+			return listTokens(s, tokens.Entries(), output)
 		},
 	}
+	output.register(cmd)
 	file.register(cmd)
 	return cmd
 }
 
-func listTokens(s *streams, entries []auth.Entry) error {
-	table := tabwriter.NewWriter(s.out, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "NAME\tSCOPE\tGROUPS\tINSTANCES\tCREATED")
+func listTokens(s *streams, entries []auth.Entry, output outputFormat) error {
+	rows := table{{"NAME", "SCOPE", "GROUPS", "INSTANCES", "CREATED"}}
+	items := []map[string]any{}
 	for _, e := range entries {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", e.Name, e.Scope, orAll(e.Groups), orAll(e.Instances),
-			e.CreatedAt.UTC().Format(time.RFC3339))
+		rows = append(rows, []any{e.Name, e.Scope, orAll(e.Groups), orAll(e.Instances), timestamp(&e.CreatedAt)})
+		items = append(items, map[string]any{
+			"name": e.Name, "scope": e.Scope, "groups": e.Groups, "instances": e.Instances, "created_at": e.CreatedAt,
+		})
 	}
-	return table.Flush()
+	if output.json {
+		return s.printJSON(map[string]any{"items": items})
+	}
+	s.printf("%s", rows)
+	return nil
 }
 
 func orAll(list []string) string {

@@ -12,13 +12,13 @@ import (
 )
 
 func versionCommand(s *streams) *cobra.Command {
-	var asJSON bool
+	var output outputFormat
 	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Print the version",
 		RunE: func(*cobra.Command, []string) error {
 			build := buildInfo()
-			if asJSON {
+			if output.json {
 				text, err := json.Marshal(map[string]string{
 					"version": build.Version, "revision": build.Revision, "go_version": build.GoVersion,
 					"platform": runtime.GOOS + "/" + runtime.GOARCH,
@@ -34,7 +34,8 @@ func versionCommand(s *streams) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	cmd.Flags().BoolVar(&output.json, "json", false, "the same as -o json")
+	output.register(cmd)
 	return cmd
 }
 

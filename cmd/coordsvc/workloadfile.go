@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"reflect"
 	"regexp"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
 // declaration is one document of a workload file.
@@ -36,26 +38,64 @@ type fileDuration float64
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (d *fileDuration) UnmarshalYAML(node *yaml.Node) error {
-	length, err := time.ParseDuration(node.Value)
-	if err != nil {
+	var l length
+	if err := l.Set(node.Value); err != nil {
 		return usageError("line %d: %q is not a duration such as 30s or 5m", node.Line, node.Value)
 	}
-	*d = fileDuration(length.Seconds())
+	*d = fileDuration(time.Duration(l).Seconds())
 	return nil
 }
 
 // bareRange finds a range in a list in brackets, where YAML takes its brace for a mapping.
 var bareRange = regexp.MustCompile(`[\[,]\s*[\w./-]*\{\d+\.\.\d+\}`)
 
-// readWorkloads reads all documents first, so that a mistake in the file changes nothing.
+// readWorkloadFiles reads all files first, so that a mistake in any of them changes nothing.
+func readWorkloadFiles(files []string, stdin io.Reader) (all []declaration, _ error) {
+	if len(files) == 0 {
+		return nil, usageError("--file is missing; give a file, or - for standard input")
+	}
+	seen := map[string]bool{}
+	for _, file := range files {
+		declared, err := readWorkloads(file, stdin)
+		if err != nil {
+			return nil, err
+		}
+		for _, w := range declared {
+			if seen[w.group] {
+				return nil, usageError("%s: the group %q appears twice; keep one", file, w.group)
+			}
+			seen[w.group] = true
+		}
+		all = append(all, declared...)
+	}
+	return all, nil
+}
+
+var unknownField = regexp.MustCompile(`field (\S+) not found in type main.workloadDocument`)
+
+// explainYAML words the decoder's error for the author of the file.
+func explainYAML(err error) string {
+	var keys []string
+	for field := range reflect.TypeFor[workloadDocument]().Fields() {
+		keys = append(keys, field.Tag.Get("yaml"))
+	}
+	text := unknownField.ReplaceAllStringFunc(err.Error(), func(found string) string {
+		key := unknownField.FindStringSubmatch(found)[1]
+		if meant := spelling.NearMiss(key, keys); meant != "" {
+			return "field " + key + " not found (did you mean " + meant + "?)"
+		}
+		return "field " + key + " not found"
+	})
+	return strings.NewReplacer("into []string", "into a list: [a, b]",
+		"cannot unmarshal !!seq into main.workloadDocument", "this is a list; separate workloads with a line ---",
+		"main.workloadDocument", "a workload").Replace(text)
+}
+
 func readWorkloads(file string, stdin io.Reader) (all []declaration, err error) {
 	var text []byte
-	switch file {
-	case "":
-		return nil, usageError("--file is missing; give a file, or - for standard input")
-	case "-":
+	if file == "-" {
 		text, err = io.ReadAll(stdin)
-	default:
+	} else {
 		text, err = os.ReadFile(file)
 	}
 	if err != nil {
@@ -63,7 +103,7 @@ func readWorkloads(file string, stdin io.Reader) (all []declaration, err error) 
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
-	for seen := map[string]bool{}; ; {
+	for {
 		var doc *workloadDocument
 		switch err := decoder.Decode(&doc); {
 		case errors.Is(err, io.EOF) && len(all) == 0:
@@ -73,19 +113,14 @@ func readWorkloads(file string, stdin io.Reader) (all []declaration, err error) 
 		case err != nil && bareRange.Match(text):
 			return nil, usageError(`%s: %w. Inside [ ], put a range in quotes: ["a-{0..3}"]`, file, err)
 		case err != nil:
-			return nil, usageError("%s: %s; see `coordsvc workload apply --help`", file,
-				strings.NewReplacer(" in type main.workloadDocument", "", "into []string", "into a list: [a, b]").
-					Replace(err.Error()))
+			return nil, usageError("%s: %s; see `coordsvc workload apply --help`", file, explainYAML(err))
 		case doc == nil: // an empty document
 			continue
 		}
 		doc.Group = strings.TrimSpace(doc.Group)
 		if doc.Group == "" || doc.Subscriptions == nil {
 			return nil, usageError("%s: each workload needs group and subscriptions", file)
-		} else if seen[doc.Group] {
-			return nil, usageError("%s: the group %q appears twice; keep one", file, doc.Group)
 		}
-		seen[doc.Group] = true
 		for i, name := range doc.Subscriptions {
 			doc.Subscriptions[i] = strings.TrimSpace(name)
 		}

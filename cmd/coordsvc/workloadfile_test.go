@@ -1,7 +1,6 @@
 package main
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -39,17 +38,12 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		"group: g\n":                            "needs group and subscriptions",
 		"group: g\nsubscriptions: [p-{0..3}]\n": "put a range in quotes",
 		group + "alert_after: 30\n":             `line 3: "30" is not a duration`,
-		group + "alertafter: 30s\n":             "line 3: field alertafter not found;",
+		group + "alertafter: 30s\n":             "line 3: field alertafter not found (did you mean alert_after?)",
+		group + "alert_after_seconds: 30\n":     "did you mean alert_after?",
+		"- group: g\n":                          "separate workloads with a line ---",
 		group + "---\n" + group:                 "appears twice",
 	} {
-		_, err := readWorkloads("-", strings.NewReader(text))
+		_, err := readWorkloadFiles([]string{"-"}, strings.NewReader(text))
 		assert.ErrorContains(t, err, want)
 	}
-}
-
-func TestByNumber_OrdersNamesAsARangeDoes(t *testing.T) {
-	t.Parallel()
-	names := []string{"p-10", "mail", "p-2", "p-", "billing", "p-1"}
-	slices.SortFunc(names, byNumber)
-	assert.Equal(t, []string{"billing", "mail", "p-", "p-1", "p-2", "p-10"}, names)
 }

@@ -22,6 +22,8 @@ const keptBuffer = 64 << 10
 type bodies struct {
 	limit, batchLimit int64
 	buffers           sync.Pool
+	// vocabularies are by method and route.
+	vocabularies map[string]*vocabulary
 }
 
 // bodyBuffer is what one request needs to read its body; nothing decoded may point into it.
@@ -60,6 +62,9 @@ func (b *bodies) Bind(into any, c echo.Context) error {
 	}
 	if len(buf.data) == 0 {
 		return fmt.Errorf("%w: %w", wire.Malformed("", "the body is empty; send a JSON object"), io.EOF)
+	}
+	if err := b.vocabularies[c.Request().Method+c.Path()].checkBody(buf.data); err != nil {
+		c.Set(nearMissKey, err)
 	}
 	if lease, is := into.(*apigen.TermRequest); is {
 		lease.Epoch = -1 // a missing epoch must not read as 0, which releases any term

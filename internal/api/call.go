@@ -20,6 +20,9 @@ func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.Stric
 		if err := a.may(c.Request(), operation, request); err != nil {
 			return nil, err
 		}
+		if err, is := c.Get(nearMissKey).(error); is {
+			return nil, err
+		}
 		if params := reflect.ValueOf(request).FieldByName("Params"); params.IsValid() {
 			if err := a.checkParameters(operation, params); err != nil {
 				return nil, err

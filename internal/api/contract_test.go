@@ -344,6 +344,7 @@ func tourReads(h *harness, orphanID, claimID string) {
 
 	var s apigen.Summary
 	h.want(200, "GET", "/v1/groups", nil)
+	h.want(200, "GET", "/v1/backup", nil)
 	h.want(200, "GET", "/v1/summary", nil).decode(t, &s)
 	assert.Equal(t, 4, s.Peers.Healthy)
 	assert.Equal(t, 1, s.Peers.Terminated)

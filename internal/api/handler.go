@@ -79,6 +79,7 @@ func newFromParsed(opts Options, doc *openapi3.T) *API {
 		spec:     spec{text: servedSpec(opts.Spec, opts.BasePath)},
 	}
 	a.parameters = parametersOf(doc)
+	a.bodies.vocabularies = vocabulariesOf(doc, opts.Calls)
 	a.spec.page = sync.OnceValues(func() ([]byte, error) { return renderDocs(doc) })
 	a.router = a.newRouter()
 	return a
@@ -184,6 +185,10 @@ func (a *API) route(w *recorder, r *http.Request) {
 	if methods, refused := c.Get(echo.ContextKeyHeaderAllow).(string); refused && r.Method == http.MethodOptions {
 		w.Header().Set("Allow", allowed(methods))
 		w.WriteHeader(http.StatusNoContent)
+		return
+	}
+	if name, detail := a.bodies.vocabularies[r.Method+c.Path()].checkQuery(r.URL.RawQuery); name != "" {
+		a.send(w, r, newAnswer("bad-parameter", fmt.Sprintf("The parameter %s %s", name, detail)), model.ErrInvalid)
 		return
 	}
 	if err := c.Handler()(c); err != nil {

@@ -47,6 +47,15 @@ func (r *routes) GetMetrics(c echo.Context) error {
 	return nil
 }
 
+func (r *routes) GetBackup(c echo.Context) error {
+	if err := r.api.may(c.Request(), opBackup, apigen.GetBackupRequestObject{}); err != nil {
+		return err
+	}
+	c.Response().Header().Set("Content-Type", "application/gzip")
+	c.Response().Header().Set("Content-Disposition", `attachment; filename="coordsvc.backup"`)
+	return r.api.service.Backup(c.Request().Context(), c.Response())
+}
+
 func (r *routes) GetOpenAPI(c echo.Context) error {
 	return r.blob(c, opOpenAPI, "application/yaml", r.api.spec.text)
 }
@@ -89,6 +98,7 @@ type bypassed interface {
 	) (apigen.PostHeartbeatBatchResponseObject, error)
 	ListEvents(context.Context, apigen.ListEventsRequestObject) (apigen.ListEventsResponseObject, error)
 	GetMetrics(context.Context, apigen.GetMetricsRequestObject) (apigen.GetMetricsResponseObject, error)
+	GetBackup(context.Context, apigen.GetBackupRequestObject) (apigen.GetBackupResponseObject, error)
 	GetOpenAPI(context.Context, apigen.GetOpenAPIRequestObject) (apigen.GetOpenAPIResponseObject, error)
 	GetDocs(context.Context, apigen.GetDocsRequestObject) (apigen.GetDocsResponseObject, error)
 	GetDocsStyle(context.Context, apigen.GetDocsStyleRequestObject) (apigen.GetDocsStyleResponseObject, error)
@@ -100,6 +110,7 @@ const (
 	opBatch     = "PostHeartbeatBatch"
 	opEvents    = "ListEvents"
 	opMetrics   = "GetMetrics"
+	opBackup    = "GetBackup"
 	opOpenAPI   = "GetOpenAPI"
 	opDocs      = "GetDocs"
 	opDocsStyle = "GetDocsStyle"

@@ -30,6 +30,9 @@ func (h *handlers) PostShutdown(
 	if reply.Status == model.StatusDraining || reply.Status == model.StatusTerminated {
 		out.TimeRemainingSeconds = seconds(&reply.TimeRemaining)
 	}
+	if reply.NeverSeen {
+		out.NeverSeen = new(true)
+	}
 	return out, nil
 }
 

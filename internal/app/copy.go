@@ -43,16 +43,31 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("the source: %w", err)
 	}
-	target, releaseTarget, err := occupy(ctx, &to)
-	defer releaseTarget()
+	n, err := copyInto(ctx, &to, source, c.Replace)
+	if errors.Is(err, ledger.ErrEmpty) {
+		return 0, fmt.Errorf("%w for the cluster %q; check --cluster", err, from.Cluster)
+	}
+	return n, err
+}
+
+// RestoreStore writes a backup into the store of a stopped service.
+func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, replace bool) error {
+	to := o.only(o.store())
+	if err := to.Validate(); err != nil {
+		return err
+	}
+	_, err := copyInto(ctx, &to, ledger.Term{Store: b}, replace)
+	return err
+}
+
+func copyInto(ctx context.Context, to *Options, source ledger.Term, replace bool) (int, error) {
+	target, release, err := occupy(ctx, to)
+	defer release()
 	if err != nil {
 		return 0, fmt.Errorf("the target: %w", err)
 	}
-	n, err := ledger.Copy(ctx, source, target, c.Replace)
-	switch {
-	case errors.Is(err, ledger.ErrEmpty):
-		return 0, fmt.Errorf("%w for the cluster %q; check --cluster", err, from.Cluster)
-	case errors.Is(err, ledger.ErrNotEmpty):
+	n, err := ledger.Copy(ctx, source, target, replace)
+	if errors.Is(err, ledger.ErrNotEmpty) {
 		return 0, fmt.Errorf("%w; --replace deletes it", err)
 	}
 	return n, err

@@ -18,6 +18,8 @@ type ShutdownReply struct {
 	Status        model.Status
 	Outcome       model.Outcome
 	TimeRemaining time.Duration
+	// NeverSeen is true if the service has no heartbeat from the peer.
+	NeverSeen bool
 }
 
 // defaultDrain is the drain timeout of a notification that gives no deadline.
@@ -90,6 +92,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 	if p != nil {
 		reply.Status = p.Status
 	}
+	reply.NeverSeen = p == nil || p.LastSeen.IsZero()
 	if p != nil && p.Drain != nil {
 		reply.Notification = *query.DescribeShutdown(p)
 	} else { // the notification was obsolete, so the reply only echoes it

@@ -70,7 +70,7 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 // complete refuses the records of an interrupted copy.
 func complete(records map[string][]byte) error {
 	if _, interrupted := records[copying]; interrupted {
-		return fmt.Errorf("%w: a copy into it was interrupted; run `coordsvc store copy` again", ErrCorrupt)
+		return fmt.Errorf("%w: a copy into it was interrupted; run `coordsvc store copy` or `restore` again", ErrCorrupt)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func TestCopyLeavesNoUsableTargetUntilItHasEnded(t *testing.T) {
 	_, err = Copy(t.Context(), from, to, true)
 	require.ErrorIs(t, err, ErrUnavailable)
 	_, err = New(Options{Store: target}).Begin(t.Context(), "")
-	require.ErrorContains(t, err, "run `coordsvc store copy` again")
+	require.ErrorContains(t, err, "run `coordsvc store copy` or `restore` again")
 	_, err = Copy(t.Context(), to, from, true)
 	require.ErrorIs(t, err, ErrCorrupt)
 

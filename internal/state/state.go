@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -92,6 +93,7 @@ type table interface {
 	familyName() string
 	decode(name string, value []byte) (add func(*State), err error)
 	fork()
+	encode(c *codec, yield func(key string, value []byte) bool) bool
 }
 
 // tables returns all tables of the state.
@@ -149,6 +151,18 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 		decoded <- add
 	}
 	return nil
+}
+
+// Records yields all records as a store has them.
+func (s *State) Records() iter.Seq2[string, []byte] {
+	return func(yield func(string, []byte) bool) {
+		own := newCodec() // the ledger's writer must not wait for the shared one
+		for _, t := range s.tables() {
+			if !t.encode(own, yield) {
+				return
+			}
+		}
+	}
 }
 
 // View returns a snapshot for readers. It is cheap, because the trees are copied on write.

@@ -260,10 +260,10 @@ func TestWorkloadCommandsDeclareShowAndPauseAndAWebhookHearsOfWhatIsUnserved(t *
 		require.NoError(t, err, "%s", out)
 		return strings.Join(strings.Fields(string(out)), " ")
 	}
-	assert.Equal(t, "orders would be declared + p0 + p1", run("apply", "-f", "-", "--dry-run"))
+	assert.Equal(t, "orders would be declared alert_after changes from 30s to 1s + p0 + p1", run("apply", "-f", "-", "--dry-run"))
 	s.call(http.StatusNotFound, http.MethodGet, "/v1/workloads/orders", nil)
 	began := time.Now()
-	assert.Equal(t, "orders declared + p0 + p1", run("apply", "-f", "-"))
+	assert.Equal(t, "orders declared alert_after changes from 30s to 1s + p0 + p1", run("apply", "-f", "-"))
 	eventually(t, "the webhook is called", func() bool { return len(r.deliveries("subscription.unserved")) > 0 })
 	promptly(t, "from the declaration to the webhook", time.Since(began), 2*time.Second)
 	run("pause", "orders", "p1", "--reason", "migration")

@@ -1,0 +1,121 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/ledger"
+)
+
+// backupWithin bounds a whole download. --timeout bounds only the wait for its beginning.
+const backupWithin = 10 * time.Minute
+
+func storeBackupCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	cmd := &cobra.Command{
+		Use: "backup FILE", Short: "Save all data of a running service", Args: cobra.ExactArgs(1),
+		Long: `Save all data of a running service as of one instant, whichever store it uses. The token needs the scope admin.
+The file holds the webhooks' secrets, so only its owner can read it. An existing file is replaced only by a complete one.`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			b, err := saveBackup(cmd.Context(), client, args[0])
+			if err == nil {
+				client.printf("Saved %d records to %s.\n", b.Len(), args[0])
+			}
+			return err
+		},
+	}
+	client.register(cmd)
+	return cmd
+}
+
+func saveBackup(ctx context.Context, client *clientFlags, path string) (b *ledger.Backup, _ error) {
+	if info, err := os.Stat(path); path == "-" || err == nil && !info.Mode().IsRegular() {
+		return nil, usageError("%s is not a file; give a name such as coordsvc.backup", path)
+	}
+	c, err := client.connect()
+	if err != nil {
+		return nil, err
+	}
+	defer c.close()
+	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.partial")
+	if err != nil {
+		return nil, err
+	}
+	defer os.Remove(file.Name()) //nolint:errcheck // after the rename, it is gone
+	defer file.Close()           //nolint:errcheck // Sync has reported any error
+	ctx, cancel := context.WithTimeout(ctx, backupWithin)
+	defer cancel()
+	r := request{method: http.MethodGet, path: "/v1/backup", accept: "application/gzip"}
+	err = c.retry(ctx, r, func(body io.Reader) (err error) {
+		if _, err = file.Seek(0, io.SeekStart); err == nil { // a retry starts again
+			err = file.Truncate(0)
+		}
+		if err == nil {
+			b, err = ledger.ReadBackup(io.TeeReader(body, file))
+		}
+		return err
+	})
+	if failed, local := errors.AsType[*os.PathError](err); local {
+		return nil, failed
+	} else if err != nil {
+		return nil, err
+	}
+	if err := file.Sync(); err != nil {
+		return nil, err
+	}
+	return b, os.Rename(file.Name(), path)
+}
+
+func storeRestoreCommand(s *streams) *cobra.Command {
+	replace := false
+	flags := newSettingFlags(s)
+	cmd := &cobra.Command{
+		Use: "restore FILE", Short: "Write a backup into the store of a stopped service", Args: cobra.ExactArgs(1),
+		Example: `  coordsvc store restore coordsvc.backup --data-dir ./coordsvc-data
+  coordsvc store restore coordsvc.backup --config coordsvc.yml --replace`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			config, err := flags.load()
+			if err != nil {
+				return err
+			}
+			b, err := openBackup(args[0])
+			if err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			}
+			if err := app.RestoreStore(cmd.Context(), config.options, b, replace); err != nil {
+				return explainCopy(cmd.Context(), err, config.origins)
+			}
+			s.printf("Restored %d records as of %s. Start the replicas.\n", b.Len(), timestamp(&b.TakenAt))
+			return nil
+		},
+	}
+	registerStoreFlags(cmd, flags, `Write a file of coordsvc store backup into any store. Stop all replicas first; workers may keep running.
+Changes since the backup are lost. Fencing tokens, epochs and event ids keep growing.
+After an interruption, run the command again.
+
+Set the store's address as for serve: see coordsvc serve --help.`)
+	cmd.Flags().BoolVar(&replace, "replace", false, "delete what the store holds for this cluster")
+	return cmd
+}
+
+func openBackup(path string) (*ledger.Backup, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, errors.Unwrap(err) // the caller names the file
+	}
+	defer file.Close() //nolint:errcheck // it was only read
+	b, err := ledger.ReadBackup(file)
+	if err != nil {
+		return nil, err
+	}
+	return b, b.Check()
+}

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+)
+
+// pollEvery is how often a waiting command asks the service.
+const pollEvery = 500 * time.Millisecond
+
+// pendingError says what a command is still waiting for.
+type pendingError struct{ progress string }
+
+func (e *pendingError) Error() string { return e.progress }
+
+func pending(format string, args ...any) error { return &pendingError{fmt.Sprintf(format, args...)} }
+
+// await calls look until it returns something else than a pendingError. An outage of the service does not end the wait.
+// A terminal shows each change of the progress.
+func await(ctx context.Context, client *clientFlags, limit time.Duration, look func(context.Context) error) error {
+	ranOut := errors.New("the time ran out")
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, ranOut)
+	defer cancel()
+	ticker := time.NewTicker(pollEvery)
+	defer ticker.Stop()
+	progress := "the service has not answered"
+	for {
+		err := look(ctx)
+		_, goesOn := errors.AsType[*pendingError](err)
+		if err == nil || !goesOn && exitCode(err) != exitUnreachable {
+			return err
+		}
+		if ctx.Err() == nil && err.Error() != progress {
+			progress = err.Error()
+			if client.streams.watched() && !client.quiet {
+				client.streams.warnf("%s", progress)
+			}
+		}
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			if errors.Is(context.Cause(ctx), ranOut) {
+				return &exitError{exitWaitEnded, fmt.Errorf("%s after %s", progress, limit)}
+			}
+			return fmt.Errorf("the wait was interrupted: %s", progress)
+		}
+	}
+}
+
+func refusedWith(err error, status int) bool {
+	refused, is := errors.AsType[*refusal](err)
+	return is && refused.status == status
+}
+
+func notFound(err error) bool { return refusedWith(err, http.StatusNotFound) }

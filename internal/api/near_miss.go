@@ -1,0 +1,131 @@
+package api
+
+import (
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/contract"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/spelling"
+)
+
+// Unknown keys are ignored, so that a newer client works with an older service. But an operator who mistypes a key
+// would get something else than they asked for, such as a pause without an end. So their calls refuse a near miss.
+
+// nearMissKey keeps the refusal of a body in echo's context, until the caller's access has been checked.
+const nearMissKey = "near_miss"
+
+// vocabulary has the names that one of the operators' calls knows.
+type vocabulary struct {
+	parameters, keys []string
+	// answered are the keys of the call's answer. A caller may send an edited answer back.
+	answered []string
+}
+
+// vocabulariesOf returns them by method and the router's path.
+func vocabulariesOf(doc *openapi3.T, calls map[string]*contract.Call) map[string]*vocabulary {
+	all := map[string]*vocabulary{}
+	for path, item := range doc.Paths.Map() {
+		for method, op := range item.Operations() {
+			if call := calls[contract.HandlerName(op.OperationID)]; call != nil && forOperators(method, call) {
+				all[method+strings.NewReplacer("{", ":", "}", "").Replace(path)] = vocabularyOf(item, op)
+			}
+		}
+	}
+	return all
+}
+
+// forOperators includes a read that workers may make too.
+func forOperators(method string, call *contract.Call) bool {
+	return !slices.Contains(call.Scopes, auth.Worker) || method == http.MethodGet && len(call.Scopes) > 1
+}
+
+func vocabularyOf(item *openapi3.PathItem, op *openapi3.Operation) *vocabulary {
+	v := &vocabulary{}
+	for _, p := range slices.Concat(item.Parameters, op.Parameters) {
+		if p.Value.In == openapi3.ParameterInQuery {
+			v.parameters = append(v.parameters, p.Value.Name)
+		}
+	}
+	if op.RequestBody != nil {
+		v.keys = keysOf(op.RequestBody.Value.Content)
+	}
+	for status, answer := range op.Responses.Map() {
+		if strings.HasPrefix(status, "2") {
+			v.answered = append(v.answered, keysOf(answer.Value.Content)...)
+		}
+	}
+	return v
+}
+
+func keysOf(content openapi3.Content) []string {
+	if body := content["application/json"]; body != nil && body.Schema != nil {
+		return slices.Sorted(maps.Keys(body.Schema.Value.Properties))
+	}
+	return nil
+}
+
+// These say where a name belongs that came in the wrong part of a request.
+const (
+	inQuery = " in the URL's query"
+	inBody  = " in the body"
+)
+
+// checkQuery returns what is wrong with a near miss among the parameters, or "". v is nil for a worker's call.
+func (v *vocabulary) checkQuery(raw string) (name, detail string) {
+	if v == nil || raw == "" {
+		return "", ""
+	}
+	query, _ := url.ParseQuery(raw) // serve has checked it
+	return nearMiss(slices.Sorted(maps.Keys(query)), v.parameters, v.keys, inBody)
+}
+
+// checkBody refuses a near miss among a body's keys. It leaves other mistakes to the decoder.
+func (v *vocabulary) checkBody(body []byte) error {
+	var object map[string]jsontext.Value
+	if v == nil || json.Unmarshal(body, &object, jsontext.AllowDuplicateNames(true)) != nil {
+		return nil //nolint:nilerr // the decoder words it better
+	}
+	maps.DeleteFunc(object, func(key string, _ jsontext.Value) bool {
+		return slices.Contains(v.answered, key) && !slices.Contains(v.keys, key)
+	})
+	if key, detail := nearMiss(slices.Sorted(maps.Keys(object)), v.keys, v.parameters, inQuery); key != "" {
+		return model.Invalid("/"+strings.NewReplacer("~", "~0", "/", "~1").Replace(key), detail)
+	}
+	return nil
+}
+
+// mostCompared bounds the work for a request with very many unknown names.
+const mostCompared = 100
+
+// nearMiss finds a given name that means a known one which is not given. The names in other belong in another place.
+func nearMiss(given, known, other []string, place string) (name, detail string) {
+	absent := slices.DeleteFunc(slices.Clone(known), func(k string) bool { return slices.Contains(given, k) })
+	for _, name := range given[:min(len(given), mostCompared)] {
+		if slices.Contains(known, name) {
+			continue
+		}
+		if meant := spelling.NearMiss(name, absent); meant != "" {
+			return name, "is not known; did you mean " + meant + unitOf(meant) + "?"
+		}
+		if meant := spelling.NearMiss(name, other); meant == "dry_run" || meant == "duration_seconds" {
+			return name, "is not known here; did you mean " + meant + place + "?"
+		}
+	}
+	return "", ""
+}
+
+func unitOf(key string) string {
+	if strings.HasSuffix(key, "_seconds") {
+		return ", a number"
+	}
+	return ""
+}

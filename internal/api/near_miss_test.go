@@ -1,0 +1,52 @@
+package api
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestNearMiss_OperatorsCallsNameTheRightSpellingAndChangeNothing(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	const pause = "/v1/workloads/g/subscriptions/s/pause"
+	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g", `{"subscriptions":["s"]}`)
+	before := h.want(http.StatusOK, http.MethodGet, "/v1/workloads/g", nil).body
+	for _, c := range []struct {
+		status                    int
+		method, path, body, meant string
+	}{
+		{422, "POST", pause, `{"reason":"x","duration":"1h"}`, "duration_seconds"},
+		{422, "POST", pause, `{"reason":"x","for":"1h"}`, "duration_seconds"},
+		{422, "POST", pause, `{"reason":"x","until":"2030-01-01T00:00:00Z"}`, "duration_seconds"},
+		{422, "POST", "/v1/workloads/g/pause", `{"all":true,"reason":"x","durationMinutes":5}`, "duration_seconds"},
+		{400, "POST", pause + "?duration=1h", `{"reason":"x"}`, "duration_seconds in the body"},
+		{400, "PUT", "/v1/workloads/g?dry-run=true", `{"subscriptions":[]}`, "dry_run"},
+		{400, "PUT", "/v1/workloads/g?dryRun", `{"subscriptions":[]}`, "dry_run"},
+		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"dry_run":true}`, "dry_run in the URL's query"},
+		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"alert_after":"5m"}`, "alert_after_seconds"},
+		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"when_cutoff":"stop"}`, "when_cut_off"},
+		{422, "POST", "/v1/webhooks", `{"url":"http://127.0.0.1:1","events":["orphan.*"]}`, "event_types"},
+		{422, "POST", "/v1/silences", `{"reason":"x","duration_seconds":1,"instance":"a"}`, "instance_id"},
+		{400, "GET", "/v1/peers?grop=g", "", "group"},
+		{400, "GET", "/v1/events?types=peer.joined", "", "type"},
+	} {
+		got := h.want(c.status, c.method, c.path, c.body)
+		assert.Contains(t, string(got.body), "did you mean "+c.meant, c)
+	}
+	assert.JSONEq(t, string(before), string(h.want(http.StatusOK, http.MethodGet, "/v1/workloads/g", nil).body))
+}
+
+func TestNearMiss_OtherUnknownNamesStayIgnored(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g?_=1", `{"subscriptions":["s"],"owner_team":"payments"}`)
+	answer := h.want(http.StatusOK, http.MethodGet, "/v1/workloads/g", nil).body
+	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g", string(answer))
+	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g",
+		`{"subscriptions":["s"],"alert_after":"5m","alert_after_seconds":300}`)
+	h.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", `{"instance_id":"a","subscription":"s"}`)
+	h.want(http.StatusAccepted, http.MethodPost, "/v1/shutdowns",
+		`{"instance_id":"a","intent":"graceful","drain_timeout":5}`)
+}

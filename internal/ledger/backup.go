@@ -1,0 +1,104 @@
+package ledger
+
+import (
+	"bufio"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A backup is a gzip stream of JSON lines: a header, and then one line for each record. gzip's checksum and length
+// reveal a file that is damaged or cut short.
+
+const backupFormat = "coordsvc-backup-1"
+
+type backupHeader struct {
+	Format  string    `json:"format"`
+	TakenAt time.Time `json:"taken_at"`
+	// Entry is the newest ledger entry whose writes the backup has.
+	Entry uint64 `json:"entry"`
+}
+
+type backupRecord struct {
+	Key   string `json:"key"`
+	Value []byte `json:"value"`
+}
+
+// WriteBackup writes all records of a view. A view never changes, so the writer of the ledger goes on meanwhile.
+func WriteBackup(w io.Writer, v *state.State, now time.Time) error {
+	packed, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
+	if err != nil {
+		return err
+	}
+	lines := json.NewEncoder(packed)
+	if err := lines.Encode(backupHeader{backupFormat, now.UTC(), v.NewestEntry()}); err != nil {
+		return err
+	}
+	for key, value := range v.Records() {
+		if err := lines.Encode(backupRecord{key, value}); err != nil {
+			return err
+		}
+	}
+	return packed.Close()
+}
+
+// Backup is a Store that can only be read, as the source of Copy.
+type Backup struct {
+	TakenAt time.Time
+	entry   uint64
+	records map[string][]byte
+}
+
+var errNoBackup = errors.New("it is not a file of `coordsvc store backup`")
+
+// ReadBackup reads a whole backup, and checks that it is complete.
+func ReadBackup(r io.Reader) (*Backup, error) {
+	packed, err := gzip.NewReader(bufio.NewReader(r))
+	if err != nil {
+		return nil, errNoBackup
+	}
+	lines := json.NewDecoder(packed)
+	var header backupHeader
+	if err := lines.Decode(&header); err != nil || header.Format == "" {
+		return nil, errNoBackup
+	} else if header.Format != backupFormat {
+		return nil, fmt.Errorf("its format is %q, and this version reads %s", header.Format, backupFormat)
+	}
+	b := &Backup{TakenAt: header.TakenAt, entry: header.Entry, records: map[string][]byte{}}
+	for {
+		var record backupRecord
+		if err := lines.Decode(&record); errors.Is(err, io.EOF) {
+			return b, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("it is damaged or cut short: %w", err)
+		}
+		b.records[record.Key] = record.Value
+	}
+}
+
+// Len counts the records.
+func (b *Backup) Len() int { return len(b.records) }
+
+// Check fails if this version could not lead on the backup's records.
+func (b *Backup) Check() error {
+	s := state.New()
+	return s.Load(maps.Clone(b.records))
+}
+
+// Load implements Store.
+func (b *Backup) Load(context.Context, string) (map[string][]byte, uint64, error) {
+	return maps.Clone(b.records), b.entry, nil
+}
+
+// Append implements Store.
+func (b *Backup) Append(context.Context, string, Entry) error { return errors.ErrUnsupported }
+
+// Resumed implements Resumer.
+func (b *Backup) Resumed() uint64 { return b.entry }

@@ -1,0 +1,162 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"bufio"
+	"encoding/json"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// operated is the result of a command.
+type operated struct {
+	out, err string
+	code     int
+}
+
+func operate(t *testing.T, servers string, args ...string) operated {
+	t.Helper()
+	var out, said strings.Builder
+	cmd := command(t.Context(), args...)
+	cmd.Env = append(cmd.Env, "COORDSVC_SERVER="+servers)
+	cmd.Stdout = &out
+	cmd.Stderr = &said
+	_ = cmd.Run() // the code tells
+	return operated{out.String(), said.String(), cmd.ProcessState.ExitCode()}
+}
+
+// prints runs a command that must succeed. It returns the output on one line, with single spaces.
+func (s *service) prints(args ...string) string {
+	s.t.Helper()
+	got := operate(s.t, s.url, args...)
+	require.Zero(s.t, got.code, got.err)
+	return strings.Join(strings.Fields(got.out), " ")
+}
+
+const forEver = "exec sleep 600"
+
+func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", "6s")
+	agent := func(id, version, script string) *wrapped {
+		return wrap(t, s.url, id, script, "--each", "s-{0..3}", "--label", "version="+version)
+	}
+	wait := func(version, limit string) operated {
+		return operate(t, s.url, "workload", "wait", "default", "--version", version, "--wait-timeout", limit)
+	}
+	first := agent("first", "v1", forEver)
+	assert.Contains(t, wait("v1", "1m").out, "v1 is complete")
+
+	early := wait("v2", "1s")
+	assert.Equal(t, 5, early.code)
+	assert.Contains(t, early.err, "1 on v1")
+
+	agent("old", "v1", forEver)
+	awaitJoin(s, "old")
+	bad := agent("bad", "v2", "exit 3")
+	awaitJoin(s, "bad")
+	first.signal(syscall.SIGTERM)
+	failed := wait("v2", "1m")
+	assert.Equal(t, 6, failed.code)
+	assert.Regexp(t, `v2 is failing\n  s-\d failed on bad: .*3`, failed.err)
+	bad.signal(syscall.SIGTERM)
+	bad.awaitExit()
+
+	agent("new", "v3", forEver)
+	awaitJoin(s, "new")
+	assert.Equal(t, "old is asked to drain old has left", s.prints("drain", "old", "--wait"))
+	complete := wait("v3", "1m")
+	assert.Zero(t, complete.code, complete.err)
+	assert.Contains(t, complete.out, "4 of 4 subscriptions")
+	assert.Regexp(t, `s-0 served new .* first v1 \d+ .* new v3 \d+ - -$`, s.prints("workload", "history", "default", "s-0"))
+}
+
+func TestReadingCommandsPassDeadReplicasAndPrintTextOrJSON(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", "10m")
+	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/orders", object{"subscriptions": []string{"p-{9..10}"}})
+	s.beat("w-10", object{"group": "orders", "labels": object{"version": "v1"}})
+	s.beat("w-9", object{"group": "orders"})
+	hanging, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { assert.NoError(t, hanging.Close()) })
+	assert.Zero(t, operate(t, "http://"+hanging.Addr().String()+","+s.url, "status", "--timeout", "6s").code)
+
+	servers := "http://127.0.0.1:1, " + s.url + "/?group=orders"
+	for line, want := range map[string]string{
+		"status":                       `orders +2 +0 +0 +0 +2 `,
+		"peers --group orders":         `(?s)w-9 +healthy.*w-10 +healthy +v1`,
+		"events --type peer.joined":    `peer.joined group=orders worker=w-9`,
+		"workload show orders":         `(?s)p-9 .*p-10 `,
+		"workload history orders p-10": `p-10 +missing`,
+		"healthcheck":                  `status`,
+	} {
+		text := operate(t, servers, strings.Fields(line)...)
+		assert.Regexp(t, want, text.out, text.err)
+		asJSON := operate(t, servers, strings.Fields(line+" -o json")...)
+		var first object
+		assert.NoError(t, json.NewDecoder(strings.NewReader(asJSON.out)).Decode(&first), line)
+	}
+	assert.Contains(t, operate(t, servers, "drain", "w-9").err, "check --group")
+	assert.Contains(t, operate(t, servers, "shutdown", "--instance-id", "w-9").err, "check --group")
+	assert.Empty(t, operate(t, servers, "shutdown", "--instance-id", "w-9", "--group", "orders").err)
+}
+
+func TestEventsFollowMissesNothingWhenItsReplicaIsKilled(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, postgresURL(t), 2)
+	leader, standby := c.replicas[c.leader()], c.replicas[1-c.leader()]
+	leave := func(s *service, id string) { s.takes("/v1/shutdowns", object{"instance_id": id, "intent": "graceful"}) }
+	leave(leader, "earlier")
+	follow := command(t.Context(), "events", "-f", "--type", "peer.draining", "--server", leader.url+","+standby.url)
+	out, err := follow.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, follow.Start())
+	lines := bufio.NewScanner(out)
+	next := func(id string) {
+		require.True(t, lines.Scan())
+		assert.Contains(t, lines.Text(), "worker="+id)
+	}
+	next("earlier")
+	leave(leader, "before")
+	next("before")
+	leader.kill()
+	leave(standby, "after")
+	next("after")
+	require.NoError(t, follow.Process.Signal(syscall.SIGINT))
+	assert.False(t, lines.Scan(), lines.Text())
+	assert.NoError(t, follow.Wait())
+}
+
+func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	file := func(text string) string {
+		path := filepath.Join(t.TempDir(), "workload.yaml")
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+		return "--file=" + path
+	}
+	guarded := file("group: a\nsubscriptions: ['p-{1..3}']\nwhen_cut_off: stop")
+	refused := operate(t, s.url, "workload", "apply", guarded, file("group: b\nsubscriptions: ['p-{5..1}']"))
+	assert.Equal(t, 3, refused.code)
+	assert.Contains(t, refused.err, "nothing was declared. b:")
+	s.call(http.StatusNotFound, http.MethodGet, "/v1/workloads/a", nil)
+
+	assert.Regexp(t, "^a declared .* b declared",
+		s.prints("workload", "apply", guarded, file("group: b\nsubscriptions: []")))
+	assert.Equal(t, "a would be declared when_cut_off changes from stop to continue",
+		s.prints("workload", "apply", "--dry-run", file("group: a\nsubscriptions: ['p-{1..3}']")))
+	assert.Regexp(t, "p-1 paused .* p-2 paused",
+		s.prints("workload", "pause", "a", "p-{1..2}", "--reason", "x", "--for", "1d"))
+	assert.Contains(t, s.prints("workload", "resume", "a", "--all"), "p-2 missing")
+	assert.Contains(t, operate(t, s.url, "workload", "retry", "a", "--all").err, "nothing was done")
+}
