@@ -1,5 +1,5 @@
-# The agent makes an unchanged program a worker. It sends heartbeats, announces the shutdown before it forwards
-# SIGTERM, and reports failures.
+# The pods share sixteen subscriptions. Each pod's agent runs an unchanged program once for each subscription that it
+# gets. docs/guides/rollouts.md explains the settings for a rollout.
 #
 # The agent must be the program's parent, to forward signals and to see it exit. A sidecar would keep sending
 # heartbeats for a dead worker. So an init container puts the agent on a volume, and it becomes the command of the
@@ -12,6 +12,7 @@ metadata:
     app.kubernetes.io/name: invoices-worker
 spec:
   replicas: 3
+  minReadySeconds: 30
   selector:
     matchLabels:
       app.kubernetes.io/name: invoices-worker
@@ -63,16 +64,23 @@ spec:
             - /agent/coordsvc
             - agent
             - --group=orders
+            - --each=invoices-{0..15}
+            - --probe-listen=:8081
             - --instance-id=$(INSTANCE_ID)
             - --label=version=$(VERSION)
             - --label=zone=$(ZONE)
             - --token-file=/etc/coordsvc/token
             - --drain-timeout=45s
             - --
-          # The program, as the image's own entry point has it. It reports its subscriptions to $COORDSVC_AGENT:
+          # The program, as the image's own entry point has it. If it chooses its own work, omit --each, and report that:
           #   curl -X POST "$COORDSVC_AGENT/subscriptions" -d invoices
-          # If all replicas serve the same names on purpose, use --subscriptions and the group's shared_subscriptions.
-          args: [/app/worker, --its-own-flag]
+          args: [/app/worker, "--shard={index}"]
+          # The agent answers by itself, with 503 while this version is failing.
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: 8081
+            periodSeconds: 2
           env:
             - name: COORDSVC_SERVER
               value: http://coordsvc.coordsvc.svc:8080

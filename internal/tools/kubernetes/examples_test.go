@@ -281,6 +281,11 @@ func TestTheAgentRunsTheWorker(t *testing.T) {
 	if last := command[len(command)-1]; last != "--" {
 		t.Fatalf("the agent's own flags end with %q", last)
 	}
+	probe := "--probe-listen=:" + c.ReadinessProbe.HTTPGet.Port.String()
+	if !slices.Contains(command, probe) {
+		t.Fatalf("the readiness probe needs %s", probe)
+	}
+	command[slices.Index(command, probe)] = "--probe-listen=127.0.0.1:0"
 	command = append(command, "sh", "-c", `trap "exit 0" TERM; while :; do sleep 0.1; done`)
 	agent := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	agent.Env = environ(env)

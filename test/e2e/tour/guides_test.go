@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -101,10 +103,21 @@ assert a.leads(), "no answer costs nothing until the deadline"
 `)
 }
 
+// Each piece of JSON that the walk with curl quotes must be in the output of the block above it.
 func TestTheGuideToTakeOversWorksAsPasted(t *testing.T) {
 	t.Parallel()
+	const mark = "end-of-block"
 	address := serve(t, program.Current(t))
-	out := paste(t, address, strings.ReplaceAll(strings.Join(blocks(t, "takeover.md", "sh"), ""), documented, address))
+	script := strings.Join(blocks(t, "takeover.md", "sh"), "echo "+mark+"\n")
+	out := paste(t, address, strings.ReplaceAll(script, documented, address))
+	outputs, quoted := strings.Split(out, mark), 0
+	for i, step := range strings.Split(page(t, "takeover.md"), "```sh")[1:] {
+		for _, m := range regexp.MustCompile("`(\"[^`]+)`").FindAllStringSubmatch(step, -1) {
+			assert.Contains(t, outputs[i], m[1])
+			quoted++
+		}
+	}
+	assert.Greater(t, quoted, 8)
 	inOrder(t, out, []string{
 		`"status":"draining"`,
 		`"reason":"it serves the fewest subscriptions of all: 1"`, `"target_instance_id":"worker-3"`,
@@ -112,7 +125,7 @@ func TestTheGuideToTakeOversWorksAsPasted(t *testing.T) {
 		`"applied_at":"20`,
 		`"source_instance_id":"coordsvc-plan"`,
 	})
-	onlyProblem(t, out, "none")
+	onlyProblem(t, out, "claim-held")
 }
 
 // The guide's SQL lets larger and equal tokens through, and tells smaller ones by touching no row.
@@ -138,20 +151,27 @@ assert db.execute("SELECT token FROM fences WHERE subscription = 's'").fetchone(
 `)
 }
 
+// compile returns the path of a Go program's binary.
+func compile(t *testing.T, text string) string {
+	t.Helper()
+	dir := t.TempDir()
+	source, binary := filepath.Join(dir, "main.go"), filepath.Join(dir, "worker")
+	if err := os.WriteFile(source, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", binary, source)
+	build.Dir = root
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return binary
+}
+
 // The worker of the guide is built as it stands, beats, and drains when it is told to end.
 func TestTheWorkerOfTheGuideToGoWorksAsPasted(t *testing.T) {
 	t.Parallel()
 	address := serve(t, program.Current(t))
-	dir := t.TempDir()
-	source, worker := filepath.Join(dir, "main.go"), filepath.Join(dir, "worker")
-	if err := os.WriteFile(source, []byte(blocks(t, "go.md", "go")[0]), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	compile := exec.CommandContext(t.Context(), "go", "build", "-o", worker, source)
-	compile.Dir = root
-	if out, err := compile.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	worker := compile(t, blocks(t, "go.md", "go")[0])
 	out := paste(t, address, `
 export COORDSVC_SERVER=http://`+address+` HOSTNAME=worker-1
 status() { curl -sS "http://`+address+`/v1/peers/worker-1?group=orders" | grep -o '"status":"[a-z]*"'; }

@@ -17,8 +17,8 @@ func TestReadmeWorksAsPasted(t *testing.T) {
 	t.Parallel()
 	program.Need(t, "git")
 	steps := blocks(t, "../../README.md", "sh")
-	require.Len(t, steps, 4)
-	assert.Contains(t, page(t, "../../.ci/run"), "exec "+strings.TrimSpace(steps[3])+" ", "CI runs the last block")
+	require.Len(t, steps, 3)
+	assert.Contains(t, page(t, "../../.ci/run"), "exec "+strings.TrimSpace(steps[2])+" ", "CI runs the last block")
 	out := paste(t, "", `
 set -e
 trap 'tail -n 40 "$dir"/*.log; trap "" TERM; kill 0; wait' EXIT
@@ -30,19 +30,30 @@ git init -q -b main "$REPO"
 git -C `+root+` --git-dir "$REPO/.git" --work-tree . add -A
 git -C "$REPO" -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm snapshot
 cd "$dir"
-export COORDSVC_LISTEN=127.0.0.1:0 COORDSVC_LOG_FORMAT=text COORDSVC_HEARTBEAT_TIMEOUT=3s
+export COORDSVC_LISTEN=127.0.0.1:0 COORDSVC_LOG_FORMAT=text COORDSVC_HEARTBEAT_TIMEOUT=6s
 (`+steps[0]+`) >run.log 2>&1 &
 await ' listen=127' run.log
 COORDSVC_LISTEN=$(grep -o ' listen=[0-9.:]*' run.log | head -1 | cut -d= -f2)
 COORDSVC_SERVER=http://$COORDSVC_LISTEN
 cd coordsvc
-`+strings.ReplaceAll(steps[1], documented, `'$COORDSVC_LISTEN'`)+`
-(`+steps[2]+`) >../demo.log 2>&1 &
-await 'takes over invoices ' demo.log
+`+awaiting(t, steps[1], "owners 2", "owners 1")+`
+make demo >../demo.log 2>&1 &
+await 'heartbeat timeout' demo.log
 cat ../demo.log
 `)
-	inOrder(t, out, []string{
-		`"status": "healthy"`, `"instance_id":"worker-1"`, "joining the service", "heartbeat timeout 3s",
-		"takes over invoices ",
-	})
+	served := "8 declared, 8 served"
+	inOrder(t, out, []string{served, served, "joining the service", "heartbeat timeout 6s"})
+}
+
+func TestTheWorkerOfTheReadmeServesUntilItsSignal(t *testing.T) {
+	t.Parallel()
+	address := serve(t, program.Current(t))
+	worker := compile(t, strings.ReplaceAll(blocks(t, "../../README.md", "go")[0], documented, address))
+	out := paste(t, address, `
+`+worker+` 2>`+worker+`.log &
+until grep -s 'serving invoices-7' `+worker+`.log; do sleep 0.1; done
+kill $!
+wait $! && echo "exit code 0"
+`)
+	inOrder(t, out, []string{"with the fencing token", "exit code 0"})
 }

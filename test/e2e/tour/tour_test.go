@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
 )
@@ -27,22 +28,41 @@ const documented = "127.0.0.1:8080"
 // patience is how long a pasted script may take: only a broken product lets it run out.
 const patience = 5 * time.Minute
 
-// Each piece of JSON that the text quotes must be in the output of the block above it.
+// Conditions of the shell, for the group of the quick start and the tutorial.
+const conditions = `
+served() { bin/coordsvc workload show shop | awk '$2 == "served" { print $3 }'; }
+owners() { [ $(served | wc -l) = 8 ] && [ $(served | sort -u | wc -l) = $1 ]; }
+healthy() { [ $(bin/coordsvc peers --status healthy | grep -c ' healthy ') = $1 ]; }
+`
+
+// awaiting replaces each of a script's pauses, in order, by a wait for a condition.
+func awaiting(t *testing.T, script string, each ...string) string {
+	t.Helper()
+	pause := regexp.MustCompile(`(?m)^sleep \d+`)
+	require.Len(t, pause.FindAllString(script, -1), len(each))
+	return conditions + pause.ReplaceAllStringFunc(script, func(string) string {
+		condition := each[0]
+		each = each[1:]
+		return "until " + condition + "; do sleep 0.1; done 2>/dev/null"
+	})
+}
+
 func TestTutorialWorksAsPasted(t *testing.T) {
 	t.Parallel()
-	const mark = "end-of-block"
-	address := serve(t, program.Current(t))
-	script := strings.Join(blocks(t, "../tutorial.md", "sh"), "echo "+mark+"\n")
-	out := paste(t, address, strings.ReplaceAll(script, documented, address))
-	onlyProblem(t, out, "claim-held")
-	outputs, quoted := strings.Split(out, mark), 0
-	for i, step := range strings.Split(page(t, "../tutorial.md"), "```sh")[1:] {
-		for _, m := range regexp.MustCompile("`(\"[^`]+)`").FindAllStringSubmatch(step, -1) {
-			assert.Contains(t, outputs[i], m[1])
-			quoted++
-		}
+	coordsvc := program.Current(t)
+	address := serve(t, coordsvc, "--heartbeat-timeout", "6s")
+	script := blocks(t, "../../README.md", "sh")[1] + strings.Join(blocks(t, "../tutorial.md", "sh"), "")
+	script = awaiting(t, script, "owners 2", "owners 1", "bin/coordsvc events | grep -q unserved", "healthy 3", "healthy 3",
+		`[ -s "$db" ]`, `grep -q rejected "$said"`)
+	script = strings.ReplaceAll(script, "bin/coordsvc", coordsvc)
+	out := paste(t, address, "said="+t.TempDir()+"/said; exec > >(tee $said) 2>&1\n"+script+"wait $first $second $b\n")
+	quoted := []string{
+		"subscription.unserved", "no_worker", "v1 is complete", "v2 is failing", "exit code 6", "failed", "rejected",
 	}
-	assert.Greater(t, quoted, 10)
+	inOrder(t, out, quoted)
+	for _, text := range quoted {
+		assert.Contains(t, page(t, "../tutorial.md"), "`"+text+"`")
+	}
 }
 
 // paste runs a script as somebody at a terminal would.
@@ -90,9 +110,10 @@ func onlyProblem(t *testing.T, out, kind string) {
 }
 
 // serve starts the program on a free port and returns its address, read from what it logs when it can be asked.
-func serve(t *testing.T, coordsvc string) string {
+func serve(t *testing.T, coordsvc string, more ...string) string {
 	t.Helper()
 	cmd := exec.Command(coordsvc, "serve", "--listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--log-format", "text") //nolint:noctx // ended by SIGTERM below, as in life
+	cmd.Args = append(cmd.Args, more...)
 	stderr, err := cmd.StderrPipe()
 	if err != nil {
 		t.Fatal(err)
