@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -47,8 +48,23 @@ func bodies(v *state.State, w *state.Webhook, d *state.Delivery, dashboard strin
 	return all, nil
 }
 
+// pauseAfter returns how long a webhook waits after an answer, so that it keeps to its service's rate limit.
+func pauseAfter(format state.Format, status int) time.Duration {
+	switch {
+	case format == "":
+		return 0
+	case status == http.StatusTooManyRequests: // PagerDuty sends no Retry-After
+		return 30 * time.Second
+	case format == state.FormatTeams: // a workflow accepts more, but posts only 25 messages in five minutes
+		return 12 * time.Second
+	case format == state.FormatSlack:
+		return time.Second
+	}
+	return time.Second / 2
+}
+
 // slack returns a message for an incoming webhook. Users' text is only in fields that Slack does not format. With <
-// escaped, it cannot hold a mention or a link.
+// escaped, it cannot hold a mention or a disguised link.
 func slack(m message) object {
 	escaped := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
 	var blocks []object
@@ -72,13 +88,14 @@ func (m message) lines() []string {
 func teams(m message) object {
 	var body []object
 	for i, text := range m.lines() {
-		run := object{"type": "TextRun", "text": strings.ReplaceAll(text, "{{", "{\u200b{")} // {{DATE()}} is a function
+		run := object{"type": "TextRun", "text": strings.ReplaceAll(text, "{", "{\u200b")} // {{DATE()}} is a function
 		if i == 0 {
-			run["weight"] = "Bolder"
+			run["weight"] = "bolder"
 		}
 		body = append(body, object{"type": "RichTextBlock", "inlines": []object{run}})
 	}
 	return object{"type": "message", "attachments": []object{{
+		"contentUrl":  nil, // a workflow's trigger requires it
 		"contentType": "application/vnd.microsoft.card.adaptive",
 		"content": object{
 			"$schema": "http://adaptivecards.io/schemas/adaptive-card.json", "type": "AdaptiveCard", "version": "1.2",

@@ -35,7 +35,7 @@ func TestBodies_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
 	} {
 		schema := schemaOf(t, format)
 		for _, text := range []string{
-			"x", "<!channel> <@U1> <http://a|b> @here\n[a](http://b) {{DATE(1)}}", strings.Repeat("&", 255),
+			"x", "<!channel> <@U1> <http://a|b> @here\n[a](http://b) {{{DATE(1)}}", strings.Repeat("&", 255),
 			strings.Repeat("\x01", 255), strings.Repeat("🙂", 63),
 		} {
 			for _, kind := range append(model.EventTypes(), model.EventWebhookTest) {
@@ -97,6 +97,21 @@ func TestMessageOf_AnAlarmHasASentenceItsCauseAndALink(t *testing.T) {
 	assert.Equal(t, "p-1, p-2, p-3 and 2 more in eu/orders are not served.", got.Blocks[0].Text.Text)
 	assert.Equal(t, "No healthy worker serves or offers it.", got.Blocks[1].Text.Text)
 	assert.Equal(t, "<https://c.example/base/groups?group=eu%2Forders|Open the dashboard>", got.Blocks[2].Text.Text)
+}
+
+func TestPauseAfter_SlackGetsOneMessageASecond(t *testing.T) {
+	t.Parallel()
+	rc := newReceiver(t, nil)
+	r := newRig(t, nil)
+	r.create(Registration{URL: rc.URL, Format: "slack"})
+	declared := time.Now()
+	r.declare("a", "s")
+	r.declare("b", "s")
+	rc.next(t)
+	rc.next(t)
+	assert.GreaterOrEqual(t, time.Since(declared), 2*time.Second, "alert_after, and one pause")
+	assert.Equal(t, 30*time.Second, pauseAfter(state.FormatPagerDuty, http.StatusTooManyRequests))
+	assert.Zero(t, pauseAfter("", http.StatusTooManyRequests))
 }
 
 type page struct {

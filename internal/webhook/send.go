@@ -204,7 +204,9 @@ func (e *Webhooks) send(ctx context.Context, w *state.Webhook, d *state.Delivery
 	a := state.Attempt{At: e.opts.Now(), Response: "nothing was sent: other alarms of this kind keep the alert open"}
 	v := verdict{outcome: OutcomeSuccess, success: true}
 	for _, body := range all {
-		if a, v, err = e.client.send(ctx, w, d, body); !v.success {
+		a, v, err = e.client.send(ctx, w, d, body)
+		v.retryAfter = cmp.Or(v.retryAfter, pauseAfter(w.Format, a.Status))
+		if !v.success {
 			break
 		}
 	}
