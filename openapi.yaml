@@ -521,8 +521,8 @@ paths:
       x-coordsvc-repeatable: true
       summary: Pause a range or a whole group
       description: |
-        The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
-        paused already: repeat the request.
+        The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
+        later is not paused. After a 503, some may be paused already: repeat the request.
       requestBody:
         required: true
         content:
@@ -561,7 +561,7 @@ paths:
       x-coordsvc-repeatable: true
       summary: Resume a range or a whole group
       description: |
-        The same as resuming each subscription. The service also forgets their bad runs.
+        The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
       requestBody:
         required: true
         content:
@@ -3759,7 +3759,7 @@ components:
         fencing_token: {type: integer, format: int64, minimum: 0}
         granted_at: {type: string, format: date-time, description: 'When the worker got the subscription.'}
         ready_at: {type: string, format: date-time, nullable: true, description: 'Null if it has not started.'}
-        ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it is open. After a crash, it is when the worker was last seen, or restarted.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it is open. After a crash, it is when the worker was last seen or connected, or restarted.'}
         end:
           type: string
           nullable: true
@@ -4097,6 +4097,7 @@ components:
         instance_id: {type: string}
         status: {$ref: '#/components/schemas/PeerStatus'}
         overdue: {type: boolean, description: 'The peer is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.'}
+        end_uncertain: {type: boolean, description: 'The peer is past its drain deadline, and has neither reported its end nor timed out. It may still work.'}
         stuck: {type: boolean, description: 'The peer has work in flight, and its `progress` has not changed for the group''s `stuck_after`.'}
         progress_at:
           type: string

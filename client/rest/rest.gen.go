@@ -1384,6 +1384,9 @@ type Peer struct {
 	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
 
+	// EndUncertain The peer is past its drain deadline, and has neither reported its end nor timed out. It may still work.
+	EndUncertain *bool `json:"end_uncertain,omitempty"`
+
 	// FirstSeen When its first message arrived.
 	FirstSeen *time.Time `json:"first_seen"`
 
@@ -1748,7 +1751,7 @@ type Run struct {
 	// replaces `crashed`. More may be added.
 	End *string `json:"end"`
 
-	// EndedAt Null while it is open. After a crash, it is when the worker was last seen, or restarted.
+	// EndedAt Null while it is open. After a crash, it is when the worker was last seen or connected, or restarted.
 	EndedAt      *time.Time `json:"ended_at"`
 	FencingToken int64      `json:"fencing_token"`
 
@@ -3559,8 +3562,8 @@ type ClientInterface interface {
 
 	// PauseSubscriptionsWithBody Pause a range or a whole group
 	//
-	// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
-	// paused already: repeat the request.
+	// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
+	// later is not paused. After a 503, some may be paused already: repeat the request.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3569,8 +3572,8 @@ type ClientInterface interface {
 
 	// PauseSubscriptions Pause a range or a whole group
 	//
-	// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
-	// paused already: repeat the request.
+	// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
+	// later is not paused. After a 503, some may be paused already: repeat the request.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3599,7 +3602,7 @@ type ClientInterface interface {
 
 	// ResumeSubscriptionsWithBody Resume a range or a whole group
 	//
-	// The same as resuming each subscription. The service also forgets their bad runs.
+	// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3608,7 +3611,7 @@ type ClientInterface interface {
 
 	// ResumeSubscriptions Resume a range or a whole group
 	//
-	// The same as resuming each subscription. The service also forgets their bad runs.
+	// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5219,8 +5222,8 @@ func (c *Client) PutWorkload(ctx context.Context, group GroupPath, params *PutWo
 
 // PauseSubscriptionsWithBody Pause a range or a whole group
 //
-// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
-// paused already: repeat the request.
+// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
+// later is not paused. After a 503, some may be paused already: repeat the request.
 //
 // Takes any type of body and a specified content type.
 //
@@ -5239,8 +5242,8 @@ func (c *Client) PauseSubscriptionsWithBody(ctx context.Context, group GroupPath
 
 // PauseSubscriptions Pause a range or a whole group
 //
-// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
-// paused already: repeat the request.
+// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
+// later is not paused. After a 503, some may be paused already: repeat the request.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -5299,7 +5302,7 @@ func (c *Client) RestartSubscriptions(ctx context.Context, group GroupPath, body
 
 // ResumeSubscriptionsWithBody Resume a range or a whole group
 //
-// The same as resuming each subscription. The service also forgets their bad runs.
+// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
 //
 // Takes any type of body and a specified content type.
 //
@@ -5318,7 +5321,7 @@ func (c *Client) ResumeSubscriptionsWithBody(ctx context.Context, group GroupPat
 
 // ResumeSubscriptions Resume a range or a whole group
 //
-// The same as resuming each subscription. The service also forgets their bad runs.
+// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -10168,8 +10171,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionsWithBodyWithResponse Pause a range or a whole group
 	//
-	// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
-	// paused already: repeat the request.
+	// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
+	// later is not paused. After a 503, some may be paused already: repeat the request.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -10178,8 +10181,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionsWithResponse Pause a range or a whole group
 	//
-	// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
-	// paused already: repeat the request.
+	// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
+	// later is not paused. After a 503, some may be paused already: repeat the request.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -10208,7 +10211,7 @@ type ClientWithResponsesInterface interface {
 
 	// ResumeSubscriptionsWithBodyWithResponse Resume a range or a whole group
 	//
-	// The same as resuming each subscription. The service also forgets their bad runs.
+	// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -10217,7 +10220,7 @@ type ClientWithResponsesInterface interface {
 
 	// ResumeSubscriptionsWithResponse Resume a range or a whole group
 	//
-	// The same as resuming each subscription. The service also forgets their bad runs.
+	// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -19789,8 +19792,8 @@ func (c *ClientWithResponses) PutWorkloadWithResponse(ctx context.Context, group
 
 // PauseSubscriptionsWithBodyWithResponse Pause a range or a whole group
 //
-// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
-// paused already: repeat the request.
+// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
+// later is not paused. After a 503, some may be paused already: repeat the request.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -19805,8 +19808,8 @@ func (c *ClientWithResponses) PauseSubscriptionsWithBodyWithResponse(ctx context
 
 // PauseSubscriptionsWithResponse Pause a range or a whole group
 //
-// The same as pausing each subscription. A name that the group gets later is not paused. After a 503, some may be
-// paused already: repeat the request.
+// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
+// later is not paused. After a 503, some may be paused already: repeat the request.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -19853,7 +19856,7 @@ func (c *ClientWithResponses) RestartSubscriptionsWithResponse(ctx context.Conte
 
 // ResumeSubscriptionsWithBodyWithResponse Resume a range or a whole group
 //
-// The same as resuming each subscription. The service also forgets their bad runs.
+// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -19868,7 +19871,7 @@ func (c *ClientWithResponses) ResumeSubscriptionsWithBodyWithResponse(ctx contex
 
 // ResumeSubscriptionsWithResponse Resume a range or a whole group
 //
-// The same as resuming each subscription. The service also forgets their bad runs.
+// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

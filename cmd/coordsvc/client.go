@@ -95,6 +95,8 @@ func (f *clientFlags) servers() (all []string, _ error) {
 // refusal is an answer that is no success.
 type refusal struct {
 	status int
+	// kind is the problem's type. A proxy's answer has none.
+	kind   string
 	title  string
 	detail string
 	errors []struct{ Pointer, Detail string }
@@ -123,17 +125,15 @@ func (r *refusal) again() bool {
 // call makes one call, with repeats while that can help. The messages may be repeated safely: a heartbeat is a
 // state, and a second shutdown notification joins the first one's drain.
 func (f *clientFlags) call(ctx context.Context, method, path string, body any) ([]byte, error) {
+	return f.send(ctx, request{method: method, path: path, body: body})
+}
+
+func (f *clientFlags) send(ctx context.Context, r request) ([]byte, error) {
 	c, err := f.connect()
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
-	r := request{method: method, path: path}
-	if body != nil {
-		if r.payload, err = json.Marshal(body); err != nil {
-			return nil, usageError("write the request: %w", err)
-		}
-	}
 	return c.fetch(ctx, r)
 }
 
@@ -151,11 +151,12 @@ func tokenOf(s *streams, file string) (string, error) {
 
 func readRefusal(status int, answer []byte) *refusal {
 	var problem struct {
-		Title, Detail string
-		Errors        []struct{ Pointer, Detail string }
+		Type, Title, Detail string
+		Errors              []struct{ Pointer, Detail string }
 	}
 	r := &refusal{status: status}
 	if json.Unmarshal(answer, &problem) == nil {
+		r.kind = problem.Type
 		r.title = problem.Title
 		r.errors = problem.Errors
 		if len(r.errors) == 0 { // otherwise the detail only repeats them
@@ -169,8 +170,10 @@ func readRefusal(status int, answer []byte) *refusal {
 func classify(servers []string, err error) error {
 	var refused *refusal
 	switch {
-	case err == nil:
-		return nil
+	case err == nil, exitCode(err) == exitUsage:
+		return err
+	case errors.Is(err, errUnknownOutcome):
+		return &exitError{exitUnreachable, err}
 	case errors.As(err, &refused) && refused.again():
 		return &exitError{exitUnreachable, refused}
 	case errors.As(err, &refused):

@@ -173,7 +173,11 @@ func TestShutdownWaitsUntilTheDrainHasEnded(t *testing.T) {
 			{status: 200, body: `{"status":"terminated","overdue":true}`},
 			{status: 200, body: `{"status":"terminated"}`},
 		}},
-		"forgotten": {answers: []answer{accepted, {status: 404, body: "{}"}}},
+		"forgotten": {answers: []answer{accepted, {status: 404, body: `{"type":"urn:coordsvc:problem:not-found"}`}}},
+		"a proxy's 404": {
+			answers: []answer{accepted, {status: 404, body: "no backend"}}, code: exitWaitEnded,
+			args: []string{"--wait-timeout", "700ms"},
+		},
 		"cancelled": {
 			answers: []answer{accepted, {status: 200, body: `{"status":"healthy"}`}}, code: exitFailed,
 			text: "the drain was cancelled, superseded or never begun: w/1 is healthy",

@@ -2,10 +2,13 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strconv"
 	"time"
@@ -27,7 +30,12 @@ type connection struct {
 // request is one call. Without accept, it asks for JSON.
 type request struct {
 	method, path, accept string
-	payload              []byte
+	// body is sent as JSON, unless it is nil.
+	body any
+	// once is true if a repeat would act twice. Such a request is repeated only if it cannot have arrived.
+	once bool
+	// silence is how long the answer's body may pause. The default is one replica's share of --timeout.
+	silence time.Duration
 }
 
 func (f *clientFlags) connect() (*connection, error) {
@@ -81,32 +89,60 @@ func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) 
 func (c *connection) inTurn(ctx context.Context, r request, read func(io.Reader) error) (err error) {
 	for range c.servers {
 		err = c.attempt(ctx, c.servers[c.flags.current%len(c.servers)], r, read)
-		if _, final := errors.AsType[*backoff.PermanentError](err); err == nil || final || ctx.Err() != nil {
-			break
+		if _, final := errors.AsType[*backoff.PermanentError](err); err == nil || final {
+			return err
+		}
+		if r.once && mayHaveArrived(err) {
+			return backoff.Permanent(fmt.Errorf("%w: %w", errUnknownOutcome, err))
 		}
 		c.flags.current++
+		if ctx.Err() != nil {
+			break
+		}
 	}
 	return err
+}
+
+var errUnknownOutcome = errors.New("the request may or may not have been carried out; see `coordsvc workload history`")
+
+func mayHaveArrived(err error) bool {
+	if refused, is := errors.AsType[*refusal](err); is {
+		return refused.status != http.StatusTooManyRequests
+	}
+	failed, is := errors.AsType[*net.OpError](err)
+	return !is || failed.Op != "dial"
+}
+
+// watchedBody puts a timer off whenever it receives something.
+type watchedBody struct {
+	io.Reader
+
+	timer   *time.Timer
+	silence time.Duration
+}
+
+func (b watchedBody) Read(p []byte) (int, error) {
+	b.timer.Reset(b.silence)
+	defer b.timer.Stop() // a slow reader of the output is no fault of the replica
+	return b.Reader.Read(p)
 }
 
 func (c *connection) attempt(ctx context.Context, server string, r request, read func(io.Reader) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	share := c.flags.timeout / time.Duration(len(c.servers)) // a hanging replica must leave time for the others
-	patience := time.AfterFunc(
-		share,
-		func() { cancel(fmt.Errorf("no answer within %s", share.Round(time.Millisecond))) },
-	)
+	patience := time.AfterFunc(share, func() { cancel(errSilent) })
+	defer patience.Stop()
 	resp, err := c.send(ctx, server, r)
-	patience.Stop()
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+	body := watchedBody{resp.Body, patience, cmp.Or(r.silence, share)}
 	if resp.StatusCode < http.StatusMultipleChoices {
-		return read(resp.Body)
+		return read(body)
 	}
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxAnswer)) // the status says enough
+	text, _ := io.ReadAll(io.LimitReader(body, maxAnswer)) // the status says enough
 	refused := readRefusal(resp.StatusCode, text)
 	if !refused.again() {
 		return backoff.Permanent(refused)
@@ -117,8 +153,16 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 	return refused
 }
 
+var errSilent = errors.New("no answer in time; see --timeout")
+
 func (c *connection) send(ctx context.Context, server string, r request) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, r.method, server+r.path, bytes.NewReader(r.payload))
+	var payload bytes.Buffer
+	if r.body != nil {
+		if err := json.NewEncoder(&payload).Encode(r.body); err != nil {
+			return nil, backoff.Permanent(usageError("write the request: %w", err))
+		}
+	}
+	req, err := http.NewRequestWithContext(ctx, r.method, server+r.path, &payload)
 	if err != nil {
 		return nil, backoff.Permanent(err)
 	}
@@ -126,7 +170,7 @@ func (c *connection) send(ctx context.Context, server string, r request) (*http.
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)
 	}
-	if r.payload != nil {
+	if r.body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
 	return c.http.Do(req)

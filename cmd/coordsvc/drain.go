@@ -42,18 +42,18 @@ With --wait, the command returns when the worker has finished, or has restarted.
 			_, err = client.call(ctx, http.MethodPost, peerPath(group, id, "/directives"),
 				rest.DirectiveRequest{Type: "drain", Reason: &reason})
 			switch {
-			case refusedWith(err, http.StatusConflict):
+			case refusedAs(err, "peer-leaving"):
 				client.printf("%s has announced its shutdown already\n", id)
 			case err != nil:
 				return err
 			default:
 				client.printf("%s is asked to drain\n", id)
 			}
-			if !wait {
+			if !wait && !cmd.Flags().Changed("wait-timeout") {
 				return nil
 			}
 			err = await(ctx, client, time.Duration(limit), func(ctx context.Context) error {
-				return hasLeft(ctx, client, &before)
+				return hasLeft(ctx, client, &before, notKnownToHaveEnded)
 			})
 			if err == nil {
 				client.printf("%s has left\n", id)
@@ -64,13 +64,19 @@ With --wait, the command returns when the worker has finished, or has restarted.
 	cmd.Flags().StringVar(&group, "group", "", `the worker's group (default "default")`)
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, which the worker receives")
 	cmd.Flags().BoolVar(&wait, "wait", false, "return only when the worker has left")
-	cmd.Flags().Var(&limit, "wait-timeout", "longest time for --wait (exit code 5 when it runs out)")
+	cmd.Flags().Var(&limit, "wait-timeout", "longest time to wait; implies --wait (exit code 5 when it runs out)")
 	client.register(cmd)
 	return cmd
 }
 
-// hasLeft returns nil once the process that was asked to drain has ended.
-func hasLeft(ctx context.Context, client *clientFlags, asked *rest.Peer) error {
+func overdue(p *rest.Peer) bool { return p.Overdue }
+
+func notKnownToHaveEnded(p *rest.Peer) bool { return p.Overdue || isTrue(p.EndUncertain) }
+
+func isTrue(b *bool) bool { return b != nil && *b }
+
+// hasLeft returns nil once the process that was asked to drain has ended. mayWork judges it after its deadline.
+func hasLeft(ctx context.Context, client *clientFlags, asked *rest.Peer, mayWork func(*rest.Peer) bool) error {
 	p, err := get[rest.Peer](ctx, client, peerPath(asked.Group, asked.InstanceID, ""))
 	switch {
 	case notFound(err): // forgotten: there is nothing left to wait for
@@ -79,7 +85,7 @@ func hasLeft(ctx context.Context, client *clientFlags, asked *rest.Peer) error {
 		return err
 	case asked.Incarnation != nil && textOr(p.Incarnation, "") != *asked.Incarnation:
 		return nil
-	case p.Status == "terminated" && !p.Overdue:
+	case p.Status == "terminated" && !mayWork(&p):
 		return nil
 	case p.Status == "terminated", p.Status == "draining":
 		return pending("%s is still draining", asked.InstanceID)

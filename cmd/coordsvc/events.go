@@ -155,7 +155,7 @@ func (f *follower) run(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil: // an interrupt is how the command ends
 			return nil
-		case err != nil && exitCode(err) != exitUnreachable:
+		case err != nil && !outage(err):
 			return err
 		case err != nil && !f.away:
 			f.client.streams.warnf("%v; trying again", err)
@@ -170,22 +170,21 @@ func (f *follower) run(ctx context.Context) error {
 
 // stream reads one stream to its end. It returns an error only if no stream began.
 func (f *follower) stream(ctx context.Context, c *connection) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	f.filter.Set("last_event_id", f.position)
-	r := request{method: http.MethodGet, path: "/v1/events?" + f.filter.Encode(), accept: "text/event-stream"}
+	r := request{
+		method: http.MethodGet, path: "/v1/events?" + f.filter.Encode(), accept: "text/event-stream",
+		silence: silentStream,
+	}
 	return c.retry(ctx, r, func(body io.Reader) error {
 		f.away = false
-		silence := time.AfterFunc(silentStream, cancel)
-		defer silence.Stop()
 		fields := map[string]string{}
-		for lines := bufio.NewReader(body); ; silence.Reset(silentStream) {
+		for lines := bufio.NewReader(body); ; {
 			line, err := lines.ReadString('\n')
-			if errors.Is(err, context.Canceled) {
+			if errors.Is(err, errSilent) {
 				f.client.current++ // this replica hangs
 			}
 			if err != nil {
-				return nil // the next stream begins at the new position
+				return nil //nolint:nilerr // the next stream begins at the new position
 			}
 			if name, value, is := strings.Cut(strings.TrimRight(line, "\r\n"), ":"); is {
 				fields[name] = strings.TrimPrefix(value, " ")

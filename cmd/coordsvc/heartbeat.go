@@ -89,6 +89,7 @@ func heartbeatCommand(s *streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			s.warnOfJoinedLabels(labels)
 			byKey, err := keyValues("label", labels)
 			if err != nil {
 				return err

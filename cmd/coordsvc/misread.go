@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -59,6 +60,31 @@ func checkIndex(patterns, command []string) error {
 		}
 	}
 	return nil
+}
+
+// checkProgram refuses a program that is the rest of a range, which the shell has expanded behind --each.
+func checkProgram(patterns, command []string) error {
+	stem := func(name string) string { return strings.TrimRight(name, "0123456789") }
+	if len(command) == 0 {
+		return nil
+	}
+	if _, err := exec.LookPath(command[0]); err == nil {
+		return nil
+	}
+	if slices.ContainsFunc(patterns, func(p string) bool { return p != command[0] && stem(p) == stem(command[0]) }) {
+		return usageError("--each: %q would be the program. Put a range in quotes, or your shell expands it", command[0])
+	}
+	return nil
+}
+
+var joinedLabels = regexp.MustCompile(`=.*,\s*[\w./-]+=`)
+
+func (s *streams) warnOfJoinedLabels(labels []string) {
+	for _, label := range labels {
+		if joinedLabels.MatchString(label) {
+			s.warnf("%q is one label; repeat --label for several", label)
+		}
+	}
 }
 
 // warnOfIgnoredVariables warns of each variable that looks like the way to set a flag which the command lacks now.

@@ -86,9 +86,9 @@ func (d *decoded[T]) UnmarshalJSON(text []byte) error {
 // MarshalJSON implements json.Marshaler.
 func (d decoded[T]) MarshalJSON() ([]byte, error) { return d.text, nil }
 
-// callFor is call with a decoded answer.
-func callFor[T any](ctx context.Context, client *clientFlags, method, path string, body any) (answer T, err error) {
-	text, err := client.call(ctx, method, path, body)
+// callFor sends a request, and decodes the answer.
+func callFor[T any](ctx context.Context, client *clientFlags, r request) (answer T, err error) {
+	text, err := client.send(ctx, r)
 	if err == nil && json.Unmarshal(text, &answer) != nil {
 		err = fmt.Errorf("the answer is not coordsvc's: %.40q. --server must be the service's URL, without a page", text)
 	}
@@ -96,7 +96,7 @@ func callFor[T any](ctx context.Context, client *clientFlags, method, path strin
 }
 
 func get[T any](ctx context.Context, client *clientFlags, path string) (T, error) {
-	return callFor[T](ctx, client, http.MethodGet, path, nil)
+	return callFor[T](ctx, client, request{method: http.MethodGet, path: path})
 }
 
 // page is one page of any list.

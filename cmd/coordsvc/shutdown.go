@@ -41,6 +41,9 @@ With --finished it reports that the worker has stopped, so that the next owner c
 			}
 			client.print(answer)
 			warnOfUnknownPeer(s, answer)
+			if !wait.wait && wait.timeout != 0 {
+				s.warnf("--wait-timeout is ignored without --wait")
+			}
 			if !wait.wait {
 				return nil
 			}
@@ -58,7 +61,7 @@ With --finished it reports that the worker has stopped, so that the next owner c
 
 func warnOfUnknownPeer(s *streams, answer []byte) {
 	var reply rest.ShutdownReply
-	if json.Unmarshal(answer, &reply) == nil && reply.NeverSeen != nil && *reply.NeverSeen {
+	if json.Unmarshal(answer, &reply) == nil && isTrue(reply.NeverSeen) {
 		s.warnf("the group %q has had no heartbeat from %q; check --group and --instance-id",
 			reply.Notification.Group, reply.Notification.InstanceID)
 	}
@@ -129,6 +132,6 @@ func (w *waitFlags) until(ctx context.Context, client *clientFlags, peer *peerFl
 		limit = time.Duration(reply.Remaining*float64(time.Second)) + 10*time.Second
 	}
 	return await(ctx, client, limit, func(ctx context.Context) error {
-		return hasLeft(ctx, client, &rest.Peer{Group: peer.group, InstanceID: peer.instanceID})
+		return hasLeft(ctx, client, &rest.Peer{Group: peer.group, InstanceID: peer.instanceID}, overdue)
 	})
 }

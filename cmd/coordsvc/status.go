@@ -61,6 +61,7 @@ func peersCommand(s *streams) *cobra.Command {
 		Use: "peers", Short: "List the workers",
 		Example: "  coordsvc peers --group orders --label version=v2 --status healthy,draining",
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			s.warnOfJoinedLabels(labels)
 			query := withoutEmpty(url.Values{"group": {group}, "status": statuses, "label": labels})
 			peers, err := getAll[rest.Peer](cmd.Context(), client, "/v1/peers", query)
 			if err != nil {

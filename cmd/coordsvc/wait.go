@@ -29,8 +29,7 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 	progress := "the service has not answered"
 	for {
 		err := look(ctx)
-		_, goesOn := errors.AsType[*pendingError](err)
-		if err == nil || !goesOn && exitCode(err) != exitUnreachable {
+		if _, goesOn := errors.AsType[*pendingError](err); !goesOn && !outage(err) {
 			return err
 		}
 		if ctx.Err() == nil && err.Error() != progress {
@@ -50,9 +49,17 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 	}
 }
 
-func refusedWith(err error, status int) bool {
+// outage reports whether the service did not answer. A proxy without a backend may answer 404 in its place.
+func outage(err error) bool {
 	refused, is := errors.AsType[*refusal](err)
-	return is && refused.status == status
+	fromProxy := is && refused.kind == "" && refused.status == http.StatusNotFound
+	return fromProxy || err != nil && exitCode(err) == exitUnreachable
 }
 
-func notFound(err error) bool { return refusedWith(err, http.StatusNotFound) }
+// refusedAs reports whether the service has answered with a kind of problem, such as not-found.
+func refusedAs(err error, kind string) bool {
+	refused, is := errors.AsType[*refusal](err)
+	return is && refused.kind == "urn:coordsvc:problem:"+kind
+}
+
+func notFound(err error) bool { return refusedAs(err, "not-found") }

@@ -39,16 +39,20 @@ func workloadShowCommand(s *streams) *cobra.Command {
 		Use: "show GROUP", Short: "List a group's subscriptions and their owners", Args: cobra.ExactArgs(1),
 		Example: "  coordsvc workload show orders --condition missing,unserved",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			wanted, err := inAnyOf(conditions)
+			if err != nil {
+				return err
+			}
 			path := workloadPath(args[0])
 			w, err := get[decoded[rest.Workload]](cmd.Context(), client, path)
 			if err != nil {
 				return err
 			}
-			all, err := getAll[rest.Placement](cmd.Context(), client, path+"/subscriptions",
-				withoutEmpty(url.Values{"condition": conditions}))
+			all, err := getAll[rest.Placement](cmd.Context(), client, path+"/subscriptions", url.Values{})
 			if err != nil {
 				return err
 			}
+			all = slices.DeleteFunc(all, func(p decoded[rest.Placement]) bool { return !wanted(&p.value) })
 			slices.SortFunc(all, func(a, b decoded[rest.Placement]) int {
 				return ranges.Compare(a.value.Subscription, b.value.Subscription)
 			})
@@ -58,9 +62,26 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			return client.printJSON(map[string]any{"workload": w, "items": all})
 		},
 	}
-	cmd.Flags().StringSliceVar(&conditions, "condition", nil, "only these: served, missing, unserved, paused")
+	cmd.Flags().StringSliceVar(&conditions, "condition", nil, "only these: "+conditionWords)
 	client.registerReading(cmd)
 	return cmd
+}
+
+const conditionWords = "missing, unserved, served, starting, stopping, waiting, failing, resting, stalled, paused"
+
+// inAnyOf returns a filter for conditions and states. Without words, it passes all.
+func inAnyOf(words []string) (func(*rest.Placement) bool, error) {
+	wanted := map[string]bool{}
+	for _, word := range words {
+		word = strings.ToLower(strings.TrimSpace(word))
+		if !slices.Contains(strings.Split(conditionWords, ", "), word) {
+			return nil, usageError("--condition: %q is none of %s", word, conditionWords)
+		}
+		wanted[word] = true
+	}
+	return func(p *rest.Placement) bool {
+		return len(wanted) == 0 || wanted[string(p.Condition)] || wanted[textOr(p.State, "")]
+	}, nil
 }
 
 // shortage returns a line about a group whose workers are full, or "".

@@ -53,7 +53,8 @@ Only group and subscriptions are required. An omitted setting gets its default.`
 
 func apply(ctx context.Context, client *clientFlags, declared []declaration, dryRun bool) error {
 	put := func(w *declaration, query string) (decoded[rest.Workload], error) {
-		got, err := callFor[decoded[rest.Workload]](ctx, client, http.MethodPut, workloadPath(w.group)+query, w.request)
+		got, err := callFor[decoded[rest.Workload]](ctx, client,
+			request{method: http.MethodPut, path: workloadPath(w.group) + query, body: w.request})
 		if err != nil {
 			err = fmt.Errorf("%s: %w", w.group, err)
 		}
@@ -66,6 +67,7 @@ func apply(ctx context.Context, client *clientFlags, declared []declaration, dry
 			return fmt.Errorf("nothing was declared. %w", err)
 		}
 	}
+	changed := []changedSetting{}
 	for i := range declared {
 		before, err := currentSettings(ctx, client, declared[i].group)
 		verb := "would be declared"
@@ -77,9 +79,13 @@ func apply(ctx context.Context, client *clientFlags, declared []declaration, dry
 			return err
 		}
 		client.printf("%s %s\n", declared[i].group, verb)
-		printChanges(client, before, &results[i].value)
+		for _, c := range changedSettings(before, &results[i].value) {
+			client.printf("  %s changes from %s to %s\n", c.Setting, c.From, c.To)
+			changed = append(changed, c)
+		}
+		printChanges(client, &results[i].value)
 	}
-	return client.printJSON(map[string]any{"items": results})
+	return client.printJSON(map[string]any{"items": results, "changed_settings": changed})
 }
 
 // workloadSetting is written as in a workload file.
@@ -109,12 +115,23 @@ func settingsOf(w *rest.Workload) []workloadSetting {
 	}
 }
 
-func printChanges(client *clientFlags, before []workloadSetting, after *rest.Workload) {
+type changedSetting struct {
+	Group   string `json:"group"`
+	Setting string `json:"setting"`
+	From    string `json:"from"`
+	To      string `json:"to"`
+}
+
+func changedSettings(before []workloadSetting, after *rest.Workload) (changed []changedSetting) {
 	for i, now := range settingsOf(after) {
 		if now != before[i] {
-			client.printf("  %s changes from %s to %s\n", now.key, before[i].value, now.value)
+			changed = append(changed, changedSetting{after.Group, now.key, before[i].value, now.value})
 		}
 	}
+	return changed
+}
+
+func printChanges(client *clientFlags, after *rest.Workload) {
 	changes := cmp.Or(after.Changes, &rest.WorkloadChanges{})
 	for _, name := range changes.Added {
 		client.printf("  + %s\n", name)

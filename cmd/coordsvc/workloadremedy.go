@@ -15,7 +15,7 @@ import (
 func remedyCommands(s *streams) []*cobra.Command {
 	return []*cobra.Command{
 		pauseCommand(s),
-		(&remedy{name: "resume", done: "resumed"}).command(s, "End a pause or a rest, and forget earlier failures"),
+		(&remedy{name: "resume", done: "resumed"}).command(s, "End a pause; of named subscriptions, also forget the failures"),
 		(&remedy{name: "retry", done: "tried now", needs: "waits after a failure or a crash"}).command(s,
 			"Try subscriptions now that wait after a failure or a crash"),
 		(&remedy{name: "restart", done: "restarting", needs: "has a running owner"}).command(s,
@@ -62,7 +62,9 @@ func (r *remedy) run(ctx context.Context, group string, names []string) error {
 			return err
 		}
 	}
-	got, err := callFor[decoded[rest.Remedied]](ctx, r.client, http.MethodPost, workloadPath(group)+"/"+r.name, body)
+	got, err := callFor[decoded[rest.Remedied]](ctx, r.client, request{
+		method: http.MethodPost, path: workloadPath(group) + "/" + r.name, body: body, once: r.name == "restart",
+	})
 	if err != nil {
 		return err
 	}
@@ -117,8 +119,8 @@ func forceCommand(s *streams) *cobra.Command {
 		Use: "force-handover GROUP SUBSCRIPTION", Short: "Start the next owner, although the old one may still run",
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, err := callFor[decoded[rest.Placement]](cmd.Context(), client, http.MethodPost,
-				placementPath(args[0], args[1])+"/force-handover", nil)
+			p, err := callFor[decoded[rest.Placement]](cmd.Context(), client,
+				request{method: http.MethodPost, path: placementPath(args[0], args[1]) + "/force-handover"})
 			if err != nil {
 				return err
 			}

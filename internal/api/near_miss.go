@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
@@ -28,6 +29,8 @@ type vocabulary struct {
 	parameters, keys []string
 	// answered are the keys of the call's answer. A caller may send an edited answer back.
 	answered []string
+	// changes is false for a read.
+	changes bool
 }
 
 // vocabulariesOf returns them by method and the router's path.
@@ -36,7 +39,7 @@ func vocabulariesOf(doc *openapi3.T, calls map[string]*contract.Call) map[string
 	for path, item := range doc.Paths.Map() {
 		for method, op := range item.Operations() {
 			if call := calls[contract.HandlerName(op.OperationID)]; call != nil && forOperators(method, call) {
-				all[method+strings.NewReplacer("{", ":", "}", "").Replace(path)] = vocabularyOf(item, op)
+				all[method+strings.NewReplacer("{", ":", "}", "").Replace(path)] = vocabularyOf(method, item, op)
 			}
 		}
 	}
@@ -48,8 +51,8 @@ func forOperators(method string, call *contract.Call) bool {
 	return !slices.Contains(call.Scopes, auth.Worker) || method == http.MethodGet && len(call.Scopes) > 1
 }
 
-func vocabularyOf(item *openapi3.PathItem, op *openapi3.Operation) *vocabulary {
-	v := &vocabulary{}
+func vocabularyOf(method string, item *openapi3.PathItem, op *openapi3.Operation) *vocabulary {
+	v := &vocabulary{changes: method != http.MethodGet}
 	for _, p := range slices.Concat(item.Parameters, op.Parameters) {
 		if p.Value.In == openapi3.ParameterInQuery {
 			v.parameters = append(v.parameters, p.Value.Name)
@@ -73,19 +76,13 @@ func keysOf(content openapi3.Content) []string {
 	return nil
 }
 
-// These say where a name belongs that came in the wrong part of a request.
-const (
-	inQuery = " in the URL's query"
-	inBody  = " in the body"
-)
-
 // checkQuery returns what is wrong with a near miss among the parameters, or "". v is nil for a worker's call.
 func (v *vocabulary) checkQuery(raw string) (name, detail string) {
 	if v == nil || raw == "" {
 		return "", ""
 	}
 	query, _ := url.ParseQuery(raw) // serve has checked it
-	return nearMiss(slices.Sorted(maps.Keys(query)), v.parameters, v.keys, inBody)
+	return v.nearMiss(slices.Sorted(maps.Keys(query)), v.parameters)
 }
 
 // checkBody refuses a near miss among a body's keys. It leaves other mistakes to the decoder.
@@ -97,7 +94,7 @@ func (v *vocabulary) checkBody(body []byte) error {
 	maps.DeleteFunc(object, func(key string, _ jsontext.Value) bool {
 		return slices.Contains(v.answered, key) && !slices.Contains(v.keys, key)
 	})
-	if key, detail := nearMiss(slices.Sorted(maps.Keys(object)), v.keys, v.parameters, inQuery); key != "" {
+	if key, detail := v.nearMiss(slices.Sorted(maps.Keys(object)), v.keys); key != "" {
 		return model.Invalid("/"+strings.NewReplacer("~", "~0", "/", "~1").Replace(key), detail)
 	}
 	return nil
@@ -106,21 +103,35 @@ func (v *vocabulary) checkBody(body []byte) error {
 // mostCompared bounds the work for a request with very many unknown names.
 const mostCompared = 100
 
-// nearMiss finds a given name that means a known one which is not given. The names in other belong in another place.
-func nearMiss(given, known, other []string, place string) (name, detail string) {
+// nearMiss finds a given name that means a known one. A synonym may mean something else if the known name is given too.
+func (v *vocabulary) nearMiss(given, known []string) (name, detail string) {
 	absent := slices.DeleteFunc(slices.Clone(known), func(k string) bool { return slices.Contains(given, k) })
 	for _, name := range given[:min(len(given), mostCompared)] {
 		if slices.Contains(known, name) {
 			continue
 		}
-		if meant := spelling.NearMiss(name, absent); meant != "" {
+		if meant := cmp.Or(spelling.Respelt(name, known), spelling.NearMiss(name, absent)); meant != "" {
 			return name, "is not known; did you mean " + meant + unitOf(meant) + "?"
 		}
-		if meant := spelling.NearMiss(name, other); meant == "dry_run" || meant == "duration_seconds" {
-			return name, "is not known here; did you mean " + meant + place + "?"
+		if detail := v.misplaced(name); detail != "" {
+			return name, detail
 		}
 	}
 	return "", ""
+}
+
+// misplaced describes a name that limits a change, but has no effect where it stands. Otherwise it returns "".
+func (v *vocabulary) misplaced(name string) string {
+	const dryRun, duration = "dry_run", "duration_seconds"
+	switch meant := spelling.NearMiss(name, []string{dryRun, duration}); {
+	case meant == duration && slices.Contains(v.keys, duration):
+		return "is not known here; did you mean " + duration + " in the body?"
+	case meant == dryRun && slices.Contains(v.parameters, dryRun):
+		return "is not known here; did you mean " + dryRun + " in the URL's query?"
+	case v.changes && spelling.Respelt(name, []string{dryRun}) != "":
+		return "is not known; this call has no dry run"
+	}
+	return ""
 }
 
 func unitOf(key string) string {

@@ -27,6 +27,8 @@ func TestNearMiss_OperatorsCallsNameTheRightSpellingAndChangeNothing(t *testing.
 		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"dry_run":true}`, "dry_run in the URL's query"},
 		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"alert_after":"5m"}`, "alert_after_seconds"},
 		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"when_cutoff":"stop"}`, "when_cut_off"},
+		{422, "PUT", "/v1/workloads/g", `{"alert_after":"5m","alert_after_seconds":30}`, "alert_after_seconds"},
+		{422, "POST", pause, `{"reason":"x","hours":1}`, "duration_seconds"},
 		{422, "POST", "/v1/webhooks", `{"url":"http://127.0.0.1:1","events":["orphan.*"]}`, "event_types"},
 		{422, "POST", "/v1/silences", `{"reason":"x","duration_seconds":1,"instance":"a"}`, "instance_id"},
 		{400, "GET", "/v1/peers?grop=g", "", "group"},
@@ -35,6 +37,8 @@ func TestNearMiss_OperatorsCallsNameTheRightSpellingAndChangeNothing(t *testing.
 		got := h.want(c.status, c.method, c.path, c.body)
 		assert.Contains(t, string(got.body), "did you mean "+c.meant, c)
 	}
+	h.want(http.StatusBadRequest, http.MethodDelete, "/v1/workloads/g?dry_run=true", nil)
+	h.want(http.StatusUnprocessableEntity, http.MethodPost, pause, `{"reason":"x","dryRun":true}`)
 	assert.JSONEq(t, string(before), string(h.want(http.StatusOK, http.MethodGet, "/v1/workloads/g", nil).body))
 }
 
@@ -44,8 +48,7 @@ func TestNearMiss_OtherUnknownNamesStayIgnored(t *testing.T) {
 	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g?_=1", `{"subscriptions":["s"],"owner_team":"payments"}`)
 	answer := h.want(http.StatusOK, http.MethodGet, "/v1/workloads/g", nil).body
 	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g", string(answer))
-	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g",
-		`{"subscriptions":["s"],"alert_after":"5m","alert_after_seconds":300}`)
+	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g", `{"subscriptions":["s"],"names":"of another tool"}`)
 	h.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", `{"instance_id":"a","subscription":"s"}`)
 	h.want(http.StatusAccepted, http.MethodPost, "/v1/shutdowns",
 		`{"instance_id":"a","intent":"graceful","drain_timeout":5}`)

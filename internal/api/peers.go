@@ -88,6 +88,7 @@ func peer(p query.Peer) apigen.Peer {
 		InstanceID:           p.InstanceID,
 		Status:               apigen.PeerStatus(p.Status),
 		Overdue:              p.Overdue,
+		EndUncertain:         &p.EndUncertain,
 		Stuck:                p.Stuck,
 		ProgressAt:           timeOrNull(p.ProgressAt),
 		Flapping:             p.Flapping,

@@ -83,6 +83,7 @@ func (h *handlers) remedy(
 	case all == (len(patterns) > 0):
 		err = model.Invalid("/subscriptions", `needs names or ranges. For the whole group, send only "all": true`)
 	case all:
+		m.InBulk = true
 		names, err = h.reader.Names(group)
 	default:
 		names, err = h.service.Choose(group, patterns)

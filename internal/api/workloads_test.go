@@ -152,7 +152,7 @@ func tourRemedies(h *harness, path string) {
 	h.want(200, "GET", path, nil).decode(t, &w)
 	assert.Equal(t, 2, w.Counts.Paused, "a refused call changes nothing")
 	assert.Equal(t, 1, w.Capacity.Workers)
-	assert.Equal(t, []string{"a/b", "p-0", "p-1"}, changes("resume", `{"all":true}`).Changed)
+	assert.Equal(t, []string{"p-0", "p-1"}, changes("resume", `{"all":true}`).Changed)
 
 	refused := h.want(422, "POST", "/v1/assignments",
 		`{"group":"eu/orders","target_instance_id":"w","subscriptions":["p-0"]}`).problem(t)

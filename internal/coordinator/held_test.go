@@ -108,6 +108,19 @@ func TestHeldHeartbeat_RepliesOnChangeOrWhenTheNextIsDue(t *testing.T) {
 	})
 }
 
+func TestHeldHeartbeat_ACrashedRunEndsWhenItsConnectionClosed(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{Jitter: func() float64 { return 0 }})
+		owner := holders(t, c, 1, "s")[0]
+		time.Sleep(32 * time.Second)
+		closed := time.Now()
+		owner.disconnect(time.Hour)
+		time.Sleep(5 * time.Second)
+		assert.Equal(t, closed.UTC(), c.View().Runs.Of(model.DefaultGroup, "s")[0].EndedAt)
+	})
+}
+
 func TestHeldHeartbeat_ReplacedRequestIsNoDisconnect(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

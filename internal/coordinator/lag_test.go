@@ -78,3 +78,34 @@ func TestHeartbeat_AHandlerThatNeverReportsIsStalled(t *testing.T) {
 		assert.Equal(t, 1, c.reader.Summary().Stalled)
 	})
 }
+
+func TestRemedy_APauseEndsAStallOfAWorkerThatRunsOn(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		w := model.DefaultWorkload(model.DefaultGroup)
+		w.Subscriptions = []string{"s"}
+		_, err := c.Declare(t.Context(), w, false)
+		require.NoError(t, err)
+		stalledLater := func() int {
+			for range 70 {
+				_, err := c.Heartbeat(t.Context(), model.Heartbeat{
+					InstanceID: "a", Subscriptions: []string{"s"},
+					Work: map[string]model.Work{"s": {Position: 1, HasPosition: true, BehindSeconds: 9}},
+				})
+				require.NoError(t, err)
+				time.Sleep(5 * time.Second)
+			}
+			return c.reader.Summary().Stalled
+		}
+		remedy := func(kind model.RemedyKind) {
+			_, err := c.Remedy(t.Context(), model.DefaultGroup, []string{"s"}, model.Remedy{Kind: kind, Reason: "x"})
+			require.NoError(t, err)
+		}
+		assert.Equal(t, 1, stalledLater())
+		remedy(model.RemedyPause)
+		assert.Zero(t, stalledLater())
+		remedy(model.RemedyResume)
+		assert.Equal(t, 1, stalledLater())
+	})
+}

@@ -24,6 +24,9 @@ type Remedy struct {
 	Kind   RemedyKind
 	Reason string
 	Length time.Duration
+	// InBulk is true if the operator has not named the subscriptions. A pause then keeps each longer one, and a
+	// resume only ends pauses.
+	InBulk bool
 }
 
 // CheckPatterns validates a list of names and ranges.

@@ -71,6 +71,16 @@ func (bs *breaks) reconnected(name string, now time.Time) {
 	}
 }
 
+// open returns the time of a peer's latest break, unless the peer has reconnected.
+func (bs *breaks) open(name string) (at time.Time, broken bool) {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	if b := bs.newest[name]; b != nil && b.back.IsZero() {
+		return b.at, true
+	}
+	return time.Time{}, false
+}
+
 type verdict int
 
 const (

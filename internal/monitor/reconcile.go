@@ -140,8 +140,11 @@ func (m *Monitor) expirePeer(d *state.Draft, name string) {
 	if p == nil || p.LastSeen.Equal(d.Now.UTC()) { // this entry has removed the peer, or has a heartbeat of it
 		return
 	}
-	resumed := m.Presence.Resume(name)
-	if !resumed {
-		m.rules.ExpirePeer(d, name, m.Presence.LastSeen(name))
+	if resumed := m.Presence.Resume(name); resumed {
+		return
 	}
+	if at, broken := m.breaks.open(name); broken && p.Worker != nil && !p.Gone() {
+		rules.NoteDisconnect(d, p, at)
+	}
+	m.rules.ExpirePeer(d, name, m.Presence.LastSeen(name))
 }

@@ -93,6 +93,7 @@ func (m *Monitor) reconcileStalls(d *state.Draft) {
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
 				Since: lag.AdvancedAt.UTC(),
 			}, lag.BehindSeconds)
+			m.stalls.Start(name, m.rules.StuckAfter(lag.Group)) // a pause ends the stall, which may outlast it
 		}
 		if d.Full() {
 			return

@@ -164,14 +164,14 @@ func stallOf(v *state.State, x *state.Placement) *state.Stall {
 }
 
 func drawTimeline(v *state.State, placements []*state.Placement, now time.Time) (t Timeline) {
-	earliest := now
+	first := now
 	for _, x := range placements {
 		if spans := spansOf(v, x, now); len(spans) > 0 {
 			t.Tracks = append(t.Tracks, Track{Subscription: x.Subscription, Spans: spans})
-			earliest = slices.MinFunc([]time.Time{earliest, spans[0].From}, time.Time.Compare)
+			first = earliest(first, spans[0].From)
 		}
 	}
-	length := windowFor(now.Sub(earliest))
+	length := windowFor(now.Sub(first))
 	step := length / axisSteps
 	t.To = now.Truncate(step).Add(step)
 	t.From = t.To.Add(-length)
@@ -213,7 +213,7 @@ func spansOf(v *state.State, x *state.Placement, now time.Time) (spans []Span) {
 	endIdle := func(at time.Time) {
 		idle.To = at
 		if !idle.From.IsZero() && idle.From.Before(at) {
-			spans = append(spans, idle)
+			spans = append(spans, splitAtPauses(idle, pausesOf(x, now))...)
 		}
 	}
 	runs := runsOf(v, model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription})
@@ -229,10 +229,8 @@ func spansOf(v *state.State, x *state.Placement, now time.Time) (spans []Span) {
 		spans = append(spans, Span{Kind: SpanRun, From: run.ReadyAt, To: cmp.Or(run.EndedAt, now), Run: run})
 		idle = Span{Kind: idleAfter(&run), From: run.EndedAt, Run: run}
 	}
-	if x.Pause != nil && !x.Owned() {
-		paused := latest(x.Pause.Since, idle.From)
-		endIdle(paused)
-		idle = Span{Kind: SpanPause, From: paused}
+	if x.Pause != nil && idle.From.IsZero() && !x.Owned() {
+		idle.From = x.Pause.Since
 	}
 	if x.Pause != nil || !x.DownSince.IsZero() { // otherwise a peer that chooses its own work may serve it
 		endIdle(now)
@@ -242,6 +240,36 @@ func spansOf(v *state.State, x *state.Placement, now time.Time) (spans []Span) {
 	}
 	return spans
 }
+
+func pausesOf(x *state.Placement, now time.Time) []state.Period {
+	if x.Pause == nil {
+		return x.PastPauses
+	}
+	return append(slices.Clone(x.PastPauses), state.Period{From: x.Pause.Since, To: now})
+}
+
+// splitAtPauses divides the time between two runs into pauses and gaps. If no known pause falls into it, the end of the
+// earlier run has decided its kind.
+func splitAtPauses(idle Span, pauses []state.Period) (parts []Span) {
+	rest := idle
+	for _, p := range pauses {
+		if !p.To.After(rest.From) || !p.From.Before(rest.To) {
+			continue
+		}
+		if p.From.After(rest.From) {
+			parts = append(parts, Span{Kind: SpanGap, From: rest.From, To: p.From, Run: idle.Run})
+		}
+		end := earliest(p.To, rest.To)
+		parts = append(parts, Span{Kind: SpanPause, From: latest(p.From, rest.From), To: end, Run: idle.Run})
+		rest = Span{Kind: SpanGap, From: end, To: idle.To, Run: idle.Run}
+	}
+	if rest.From.Before(rest.To) {
+		parts = append(parts, rest)
+	}
+	return parts
+}
+
+func earliest(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
 
 // afterUnreadyRun continues or begins a gap with a run that has not started.
 func afterUnreadyRun(idle Span, run *state.Run, endIdle func(time.Time)) Span {

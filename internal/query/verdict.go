@@ -77,7 +77,7 @@ func judge(v *state.State, group, version string, now time.Time) RolloutReport {
 	moving := len(report.Versions) > 1 || judged.Workers == 0 || v.Peers.CountIn(group, model.StatusDraining) > 0
 	moving = moving || report.Counts.Served == 0 && report.Counts.Missing > 0
 	for _, x := range v.Placements.All(group) {
-		moving = moving || unsettled(x, judged.Name)
+		moving = moving || unsettled(x, &judged, now)
 	}
 	switch {
 	case len(judged.Failing) > 0:
@@ -91,16 +91,20 @@ func judge(v *state.State, group, version string, now time.Time) RolloutReport {
 }
 
 // unsettled reports whether a subscription is moving, or may yet make a version failing.
-func unsettled(x *state.Placement, version string) bool {
+func unsettled(x *state.Placement, judged *VersionReport, now time.Time) bool {
 	switch {
 	case x.Pause != nil:
 		return false
-	case x.FailedBefore(version): // it must not block a fix for something else
+	case x.FailedBefore(judged.Name): // it must not block a fix for something else
 		return false
-	case x.Convicts(version), x.Streak > 0:
+	case x.Convicts(judged.Name), x.Streak > 0:
 		return true
+	case x.Owned():
+		return x.Phase != model.PhaseServing || now.Sub(x.CurrentRun().ReadyAt) < state.LeastProof
+	case x.Unserved: // likewise, unless it went down in this rollout
+		return !x.DownSince.Before(judged.Began)
 	}
-	return x.Condition() == state.Missing || x.Owned() && x.Phase != model.PhaseServing
+	return x.Condition() == state.Missing
 }
 
 // versionReports returns the versions of a group's workers. The one to judge is the last.

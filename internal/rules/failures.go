@@ -57,7 +57,7 @@ func forgetFailures(x *state.Placement) {
 // suspects. The first crash in a streak does not make a subscription a suspect.
 func (o *ownership) crash(p *state.Peer) {
 	o.noteEnd(model.RunCrashed, "")
-	run := o.recordRun(p.LastSeen)
+	run := o.recordRun(later(p.LastSeen, p.DisconnectedAt))
 	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
 		return // the worker had died before the grant
 	}

@@ -215,6 +215,13 @@ func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	}
 }
 
+// NoteDisconnect records when a peer's connection closed, before its timeout is applied. Its runs end then.
+func NoteDisconnect(d *state.Draft, old *state.Peer, at time.Time) {
+	p := *old
+	p.DisconnectedAt = at.UTC()
+	d.PutPeer(&p)
+}
+
 // Remove deletes a peer's record, and resolves its orphans as removed. It returns false if the peer is unknown.
 func Remove(d *state.Draft, name, reason string) bool {
 	old := d.Peers.Get(name)

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -64,4 +65,17 @@ func StillAlarmed(s *state.State, e *model.Event) []string {
 	}
 	lasts := AlarmOf(e.Type).lasts
 	return slices.DeleteFunc(e.Data.About(), func(sub string) bool { return !lasts(s, e, sub) })
+}
+
+// Outdated reports whether an event has raised alarms that have all ended, or has ended alarms that are all open again.
+func Outdated(s *state.State, e *model.Event, now time.Time) bool {
+	a := AlarmOf(e.Type)
+	if a == nil {
+		return false
+	}
+	if e.Type == a.Raised {
+		return len(StillAlarmed(s, e)) == 0
+	}
+	raisedNow := model.Event{Type: a.Raised, Timestamp: now, Data: e.Data}
+	return len(StillAlarmed(s, &raisedNow)) == len(e.Data.About())
 }

@@ -118,7 +118,7 @@ func (o *ownership) waitsUntil(deadline time.Time) bool {
 // failed start.
 func (o *ownership) endWaits(events *batch) {
 	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.waitsUntil(o.Pause.Until) {
-		o.Pause = nil
+		o.endPause()
 		events.add(o.Placement, model.EventSubscriptionResumed, "expired")
 	}
 	if !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {

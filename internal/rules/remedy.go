@@ -12,18 +12,24 @@ import (
 // maxAbandoned limits the length of Placement.Abandoned. Each forced handover adds one process to that list.
 const maxAbandoned = 10
 
+// maxPastPauses limits the length of Placement.PastPauses.
+const maxPastPauses = 3
+
 // applies reports whether a remedy has an effect on a subscription in its current state.
-func applies(kind model.RemedyKind, x *state.Placement) bool {
-	switch kind {
+func applies(m model.Remedy, until time.Time, x *state.Placement) bool {
+	switch m.Kind {
+	case model.RemedyPause:
+		return !m.InBulk || x.Pause == nil || x.Pause.EndsBefore(until)
+	case model.RemedyResume:
+		return !m.InBulk || x.Pause != nil
 	case model.RemedyRetry:
 		return x.Pause == nil && (x.Resting || !x.NotBefore.IsZero())
 	case model.RemedyRestart:
 		return x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing
 	case model.RemedyForce:
 		return x.Phase == model.PhaseStopping
-	case model.RemedyPause, model.RemedyResume:
 	}
-	return true
+	return false
 }
 
 // Remedy applies an operator's order to a group's subscriptions. It skips those that are unknown, or to which the
@@ -34,19 +40,23 @@ func (r *Rules) Remedy(d *state.Draft, group string, names []string, m model.Rem
 		until = d.Now.Add(m.Length).UTC()
 	}
 	var resumed []string
+	stalls := stallsBySubscription(d, group)
 	for i, name := range names {
 		if len(changed) > 0 && d.HalfFull() {
 			rest = names[i:]
 			break
 		}
 		old := placementOf(d, group, name)
-		if old == nil || !applies(m.Kind, old) {
+		if old == nil || !applies(m, until, old) {
 			continue
 		}
 		o := ownership{Placement: new(*old), r: r, d: d}
 		o.remedy(m, until)
 		d.PutPlacement(o.Name(), o.Placement)
 		changed = append(changed, name)
+		if m.Kind == model.RemedyPause {
+			EndStalls(d, stalls[name])
+		}
 		if m.Kind == model.RemedyResume && (old.Pause != nil || old.Resting) {
 			resumed = append(resumed, name)
 		}
@@ -57,10 +67,8 @@ func (r *Rules) Remedy(d *state.Draft, group string, names []string, m model.Rem
 		})
 	}
 	if len(resumed) > 0 {
-		d.Emit(
-			model.EventSubscriptionResumed,
-			model.EventData{Group: group, Subscriptions: resumed, Reason: "operator"},
-		)
+		d.Emit(model.EventSubscriptionResumed,
+			model.EventData{Group: group, Subscriptions: resumed, Reason: "operator"})
 	}
 	return changed, rest
 }
@@ -70,7 +78,10 @@ func (o *ownership) remedy(m model.Remedy, until time.Time) {
 	case model.RemedyPause:
 		o.pause(m.Reason, until)
 	case model.RemedyResume:
-		o.resume()
+		o.endPause()
+		if !m.InBulk {
+			o.forgive()
+		}
 	case model.RemedyRetry:
 		o.endBackoff()
 		o.AwaitsReturn = false
@@ -89,10 +100,19 @@ func (o *ownership) pause(reason string, until time.Time) {
 	o.Pause = &state.Pause{Reason: reason, Since: since, Until: until}
 }
 
-func (o *ownership) resume() {
+func (o *ownership) endPause() {
+	if o.Pause == nil {
+		return
+	}
+	earlier := o.PastPauses[max(0, len(o.PastPauses)-maxPastPauses+1):]
+	o.PastPauses = append(slices.Clone(earlier), state.Period{From: o.Pause.Since, To: o.d.Now.UTC()})
+	o.Pause = nil
+}
+
+// forgive forgets a subscription's bad runs, and ends its waits.
+func (o *ownership) forgive() {
 	forgetFailures(o.Placement)
 	o.endBackoff()
-	o.Pause = nil
 	o.BadRuns = nil
 	o.Streak = 0
 	o.FirstFailing = nil

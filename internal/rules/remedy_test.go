@@ -68,3 +68,21 @@ func TestRemedy_PausesManyOverSeveralEntriesWithOneEventEach(t *testing.T) {
 	assert.Equal(t, 3, entries)
 	assert.Equal(t, 120, c.draft.Placements.In(model.DefaultGroup, state.Paused))
 }
+
+func TestRemedy_InBulkKeepsALongerPauseAndTheBadRuns(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.fail("a", "s")
+	pause := func(length time.Duration) bool {
+		return c.remedy(model.Remedy{Kind: model.RemedyPause, Reason: "x", Length: length, InBulk: true}, "s")
+	}
+	resume := model.Remedy{Kind: model.RemedyResume, InBulk: true}
+	assert.False(t, c.remedy(resume, "s"), "it is not paused")
+	assert.True(t, pause(time.Hour))
+	assert.False(t, pause(time.Minute))
+	assert.True(t, pause(0))
+	assert.False(t, pause(24*time.Hour))
+	assert.True(t, c.remedy(resume, "s"))
+	assert.Nil(t, c.record("s").Pause)
+	assert.Equal(t, 1, c.record("s").Streak)
+}

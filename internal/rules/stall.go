@@ -29,6 +29,9 @@ func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 	if d.Stalls.Get(s.Name()) != nil || !mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
 		return
 	}
+	if x := d.Placements.Get(state.Name(s.Group, s.Subscription)); x != nil && x.Pause != nil {
+		return // a worker that chose the subscription itself runs it during a pause
+	}
 	d.PutStall(s.Name(), s)
 	reason := "not_moving"
 	if s.Reports != 0 {
@@ -38,6 +41,14 @@ func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 		Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription, Position: &s.Position,
 		ProgressAt: optional(s.Since), BehindSeconds: behindSeconds, Reason: reason,
 	})
+}
+
+func stallsBySubscription(d *state.Draft, group string) map[string][]string {
+	names := map[string][]string{}
+	for name, s := range d.Stalls.All(group) {
+		names[s.Subscription] = append(names[s.Subscription], name)
+	}
+	return names
 }
 
 // EndStalls ends the named stalls. It returns the names that did not fit into the current ledger entry.

@@ -71,7 +71,7 @@ func Waiting(s *state.State, webhook string) int {
 
 // wants reports whether a webhook subscribes to an event. An event without a group passes any group filter.
 func wants(w *state.Webhook, e *model.Event) bool {
-	if !w.Enabled || w.Deleted || len(w.Groups) > 0 && e.Data.Group != "" && !slices.Contains(w.Groups, e.Data.Group) {
+	if w.Deleted || len(w.Groups) > 0 && e.Data.Group != "" && !slices.Contains(w.Groups, e.Data.Group) {
 		return false
 	}
 	kind := e.Type
@@ -81,6 +81,10 @@ func wants(w *state.Webhook, e *model.Event) bool {
 			return false
 		}
 		kind = alarm.Raised
+	}
+	resolves := kind != e.Type // that waits until the webhook is enabled, or its alert would stay open
+	if !w.Enabled && !resolves {
+		return false
 	}
 	return slices.ContainsFunc(w.EventTypes, func(pattern string) bool { return model.MatchEventType(pattern, kind) })
 }

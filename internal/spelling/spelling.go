@@ -2,6 +2,7 @@
 package spelling
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -26,14 +27,19 @@ const longestKey = 64
 // NearMiss returns the known key that an unknown one very likely means, or "". It finds other cases and separators,
 // missing and other units, one or two mistyped letters, and some synonyms.
 func NearMiss(key string, known []string) string {
+	return cmp.Or(Respelt(key, known), find(key, known, synonym), find(key, known, mistyped))
+}
+
+// Respelt returns the known key that differs from key only by case, separators or unit, or "".
+func Respelt(key string, known []string) string { return find(key, known, sameStem) }
+
+func find(key string, known []string, matches func(typed, known string) bool) string {
 	if len(key) > longestKey {
 		return ""
 	}
 	typed := fold(key)
-	for _, matches := range []func(typed, known string) bool{sameStem, synonym, mistyped} {
-		if i := slices.IndexFunc(known, func(k string) bool { return matches(typed, fold(k)) }); i >= 0 {
-			return known[i]
-		}
+	if i := slices.IndexFunc(known, func(k string) bool { return matches(typed, fold(k)) }); i >= 0 {
+		return known[i]
 	}
 	return ""
 }
@@ -61,7 +67,7 @@ func withoutUnit(key string) string {
 
 func synonym(typed, known string) bool {
 	others := map[string]string{
-		"durationseconds":  "for until ttl length timeout expires expiresat expiresin deadline",
+		"durationseconds":  "for until ttl length timeout expires expiresat expiresin deadline endsat resumeat seconds minutes hours days",
 		"dryrun":           "dry check preview",
 		"eventtypes":       "events types event type",
 		"enabled":          "disabled disable active",

@@ -22,6 +22,8 @@ type Peer struct {
 	// LastSeen is when the peer's last heartbeat arrived, or zero if it has never sent one. It is refreshed only when
 	// something else in the record changes. Package presence has the current value.
 	LastSeen time.Time `json:"heard,omitzero"`
+	// DisconnectedAt is when the connection of its held heartbeat closed, before it last timed out. It may be zero.
+	DisconnectedAt time.Time `json:"disconnected_at,omitzero"`
 
 	// Incarnation identifies the current process under this instance id. It is "" if the peer sends none.
 	Incarnation string `json:"incarnation,omitempty"`

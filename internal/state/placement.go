@@ -58,6 +58,8 @@ type Placement struct {
 	Waiting bool `json:"waiting,omitempty"`
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
+	// PastPauses are the last few pauses that have ended, oldest first. A timeline tells them from outages.
+	PastPauses []Period `json:"past_pauses,omitempty"`
 
 	// BadRuns lists the most recent runs that failed or crashed, oldest first. While Streak is 0, the rules drop each
 	// one an hour after it ended.
@@ -109,6 +111,17 @@ type Pause struct {
 	Reason string    `json:"reason"`
 	Since  time.Time `json:"since"`
 	Until  time.Time `json:"until,omitzero"`
+}
+
+// EndsBefore reports whether the pause ends before one that lasts until the given time. The zero time means never.
+func (p *Pause) EndsBefore(until time.Time) bool {
+	return !p.Until.IsZero() && (until.IsZero() || p.Until.Before(until))
+}
+
+// Period is a stretch of time that has ended.
+type Period struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
 }
 
 // Name returns the key of the record in its table.

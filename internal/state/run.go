@@ -15,7 +15,7 @@ type Run struct {
 	Process
 	Token uint64 `json:"token"`
 	RunState
-	// EndedAt is zero until the run has ended. After a crash, it is when the worker was last seen.
+	// EndedAt is zero until the run has ended. After a crash, it is when the worker was last seen or connected.
 	EndedAt time.Time `json:"ended_at,omitzero"`
 }
 

@@ -23,17 +23,18 @@ type remedyWords struct {
 func wordsOf(kind model.RemedyKind) remedyWords {
 	return map[model.RemedyKind]remedyWords{
 		model.RemedyPause: {
-			button: "Pause", title: "Pause {}?", done: "Paused %s", needless: "It no longer exists", danger: true,
+			button: "Pause", title: "Pause {}?", done: "Paused %s", danger: true,
+			needless: "It is paused already, or gone",
 			effects: []any{
 				"A worker that got it from coordsvc stops it. A worker that chose it itself keeps running it.",
-				"No alarm is raised for it until the pause ends.",
+				"Until the pause ends, it counts as neither unserved nor stalled.",
 			},
 		},
 		model.RemedyResume: {
 			button: "Resume", title: "Resume {}?", done: "Resumed %s", needless: "It no longer exists",
 			effects: []any{
 				"It goes to a worker with room, and raises its alarm if none serves it.",
-				"Its earlier failures and crashes no longer count.",
+				"If you resume a single subscription, its earlier failures and crashes no longer count.",
 			},
 		},
 		model.RemedyRetry: {
@@ -179,7 +180,9 @@ func (f *form) remedy(ctx context.Context, kind model.RemedyKind, group string, 
 			return outcome{}, err
 		}
 	}
-	if only := strings.TrimSpace(f.values.Get(paramSubs)); only != "" {
+	only := strings.TrimSpace(f.values.Get(paramSubs))
+	m.InBulk = f.values.Get(paramSubscription) == "" && only == ""
+	if only != "" {
 		names, err = f.Service.Choose(group, splitList(only))
 		if errors.Is(err, model.ErrNotFound) {
 			return outcome{}, unprocessable(capital(err.Error()), "Check the names.")

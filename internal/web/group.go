@@ -34,15 +34,12 @@ func (p *screen) groupPage() []node {
 
 func (p *screen) groupTotals(b *query.Board) node {
 	served, total := p.running(p.group(), b.Counts, &p.standing)
-	workers := 0
 	room := 0
 	for i := range b.Seats {
-		s := &b.Seats[i]
-		workers += pick(s.Status == model.StatusHealthy || s.Status == model.StatusDraining, 1, 0)
-		room += roomOf(s)
+		room += roomOf(&b.Seats[i])
 	}
 	return join(" · ", nodes(
-		say("{} of {} served on {}", served, total, counted(workers, "worker", "workers")),
+		say("{} of {} served on {}", served, total, counted(working(b.Seats), "worker", "workers")),
 		when(hasLimits(b), pick(room > 0, say("room for {} more", room), say("no room for more"))),
 	))
 }
@@ -153,22 +150,41 @@ func (p *screen) versionRow(b *query.Board) views.Row {
 
 // troubleRows gives each of a few subscriptions its own row. More of them share one, and its remedies act on them all.
 func (p *screen) troubleRows(b *query.Board, t *query.Trouble) (rows []views.Row) {
-	describe := func(id string, names node, x *query.Placement, remedies node) views.Row {
-		return row(id, names, views.Badge(stateStatus(x)), all(p.cause(x), p.shortage(b, t)), remedies)
+	describe := func(id string, names node, x *query.Placement, cause, remedies node) views.Row {
+		return row(id, names, views.Badge(stateStatus(x)), all(cause, p.shortage(b, t)), remedies)
 	}
 	if len(t.Names) > query.Described {
 		x := &t.First[0]
 		remedies := p.remedies(x, paramGroup, x.Group, paramState, string(t.State), paramCause, t.Obstacle)
 		names := span("names", p.subscriptionLinks(x.Group, t.Names, query.Described))
-		return []views.Row{describe(elementID("t", string(t.State), t.Obstacle), names, x,
+		return []views.Row{describe(elementID("t", string(t.State), t.Obstacle), names, x, p.sharedCause(t),
 			rowActions(remedies, counted(len(t.Names), "subscription", "subscriptions")))}
 	}
 	for i := range t.First {
 		x := &t.First[i]
 		rows = append(rows, describe(elementID("t", x.Subscription), p.subscriptionLink(x.Group, x.Subscription), x,
-			rowActions(p.remediesOf(x), x.Subscription)))
+			p.cause(x), rowActions(p.remediesOf(x), x.Subscription)))
 	}
 	return rows
+}
+
+// sharedCause is one cause if the described subscriptions agree on it. Otherwise it names each with its own.
+func (p *screen) sharedCause(t *query.Trouble) node {
+	reason := func(x *query.Placement) string {
+		if x.Pause != nil {
+			return x.Pause.Reason
+		}
+		return x.Failure
+	}
+	differs := func(x query.Placement) bool { return reason(&x) != reason(&t.First[0]) }
+	if !slices.ContainsFunc(t.First, differs) {
+		return p.cause(&t.First[0])
+	}
+	var causes []any
+	for i := range t.First {
+		causes = append(causes, block("", say("{}: {}", name(t.First[i].Subscription), p.cause(&t.First[i]))))
+	}
+	return all(causes...)
 }
 
 // shortage says how many workers are lacking.

@@ -68,6 +68,47 @@ func TestTimeline_ACrashIsAGapAndAPauseIsNot(t *testing.T) {
 	})
 }
 
+func (c *crew) declare(t *testing.T, names ...string) {
+	t.Helper()
+	w := model.DefaultWorkload(model.DefaultGroup)
+	w.Subscriptions = names
+	_, err := c.Declare(t.Context(), w, false)
+	require.NoError(t, err)
+}
+
+func TestTimeline_AnOutageBeforeAndAfterAPauseIsAGap(t *testing.T) {
+	withCrew(t, func(t *testing.T, c *crew) {
+		c.declare(t, "s")
+		c.join("a", "s")
+		c.work(time.Minute)
+		c.workers = nil
+		c.work(time.Minute)
+		do(t, c.site, "/actions/pause?subscription=default%2Fs", "reason", "x")
+		c.work(time.Minute)
+		do(t, c.site, "/actions/resume?subscription=default%2Fs")
+		c.work(time.Minute)
+		c.join("b", "s")
+		c.work(time.Minute)
+
+		track := c.Reader().Timeline(model.SubscriptionKey{Group: "default", Subscription: "s"}).Tracks[0]
+		spans := slices.DeleteFunc(track.Spans, func(s query.Span) bool { return s.To.Sub(s.From) < 2*time.Second })
+		assert.Equal(t, strings.Fields("run gap pause gap run"),
+			each(spans, func(s query.Span) string { return string(s.Kind) }))
+		assert.InDelta(t, 124, track.Down.Seconds(), 4)
+	})
+}
+
+func TestSharedCause_NamesEachSubscriptionIfTheirCausesDiffer(t *testing.T) {
+	withCrew(t, func(t *testing.T, c *crew) {
+		c.join("a", "p-{1..4}")
+		c.work(10 * time.Second)
+		do(t, c.site, "/actions/pause?subscription=default%2Fp-2", "reason", "poison")
+		do(t, c.site, "/actions/pause?group=default&all=1", "reason", "migration")
+		c.work(2 * time.Second)
+		c.shows("/groups/default#verdict", "p-1 : migration", "p-2 : poison")
+	})
+}
+
 func TestTimeline_TheSubscriptionsThatWereDownLongestComeFirst(t *testing.T) {
 	withCrew(t, func(t *testing.T, c *crew) {
 		c.join("steady", "p-{1..20}")
@@ -108,7 +149,7 @@ func TestAskRemedy_PausesARangeOrAWholeGroup(t *testing.T) {
 		assert.Contains(t, refused.Body.String(), "p-121")
 		assert.Equal(t, "Paused 11 subscriptions",
 			resultOf(t, c.site, do(t, c.site, pause, "reason", "x", "subscriptions", "p-{1..10}, p-99,")))
-		assert.Equal(t, "Paused 120 subscriptions", resultOf(t, c.site, do(t, c.site, pause, "reason", "x")))
+		assert.Equal(t, "Paused 109 subscriptions", resultOf(t, c.site, do(t, c.site, pause, "reason", "x")))
 		c.work(2 * time.Second)
 		c.shows("/groups/default", "0 of 120 served", "120 subscriptions are paused.")
 		do(t, c.site, "/actions/resume?group=default&state=paused")
@@ -122,5 +163,25 @@ func TestGroupPage_ShowsWorkersThatChooseTheirOwnWork(t *testing.T) {
 		f.crash("gone")
 		f.beat("a", "x", "y")
 		f.shows("/groups/default", "2 of 3 served on 1 worker", "1 orphan needs a worker.", "a 2 served", "work-gone")
+	})
+}
+
+func TestJudgeRollout_WorkThatWentDownInTheRolloutKeepsItFromCompleting(t *testing.T) {
+	withCrew(t, func(t *testing.T, c *crew) {
+		verdict := func() query.Verdict {
+			report, err := c.Reader().JudgeRollout("default", "")
+			require.NoError(t, err)
+			return report.Verdict
+		}
+		c.declare(t, "never")
+		c.work(time.Minute)
+		c.join("old", "p-{1..2}")
+		c.work(time.Minute)
+		assert.Equal(t, query.VerdictComplete, verdict(), "one was down before")
+		c.join("small", "p-{1..2}").Capacity = 1
+		c.work(5 * time.Second)
+		c.workers = c.workers[1:]
+		c.work(15 * time.Minute)
+		assert.Equal(t, query.VerdictProgressing, verdict())
 	})
 }

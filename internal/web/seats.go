@@ -94,7 +94,7 @@ func (p *screen) seatSection(seats []query.Seat, sc scale) (section views.MapSec
 		total += len(seats[i].Squares)
 	}
 	section.Title = all(when(version == seats[len(seats)-1].Version, name(version)),
-		dim(counted(len(seats), "worker,", "workers,"), counted(total, "subscription", "subscriptions")))
+		dim(counted(working(seats), "worker,", "workers,"), counted(total, "subscription", "subscriptions")))
 	if len(seats) > seatsShown {
 		seats = eventfulFirst(seats)
 	}
@@ -120,6 +120,14 @@ func (p *screen) seatSection(seats []query.Seat, sc scale) (section views.MapSec
 		})
 	}
 	return section
+}
+
+// working counts the workers that are healthy or draining.
+func working(seats []query.Seat) (n int) {
+	for i := range seats {
+		n += pick(seats[i].Status == model.StatusHealthy || seats[i].Status == model.StatusDraining, 1, 0)
+	}
+	return n
 }
 
 // eventfulFirst moves the workers on which nothing happens to the end.

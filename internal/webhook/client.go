@@ -143,7 +143,7 @@ func (c *client) exchange(
 	defer resp.Body.Close()
 	patience := time.AfterFunc(bodyPatience, cancel)
 	defer patience.Stop()
-	a := state.Attempt{Status: resp.StatusCode, Response: excerpt(resp.Body)}
+	a := state.Attempt{Status: resp.StatusCode, Response: withoutSecrets(w, excerpt(resp.Body))}
 	v := c.classify(resp, at)
 	a.RetryAfter = v.retryAfter
 	if !v.success {

@@ -19,13 +19,19 @@ type object = map[string]any
 const linkLabel = "Open the dashboard"
 
 // bodies returns what one attempt sends, in order. It is the event itself, unless the webhook has a format.
-func bodies(v *state.State, w *state.Webhook, d *state.Delivery, dashboard string) (all [][]byte, _ error) {
+func bodies(
+	v *state.State, w *state.Webhook, d *state.Delivery, dashboard string, now time.Time,
+) (all [][]byte, _ error) {
 	if w.Format == "" {
 		return [][]byte{d.Event}, nil
 	}
 	var e model.Event
 	if err := json.Unmarshal(d.Event, &e); err != nil {
 		return nil, fmt.Errorf("read the event: %w", err)
+	}
+	// A retry can follow a later message. In a channel, the last message must be true.
+	if w.Format != state.FormatPagerDuty && d.AttemptCount > 0 && rules.Outdated(v, &e, now) {
+		return nil, nil
 	}
 	var payloads []object
 	switch m := messageOf(v, &e, dashboard); w.Format {
@@ -46,6 +52,26 @@ func bodies(v *state.State, w *state.Webhook, d *state.Delivery, dashboard strin
 		all = append(all, body)
 	}
 	return all, nil
+}
+
+// withoutSecrets cuts a receiver's answer off where it repeats a secret part of the URL, or the routing key.
+func withoutSecrets(w *state.Webhook, answer string) string {
+	const shortestSecret, recognized = 16, 8 // the answer may be cut short within a secret
+	if w.Format == "" {
+		return answer
+	}
+	_, address, _ := strings.Cut(w.URL, "//")
+	_, path, _ := strings.Cut(address, "/")
+	separates := func(r rune) bool { return strings.ContainsRune("/?&=", r) }
+	for part := range strings.FieldsFuncSeq(path+"/"+w.RoutingKey, separates) {
+		if len(part) < shortestSecret {
+			continue
+		}
+		if before, _, found := strings.Cut(answer, part[:recognized]); found {
+			answer = before + "[redacted]"
+		}
+	}
+	return answer
 }
 
 // pauseAfter returns how long a webhook waits after an answer, so that it keeps to its service's rate limit.

@@ -47,7 +47,8 @@ func TestBodies_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
 				var err error
 				d.Event, err = json.Marshal(e)
 				require.NoError(t, err)
-				sent, err := bodies(&v, &state.Webhook{Format: format, RoutingKey: routingKey}, d, "https://c.example/")
+				sent, err := bodies(&v, &state.Webhook{Format: format, RoutingKey: routingKey}, d,
+					"https://c.example/", e.Timestamp)
 				require.NoError(t, err)
 				require.NotEmpty(t, sent)
 				for _, body := range sent {
@@ -164,6 +165,44 @@ func TestPagerDuty_ALateRetryDoesNotReopenAnAlert(t *testing.T) {
 	require.NoError(t, err)
 	test := rc.nextPage(t)
 	assert.Equal(t, page{"resolve", test.Key}, rc.nextPage(t))
+}
+
+func TestPagerDuty_ResolvesWhenItIsEnabledAgain(t *testing.T) {
+	t.Parallel()
+	rc := newReceiver(t, nil)
+	r := newRig(t, nil)
+	hook := r.create(Registration{URL: rc.URL, Format: "pagerduty", RoutingKey: routingKey})
+	r.declare("orders", "a")
+	triggered := rc.nextPage(t)
+	_, err := r.w.Patch(t.Context(), hook.ID, Patch{Enabled: new(false)})
+	require.NoError(t, err)
+	r.serves("orders", "a")
+	r.await("the end", func() bool { return len(r.events(model.EventSubscriptionServed)) == 1 })
+	_, err = r.w.Patch(t.Context(), hook.ID, Patch{Enabled: new(true)})
+	require.NoError(t, err)
+	assert.Equal(t, page{"resolve", triggered.Key}, rc.nextPage(t))
+}
+
+func TestBodies_ALateRetryDoesNotContradictALaterMessage(t *testing.T) {
+	t.Parallel()
+	rc := newReceiver(t, statuses(http.StatusInternalServerError, http.StatusOK))
+	r := newRig(t, func(o *Options) { o.RetrySchedule = []time.Duration{time.Hour} })
+	r.create(Registration{URL: rc.URL, Format: "slack"})
+	r.declare("orders", "a")
+	failed := rc.next(t).header.Get("webhook-id")
+	r.serves("orders", "a")
+	assert.Contains(t, string(rc.next(t).body), "served again")
+	_, err := r.w.Retry(t.Context(), failed)
+	require.NoError(t, err)
+	assert.Contains(t, r.awaitDelivery(failed, "delivered").Attempts[1].Response, "outdated")
+	assert.Empty(t, rc.requests)
+}
+
+func TestWithoutSecrets(t *testing.T) {
+	t.Parallel()
+	w := &state.Webhook{Format: state.FormatSlack, URL: "https://hooks.example.com/services/T1/abcdefghijklmnopqrstuvwx"}
+	assert.Equal(t, "Cannot POST /services/T1/[redacted]", withoutSecrets(w, "Cannot POST /services/T1/abcdefghijk"))
+	assert.Equal(t, "no_service", withoutSecrets(w, "no_service"))
 }
 
 func TestEndSilence_SendsTheAlarmsThatBeganInItAndStillLast(t *testing.T) {

@@ -196,12 +196,12 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 
 // send posts the bodies of one attempt until one fails, and returns the last answer.
 func (e *Webhooks) send(ctx context.Context, w *state.Webhook, d *state.Delivery) (state.Attempt, verdict, error) {
-	all, err := bodies(e.ledger.View(), w, d, e.opts.DashboardURL)
+	all, err := bodies(e.ledger.View(), w, d, e.opts.DashboardURL, e.opts.Now())
 	if err != nil {
 		failed := state.Attempt{At: e.opts.Now(), Error: err.Error()}
 		return failed, verdict{outcome: OutcomeError}, nil //nolint:nilerr // the attempt has the error
 	}
-	a := state.Attempt{At: e.opts.Now(), Response: "nothing was sent: other alarms of this kind keep the alert open"}
+	a := state.Attempt{At: e.opts.Now(), Response: "nothing was sent: it is outdated, or other alarms keep the alert open"}
 	v := verdict{outcome: OutcomeSuccess, success: true}
 	for _, body := range all {
 		a, v, err = e.client.send(ctx, w, d, body)

@@ -25,6 +25,7 @@ func (f *fleet) rollout(version string) query.RolloutReport {
 
 func TestScenarioAGoodRolloutProgressesAndCompletes(t *testing.T) {
 	scenario(t, 2, 4, defaults, func(t *testing.T, f *fleet) {
+		f.pass(10 * time.Second)
 		assert.Equal(t, query.VerdictComplete, f.rollout("").Verdict)
 		assert.Equal(t, query.VerdictProgressing, f.rollout("new").Verdict)
 		for _, old := range f.living() {
@@ -34,6 +35,8 @@ func TestScenarioAGoodRolloutProgressesAndCompletes(t *testing.T) {
 			f.announce(old, false)
 			f.pass(3 * time.Second)
 		}
+		assert.Equal(t, query.VerdictProgressing, f.rollout("new").Verdict, "the last runs are young")
+		f.pass(10 * time.Second)
 		report := f.rollout("new")
 		assert.Equal(t, query.VerdictComplete, report.Verdict)
 		require.Len(t, report.Versions, 1)

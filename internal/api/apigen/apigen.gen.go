@@ -1384,6 +1384,9 @@ type Peer struct {
 	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
 
+	// EndUncertain The peer is past its drain deadline, and has neither reported its end nor timed out. It may still work.
+	EndUncertain *bool `json:"end_uncertain,omitempty"`
+
 	// FirstSeen When its first message arrived.
 	FirstSeen *time.Time `json:"first_seen"`
 
@@ -1748,7 +1751,7 @@ type Run struct {
 	// replaces `crashed`. More may be added.
 	End *string `json:"end"`
 
-	// EndedAt Null while it is open. After a crash, it is when the worker was last seen, or restarted.
+	// EndedAt Null while it is open. After a crash, it is when the worker was last seen or connected, or restarted.
 	EndedAt      *time.Time `json:"ended_at"`
 	FencingToken int64      `json:"fencing_token"`
 

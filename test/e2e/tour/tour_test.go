@@ -52,7 +52,8 @@ func TestTutorialWorksAsPasted(t *testing.T) {
 	coordsvc := program.Current(t)
 	address := serve(t, coordsvc, "--heartbeat-timeout", "6s")
 	script := blocks(t, "../../README.md", "sh")[1] + strings.Join(blocks(t, "../tutorial.md", "sh"), "")
-	script = awaiting(t, script, "owners 2", "owners 1", "bin/coordsvc events | grep -q unserved", "healthy 3", "healthy 3",
+	script = awaiting(t, script, "owners 2", "owners 1", "bin/coordsvc events | grep -q unserved",
+		"healthy 3", "healthy 3",
 		`[ -s "$db" ]`, `grep -q rejected "$said"`)
 	script = strings.ReplaceAll(script, "bin/coordsvc", coordsvc)
 	out := paste(t, address, "said="+t.TempDir()+"/said; exec > >(tee $said) 2>&1\n"+script+"wait $first $second $b\n")
