@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ranges"
 )
 
 func eventsCommand(s *streams) *cobra.Command {
@@ -126,10 +127,11 @@ func printEvent(client *clientFlags, e *decoded[model.Event]) {
 
 func firstNames(names []string) string {
 	const shown = 5
+	first := strings.Join(ranges.First(names, shown), ",")
 	if len(names) > shown {
-		return fmt.Sprintf("%s,+%d", strings.Join(names[:shown], ","), len(names)-shown)
+		return fmt.Sprintf("%s,+%d", first, len(names)-shown)
 	}
-	return strings.Join(names, ",")
+	return first
 }
 
 // silentStream is how long a stream may send nothing. The service sends a comment every 15 s.

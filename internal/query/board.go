@@ -172,9 +172,7 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 			seat.Status = model.StatusDraining
 			seat.Deadline = p.Drain.Deadline
 		}
-		if p.Eligible() && p.Worker.Capacity < rd.rules.MaxServed() {
-			seat.Capacity = p.Worker.Capacity
-		}
+		seat.Capacity = rd.limitOf(p)
 		if works || len(seat.Squares) > 0 || p.Status == model.StatusStale && now.Sub(p.Since) < staleShownFor {
 			seats = append(seats, seat)
 		}
@@ -183,6 +181,14 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 		return cmp.Or(cmp.Compare(a.Version, b.Version), ranges.Compare(a.ID, b.ID))
 	})
 	return seats, unowned
+}
+
+// limitOf returns the capacity that a worker has set, or 0.
+func (rd *Reader) limitOf(p *state.Peer) int {
+	if p.Eligible() && p.Worker.Capacity < rd.rules.MaxServed() {
+		return p.Worker.Capacity
+	}
+	return 0
 }
 
 // reportedSquares returns the subscriptions of a peer that chooses its own work.

@@ -47,6 +47,8 @@ type Peer struct {
 	Overdue    bool
 	// EndUncertain is true if a terminated peer may still be working, although it is not known to be overdue.
 	EndUncertain bool
+	// Capacity is 0 unless the peer takes placed work, and has set a limit.
+	Capacity int
 	// OverdueSince is the drain deadline that has passed. It is zero unless Overdue is true.
 	OverdueSince time.Time
 	// LastSeen is the arrival of the newest heartbeat, or zero if the peer never sent one.
@@ -93,7 +95,8 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		LastSeen:      latest(r.LastSeen, seen.LastSeen),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
-		EndUncertain: r.EndUncertain(), Assigned: v.Assignments.CountFor(r.Group, r.ID),
+		Capacity: rd.limitOf(r), EndUncertain: r.EndUncertain(),
+		Assigned:         v.Assignments.CountFor(r.Group, r.ID),
 		HeartbeatTimeout: rd.rules.Timeout(r.Group), Directives: rd.Directives(v, r.Group, r.ID),
 		IDConflict: rules.HasIDConflict(r, now, rd.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,
 	}

@@ -2,6 +2,7 @@ package ranges
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 )
 
@@ -37,4 +38,16 @@ func SortKey(name string) string {
 		name = name[next:]
 	}
 	return key.String()
+}
+
+// First returns the first n names by Compare. For a small n, it is much faster than a sort.
+func First(names []string, n int) (first []string) {
+	for _, name := range names {
+		if len(first) < n || n > 0 && Compare(name, first[n-1]) < 0 {
+			at, _ := slices.BinarySearchFunc(first, name, Compare)
+			first = slices.Insert(first, at, name)
+			first = first[:min(len(first), n)]
+		}
+	}
+	return first
 }

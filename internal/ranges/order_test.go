@@ -27,3 +27,11 @@ func TestSortKey_SortsAsCompareDoesAndKeepsNamesApart(t *testing.T) {
 		assert.Equal(t, a == b, Compare(a, b) == 0)
 	})
 }
+
+func TestFirst(t *testing.T) {
+	t.Parallel()
+	names := []string{"p-10", "p-100", "p-2", "p-1"}
+	assert.Equal(t, []string{"p-1", "p-2"}, First(names, 2))
+	assert.Equal(t, []string{"p-1", "p-2", "p-10", "p-100"}, First(names, 9))
+	assert.Empty(t, First(names, 0))
+}

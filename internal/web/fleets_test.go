@@ -103,7 +103,7 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}
 		f.shows("/", "(15) coordsvc", "15 Standing still 210 Handing over 340 Peers 250 Healthy 84 Draining 6 Stale")
-		f.shows("/#fleet", "Last drain ends billing 135 of 150 60 1 15 orders 225 of 225 90 1 until 00:07:43 mail")
+		f.shows("/#fleet", "Last drain ends billing 135 of 150 54 1 15 orders 225 of 225 90 1 until 00:07:43 mail")
 		assert.Len(t, names(t, f.site, "/orphans?work=still"), 15)
 		f.shows("/orphans?work=moving", "Orphans 50 of 210")
 		f.shows("/actions/dismiss?all=1&work=still", "Dismiss 15 orphans ?")

@@ -135,6 +135,8 @@ func TestOrphanList_PlacedWorkShowsItsObstacleAndNoAssignment(t *testing.T) {
 		for _, useless := range []string{"unclaimed", "Assign p-", "Plan takeovers"} {
 			assert.NotContains(t, c.reads("/orphans#orphans"), useless)
 		}
+		c.shows("/peers#peers", "1/1")
+		c.shows("/#fleet", "1 of 2 1 ")
 		c.shows("/groups/default", "1 of 2 served on 1 worker", "1 worker, 1 of 1 places used, 1 waits.")
 	})
 }

@@ -22,9 +22,9 @@ type groupFigure struct {
 // groupFigures are in the order of their trouble.
 func (p *screen) groupFigures() []groupFigure {
 	list := each(p.groups(), func(g query.GroupSummary) groupFigure {
-		counts, total := p.counts(g.Group)
-		ended := counts.Peers[model.StatusTerminated]
-		return groupFigure{counts, p.Reader.Standing(g.Group), p.Reader.Rollout(g.Group), total - ended}
+		counts, _ := p.counts(g.Group)
+		workers := counts.Peers[model.StatusHealthy] + counts.Peers[model.StatusDraining] + counts.Overdue
+		return groupFigure{counts, p.Reader.Standing(g.Group), p.Reader.Rollout(g.Group), workers}
 	})
 	slices.SortStableFunc(list, func(a, b groupFigure) int {
 		return -cmp.Or(a.Still-b.Still, a.Overdue-b.Overdue, len(a.Failing)-len(b.Failing), a.Stalled-b.Stalled,

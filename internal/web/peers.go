@@ -60,7 +60,11 @@ func peerColumns() []views.Column {
 func (p *screen) peerRow(x *query.Peer) views.Row {
 	var load node
 	if hb := x.LastHeartbeat; hb != nil && x.Status != model.StatusTerminated {
-		load = all(loadText(x), bar(hb.LoadFactor, 1, hb.LoadFactor >= loadHigh))
+		share := hb.LoadFactor
+		if x.Capacity > 0 && share == 0 {
+			share = float64(len(x.Subscriptions)) / float64(x.Capacity)
+		}
+		load = all(loadText(x), bar(share, 1, share >= loadHigh))
 	}
 	st := peerStatus(x)
 	r := row(elementID("p", x.Group, x.InstanceID),
@@ -147,7 +151,11 @@ func loadFactor(x *query.Peer) float64 {
 	return cmp.Or(x.LastHeartbeat, &query.HeartbeatView{}).LoadFactor
 }
 
+// loadText shows the places of a worker that has set a capacity, unless it reports a load of its own.
 func loadText(x *query.Peer) string {
+	if x.Capacity > 0 && loadFactor(x) == 0 {
+		return strconv.Itoa(len(x.Subscriptions)) + "/" + strconv.Itoa(x.Capacity)
+	}
 	return strconv.FormatFloat(loadFactor(x), 'f', pick(loadFactor(x) < 100, 2, 0), 64)
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/ranges"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -204,7 +205,7 @@ func (p *screen) peerLinks(group string, ids []string, total int) node {
 }
 
 func (p *screen) subscriptionLinks(group string, ids []string, most int) node {
-	return few(ids, len(ids), most, func(id string) node { return p.subscriptionLink(group, id) })
+	return few(ranges.First(ids, most), len(ids), most, func(id string) node { return p.subscriptionLink(group, id) })
 }
 
 // panel is a views.Panel that is a node.

@@ -146,13 +146,12 @@ func eventfulFirst(seats []query.Seat) []query.Seat {
 
 // seatNote says in words what the row's squares show.
 func (p *screen) seatNote(s *query.Seat) node {
-	failed := slices.SortedFunc(slices.Values(s.FailedHere), ranges.Compare)
 	return join(" · ", nodes(
 		when(s.Status == model.StatusDraining, mark(blue, "drains", p.countdown(s.Deadline, false))),
 		when(s.Status == model.StatusStale || s.Status == model.StatusTerminated, mark(amber, s.Status)),
 		stateCounts(s.Squares),
 		when(s.Capacity > 0, dim(pick(roomOf(s) > 0, say("room for {}", roomOf(s)), say("full")))),
-		say("{} failed here", p.subscriptionLinks(p.group(), failed, 1)),
+		say("{} failed here", p.subscriptionLinks(p.group(), s.FailedHere, 1)),
 	))
 }
 

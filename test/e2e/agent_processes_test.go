@@ -108,7 +108,7 @@ func TestAForwardingParentDoesNotDoubleTheSignal(t *testing.T) {
 	t.Parallel()
 	program.Need(t, "setsid")
 	const job = `trap "echo signal" TERM; sleep 120 & echo up; wait; sleep 1; kill $!`
-	parent := `setsid sh -c '` + job + `' & trap 'sleep 0.3; kill $!' TERM; wait || wait $!; echo end`
+	parent := `trap 'sleep 0.3; kill $!' TERM; setsid sh -c '` + job + `' & wait || wait $!; echo end`
 	w := wrap(t, serve(t, t.TempDir()).url, "a", parent)
 	w.awaitLine("up")
 	w.signal(syscall.SIGTERM)

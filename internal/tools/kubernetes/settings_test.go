@@ -32,8 +32,8 @@ func TestMain(m *testing.M) {
 func program(t *testing.T) string {
 	t.Helper()
 	built.once.Do(func() {
-		built.dir, built.err = os.MkdirTemp("", "coordsvc-kubernetes-")
-		if built.err != nil { //nolint:usetesting // it outlives the test that made it
+		built.dir, built.err = os.MkdirTemp("", "coordsvc-kubernetes-") //nolint:usetesting // it outlives the test
+		if built.err != nil {
 			return
 		}
 		build := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(built.dir, "coordsvc"),
