@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,7 +18,7 @@ import (
 
 func workloadApplyCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var files []string
+	var files repeated
 	dryRun := false
 	cmd := &cobra.Command{
 		Use: "apply -f FILE", Short: "Declare the workloads of YAML or JSON files",
@@ -45,11 +46,26 @@ Only group and subscriptions are required. An omitted setting gets its default.`
 			return apply(cmd.Context(), client, declared, dryRun)
 		},
 	}
-	cmd.Flags().StringArrayVarP(&files, "file", "f", nil, "a file, or - for standard input (required); repeat for more")
+	cmd.Flags().VarP(&files, "file", "f", "a file, or - for standard input (required); repeat for more")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and list the changed settings and subscriptions")
 	client.registerReading(cmd)
 	return cmd
 }
+
+// repeated collects the values of a flag that was released with the type string.
+type repeated []string
+
+// Set implements pflag.Value.
+func (r *repeated) Set(text string) error {
+	*r = append(*r, text)
+	return nil
+}
+
+// String implements pflag.Value.
+func (r *repeated) String() string { return strings.Join(*r, ",") }
+
+// Type implements pflag.Value.
+func (r *repeated) Type() string { return "string" }
 
 func apply(ctx context.Context, client *clientFlags, declared []declaration, dryRun bool) error {
 	put := func(w *declaration, query string) (decoded[rest.Workload], error) {

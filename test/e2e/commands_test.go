@@ -53,7 +53,8 @@ func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
 	wait := func(version, limit string) operated {
 		return operate(t, s.url, "workload", "wait", "default", "--version", version, "--wait-timeout", limit)
 	}
-	first := agent("first", "v1", forEver)
+	first := agent("first", "v1", "echo shard {index}; "+forEver)
+	first.awaitLine("shard 3")
 	assert.Contains(t, wait("v1", "1m").out, "v1 is complete")
 
 	early := wait("v2", "1s")

@@ -29,13 +29,13 @@ func quoted(t *testing.T, file, pattern string) []string {
 func TestPreStopHookOfTheManualDrainsThePodAndReturns(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.beat("pod-1", nil)
+	s.beat("pod-1", object{"group": "orders"})
 	args := quoted(t, "docs/operations.md", `command: \[(\S+), (\S+), '(.*)'\]`)
 	hook := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	hook.Env = []string{"PATH=" + filepath.Dir(binary), "HOSTNAME=pod-1", "COORDSVC_SERVER=" + s.url}
 	out, err := hook.CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	assert.Equal(t, "draining", s.status("pod-1"))
+	assert.Equal(t, "draining", s.get("/v1/peers/pod-1?group=orders")["status"])
 }
 
 // SIGQUIT ends a Go program by the same path as a panic.

@@ -25,7 +25,7 @@ import (
 )
 
 // shard prints its subscription, and runs until it is stopped.
-const shard = `echo "{subscription} {index} $COORDSVC_SUBSCRIPTION"; exec sleep 600`
+const shard = `echo "{subscription} $COORDSVC_INDEX $COORDSVC_SUBSCRIPTION"; exec sleep 600`
 
 // behindHAProxy runs the shipped configuration with replicas as its backends.
 func behindHAProxy(t *testing.T, replicas ...*service) (url string) {
