@@ -704,6 +704,76 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+    patch:
+      tags: [workloads]
+      operationId: editMembers
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-repeatable: true
+      summary: Add, change and remove members
+      description: |
+        For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
+        may be stored, so repeat it.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/MemberEdit'}
+            examples:
+              tenants:
+                value: {put: [{subscription: tenant-acme, config: {plan: gold}}], remove: [tenant-initech]}
+      responses:
+        '200':
+          description: The change is stored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MemberCounts'}
+              examples:
+                one:
+                  value: {added: 1, changed: 0, removed: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/members:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: listMembers
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: List a group's members, with their configs
+      description: Sorted by name.
+      parameters:
+        - name: prefix
+          in: query
+          description: Only the names that begin with this.
+          schema: {type: string, maxLength: 255}
+          example: tenant-
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: One page.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MemberList'}
+              examples:
+                one:
+                  value: {items: [{subscription: tenant-acme, config: {plan: gold}}], next_cursor: null, total: 1}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}/subscriptions/{name}:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -727,6 +797,59 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      tags: [workloads]
+      operationId: putMember
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-repeatable: true
+      summary: Add a member, or replace its config
+      description: |
+        A member is a declared subscription with a record of its own. Workers offer it with an open range such as
+        `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/MemberRequest'}
+            examples:
+              tenant:
+                value: {config: {plan: gold}}
+      responses:
+        '200':
+          description: The change is stored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MemberCounts'}
+              examples:
+                one:
+                  value: {added: 1, changed: 0, removed: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [workloads]
+      operationId: deleteMember
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      summary: Remove a member
+      description: Its owner stops it, unless the workload or a worker lists it by name too.
+      responses:
+        '204':
+          description: The member is removed. Its handler has stopped when the subscription answers 404.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -3426,8 +3549,8 @@ components:
           maxItems: 1000
           description: |
             The subscriptions that the worker could run. With it, the answer has `serve`. Send names, or ranges such as
-            `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It requires `incarnation`. `subscriptions` and
-            `pending` must list everything that runs.
+            `invoices-{0..15}`, for up to 10,000 names in 32 KiB. An open range such as `tenant-{..}` offers every
+            declared name with that prefix. It requires `incarnation`. `subscriptions` and `pending` must list everything that runs.
           items: {type: string, minLength: 1, maxLength: 255}
         capacity:
           type: integer
@@ -3562,6 +3685,50 @@ components:
           format: int64
           minimum: 1
           description: Larger than every earlier one. Store it before you read the subscription's position.
+        config:
+          x-go-type: json.RawMessage
+          description: A member's config. It is left out once the subscription runs, so keep it with the token.
+    Member:
+      type: object
+      required: [subscription]
+      properties:
+        subscription: {type: string, minLength: 1, maxLength: 255, description: 'One name. A range in it is not expanded.'}
+        config:
+          x-go-type: json.RawMessage
+          description: Any JSON of up to 1 KiB. Workers and viewers can read it. Null is the same as none.
+    MemberRequest:
+      type: object
+      properties:
+        config:
+          x-go-type: json.RawMessage
+          description: As in a `Member`.
+    MemberEdit:
+      type: object
+      properties:
+        put:
+          type: array
+          maxItems: 1000
+          items: {$ref: '#/components/schemas/Member'}
+        remove:
+          type: array
+          maxItems: 1000
+          items: {type: string, minLength: 1, maxLength: 255}
+    MemberCounts:
+      type: object
+      required: [added, changed, removed]
+      properties:
+        added: {type: integer, minimum: 0}
+        changed: {type: integer, minimum: 0, description: 'The members that got another config.'}
+        removed: {type: integer, minimum: 0}
+    MemberList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          items: {$ref: '#/components/schemas/Member'}
+        next_cursor: {type: string, nullable: true}
+        total: {type: integer, minimum: 0}
     WhenCutOff:
       type: string
       description: |
@@ -3745,6 +3912,10 @@ components:
           description: The progress in the newest heartbeat; null if it has none.
           allOf: [{$ref: '#/components/schemas/Work'}]
         stalled: {type: boolean, description: 'It is behind and its position does not move, or its handler has stopped reporting.'}
+        member: {type: boolean, description: 'True if it was added by itself, apart from the workload.'}
+        config:
+          x-go-type: json.RawMessage
+          description: Its member's config.
         runs:
           type: array
           description: The newest first. Only the call that reads one subscription has it.

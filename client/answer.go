@@ -81,6 +81,10 @@ func complete(answer any) bool {
 		return a.State != ""
 	case *rest.ClaimList:
 		return a.Items != nil
+	case *rest.MemberList:
+		return a.Items != nil
+	case *editAnswer:
+		return a.Added != nil
 	case *rest.OrphanList:
 		return a.Items != nil
 	}

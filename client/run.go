@@ -17,6 +17,8 @@ type Share struct {
 	Subscription string
 	// Index is its number in a range, such as "3" for invoices-3 of invoices-{0..15}; "" for a plain name.
 	Index string
+	// Config is the JSON that was added with its member, or "". It never changes: a new one restarts the handler.
+	Config string
 	// Token is the fencing token. Store it before you read the subscription's position, and send it with each write.
 	// With Options.Staged, it is 0 until Own has returned.
 	Token int64
@@ -89,8 +91,8 @@ func (s *Share) Report(position int64, behind time.Duration) {
 }
 
 // Run serves the subscriptions that the service gives to this process, until ctx ends and they are handed over.
-// The keys of handlers are names, or ranges such as "invoices-{0..15}". Start the program as often as you like: each
-// name has one owner at a time.
+// The keys of handlers are names, ranges such as "invoices-{0..15}", or open ranges such as "tenant-{..}": see Members.
+// Start the program as often as you like: each name has one owner at a time.
 //
 // InstanceID defaults to DefaultInstanceID, Logger to slog's default. Run returns an error only for
 // wrong options, and if the service refuses the first heartbeat.

@@ -24,6 +24,10 @@ const cutOffMargin = 2 * time.Second
 type shares struct {
 	canServe []string
 	offered  map[string]offered
+	// open has the handlers of the open ranges, by prefix.
+	open map[string]Handler
+	// configs has the config of each listed token. The service stops sending it once the subscription runs.
+	configs map[string]grantedConfig
 	// listed has the tokens of the list that has the revision follows.
 	listed  map[string]int64
 	follows int64
@@ -44,6 +48,11 @@ type offered struct {
 	index   string
 }
 
+type grantedConfig struct {
+	token int64
+	json  string
+}
+
 type running struct {
 	*Share
 	stop     context.CancelFunc
@@ -61,15 +70,19 @@ func newShares(handlers map[string]Handler) (*shares, error) {
 	}
 	s := &shares{
 		canServe: slices.Sorted(maps.Keys(handlers)), offered: map[string]offered{}, running: map[string]*running{},
-		failed: map[string]failure{}, changed: make(chan struct{}, 1),
+		failed: map[string]failure{}, changed: make(chan struct{}, 1), open: map[string]Handler{},
 	}
 	for _, pattern := range s.canServe {
+		if prefix, isOpen := ranges.Open(pattern); isOpen && handlers[pattern] != nil {
+			s.open[prefix] = handlers[pattern]
+			continue
+		}
 		r, err := ranges.Parse(pattern)
 		switch {
-		case err != nil:
-			return nil, fmt.Errorf("client: the subscription %q %w", pattern, err)
 		case pattern == "" || handlers[pattern] == nil:
 			return nil, fmt.Errorf("client: the subscription %q needs a name and a handler", pattern)
+		case err != nil:
+			return nil, fmt.Errorf("client: the subscription %q %w", pattern, err)
 		case len(s.offered)+r.Len() > ranges.MaxNames:
 			return nil, fmt.Errorf("client: the handlers have more than %d subscriptions", ranges.MaxNames)
 		}
@@ -82,6 +95,31 @@ func newShares(handlers map[string]Handler) (*shares, error) {
 		}
 	}
 	return s, nil
+}
+
+// handlerOf prefers a name or a closed range, and then the open range with the longest prefix.
+func (s *shares) handlerOf(name string) (offered, bool) {
+	if of, known := s.offered[name]; known {
+		return of, true
+	}
+	for end := len(name); end >= 0; end-- {
+		if handler := s.open[name[:end]]; handler != nil {
+			return offered{handler: handler}, true
+		}
+	}
+	return offered{}, false
+}
+
+func (s *shares) keepConfigs(grants []rest.Grant) {
+	before := s.configs
+	s.configs = map[string]grantedConfig{}
+	for _, g := range grants {
+		if g.Config != nil {
+			s.configs[g.Subscription] = grantedConfig{g.FencingToken, string(*g.Config)}
+		} else if kept := before[g.Subscription]; kept.token == g.FencingToken {
+			s.configs[g.Subscription] = kept
+		}
+	}
 }
 
 // describe fills in the keys of placement.
@@ -121,6 +159,7 @@ func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 		for _, g := range *reply.Serve {
 			s.listed[g.Subscription] = g.FencingToken
 		}
+		s.keepConfigs(*reply.Serve)
 		maps.DeleteFunc(s.failed, func(name string, f failure) bool { return s.listed[name] != f.token })
 	}
 	w.checkCutOff()
@@ -176,13 +215,14 @@ func (w *Worker) followList() {
 
 func (w *Worker) startHandler(name string, token int64) {
 	s := w.shares
-	of, known := s.offered[name]
+	of, known := s.handlerOf(name)
 	if !known {
 		s.failed[name] = failure{token, "the worker has no handler for it"}
 		return
 	}
 	ctx, stop := context.WithCancel(w.beating)
 	r := &running{Share: &Share{Subscription: name, Index: of.index, granted: token, w: w}, stop: stop}
+	r.Config = s.configs[name].json
 	r.starting = w.opts.Staged
 	if !r.starting {
 		r.Token = token

@@ -93,7 +93,7 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 	flags.StringVar(&o.Worker.InstanceID, "instance-id", "",
 		"the worker's id, unique in its group (required; with --each or --elect, default host name and process id)")
 	flags.StringSliceVar(&o.Each, "each", nil,
-		"comma-separated names or ranges such as 'bot-{0..7}'; run the program once for each that this agent gets")
+		"comma-separated names or ranges such as 'bot-{0..7}' and 'tenant-{..}'; run the program once for each that this agent gets")
 	flags.IntVar(&o.Worker.Capacity, "capacity", 0, "with --each, the most programs that run here; 0: no limit")
 	flags.BoolVar(&o.Worker.Staged, "staged", false,
 		"with --each, count a program as starting until it posts to /ready or /progress")

@@ -31,7 +31,12 @@ func (l *length) Set(text string) error {
 }
 
 // String implements pflag.Value.
-func (l *length) String() string { return time.Duration(*l).String() }
+func (l *length) String() string {
+	if *l == 0 { // so that the help shows no default
+		return "0"
+	}
+	return time.Duration(*l).String()
+}
 
 // Type implements pflag.Value.
 func (l *length) Type() string { return "duration" }

@@ -53,6 +53,10 @@ func checkIndex(patterns, command []string) error {
 		return nil
 	}
 	for _, pattern := range patterns {
+		if _, isOpen := ranges.Open(pattern); isOpen {
+			return usageError("--each: the names of %q have no number, so {index} would be empty; use {subscription}",
+				pattern)
+		}
 		r, err := ranges.Parse(pattern)
 		if _, number := r.Member(0); err == nil && number == "" {
 			return usageError("--each: %q is not a range, so {index} would be empty. Put a range in quotes, or your shell "+

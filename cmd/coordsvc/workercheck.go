@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"slices"
@@ -37,6 +38,7 @@ Exit code: 1 if a story has the result FAIL, else 0. The rules and the stories a
 	flags := cmd.Flags()
 	flags.BoolVar(&o.Strict, "strict", false, "fail for every broken rule, and not only for the six basic ones")
 	flags.StringSliceVar(&o.Stories, "story", nil, "run only these comma-separated stories, after the story start")
+	flags.StringVar(&o.MemberConfig, "member-config", "{}", "the JSON config of the members that an open range gets")
 	flags.IntVar(&o.Parallel, "parallel", 0, "the most copies of the program that run at once; 0: no limit")
 	return cmd
 }
@@ -47,6 +49,9 @@ func runWorkerCheck(ctx context.Context, s *streams, o workercheck.Options) erro
 	}
 	if o.Parallel < 0 {
 		return usageError("--parallel is %d; give 0 or more", o.Parallel)
+	}
+	if !json.Valid([]byte(o.MemberConfig)) {
+		return usageError("--member-config: %q is not JSON", o.MemberConfig)
 	}
 	for i, given := range o.Stories {
 		o.Stories[i] = strings.Join(strings.Fields(strings.ToLower(strings.ReplaceAll(given, "-", " "))), " ")

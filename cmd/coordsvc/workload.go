@@ -27,7 +27,7 @@ func workloadCommand(s *streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(workloadApplyCommand(s), workloadShowCommand(s), workloadDeleteCommand(s),
-		workloadHistoryCommand(s), workloadWaitCommand(s))
+		workloadHistoryCommand(s), workloadWaitCommand(s), workloadAddCommand(s), workloadRemoveCommand(s))
 	cmd.AddCommand(remedyCommands(s)...)
 	return cmd
 }

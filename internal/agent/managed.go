@@ -175,7 +175,7 @@ func (m *managed) serve(ctx context.Context, share *client.Share) error {
 	if err != nil {
 		return err
 	}
-	var environ []string
+	environ := []string{"COORDSVC_SUBSCRIPTION_CONFIG=" + share.Config}
 	if m.endpoint != nil {
 		url, remove := m.endpoint.add(share)
 		defer remove()

@@ -1,6 +1,7 @@
 package amqpbus
 
 import (
+	"github.com/go-json-experiment/json/jsontext"
 	json "github.com/go-json-experiment/json/v1"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -43,8 +44,9 @@ type listForm struct {
 }
 
 type grantForm struct {
-	Subscription string `json:"subscription"`
-	FencingToken uint64 `json:"fencing_token"`
+	Subscription string         `json:"subscription"`
+	FencingToken uint64         `json:"fencing_token"`
+	Config       jsontext.Value `json:"config,omitzero"`
 }
 
 // decodeForm reads a form and converts it. The error is a *model.InvalidError.

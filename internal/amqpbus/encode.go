@@ -52,7 +52,11 @@ func EncodeAssignment(a model.Assignment) []byte {
 		WhenCutOff: model.WhenCutOff(a.List.StopWhenCutOff),
 	}
 	for _, g := range a.List.Grants {
-		list.Serve = append(list.Serve, grantForm{g.Subscription, g.Token})
+		grant := grantForm{Subscription: g.Subscription, FencingToken: g.Token}
+		if g.Config != "" {
+			grant.Config = jsontext.Value(g.Config)
+		}
+		list.Serve = append(list.Serve, grant)
 	}
 	return encodeForm(&list)
 }

@@ -109,6 +109,7 @@ func TestTourOfEveryOperation(t *testing.T) {
 	tourWebhooks(h)
 	tourReads(h, orphanID, claimID)
 	tourWorkloads(h)
+	tourMembers(h)
 	tourEnds(h)
 	for _, item := range h.contract.doc.Paths.Map() {
 		for _, op := range item.Operations() {

@@ -205,7 +205,11 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 	}
 	if list := reply.List; list != nil {
 		out.Serve = new(each(list.Grants, func(g model.Grant) apigen.Grant {
-			return apigen.Grant{Subscription: g.Subscription, FencingToken: signed(g.Token)}
+			return apigen.Grant{
+				Subscription: g.Subscription,
+				FencingToken: signed(g.Token),
+				Config:       configBody(g.Config),
+			}
 		}))
 		out.Revision = new(signed(list.Revision))
 		out.WhenCutOff = new(apigen.WhenCutOff(model.WhenCutOff(list.StopWhenCutOff)))

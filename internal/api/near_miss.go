@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/getkin/kin-openapi/openapi3"
@@ -29,6 +30,8 @@ type vocabulary struct {
 	parameters, keys []string
 	// answered are the keys of the call's answer. A caller may send an edited answer back.
 	answered []string
+	// items has the vocabulary of each key whose value is a list of objects.
+	items map[string]*vocabulary
 	// changes is false for a read.
 	changes bool
 }
@@ -60,6 +63,7 @@ func vocabularyOf(method string, item *openapi3.PathItem, op *openapi3.Operation
 	}
 	if op.RequestBody != nil {
 		v.keys = keysOf(op.RequestBody.Value.Content)
+		v.items = itemsOf(op.RequestBody.Value.Content)
 	}
 	for status, answer := range op.Responses.Map() {
 		if strings.HasPrefix(status, "2") {
@@ -76,6 +80,17 @@ func keysOf(content openapi3.Content) []string {
 	return nil
 }
 
+func itemsOf(content openapi3.Content) map[string]*vocabulary {
+	items := map[string]*vocabulary{}
+	for _, key := range keysOf(content) {
+		item := content["application/json"].Schema.Value.Properties[key].Value.Items
+		if item != nil && len(item.Value.Properties) > 0 {
+			items[key] = &vocabulary{keys: slices.Sorted(maps.Keys(item.Value.Properties))}
+		}
+	}
+	return items
+}
+
 // checkQuery returns what is wrong with a near miss among the parameters, or "". v is nil for a worker's call.
 func (v *vocabulary) checkQuery(raw string) (name, detail string) {
 	if v == nil || raw == "" {
@@ -86,7 +101,9 @@ func (v *vocabulary) checkQuery(raw string) (name, detail string) {
 }
 
 // checkBody refuses a near miss among a body's keys. It leaves other mistakes to the decoder.
-func (v *vocabulary) checkBody(body []byte) error {
+func (v *vocabulary) checkBody(body []byte) error { return v.checkObject("", body) }
+
+func (v *vocabulary) checkObject(pointer string, body []byte) error {
 	var object map[string]jsontext.Value
 	if v == nil || json.Unmarshal(body, &object, jsontext.AllowDuplicateNames(true)) != nil {
 		return nil //nolint:nilerr // the decoder words it better
@@ -95,7 +112,16 @@ func (v *vocabulary) checkBody(body []byte) error {
 		return slices.Contains(v.answered, key) && !slices.Contains(v.keys, key)
 	})
 	if key, detail := v.nearMiss(slices.Sorted(maps.Keys(object)), v.keys); key != "" {
-		return model.Invalid("/"+strings.NewReplacer("~", "~0", "/", "~1").Replace(key), detail)
+		return model.Invalid(pointer+"/"+strings.NewReplacer("~", "~0", "/", "~1").Replace(key), detail)
+	}
+	for key, item := range v.items {
+		var list []jsontext.Value
+		_ = json.Unmarshal(object[key], &list, jsontext.AllowDuplicateNames(true)) // it may be absent
+		for i, text := range list[:min(len(list), mostCompared)] {
+			if err := item.checkObject(pointer+"/"+key+"/"+strconv.Itoa(i), text); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

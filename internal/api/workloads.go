@@ -128,6 +128,10 @@ func placement(p query.Placement) apigen.Placement {
 		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
 		State: new(string(p.State)), Reason: orNull(p.Obstacle), RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)),
 	}
+	if p.Member != nil {
+		out.Member = new(true)
+		out.Config = configBody(p.Member.Config)
+	}
 	if p.FailedOn != "" {
 		out.Failure = &p.Failure
 	}

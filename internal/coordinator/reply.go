@@ -136,7 +136,10 @@ func etag(r *HeartbeatReply) string {
 		add(r.Directives[i].Type, r.Directives[i].RequestedAt.UnixNano())
 	}
 	if r.List != nil {
-		add(r.List.Grants, r.List.StopWhenCutOff, r.List.Changed)
+		for _, g := range r.List.Grants { // a token's config never changes
+			add(g.Subscription, g.Token)
+		}
+		add(r.List.StopWhenCutOff, r.List.Changed)
 	}
 	return strconv.FormatUint(h.Sum64(), 36)
 }

@@ -47,6 +47,8 @@ const (
 type Grant struct {
 	Subscription string
 	Token        uint64
+	// Config is the JSON of its member. It is set only while the worker may still have to start the subscription.
+	Config string
 }
 
 // ServeList is all that one worker is to serve.
@@ -106,12 +108,26 @@ func (l Limits) CheckWorkload(w *Workload) error {
 	return wrong.Err()
 }
 
-// patterns expands nothing, because every heartbeat repeats its list.
 func (l Limits) patterns(wrong *FieldErrors, pointer string, patterns []string) {
+	l.patternsOf(wrong, pointer, patterns, ranges.Parse)
+}
+
+// parseOffered reads an open range as one name.
+func parseOffered(pattern string) (ranges.Range, error) {
+	if prefix, isOpen := ranges.Open(pattern); isOpen {
+		pattern = prefix
+	}
+	return ranges.Parse(pattern)
+}
+
+// patternsOf expands nothing, because every heartbeat repeats its list.
+func (l Limits) patternsOf(
+	wrong *FieldErrors, pointer string, patterns []string, parse func(string) (ranges.Range, error),
+) {
 	names := 0
 	size := 0
 	for i, pattern := range patterns {
-		r, err := ranges.Parse(pattern)
+		r, err := parse(pattern)
 		if fault := l.idFault(pattern, l.IDBytes); fault != "" {
 			wrong.Add(pointer+"/"+strconv.Itoa(i), fault)
 		} else if err != nil {
@@ -122,7 +138,8 @@ func (l Limits) patterns(wrong *FieldErrors, pointer string, patterns []string) 
 	}
 	switch {
 	case len(patterns) > maxPatterns || size > maxPatternBytes:
-		wrong.Add(pointer, fmt.Sprintf("has %d entries and %d bytes; it may have %d and %d. Use ranges such as a-{0..99}",
+		wrong.Add(pointer, fmt.Sprintf("has %d entries and %d bytes; it may have %d and %d. Use ranges such as a-{0..99}, "+
+			"or add members for a worker's a-{..}",
 			len(patterns), size, maxPatterns, maxPatternBytes))
 	case names > ranges.MaxNames:
 		wrong.Add(pointer, fmt.Sprintf("stands for %d names; the limit is %d", names, ranges.MaxNames))
@@ -130,7 +147,7 @@ func (l Limits) patterns(wrong *FieldErrors, pointer string, patterns []string) 
 }
 
 func (l Limits) offer(wrong *FieldErrors, h *Heartbeat) {
-	l.patterns(wrong, "/can_serve", h.CanServe)
+	l.patternsOf(wrong, "/can_serve", h.CanServe, parseOffered)
 	if h.Incarnation == "" {
 		wrong.Add("/incarnation", "is required with can_serve; send a value that is new for every start of the process")
 	}

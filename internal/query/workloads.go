@@ -64,12 +64,14 @@ type Placement struct {
 	// owner.
 	ServedBy []string
 	Lag      *Lag
+	// Member is nil unless the subscription is one.
+	Member *state.Member
 }
 
 // Workload returns a group's workload, or ErrNotFound if the group neither declares nor offers subscriptions.
 func (rd *Reader) Workload(group string) (Workload, error) {
 	v := rd.view()
-	if group == "" || v.Workloads.Get(group) == nil && v.Placements.In(group, "") == 0 {
+	if group == "" || v.Workloads.Get(group) == nil && v.Placements.In(group, "") == 0 && v.Fleets.Get(group) == nil {
 		return Workload{}, model.NotFound("workload", group)
 	}
 	return DescribeWorkload(v, group), nil
@@ -85,9 +87,9 @@ func DescribeWorkload(v *state.State, group string) Workload {
 
 // DescribePlacement adds the obstacle, the serving peers and the lag to a stored placement.
 func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placement {
-	p := Placement{Placement: *x, Obstacle: rules.Obstacle(v, x)}
+	p := Placement{Placement: *x, Obstacle: rules.Obstacle(v, x), Member: v.Members.Get(x.Name())}
 	p.ServedBy, _ = named(v.Peers.Serving(x.Group, x.Subscription))
-	offered := x.Last != "" || v.Offers.Any(x.Group, x.Subscription)
+	offered := x.Last != "" || v.AnyOffer(x.Group, x.Subscription)
 	p.Placed = offered && !v.Workloads.Of(x.Group).WatchOnly
 	stalled := false
 	for _, id := range append([]string{x.Owner.ID}, p.ServedBy...) {
@@ -159,6 +161,15 @@ func (rd *Reader) Placements(group string, p model.Page, in ...state.Condition) 
 	list := listing[*state.Placement, Placement]{
 		kind: "w", of: v.Placements.Select(group, in...),
 		show: func(x *state.Placement) Placement { return rd.DescribePlacement(v, x) },
+	}
+	return list.page(p)
+}
+
+// Members returns one page of the members of a group whose names begin with a prefix.
+func (rd *Reader) Members(group, prefix string, p model.Page) (model.List[model.Member], error) {
+	list := listing[*state.Member, model.Member]{
+		kind: "m", of: rd.view().Members.WithPrefix(group, prefix),
+		show: func(m *state.Member) model.Member { return m.Member },
 	}
 	return list.page(p)
 }

@@ -37,6 +37,9 @@ func Parse(pattern string) (Range, error) {
 	}
 	text := pattern[found[0][0]:found[0][1]]
 	ends := exact.FindStringSubmatch(text)
+	if text == open {
+		return Range{}, errors.New("has the open range {..}, which only a worker can offer, at the end of a name")
+	}
 	if ends == nil {
 		return Range{}, fmt.Errorf("has the range %s; write it like {0..15}", text)
 	}
@@ -87,4 +90,25 @@ func Count(patterns []string) (n int) {
 		n += r.Len()
 	}
 	return n
+}
+
+// open ends a pattern that stands for every declared name with the same beginning.
+const open = "{..}"
+
+// Open returns the prefix of an open range such as tenant-{..}. Parse refuses such a pattern.
+func Open(pattern string) (prefix string, isOpen bool) {
+	prefix, isOpen = strings.CutSuffix(pattern, open)
+	return prefix, isOpen && !meant.MatchString(prefix)
+}
+
+// Split separates the prefixes of the open ranges from the other patterns.
+func Split(patterns []string) (closed, prefixes []string) {
+	for _, pattern := range patterns {
+		if prefix, isOpen := Open(pattern); isOpen {
+			prefixes = append(prefixes, prefix)
+		} else {
+			closed = append(closed, pattern)
+		}
+	}
+	return closed, prefixes
 }

@@ -83,7 +83,7 @@ func Obstacle(s *state.State, x *state.Placement) string {
 		return "claimed"
 	case gathering(s, x.Group):
 		return "gathering"
-	case s.Offers.Any(x.Group, x.Subscription) && !s.Workloads.Of(x.Group).WatchOnly:
+	case s.AnyOffer(x.Group, x.Subscription) && !s.Workloads.Of(x.Group).WatchOnly:
 		return "no_room"
 	}
 	return "no_worker"

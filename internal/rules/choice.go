@@ -170,7 +170,7 @@ func offers(s *state.State, p *state.Peer, x *state.Placement) bool {
 		return false
 	}
 	_, refuses := p.Worker.Refusals[x.Subscription]
-	return !refuses && s.Offers.Has(p.Group, p.Worker.OfferID, x.Subscription)
+	return !refuses && s.Offered(p.Group, p.Worker.OfferID, x.Subscription)
 }
 
 // leastLoaded returns the admitted worker with the fewest subscriptions among those that can take x, or nil.

@@ -38,7 +38,7 @@ func (o *ownership) place() {
 		return
 	default:
 		to = o.r.pick(o.d, o.Placement)
-		o.Waiting = o.d.Offers.Any(o.Group, o.Subscription)
+		o.Waiting = o.d.AnyOffer(o.Group, o.Subscription)
 		if to == nil {
 			o.waitsUntil(trialUntil(o.d, o.Placement))
 		}

@@ -21,6 +21,7 @@ import (
 //	owned*     starting   the owner gets a new fencing token after a failover or a restore: see restore.go
 //	owned*     stopping   it needs such a token, but its owner is leaving or another peer runs it too
 //	owned*     stopping   the owner refuses it or can no longer serve it, or it is paused or rebalanced
+//	owned*     stopping   its member is removed, or gets another config: see member.go
 //	owned*     stopping   the owner drains, and a successor is available or none is needed
 //	owned*     stopping   the owner has drained for 3 s, and no healthy worker can serve the subscription
 //	owned*     stopping   the owner was replaced under its id, and is still connected: see replaced.go
@@ -77,6 +78,7 @@ func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
 	o.Due = time.Time{}
 	o.pardonReturned()
 	o.endWaits(events)
+	o.followMember()
 	switch {
 	case o.Owned():
 		o.checkOwner()
@@ -133,7 +135,7 @@ func (o *ownership) retire(events *batch) {
 	o.Next = ""
 	// A peer that picks its own subscriptions could still claim this subscription. So leave the orphans unresolved if
 	// the group has such peers.
-	if !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
+	if o.OfMember || !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
 		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription)
 	}
 	o.endAlarm(events, "retired")
@@ -208,8 +210,11 @@ func (o *ownership) followReport(informed, reported bool) {
 
 // ownerUnfit returns why the owner must give up the subscription. The end is "" if the owner may keep it.
 func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) {
+	if o.OfMember && !o.wanted {
+		return model.RunRemoved, "the member was removed"
+	}
 	offerKnown := !p.Gone() && o.d.Offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
-	if offerKnown && !o.d.Offers.Has(o.Group, p.Worker.OfferID, o.Subscription) {
+	if offerKnown && !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription) {
 		return model.RunRemoved, "the worker no longer offers it"
 	}
 	if o.d.Placements.Load(o.Group, p.ID) > p.Worker.Capacity {
@@ -238,7 +243,7 @@ func (o *ownership) handOver(owner *state.Peer) {
 	switch to := o.r.pick(o.d, o.Placement); {
 	case to != nil:
 		o.revoke(to.ID, model.RunDrained, "")
-	case o.d.Offers.Any(o.Group, o.Subscription), o.waitsUntil(owner.Since.Add(lastWorkerWait)):
+	case o.d.AnyOffer(o.Group, o.Subscription), o.waitsUntil(owner.Since.Add(lastWorkerWait)):
 		o.Waiting = true
 	default:
 		o.revoke("", model.RunDrained, "")

@@ -68,7 +68,7 @@ func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bo
 		if d.Placements.Load(p.Group, p.ID) >= p.Worker.Capacity {
 			return true
 		}
-		if !d.Offers.Has(p.Group, p.Worker.OfferID, x.Subscription) {
+		if !d.Offered(p.Group, p.Worker.OfferID, x.Subscription) {
 			continue
 		}
 		needed = true

@@ -52,10 +52,10 @@ func newOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
 	if hb.CanServe == nil {
 		return nil, nil
 	}
-	o := &state.Offer{Group: hb.Group, ID: state.OfferID(hb.CanServe), CanServe: hb.CanServe}
-	if d.Offers.Get(state.Name(o.Group, o.ID)) != nil {
+	if d.Offers.Get(state.Name(hb.Group, state.OfferID(hb.CanServe))) != nil {
 		return nil, nil
 	}
+	o := state.NewOffer(hb.Group, hb.CanServe)
 	return o, roomForNames(d, o.Group, ranges.Count(o.CanServe))
 }
 
@@ -91,8 +91,8 @@ func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, inca
 			return nil
 		}
 		list.Changed = max(list.Changed, x.ListRevision)
-		if x.Phase != model.PhaseStopping {
-			list.Grants = append(list.Grants, model.Grant{Subscription: x.Subscription, Token: x.Token})
+		if x.Phase != model.PhaseStopping && !configOutdated(s, x) {
+			list.Grants = append(list.Grants, grantOf(s, x, reported))
 		}
 	}
 	for sub := range unowned {
@@ -103,10 +103,22 @@ func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, inca
 	return list
 }
 
+// grantOf leaves the config out once the subscription runs, so that answers at rest do not grow.
+func grantOf(s *state.State, x *state.Placement, reported bool) model.Grant {
+	g := model.Grant{Subscription: x.Subscription, Token: x.Token}
+	if !x.OfMember || x.Phase == model.PhaseServing && reported {
+		return g
+	}
+	if m := s.Members.Get(x.Name()); m != nil {
+		g.Config = m.Config
+	}
+	return g
+}
+
 func (r *Rules) willAdopt(s *state.State, now time.Time, p *state.Peer, sub string) bool {
 	x := s.Placements.Get(state.Name(p.Group, sub))
 	if x == nil {
-		return s.Offers.Has(p.Group, p.Worker.OfferID, sub)
+		return s.Offered(p.Group, p.Worker.OfferID, sub)
 	}
 	return !x.Owned() && r.adopter(s, now, x, runnersOf(s, x)) == p
 }

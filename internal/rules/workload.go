@@ -19,7 +19,7 @@ const (
 
 func roomForNames(d *state.Draft, group string, more int) error {
 	if more > 0 && (d.ListedNames(group)+more > maxNamesInGroup || d.ListedNames("")+more > maxNames) {
-		return fmt.Errorf("%w: workloads and different can_serve lists may have %d names in a group, and %d in all",
+		return fmt.Errorf("%w: workloads, members and different can_serve lists may have %d names in a group, and %d in all",
 			model.ErrLimit, maxNamesInGroup, maxNames)
 	}
 	return nil

@@ -88,6 +88,11 @@ type Placement struct {
 	// Crashed is true if the last owner disappeared without announcing a shutdown. It is cleared when the subscription
 	// gets a new owner.
 	Crashed bool `json:"crashed,omitempty"`
+	// OfMember is true if the subscription is a member, or was one and is no longer wanted. A removed member is deleted
+	// even if it is paused, or its owner has crashed.
+	OfMember bool `json:"of_member,omitempty"`
+	// ConfigRevision is that of the member's config with which the subscription runs, or will start.
+	ConfigRevision uint64 `json:"config_revision,omitempty"`
 	// Retired is true if the subscription should no longer run. The record is deleted as soon as the subscription's
 	// orphans are resolved.
 	Retired bool `json:"retired,omitempty"`

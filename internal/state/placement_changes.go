@@ -95,6 +95,9 @@ func (d *Draft) markAllPlacements() {
 	for group, w := range d.Workloads.All() {
 		d.markNames(group, w.Subscriptions)
 	}
+	for name := range d.Members.All() {
+		d.dirtyPlacements.Insert(name)
+	}
 	groups := map[string]bool{}
 	for name, o := range d.Offers.All() {
 		d.markNames(o.Group, o.CanServe)

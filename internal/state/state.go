@@ -39,6 +39,7 @@ type State struct {
 // PlacementTables say which subscriptions should run, and on which workers.
 type PlacementTables struct {
 	Workloads  Workloads
+	Members    Members
 	Offers     Offers
 	Placements Placements
 	Fleets     Fleets
@@ -75,7 +76,7 @@ func New() State {
 		Terms: newTermLog(),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
-			Stalls: newStalls(), Runs: newRuns(),
+			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(),
 		},
 		ClaimTables: ClaimTables{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
@@ -101,7 +102,7 @@ func (s *State) tables() []table {
 	return []table{
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
-		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms,
+		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members,
 	}
 }
 

@@ -142,7 +142,7 @@ func (s *State) workerAt(group, key string) *Peer {
 // the same can_serve list form one sequence, which starts with the least loaded.
 func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 	return func(yield func(iter.Seq[*Peer]) bool) {
-		for offer := range s.Offers.With(group, sub) {
+		for offer := range s.offersWith(group, sub) {
 			for _, run := range (span{keys: s.workersByLoad}).under(group, offer).branches() {
 				if !yield(func(yield func(*Peer) bool) {
 					run.from("")(func(key string) bool { return yield(s.workerAt(group, key)) })

@@ -1,10 +1,6 @@
 package state
 
 import (
-	"crypto/sha256"
-	"encoding/base64"
-	"iter"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -87,61 +83,13 @@ func (d *Draft) markNames(group string, patterns []string) {
 	}
 }
 
-// Offer is a can_serve list that a healthy worker sends. All workers with the same list share the record.
-type Offer struct {
-	Group    string   `json:"group"`
-	ID       string   `json:"id"`
-	CanServe []string `json:"can_serve"`
-}
-
-// OfferID returns a short hash that identifies a can_serve list.
-func OfferID(canServe []string) string {
-	sum := sha256.Sum256([]byte(strings.Join(canServe, sep) + sep))
-	return base64.RawURLEncoding.EncodeToString(sum[:12])
-}
-
-// Offers is the table of distinct can_serve lists, keyed by group and OfferID.
-type Offers struct{ namesTable[Offer] }
-
-func newOffers() Offers {
-	return Offers{newNamesTable("offer", func(o *Offer) (string, []string) { return o.Group, o.CanServe })}
-}
-
-// Has reports whether the offer with this id includes a subscription.
-func (t *Offers) Has(group, id, sub string) bool {
-	return t.indexes[t.bySubscription].set.Contains(Name(group, sub, group, id))
-}
-
-// With yields the ids of the offers that include a subscription.
-func (t *Offers) With(group, sub string) iter.Seq[string] {
-	return t.keysUnder(t.bySubscription, group, sub, group)
-}
-
-// Any reports whether any of a group's offers includes a subscription.
-func (t *Offers) Any(group, sub string) bool {
-	_, offered := t.span(t.bySubscription, group, sub).first("")
-	return offered
-}
-
-// PutOffer writes an offer's record.
-func (d *Draft) PutOffer(o *Offer) {
-	put(d, &d.Offers.Table, Name(o.Group, o.ID), o)
-	d.markNames(o.Group, o.CanServe)
-}
-
-// ForgetOffer deletes an offer's record.
-func (d *Draft) ForgetOffer(o *Offer) {
-	put(d, &d.Offers.Table, Name(o.Group, o.ID), nil)
-	d.markNames(o.Group, o.CanServe)
-}
-
 // Wanted reports whether a subscription is declared, or offered by a healthy worker.
 func (s *State) Wanted(group, sub string) bool {
-	return s.Offers.Any(group, sub) || s.Workloads.Declares(group, sub)
+	return s.Declared(group, sub) || s.AnyOffer(group, sub)
 }
 
 // ListedNames counts the subscription names that a group has declared, plus those that its workers say they can serve.
 // An empty group selects all groups.
 func (s *State) ListedNames(group string) int {
-	return s.Workloads.names(group) + s.Offers.names(group)
+	return s.Workloads.names(group) + s.Members.In(group) + s.Offers.names(group)
 }

@@ -191,6 +191,8 @@ func (p *screen) sharedCause(t *query.Trouble) node {
 func (p *screen) shortage(b *query.Board, t *query.Trouble) node {
 	c := b.Capacity
 	switch {
+	case t.Obstacle == "no_worker" && t.First[0].Member != nil:
+		return below("Start a worker whose open range covers it, or remove the member.")
 	case t.Obstacle == "no_worker":
 		return below("Start a worker that serves it, or remove it from the workload.")
 	case t.Obstacle != "no_room" || c.Used < c.Places || c.Places == 0:

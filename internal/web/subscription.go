@@ -55,6 +55,7 @@ func (p *screen) subscription() []node {
 			),
 			fact("Fencing token", when(x.Token > 0 && x.Owned(), x.Token)),
 		),
+		configOf(&x),
 		section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner})),
 		section("Possible successors", p.standIns(&s, owner)),
 	)
@@ -149,4 +150,11 @@ func (p *screen) standIns(s *query.Subscription, owner string) node {
 	return all(items("named", each(peers[:min(len(peers), namesShown)], func(x query.Peer) node {
 		return all(p.peerLink(x.Group, x.InstanceID), dim(peerLoad(&x)))
 	})), block("text dim", "These are healthy and lightly loaded. They have not offered to run it."))
+}
+
+func configOf(x *query.Placement) node {
+	if x.Member == nil || x.Member.Config == "" {
+		return nil
+	}
+	return section("Config", code([]byte(x.Member.Config)))
 }

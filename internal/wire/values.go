@@ -17,7 +17,7 @@ var valueRules = json.WithUnmarshalers(json.JoinUnmarshalers( //nolint:gocheckno
 	rule('0', "an integer", readInteger),
 	rule('[', "an array of strings", readNames),
 	rule('{', "an object", readStringMap),
-	rule('{', "an object", readRaw),
+	json.UnmarshalFromFunc(unmarshalRaw),
 ))
 
 // rule reads values of one kind. null leaves the field as it is.
@@ -99,12 +99,20 @@ func readStringMap(dec *jsontext.Decoder) (map[string]string, error) {
 	})
 }
 
-// readRaw copies a value without its white space.
-func readRaw(dec *jsontext.Decoder) (jsontext.Value, error) {
-	value, err := dec.ReadValue()
-	value = value.Clone()
-	if err == nil {
-		err = value.Compact()
+// unmarshalRaw copies a value without its white space. Only a member's config may be something else than an object.
+func unmarshalRaw(dec *jsontext.Decoder, to *jsontext.Value) error {
+	if dec.PeekKind() == 'n' {
+		return dec.SkipValue()
 	}
-	return value, err
+	if dec.StackPointer().LastToken() != "config" {
+		if err := Expect(dec, '{', "an object"); err != nil {
+			return err
+		}
+	}
+	value, err := dec.ReadValue()
+	if err != nil {
+		return err
+	}
+	*to = value.Clone()
+	return to.Compact()
 }

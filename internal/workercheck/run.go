@@ -26,6 +26,8 @@ type Options struct {
 	Stories []string
 	// Parallel limits the stories that run at once; 0 for no limit.
 	Parallel int
+	// MemberConfig is the JSON config of the members that are added for an open range.
+	MemberConfig string
 	// Strict makes every broken rule fail the check.
 	Strict bool
 	// Report gets a line for each story, Output what the program prints.

@@ -117,6 +117,9 @@ func (s *scene) begin(ctx context.Context) error {
 
 // awaitWork waits until the program serves what it was given, and leads its election.
 func (s *scene) awaitWork(ctx context.Context, p *profile) error {
+	if prefix, open := p.openRange(); open {
+		s.addMember(ctx, p, prefix+"check-1")
+	}
 	if p.placed() {
 		if _, err := s.awaitPhase(ctx, p.beats.Group, "", "serving", startWithin); err != nil {
 			return fmt.Errorf("it did not report what it was given in subscriptions, with the list's revision in follows: %w",

@@ -7,6 +7,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+
+	"github.com/coordsvc/coordsvc/internal/ranges"
 )
 
 type object = map[string]any
@@ -29,6 +31,7 @@ type reply struct {
 type item struct {
 	Subscription string `json:"subscription"`
 	Phase        string `json:"phase"`
+	Token        int64  `json:"fencing_token"`
 }
 
 // call returns an empty answer if the request fails.
@@ -58,8 +61,13 @@ func workloadPath(group string) string { return "/v1/workloads/" + url.PathEscap
 
 // declare declares the subscriptions that a heartbeat offers.
 func (s service) declare(ctx context.Context, offer *message, whenCutOff string) {
+	closed, _ := ranges.Split(offer.CanServe)
 	s.call(ctx, http.MethodPut, workloadPath(offer.Group),
-		object{"subscriptions": offer.CanServe, "when_cut_off": whenCutOff})
+		object{"subscriptions": append([]string{}, closed...), "when_cut_off": whenCutOff})
+}
+
+func subscriptionPath(group, sub string) string {
+	return workloadPath(group) + "/subscriptions/" + url.PathEscape(sub)
 }
 
 func (s service) placements(ctx context.Context, group string) []item {
@@ -67,7 +75,7 @@ func (s service) placements(ctx context.Context, group string) []item {
 }
 
 func (s service) pause(ctx context.Context, group, sub string) {
-	s.post(ctx, workloadPath(group)+"/subscriptions/"+url.PathEscape(sub)+"/pause", object{"reason": "worker-check"})
+	s.post(ctx, subscriptionPath(group, sub)+"/pause", object{"reason": "worker-check"})
 }
 
 func (s service) turnedStale(ctx context.Context) bool {

@@ -40,6 +40,7 @@ func stories() []story {
 	beats := unless("it sends no heartbeats", func(p *profile) bool { return p.beats != nil })
 	holds := unless("it sends no held heartbeats", func(p *profile) bool { return p.beats != nil && p.beats.held })
 	placed := unless("it sends no can_serve", (*profile).placed)
+	open := unless("it offers no open range", func(p *profile) bool { _, is := p.openRange(); return is })
 	elects := unless("it stands in no election", func(p *profile) bool { return p.candidacy != nil })
 	stops := unless("it has no placed work and no election",
 		func(p *profile) bool { return p.placed() || p.candidacy != nil })
@@ -64,6 +65,7 @@ func stories() []story {
 		{"slow stop", false, Timeout, []need{placed, prints}, (*scene).slowStop},
 		{"last worker", false, defaultTimeout, []need{placed}, (*scene).lastWorker},
 		{"same id", false, Timeout, []need{placed, holds}, (*scene).sameID},
+		{"members", false, Timeout, []need{open}, (*scene).members},
 		{"standby", false, Timeout, []need{elects}, (*scene).standby},
 		{"hanging standby", false, Timeout, []need{elects}, (*scene).hangingStandby},
 		{"lost win", false, Timeout, []need{elects, brief}, (*scene).lostWin},

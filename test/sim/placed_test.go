@@ -24,6 +24,8 @@ type process struct {
 	canServe []string
 	follows  uint64
 	listed   map[string]uint64
+	// configs are by subscription and token.
+	configs map[model.Grant]string
 	// floors are the largest tokens that had started when its list was asked for.
 	floors  map[string]uint64
 	running map[string]*handler
@@ -37,6 +39,7 @@ type process struct {
 
 type handler struct {
 	token             uint64
+	config            string
 	began             time.Time
 	started, stopping bool
 	// position is where it believes the subscription to be.
@@ -57,7 +60,9 @@ type letter struct {
 type fleet struct {
 	*world
 
-	workload  model.Workload
+	workload model.Workload
+	// open are the open ranges that its workers offer besides.
+	open      []string
 	processes []*process
 	letters   []letter
 	posted    int
@@ -79,8 +84,8 @@ type fleet struct {
 func (f *fleet) spawn(id, version string) *process {
 	p := &process{
 		Process: state.Process{ID: id, Incarnation: fmt.Sprint("i", len(f.processes))}, version: version,
-		canServe: f.workload.Subscriptions, running: map[string]*handler{}, cannot: map[string]uint64{},
-		born: time.Now(),
+		canServe: slices.Concat(f.workload.Subscriptions, f.open), running: map[string]*handler{},
+		cannot: map[string]uint64{}, configs: map[model.Grant]string{}, born: time.Now(),
 	}
 	f.processes = append(f.processes, p)
 	f.logf("%v of version %s starts", p.Process, version)
@@ -166,6 +171,10 @@ func (f *fleet) receive(l letter) {
 	p.floors = l.floors
 	for _, g := range l.list.Grants {
 		p.listed[g.Subscription] = g.Token
+		if g.Config != "" {
+			p.configs[model.Grant{Subscription: g.Subscription, Token: g.Token}] = g.Config
+			f.once("the config of "+g.Subscription, g.Token, g.Config)
+		}
 	}
 	maps.DeleteFunc(p.cannot, func(sub string, token uint64) bool { return p.listed[sub] != token })
 	f.follow(p)
@@ -217,7 +226,8 @@ func (f *fleet) begin(p *process, sub string) {
 		}
 	}
 	f.fence[sub] = max(f.fence[sub], token)
-	p.running[sub] = &handler{token: token, began: time.Now(), position: f.position[sub]}
+	config := p.configs[model.Grant{Subscription: sub, Token: token}]
+	p.running[sub] = &handler{token: token, config: config, began: time.Now(), position: f.position[sub]}
 }
 
 // write handles the next event. If the database accepts two owners, one of them repeats an event.

@@ -2,6 +2,8 @@ package sim
 
 const ownership, choice, fleetRules = "rules/ownership.go", "rules/choice.go", "rules/fleet.go"
 
+const members = "rules/member.go"
+
 // placementMistakes must be caught by the simulation of placement, its scenarios, or the tables of its rules.
 var placementMistakes = []mistake{
 	{"who lacks it has stopped, whatever list it follows", ownership, "informed && !p.Runs(", "!p.Runs("},
@@ -79,7 +81,16 @@ var runMistakes = []mistake{
 	{"balancing ignores kinds", balance, "lead > mostLead", "lead > mostLead+1000"},
 	{"no subscription moves to make room", "rules/room.go", "&& r.displace(", "&& false && r.displace("},
 	{"a proved version stays bad", streak, " && !run.Redeemed", ""},
-	{"a stopping subscription takes no place", choice, "names < p.Worker.Capacity", "names < r.maxServed()"},
+	{"a stopping subscription takes no place", choice, "names < p.Worker.Capacity", "names < r.MaxServed()"},
+	{"a new config restarts nothing", members, `o.revoke(o.Owner.ID, model.RunRestarted, "its config has changed")`, ""},
+	{"a new config moves its member", members, "o.revoke(o.Owner.ID,", `o.revoke("",`},
+	{"the same config restarts its member", members, "old.Config == m.Config:", "false:"},
+	{"a removed member waits for its crashed owner", members, "o.Crashed = false", ""},
+	{"a removed member stays paused", members, "o.Pause = nil", ""},
+	{"a new config does not end a wait", members, "o.endBackoff()", ""},
+	{"an old token starts with a new config", "rules/serve.go", " && !configOutdated(s, x)", ""},
+	{"an open range offers what is not declared", "state/offer.go", "begins) && s.Declared(group, sub)", "begins)"},
+	{"a new leader forgets queued members", "state/placement_changes.go", "range d.Members.All()", `range d.Members.All("")`},
 	{"a troubled worker gets more", balance, "!troubled(d, to) ||", "true ||"},
 	{"a crashing machine gets more after each start", balance, "if crashes == 0 {", "if crashes >= 0 {"},
 }

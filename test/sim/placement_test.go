@@ -91,8 +91,13 @@ func (f *fleet) step() {
 			p.cannot[sub] = h.token
 		}
 		delete(p.running, sub)
+	case f.open != nil && f.chance(60):
+		f.editMember()
 	default:
 		names := []string{fmt.Sprint("s", 1+f.rnd.IntN(3))}
+		if f.open != nil {
+			names = append(names, f.someMember())
+		}
 		kinds := []model.RemedyKind{model.RemedyPause, model.RemedyResume}
 		if f.chance(25) {
 			kinds = []model.RemedyKind{model.RemedyRestart, model.RemedyRetry}
@@ -117,7 +122,7 @@ func (f *fleet) loads() (loads []int) {
 // checkServed: each subscription runs once, as it is recorded, and the database accepts that owner.
 func (f *fleet) checkServed() {
 	s := f.stored()
-	for _, sub := range ranges.Expand(f.workload.Subscriptions) {
+	for _, sub := range append(ranges.Expand(f.workload.Subscriptions), f.checkMembers(s)...) {
 		x := s.Placements.Get(state.Name("g", sub))
 		by := slices.DeleteFunc(f.living(), func(p *process) bool { return p.running[sub] == nil })
 		if x == nil || len(by) != 1 || x.Phase != model.PhaseServing || x.Owner != by[0].Process ||
@@ -140,6 +145,9 @@ func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
 		f := newFleet(t, seed, subscriptions, func(w *model.Workload) {
 			w.StopWhenCutOff, w.ReturnWithin = seed%3 == 0, time.Duration(seed%5/4)*timeout
 		})
+		if seed%7 < 4 {
+			f.open = []string{"m{..}"}
+		}
 		f.faults.Store(true)
 		for range 3000 {
 			f.world.step()

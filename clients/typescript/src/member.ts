@@ -9,6 +9,12 @@ export interface MemberOptions extends Options {
   drain?: number;
 }
 
+export interface Grant {
+  subscription: string;
+  fencing_token: number;
+  config?: unknown;
+}
+
 export interface Reply {
   heartbeat_timeout_seconds: number;
   next_heartbeat_seconds: number;
@@ -17,7 +23,7 @@ export interface Reply {
   outcome: string;
   directives: { type: string }[];
   lost?: { subscription: string; holder: string }[];
-  serve?: { subscription: string; fencing_token: number }[];
+  serve?: Grant[];
   revision?: number;
   when_cut_off?: string;
   version_failing?: boolean;

@@ -1,4 +1,4 @@
-import { listOf, Member, type MemberOptions, type Reply } from "./member.js";
+import { type Grant, listOf, Member, type MemberOptions, type Reply } from "./member.js";
 import { clock } from "./service.js";
 import { type Handler, isStop, Share } from "./share.js";
 
@@ -25,7 +25,8 @@ export interface RunOptions extends MemberOptions {
  * settled. If it settles before `share.signal` is aborted, the service tries again after a growing wait.
  * Rejects with Refused if the service refuses the first heartbeat. While the service is unavailable, it waits and retries.
  *
- * @param names what this process can serve: names, or ranges such as "invoices-{0..15}"
+ * @param names what this process can serve: names, ranges such as "invoices-{0..15}", or open ranges such as
+ *   "tenant-{..}", which offer the members that `add` and `sync` declare
  */
 export async function run(work: Handler, names: string | Iterable<string>, options: RunOptions = {}): Promise<void> {
   if (typeof work !== "function") throw new TypeError("work is not a function; give it without calling it");
@@ -60,6 +61,8 @@ const serves = (share: Share): boolean => !share.signal.aborted && !share.starti
 
 class Placed extends Member {
   #listed = new Map<string, number>();
+  /** Each with its config, which the service leaves out once the subscription runs. */
+  #grants = new Map<string, Grant>();
   readonly #running = new Map<string, Share>();
   /** Until the service takes the name off the list. */
   readonly #failed = new Map<string, { token: number; reason: string }>();
@@ -105,7 +108,13 @@ class Placed extends Member {
     if (!serve || revision < this.#follows) return; // answers may overtake one another
     [this.#follows, this.#stopWhenCutOff] = [revision, when_cut_off === "stop"];
     this.#listed = new Map(serve.map((grant) => [grant.subscription, grant.fencing_token]));
+    this.#grants = new Map(serve.map((grant) => [grant.subscription, this.#withConfig(grant)]));
     for (const [name, { token }] of this.#failed) if (this.#listed.get(name) !== token) this.#failed.delete(name);
+  }
+
+  #withConfig(grant: Grant): Grant {
+    const known = this.#grants.get(grant.subscription);
+    return grant.config === undefined && known?.fencing_token === grant.fencing_token ? known : grant;
   }
 
   #noteReadiness(versionFailing: boolean): void {
@@ -152,8 +161,9 @@ class Placed extends Member {
       }
     }
     for (const [name, token] of this.leavingSince === undefined ? this.#listed : []) {
-      if (!this.#running.has(name) && !this.#failed.has(name))
-        void this.#call(new Share(name, token, this.#index(name)));
+      if (this.#running.has(name) || this.#failed.has(name)) continue;
+      const config = structuredClone(this.#grants.get(name)?.config); // a handler may change its own
+      void this.#call(new Share(name, token, this.#index(name), config));
     }
     return deadline;
   }

@@ -25,6 +25,8 @@ export interface Options {
 }
 
 interface Call {
+  /** For a request with a body. Default: POST. */
+  method?: string;
   /** Only the first replica is asked to wait: for `hold` seconds, by the query `held`. */
   hold?: number;
   held?: string;
@@ -79,16 +81,16 @@ export class Service {
     this.logger = options.logger ?? console;
   }
 
-  /** POST a body, or GET. */
+  /** Sends a body, or GETs. */
   async call<T>(
     path: string,
     body?: object,
-    { hold = 0, held = "", timeout = TIMEOUT, signal }: Call = {},
+    { method, hold = 0, held = "", timeout = TIMEOUT, signal }: Call = {},
   ): Promise<T> {
     const failures = [];
     for (const replica of this.#replicas) {
       try {
-        return await this.#ask<T>(replica, path + held, body, { hold, timeout, signal });
+        return await this.#ask<T>(replica, path + held, body, { method, hold, timeout, signal });
       } catch (error) {
         if (!(error instanceof Unreachable)) throw error;
         failures.push(error.message);
@@ -147,7 +149,8 @@ export class Service {
   }
 
   async #request(url: string, body: object | undefined, call: Timed): Promise<[number, Answer]> {
-    const options = { method: body ? "POST" : "GET", headers: this.#headers(), ca: this.#ca, signal: call.signal };
+    const method = body ? (call.method ?? "POST") : "GET";
+    const options = { method, headers: this.#headers(), ca: this.#ca, signal: call.signal };
     const request = (url.startsWith("https:") ? https : http).request(url, options);
     const timer = setTimeout(
       () => {
@@ -184,7 +187,7 @@ export class Service {
 
 /** A proxy's page may have any status. Every answer that this package needs has one of these keys. */
 const isResult = (status: number, answer: Answer): boolean =>
-  status < 300 && answer !== undefined && ("outcome" in answer || "epoch" in answer);
+  status < 300 && answer !== undefined && ["outcome", "epoch", "added", "items"].some((key) => key in answer);
 
 const isProblem = (answer: Answer): boolean => String(answer?.type).startsWith(PROBLEM_PREFIX);
 

@@ -20,11 +20,13 @@ export class Share {
    * @param subscription its name, or the election's
    * @param token the fencing token. Store it before you read the subscription's position, and send it with each write.
    * @param index its number in a range, such as 3 for invoices-3 of "invoices-{0..15}"
+   * @param config the JSON value that was added with its member. A new one restarts the handler.
    */
   constructor(
     readonly subscription: string,
     token: number,
     readonly index?: number,
+    readonly config?: unknown,
   ) {
     this.granted = token;
   }

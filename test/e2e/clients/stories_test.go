@@ -53,7 +53,7 @@ func agentWorker(binary, kind string) []string {
 		return slices.Concat([]string{binary}, flags, []string{stories + "staged.sh"})
 	}
 	flags := map[string]string{
-		"placed": "--each s-{0..1}", "elected": "--elect chief",
+		"placed": "--each s-{0..1},t-{..}", "elected": "--elect chief",
 		"reporting": "--instance-id w --subscriptions s --stop-on-lost",
 	}
 	return slices.Concat([]string{binary, "agent"}, strings.Fields(flags[kind]), []string{"--", stories + "job.sh"})

@@ -1,6 +1,7 @@
 """Handlers that follow the service's list."""
 
 import asyncio
+import copy
 import math
 import re
 import traceback
@@ -54,6 +55,7 @@ class Placed(Member):
         self._ranges = [found.groups() for name in names if (found := _RANGE.fullmatch(name))]
         self._event_loop = asyncio.get_running_loop()
         self._listed: dict[str, int] = {}
+        self._grants: dict[str, Json] = {}  # each with its config, which the service leaves out once it runs
         self._running: dict[str, _Running] = {}
         self._failed: dict[str, tuple[int, str]] = {}  # until the service takes the name off the list
         self._follows = 0
@@ -91,7 +93,13 @@ class Placed(Member):
             return
         self._follows, self._stop_when_cut_off = reply["revision"], reply.get("when_cut_off") == "stop"
         self._listed = {grant["subscription"]: grant["fencing_token"] for grant in reply["serve"]}
+        self._grants = {grant["subscription"]: self._with_config(grant) for grant in reply["serve"]}
         self._failed = {name: why for name, why in self._failed.items() if self._listed.get(name) == why[0]}
+
+    def _with_config(self, grant: Json) -> Json:
+        known = self._grants.get(grant["subscription"])
+        same_run = known is not None and known["fencing_token"] == grant["fencing_token"]
+        return known if known and same_run and "config" not in grant else grant
 
     def _note_readiness(self, version_failing: bool) -> None:
         if self._ready_since is None and not version_failing:
@@ -149,7 +157,8 @@ class Placed(Member):
                 self._stop(run)
         if self.leaving_since is None:
             for name in sorted(self._listed.keys() - self._running.keys() - self._failed.keys()):
-                self._start(Share(name, self._listed[name], self._index(name)))
+                config = copy.deepcopy(self._grants[name].get("config"))  # a handler may change its own
+                self._start(Share(name, self._listed[name], self._index(name), config))
 
     def _index(self, name: str) -> int | None:
         for prefix, first, last, suffix in self._ranges:

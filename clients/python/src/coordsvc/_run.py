@@ -37,7 +37,8 @@ def run(
     it must stop. A plain function gets its own thread, and must return when `share.lost` is set. The next owner waits
     until it has ended. If it returns or raises earlier, the service tries again after a growing wait.
 
-    names: what this process can serve: names, or ranges such as "invoices-{0..15}".
+    names: what this process can serve: names, ranges such as "invoices-{0..15}", or open ranges such as "tenant-{..}".
+        An open range offers the members that `add` and `sync` declare.
     group: the processes that share the work.
     url: one or several replicas. Default: COORDSVC_SERVER, else http://127.0.0.1:8080.
     instance_id: unique in the group. Default: the host's name and the process id, with a suffix if that is taken.

@@ -131,13 +131,20 @@ class Service:
         return os.getpid() != self._pid
 
     def call(
-        self, path: str, body: Json | None = None, *, hold: float = 0.0, held: str = "", timeout: float = TIMEOUT
+        self,
+        path: str,
+        body: Json | None = None,
+        *,
+        method: str = "POST",
+        hold: float = 0.0,
+        held: str = "",
+        timeout: float = TIMEOUT,
     ) -> Json:
-        """POST a body, or GET. Only the first replica is asked to wait: for `hold` seconds, by the query `held`."""
+        """Send a body, or GET. Only the first replica is asked to wait: for `hold` seconds, by the query `held`."""
         failures = []
         for replica in self._replicas:
             try:
-                return self._ask(replica, path + held, body, hold, timeout)
+                return self._ask(replica, path + held, body, hold, timeout, method)
             except Unreachable as outage:
                 failures.append(str(outage))
             hold, held = 0.0, ""
@@ -154,17 +161,19 @@ class Service:
                 failures.append(str(outage))
         raise Unreachable("; ".join(failures))
 
-    def _ask(self, replica: _Replica, path: str, body: Json | None, hold: float, timeout: float) -> Json:
+    def _ask(
+        self, replica: _Replica, path: str, body: Json | None, hold: float, timeout: float, method: str = "POST"
+    ) -> Json:
         if self.forked:
             raise RuntimeError("this process was forked; create its own Worker or Elector")
-        method, data = ("GET", None) if body is None else ("POST", json.dumps(body).encode())
+        method, data = ("GET", None) if body is None else (method, json.dumps(body).encode())
         try:
             status, text = replica.request(method, path, data, self._headers(), hold, timeout)
         except (OSError, ValueError, http.client.HTTPException) as error:
             raise Unreachable(f"{replica.url}: {str(error) or type(error).__name__}") from None
         answer = _object(text)
         # A proxy's page may have any status. Every answer that this package needs has one of these keys.
-        if status < 300 and ("outcome" in answer or "epoch" in answer):
+        if status < 300 and answer.keys() & {"outcome", "epoch", "added", "items"}:
             self._prefer(replica)
             return answer
         outage = _outage(status, answer)

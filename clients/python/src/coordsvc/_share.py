@@ -4,6 +4,7 @@ import asyncio
 import inspect
 import threading
 from collections.abc import Awaitable, Callable
+from typing import Any
 
 from ._errors import Lost
 from ._threads import in_thread, outlast_cancellation
@@ -16,13 +17,15 @@ class Share:
     token: the fencing token. Store it before you read the subscription's position, and send it with each write.
         A staged share has none before `own`.
     index: its number in a range, such as 3 for invoices-3 of "invoices-{0..15}"; None for a plain name.
+    config: the JSON value that was added with its member, or None. A new one restarts the handler.
     lost: a threading.Event that is set when the handler must stop.
 
     Tests of a handler can create one: Share("invoices", 1).
     """
 
-    def __init__(self, subscription: str, token: int, index: int | None = None) -> None:
+    def __init__(self, subscription: str, token: int, index: int | None = None, config: Any = None) -> None:
         self.subscription, self.index = subscription, index
+        self.config = config
         self.lost = threading.Event()
         self._token = token
         self._owned = True

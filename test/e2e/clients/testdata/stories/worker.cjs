@@ -30,7 +30,7 @@ process.once("SIGTERM", () => terminated.abort());
 const { signal } = terminated;
 
 const kinds = {
-  placed: () => run(work, "s-{0..1}"),
+  placed: () => run(work, ["s-{0..1}", "t-{..}"]),
   staged: () => run(staged, "s", { staged: true, onReady: (ready) => console.log(`ready ${ready}`) }),
   elected: () => new Elector("chief").run(work, { signal }),
   async reporting() {

@@ -50,7 +50,7 @@ def reporting() -> None:
 
 match sys.argv[1]:
     case "placed":
-        coordsvc.run(work, "s-{0..1}")
+        coordsvc.run(work, ["s-{0..1}", "t-{..}"])
     case "elected":
         asyncio.run(elected())
     case "reporting":

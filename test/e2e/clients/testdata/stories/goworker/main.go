@@ -52,10 +52,11 @@ func main() {
 	}
 	switch os.Args[1] {
 	case "placed":
-		o.Handlers = map[string]client.Handler{"s-{0..1}": func(ctx context.Context, s *client.Share) error {
+		handler := func(ctx context.Context, s *client.Share) error {
 			work(ctx, s.Subscription)
 			return nil
-		}}
+		}
+		o.Handlers = map[string]client.Handler{"s-{0..1}": handler, "t-{..}": handler}
 	case "staged":
 		o.Handlers = map[string]client.Handler{"s": staged}
 		o.Staged = true

@@ -1,0 +1,112 @@
+"""Subscriptions that come and go at run time."""
+
+import contextlib
+import json
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple, TypedDict, Unpack
+from urllib.parse import quote, urlencode
+
+from ._service import Json, Service
+
+# One replica has this long for one request. This many names keep a request below the service's limit of 1 MiB.
+EDIT_TIMEOUT, EDITED_AT_ONCE = 10.0, 200
+
+OPEN = "{..}"
+
+
+class Where(TypedDict, total=False):
+    """As for `run`. The token needs the scope operator."""
+
+    group: str
+    url: str | Sequence[str] | None
+    token: str | None
+    token_file: str | None
+    ca_file: str | None
+
+
+class Changes(NamedTuple):
+    """How many members a call has added, given another config, and removed."""
+
+    added: int
+    changed: int
+    removed: int
+
+
+def add(name: str, config: object = None, **where: Unpack[Where]) -> Changes:
+    """Add a member, or replace its config: any JSON value of up to 1 KiB. Workers offer it with "tenant-{..}".
+
+    It blocks until the change is stored. It raises Refused or Unreachable, and may be repeated.
+    """
+    with _connect(where) as (service, path):
+        return _edit(service, path, _members({name: config}), [])
+
+
+def remove(*names: str, **where: Unpack[Where]) -> Changes:
+    """Remove members, which stops their handlers. A name that is no member is ignored."""
+    with _connect(where) as (service, path):
+        return _edit(service, path, [], sorted(set(names)))
+
+
+def sync(pattern: str, table: Mapping[str, object], *, force: bool = False, **where: Unpack[Where]) -> Changes:
+    """Make the members of an open range such as "tenant-{..}" equal to a table of names and configs.
+
+    A failed query often gives an empty table. So without `force`, it raises ValueError instead of removing more than
+    half of the members.
+    """
+    if not pattern.endswith(OPEN):
+        raise ValueError(f"{pattern!r} is not an open range such as 'tenant-{OPEN}'")
+    if not isinstance(table, Mapping):
+        raise TypeError("table is not a dict of names and configs; for plain names, use dict.fromkeys(names)")
+    prefix = pattern.removesuffix(OPEN)
+    for name in table:
+        if not str(name).startswith(prefix):
+            raise ValueError(f"the name {name!r} is outside {pattern}")
+    put = _members(table)
+    with _connect(where) as (service, path):
+        had = list(_names(service, path, prefix))
+        gone = [name for name in had if name not in table]
+        if 2 * len(gone) > len(had) and not force:
+            raise ValueError(f"this would remove {len(gone)} of {len(had)} members; pass force=True if that is meant")
+        return _edit(service, path, put, gone)
+
+
+@contextlib.contextmanager
+def _connect(where: Where) -> Iterator[tuple[Service, str]]:
+    if unknown := where.keys() - Where.__annotations__.keys():
+        raise TypeError(f"unexpected keyword argument {min(unknown)!r}")
+    service = Service(where.get("url"), where.get("token"), where.get("ca_file"), where.get("token_file"))
+    try:
+        yield service, "/v1/workloads/" + quote(where.get("group", "default"), safe="")
+    finally:
+        service.close()
+
+
+def _members(table: Mapping[str, object]) -> list[Json]:
+    for name, config in table.items():  # before anything is sent
+        try:
+            json.dumps(config, allow_nan=False)
+        except (TypeError, ValueError) as error:
+            raise TypeError(f"the config of {name!r} is not JSON: {error}") from None
+    return [{"subscription": name, "config": config} for name, config in table.items()]
+
+
+def _names(service: Service, path: str, prefix: str) -> Iterator[str]:
+    query = {"prefix": prefix, "limit": "1000"}
+    while True:
+        page = service.call(f"{path}/members?{urlencode(query)}", timeout=EDIT_TIMEOUT)
+        yield from (member["subscription"] for member in page["items"])
+        if not page["next_cursor"]:
+            return
+        query["cursor"] = page["next_cursor"]
+
+
+def _edit(service: Service, path: str, put: Sequence[Json], gone: Sequence[str]) -> Changes:
+    """Remove first, to make room below the group's limit."""
+    total: Counter[str] = Counter()
+    for key, items in (("remove", gone), ("put", put)):
+        for at in range(0, len(items), EDITED_AT_ONCE):
+            body = {key: items[at : at + EDITED_AT_ONCE]}
+            answer = service.call(f"{path}/subscriptions", body, method="PATCH", timeout=EDIT_TIMEOUT)
+            total.update({count: answer[count] for count in Changes._fields})
+    return Changes(total["added"], total["changed"], total["removed"])

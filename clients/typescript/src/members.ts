@@ -1,0 +1,98 @@
+import { type Options, Service } from "./service.js";
+
+/** How many members a call has added, given another config, and removed. */
+export interface Changes {
+  added: number;
+  changed: number;
+  removed: number;
+}
+
+export interface SyncOptions extends Options {
+  /** Allows removing more than half of the members. */
+  force?: boolean;
+}
+
+interface MemberPage {
+  items: { subscription: string }[];
+  next_cursor: string | null;
+}
+
+/** One replica has this many seconds for one request. */
+const EDIT_TIMEOUT = 10;
+
+/** This many names keep a request below the service's limit of 1 MiB. */
+const EDITED_AT_ONCE = 200;
+
+const OPEN = "{..}";
+
+/**
+ * Adds a member, or replaces its config: any JSON value of up to 1 KiB. Workers offer it with "tenant-{..}".
+ * The token needs the scope operator. Rejects with Refused or Unreachable, and may be repeated.
+ */
+export async function add(name: string, config?: unknown, options: Options = {}): Promise<Changes> {
+  return edit(new Service(options), [[name, config]], []);
+}
+
+/** Removes members, which stops their handlers. A name that is no member is ignored. */
+export async function remove(names: string | Iterable<string>, options: Options = {}): Promise<Changes> {
+  return edit(new Service(options), [], [...new Set(typeof names === "string" ? [names] : names)]);
+}
+
+/**
+ * Makes the members of an open range such as "tenant-{..}" equal to a table of names and configs. A failed query often
+ * gives an empty table. So without `force`, it rejects with a RangeError instead of removing more than half of them.
+ */
+export async function sync(
+  pattern: string,
+  table: ReadonlyMap<string, unknown> | Record<string, unknown>,
+  options: SyncOptions = {},
+): Promise<Changes> {
+  if (!pattern.endsWith(OPEN)) throw new TypeError(`"${pattern}" is not an open range such as "tenant-${OPEN}"`);
+  if (Symbol.iterator in table && !(table instanceof Map)) {
+    throw new TypeError("table is a list; give an object or a Map of names and configs");
+  }
+  const prefix = pattern.slice(0, -OPEN.length);
+  const wanted = new Map<string, unknown>(table instanceof Map ? table : Object.entries(table));
+  for (const [name, config] of wanted) {
+    if (!name.startsWith(prefix)) throw new TypeError(`the name "${name}" is outside ${pattern}`);
+    JSON.stringify(config); // it throws before anything is sent
+  }
+  const service = new Service(options);
+  const had = await namesOf(service, prefix);
+  const gone = had.filter((name) => !wanted.has(name));
+  if (2 * gone.length > had.length && !options.force) {
+    throw new RangeError(`this would remove ${gone.length} of ${had.length} members; set force if that is meant`);
+  }
+  return edit(service, [...wanted], gone);
+}
+
+const pathOf = (service: Service): string => `/v1/workloads/${encodeURIComponent(service.group)}`;
+
+async function namesOf(service: Service, prefix: string): Promise<string[]> {
+  const names: string[] = [];
+  const query = new URLSearchParams({ prefix, limit: "1000" });
+  for (;;) {
+    const path = `${pathOf(service)}/members?${query}`;
+    const page = await service.call<MemberPage>(path, undefined, { timeout: EDIT_TIMEOUT });
+    names.push(...page.items.map((member) => member.subscription));
+    if (!page.next_cursor) return names;
+    query.set("cursor", page.next_cursor);
+  }
+}
+
+/** Removes first, to make room below the group's limit. */
+async function edit(service: Service, put: [string, unknown][], gone: string[]): Promise<Changes> {
+  const total = { added: 0, changed: 0, removed: 0 };
+  const lists = { remove: gone, put: put.map(([subscription, config]) => ({ subscription, config })) };
+  for (const [key, items] of Object.entries(lists)) {
+    for (let at = 0; at < items.length; at += EDITED_AT_ONCE) {
+      const body = { [key]: items.slice(at, at + EDITED_AT_ONCE) };
+      const call = { method: "PATCH", timeout: EDIT_TIMEOUT };
+      const answer = await service.call<Changes>(`${pathOf(service)}/subscriptions`, body, call);
+      total.added += answer.added;
+      total.changed += answer.changed;
+      total.removed += answer.removed;
+    }
+  }
+  return total;
+}

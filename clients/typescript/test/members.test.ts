@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { add, remove, run, sync } from "../src/index.js";
+import { aborted, eventually, serve } from "./rig.js";
+
+test("sync makes a range equal to a table", async (t) => {
+  const where = { url: ["http://127.0.0.1:1", (await serve(t)).url], group: "eu/pollers" };
+  await add("other", undefined, where);
+  const table = new Map<string, unknown>(Array.from({ length: 1100 }, (_, n) => [`t &${n}`, { n }]));
+  assert.deepEqual(await sync("t &{..}", table, where), { added: 1100, changed: 0, removed: 0 });
+  table.delete("t &999");
+  table.set("t &1", null);
+  assert.deepEqual(await sync("t &{..}", Object.fromEntries(table), where), { added: 0, changed: 1, removed: 1 });
+  await assert.rejects(sync("t &{..}", {}, where), /1099 of 1099/);
+  await assert.rejects(sync("t &*", {}, where), /not an open range/);
+  await assert.rejects(sync("t &{..}", { u: 1 }, where), /outside/);
+  await assert.rejects(sync("{..}", ["a"] as never, where), /is a list/);
+  assert.equal((await sync("t &{..}", {}, { ...where, force: true })).removed, 1099);
+  assert.equal((await remove("other", where)).removed, 1);
+});
+
+test("a handler gets its config, and restarts with a new one", async (t) => {
+  const { url } = await serve(t);
+  const configs: unknown[] = [];
+  const leave = new AbortController();
+  const running = run(
+    async (share) => {
+      configs.push(share.config);
+      await aborted(share.signal);
+    },
+    "t-{..}",
+    { url, signals: [], signal: leave.signal },
+  );
+  for (const [i, config] of [{ n: 1 }, false, undefined].entries()) {
+    await add("t-1", config, { url });
+    await eventually(() => configs.length > i);
+  }
+  assert.deepEqual(configs, [{ n: 1 }, false, undefined]);
+  await remove("t-1", { url });
+  leave.abort();
+  await running;
+});

@@ -1,0 +1,59 @@
+package coordinator
+
+import (
+	"context"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// EditMembers adds, changes and removes members. Many take several ledger entries. So after an error, a part of the
+// edit may be stored, and the caller repeats it.
+func (c *Coordinator) EditMembers(ctx context.Context, group string, e model.MemberEdit) (model.MemberCounts, error) {
+	if err := c.opts.Limits.CheckMemberEdit(group, e); err != nil {
+		return model.MemberCounts{}, err
+	}
+	type progress struct {
+		counts model.MemberCounts
+		rest   model.MemberEdit
+	}
+	done := progress{rest: e}
+	for done.rest.Len() > 0 {
+		before := done
+		var err error
+		done, err = do(ctx, c, group, func(d *state.Draft) (p progress, err error) {
+			p.counts = before.counts
+			p.rest, err = rules.EditMembers(d, group, before.rest, &p.counts)
+			return p, err
+		})
+		if err != nil {
+			return before.counts, err
+		}
+	}
+	if n := done.counts; n != (model.MemberCounts{}) {
+		c.opts.Logger.Info("members edited", "group", group, "added", n.Added, "changed", n.Changed,
+			"removed", n.Removed)
+	}
+	return done.counts, nil
+}
+
+// PutMember adds one member, or replaces its config.
+func (c *Coordinator) PutMember(ctx context.Context, group string, m model.Member) (model.MemberCounts, error) {
+	if err := c.opts.Limits.CheckMember(m); err != nil {
+		return model.MemberCounts{}, err
+	}
+	return c.EditMembers(ctx, group, model.MemberEdit{Put: []model.Member{m}})
+}
+
+// RemoveMember removes one member, or returns ErrNotFound.
+func (c *Coordinator) RemoveMember(ctx context.Context, k model.SubscriptionKey) error {
+	if err := c.opts.Limits.CheckMember(model.Member{Subscription: k.Subscription}); err != nil {
+		return err
+	}
+	counts, err := c.EditMembers(ctx, k.Group, model.MemberEdit{Remove: []string{k.Subscription}})
+	if err == nil && counts.Removed == 0 {
+		return model.NotFound("member", k.Group+"/"+k.Subscription)
+	}
+	return err
+}

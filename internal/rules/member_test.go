@@ -1,0 +1,156 @@
+package rules
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func (c *crew) editMembers(e model.MemberEdit) (counts model.MemberCounts) {
+	for e.Len() > 0 {
+		require.NoError(c.t, c.entry(func(d *state.Draft) (err error) {
+			e, err = EditMembers(d, model.DefaultGroup, e, &counts)
+			return err
+		}))
+	}
+	return counts
+}
+
+func (c *crew) put(sub, config string) model.MemberCounts {
+	return c.editMembers(model.MemberEdit{Put: []model.Member{{Subscription: sub, Config: config}}})
+}
+
+func (c *crew) drop(sub string) { c.editMembers(model.MemberEdit{Remove: []string{sub}}) }
+
+func (c *crew) grants(id string) []model.Grant {
+	return c.rules.ServeList(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation).Grants
+}
+
+// servingMember returns a crew in which "a" serves the member t-1 with the config 1.
+func servingMember(t *testing.T) *crew {
+	t.Helper()
+	c := newCrew(t)
+	c.join("a", "t-{..}")
+	c.wait(gatherFor)
+	require.Zero(t, c.draft.Placements.Len(), "an open range declares nothing")
+	c.put("t-1", "1")
+	require.Equal(t, "1", c.grants("a")[0].Config)
+	c.obey("a")
+	require.Equal(t, model.PhaseServing, c.record("t-1").Phase)
+	return c
+}
+
+func TestGrantOf_HasTheConfigOnlyUntilTheSubscriptionRuns(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	assert.Empty(t, c.grants("a")[0].Config)
+	c.send("a", func(hb *model.Heartbeat) { hb.Subscriptions = nil })
+	assert.Equal(t, "1", c.grants("a")[0].Config)
+}
+
+func TestOffered_AnOpenRangeCoversOnlyDeclaredNamesWithItsPrefix(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	c.declare(nil, "t-2", "u-1")
+	c.put("t", "")
+	assert.Equal(t, []string{"t-1", "t-2"}, c.list("a"))
+	assert.Equal(t, "no_worker", Obstacle(&c.draft.State, c.record("t")))
+	c.join("b", "{..}")
+	assert.Equal(t, []string{"t", "u-1"}, c.list("b"))
+
+	require.NoError(t, c.entry(func(d *state.Draft) error { return Undeclare(d, model.DefaultGroup) }))
+	assert.Equal(t, []string{"t-1"}, c.list("a"), "deleting the workload keeps the members")
+}
+
+func TestFollowMember_ANameThatReturnsWhileItStopsWaitsForThatStop(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	token := c.record("t-1").Token
+	c.drop("t-1")
+	c.put("t-1", "1")
+	assert.Empty(t, c.list("a"))
+	c.obey("a")
+	assert.Equal(t, "1", c.grants("a")[0].Config)
+	assert.Greater(t, c.record("t-1").Token, token)
+}
+
+func TestFollowMember_ANewConfigEndsTheWaitAfterFailures(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	c.fail("a", "t-1")
+	require.False(t, c.record("t-1").Owned())
+	assert.Equal(t, model.MemberCounts{}, c.put("t-1", "1"))
+	assert.False(t, c.record("t-1").Owned())
+	assert.Equal(t, model.MemberCounts{Changed: 1}, c.put("t-1", "2"))
+	assert.Equal(t, "2", c.grants("a")[0].Config)
+}
+
+func TestFollowMember_ARemovedMemberLeavesNoPause(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	c.pause("t-1", time.Time{})
+	c.obey("a")
+	c.drop("t-1")
+	assert.Nil(t, c.record("t-1"))
+}
+
+func TestFollowMember_AMemberGivesItsConfigToANameThatAWorkerLists(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.put("s", "")
+	assert.Equal(t, model.PhaseServing, c.record("s").Phase)
+	for _, edit := range []func(){func() { c.put("s", "1") }, func() { c.drop("s") }} {
+		edit()
+		assert.Empty(t, c.list("a"))
+		c.obey("a")
+		assert.Equal(t, []string{"s"}, c.list("a"))
+		c.obey("a")
+	}
+}
+
+func TestConfigOutdated_ATokenIsNotListedWithALaterConfig(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	require.NoError(t, c.entry(func(d *state.Draft) error {
+		putMember(d, model.DefaultGroup, model.Member{Subscription: "t-1", Config: "2"}, new(model.MemberCounts))
+		assert.Empty(t, c.list("a"), "the entry may be full before the rules restart it")
+		return nil
+	}))
+}
+
+func TestMarkAllDirty_PlacesAMemberThatTheLastLeaderOnlyStored(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	require.NoError(t, c.entry(func(d *state.Draft) error {
+		putMember(d, model.DefaultGroup, model.Member{Subscription: "t-2"}, new(model.MemberCounts))
+		for range d.DirtyPlacements() { //nolint:revive // the queue is lost with its leader
+		}
+		d.MarkAllDirty()
+		return nil
+	}))
+	assert.NotNil(t, c.record("t-2"))
+}
+
+func TestEditMembers_ChangesNothingBeyondTheGroupsLimit(t *testing.T) {
+	t.Parallel()
+	d := &state.Draft{State: state.New()}
+	d.Open(start)
+	for i := range maxNamesInGroup - 1 {
+		m := model.Member{Subscription: strconv.Itoa(i)}
+		d.PutMember(state.Name("g", m.Subscription), &state.Member{Member: m, Group: "g"})
+	}
+	two := model.MemberEdit{Put: []model.Member{{Subscription: "a"}, {Subscription: "b"}}}
+	var counts model.MemberCounts
+	_, err := EditMembers(d, "g", two, &counts)
+	require.ErrorIs(t, err, model.ErrLimit)
+	assert.Zero(t, counts)
+	two.Remove = []string{"0"}
+	_, err = EditMembers(d, "g", two, &counts)
+	assert.NoError(t, err)
+}

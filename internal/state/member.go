@@ -1,0 +1,46 @@
+package state
+
+import "github.com/coordsvc/coordsvc/internal/model"
+
+// Member is a subscription that was declared by itself, apart from its group's workload.
+type Member struct {
+	model.Member
+
+	Group string `json:"group"`
+	// ConfigRevision is the number of the ledger entry that last changed Config. It is 0 if there never was a config.
+	ConfigRevision uint64 `json:"config_revision,omitempty"`
+}
+
+// Members is the table of members, keyed by group and subscription.
+type Members struct {
+	Table[Member]
+
+	byName indexID
+}
+
+func newMembers() Members {
+	t := Members{Table: newTable[Member](extension + "member")}
+	t.byName = t.addIndex(func(_ *Member, list func(key ...string)) { list() })
+	return t
+}
+
+// In counts a group's members. An empty group selects all groups.
+func (t *Members) In(group string) int { return t.span(t.byName).inGroup(group).count() }
+
+// WithPrefix lists the members of a group whose names begin with a prefix, sorted by name.
+func (t *Members) WithPrefix(group, prefix string) List[*Member] {
+	names := t.span(t.byName).inGroup(group)
+	names.keptPrefix += prefix
+	return listOf(names, t.readName)
+}
+
+// PutMember writes a member, and queues its subscription for placement. If m is nil, it deletes the member.
+func (d *Draft) PutMember(name string, m *Member) {
+	put(d, &d.Members.Table, name, m)
+	d.dirtyPlacements.Insert(name)
+}
+
+// Declared reports whether a subscription is in its group's workload, or is a member.
+func (s *State) Declared(group, sub string) bool {
+	return s.Workloads.Declares(group, sub) || s.Members.Get(Name(group, sub)) != nil
+}

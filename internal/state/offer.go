@@ -1,0 +1,122 @@
+package state
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/ranges"
+)
+
+// Offer is a can_serve list that a healthy worker sends. All workers with the same list share the record.
+type Offer struct {
+	Group string `json:"group"`
+	ID    string `json:"id"`
+	// CanServe has the names and the closed ranges. Each of them counts as declared.
+	CanServe []string `json:"can_serve"`
+	// Prefixes are those of the open ranges. They declare nothing, and cover the names that are declared otherwise.
+	// Version e4b7771 would read an open range in CanServe as an empty name.
+	Prefixes []string `json:"prefixes,omitempty"`
+}
+
+// NewOffer returns the record of a can_serve list.
+func NewOffer(group string, canServe []string) *Offer {
+	o := &Offer{Group: group, ID: OfferID(canServe)}
+	o.CanServe, o.Prefixes = ranges.Split(canServe)
+	return o
+}
+
+// OfferID returns a short hash that identifies a can_serve list.
+func OfferID(canServe []string) string {
+	sum := sha256.Sum256([]byte(strings.Join(canServe, sep) + sep))
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
+}
+
+// Offers is the table of distinct can_serve lists, keyed by group and OfferID.
+type Offers struct {
+	namesTable[Offer]
+
+	// byPrefix sorts a group's prefixes by their length first. So a name needs one lookup for each length.
+	byPrefix indexID
+}
+
+func newOffers() Offers {
+	closed := func(o *Offer) (string, []string) { return o.Group, o.CanServe }
+	t := Offers{namesTable: newNamesTable("offer", closed)}
+	t.byPrefix = t.addIndex(func(o *Offer, list func(key ...string)) {
+		for _, prefix := range o.Prefixes {
+			list(o.Group, strconv.Itoa(len(prefix)), prefix)
+		}
+	})
+	return t
+}
+
+// covering returns the sets of offers that include a subscription. Each key of a span is an offer's id.
+func (s *State) covering(group, sub string) []span {
+	sets := []span{s.Offers.span(s.Offers.bySubscription, group, sub, group)}
+	for length, prefixes := range s.Offers.span(s.Offers.byPrefix, group).branches() {
+		n, _ := strconv.Atoi(length) // the index has written it
+		if n <= len(sub) && s.Declared(group, sub) {
+			sets = append(sets, prefixes.under(sub[:n], group))
+		}
+	}
+	return sets
+}
+
+// Offered reports whether the offer with this id includes a subscription.
+func (s *State) Offered(group, id, sub string) bool {
+	if s.Offers.indexes[s.Offers.bySubscription].set.Contains(Name(group, sub, group, id)) {
+		return true
+	}
+	o := s.Offers.Get(Name(group, id))
+	begins := func(prefix string) bool { return strings.HasPrefix(sub, prefix) }
+	return o != nil && slices.ContainsFunc(o.Prefixes, begins) && s.Declared(group, sub)
+}
+
+// offersWith yields the ids of the offers that include a subscription. One that includes it twice is yielded twice.
+func (s *State) offersWith(group, sub string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, set := range s.covering(group, sub) {
+			for id := range set.from("") {
+				if !yield(id) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// AnyOffer reports whether any of a group's offers includes a subscription.
+func (s *State) AnyOffer(group, sub string) bool {
+	for range s.offersWith(group, sub) {
+		return true
+	}
+	return false
+}
+
+// PutOffer writes an offer's record.
+func (d *Draft) PutOffer(o *Offer) {
+	put(d, &d.Offers.Table, Name(o.Group, o.ID), o)
+	d.markOffered(o)
+}
+
+// ForgetOffer deletes an offer's record.
+func (d *Draft) ForgetOffer(o *Offer) {
+	put(d, &d.Offers.Table, Name(o.Group, o.ID), nil)
+	d.markOffered(o)
+}
+
+func (d *Draft) markOffered(o *Offer) {
+	d.markNames(o.Group, o.CanServe)
+	for _, prefix := range o.Prefixes { // a declared name without a placement is queued already
+		for name, x := range d.Placements.From(Name(o.Group, prefix), o.Group) {
+			if !strings.HasPrefix(x.Subscription, prefix) {
+				break
+			}
+			d.dirtyPlacements.Insert(name)
+		}
+	}
+}

@@ -1,0 +1,118 @@
+//go:build load
+
+package load
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/client"
+)
+
+// tenants are members with random names, and workers of the Go client that serve them.
+type tenants struct {
+	service process
+	members *client.Members
+	// starts counts the handlers that have started. changes has each start and stop of a name that begins with t-new.
+	starts  atomic.Int64
+	changes chan time.Time
+}
+
+func startTenants(b *testing.B, names, workers int) *tenants {
+	b.Helper()
+	t := &tenants{service: spawn(b, "--heartbeat-timeout", "1m"), changes: make(chan time.Time, 2)}
+	o := client.Options{Servers: []string{"http://" + t.service.address}, Group: "g", RequestTimeout: time.Minute}
+	var err error
+	t.members, err = client.NewMembers(o)
+	require.NoError(b, err)
+	b.Cleanup(t.members.Close)
+	table := map[string]any{}
+	for range names {
+		table["t-"+rand.Text()+rand.Text()[:15]] = map[string]string{"url": "https://example.com/" + rand.Text()}
+	}
+	o.Handlers = map[string]client.Handler{"t-{..}": t.serve}
+	for i := range workers {
+		o.InstanceID = fmt.Sprint("w", i)
+		w, err := client.Start(context.WithoutCancel(b.Context()), o)
+		require.NoError(b, err)
+		b.Cleanup(func() { w.Abandon(); <-w.Done() })
+	}
+	_, err = t.members.Sync(b.Context(), "t-{..}", table, false)
+	require.NoError(b, err)
+	await(b, t.service.address, "/v1/workloads/g/subscriptions?limit=1&condition=served", names)
+	return t
+}
+
+func (t *tenants) serve(ctx context.Context, share *client.Share) error {
+	t.starts.Add(1)
+	watched := strings.HasPrefix(share.Subscription, "t-new")
+	if watched {
+		t.changes <- time.Now()
+	}
+	<-ctx.Done()
+	if watched {
+		t.changes <- time.Now()
+	}
+	return nil
+}
+
+// BenchmarkMembers adds a member, changes its config and removes it, twenty times a turn. It reports the time until a
+// handler has started or stopped, and the service's processor time for one edit.
+func BenchmarkMembers(b *testing.B) {
+	for _, c := range []struct {
+		names, workers int
+		cpu            time.Duration
+	}{{5000, 6, 20 * time.Millisecond}, {50_000, 60, 40 * time.Millisecond}, {99_999, 120, time.Hour}} {
+		b.Run(strconv.Itoa(c.names), func(b *testing.B) {
+			began := time.Now()
+			t := startTenants(b, c.names, c.workers)
+			placed := time.Since(began)
+			starts := t.starts.Load()
+			spent := t.service.cpuSeconds(b)
+			var took []time.Duration
+			for b.Loop() {
+				for range 20 {
+					took = append(took, t.comeAndGo(b, "t-new-"+rand.Text())...)
+				}
+			}
+			cpu := (t.service.cpuSeconds(b) - spent) / float64(len(took))
+			slices.Sort(took)
+			p99 := took[(len(took)-1)*99/100]
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(placed.Seconds(), "s-until-served")
+			b.ReportMetric(p99.Seconds()*1000, "ms-p99")
+			b.ReportMetric(cpu*1000, "ms-cpu/edit")
+			require.Equal(b, int64(len(took)/3*2), t.starts.Load()-starts, "no other handler restarts")
+			await(b, t.service.address, "/v1/workloads/g/subscriptions?limit=1", c.names)
+			await(b, t.service.address, "/v1/orphans?group=g", 0)
+			require.Less(b, p99, time.Second)
+			require.Less(b, cpu, c.cpu.Seconds())
+		})
+	}
+}
+
+func (t *tenants) comeAndGo(b *testing.B, name string) (took []time.Duration) {
+	b.Helper()
+	timed := func(changes int, edit func() error) {
+		began := time.Now()
+		require.NoError(b, edit())
+		var last time.Time
+		for range changes {
+			last = <-t.changes
+		}
+		took = append(took, last.Sub(began))
+	}
+	timed(1, func() error { return t.members.Add(b.Context(), name, 1) })
+	timed(2, func() error { return t.members.Add(b.Context(), name, 2) })
+	timed(1, func() error { return t.members.Remove(b.Context(), name) })
+	return took
+}
