@@ -3708,10 +3708,12 @@ components:
         put:
           type: array
           maxItems: 1000
+          description: The members to add, or to give another config.
           items: {$ref: '#/components/schemas/Member'}
         remove:
           type: array
           maxItems: 1000
+          description: The names to remove. None may be in `put` too.
           items: {type: string, minLength: 1, maxLength: 255}
     MemberCounts:
       type: object

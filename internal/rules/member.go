@@ -72,10 +72,17 @@ func configRevision(m *state.Member) uint64 {
 	return m.ConfigRevision
 }
 
+func configOf(s *state.State, x *state.Placement) string {
+	if m := s.Members.Get(x.Name()); m != nil {
+		return m.Config
+	}
+	return ""
+}
+
 // configOutdated reports whether a subscription's config has changed, and the rules have yet to restart it. Its token
 // must not start a handler meanwhile.
 func configOutdated(s *state.State, x *state.Placement) bool {
-	return x.OfMember && configRevision(s.Members.Get(x.Name())) != x.ConfigRevision
+	return configRevision(s.Members.Get(x.Name())) != x.ConfigRevision
 }
 
 // followMember applies a change of the subscription's member. A new config restarts it on the same worker.

@@ -46,7 +46,7 @@ func servingMember(t *testing.T) *crew {
 	return c
 }
 
-func TestGrantOf_HasTheConfigOnlyUntilTheSubscriptionRuns(t *testing.T) {
+func TestServeList_HasTheConfigOnlyUntilTheSubscriptionRuns(t *testing.T) {
 	t.Parallel()
 	c := servingMember(t)
 	assert.Empty(t, c.grants("a")[0].Config)
@@ -117,6 +117,7 @@ func TestFollowMember_AMemberGivesItsConfigToANameThatAWorkerLists(t *testing.T)
 func TestConfigOutdated_ATokenIsNotListedWithALaterConfig(t *testing.T) {
 	t.Parallel()
 	c := servingMember(t)
+	c.send("a", func(hb *model.Heartbeat) { hb.Subscriptions = nil })
 	require.NoError(t, c.entry(func(d *state.Draft) error {
 		putMember(d, model.DefaultGroup, model.Member{Subscription: "t-1", Config: "2"}, new(model.MemberCounts))
 		assert.Empty(t, c.list("a"), "the entry may be full before the rules restart it")

@@ -91,8 +91,14 @@ func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, inca
 			return nil
 		}
 		list.Changed = max(list.Changed, x.ListRevision)
-		if x.Phase != model.PhaseStopping && !configOutdated(s, x) {
-			list.Grants = append(list.Grants, grantOf(s, x, reported))
+		g := model.Grant{Subscription: x.Subscription, Token: x.Token}
+		switch {
+		case x.Phase == model.PhaseStopping:
+		case x.Phase == model.PhaseServing && reported: // without its config, so that answers at rest do not grow
+			list.Grants = append(list.Grants, g)
+		case !configOutdated(s, x):
+			g.Config = configOf(s, x)
+			list.Grants = append(list.Grants, g)
 		}
 	}
 	for sub := range unowned {
@@ -101,18 +107,6 @@ func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, inca
 		}
 	}
 	return list
-}
-
-// grantOf leaves the config out once the subscription runs, so that answers at rest do not grow.
-func grantOf(s *state.State, x *state.Placement, reported bool) model.Grant {
-	g := model.Grant{Subscription: x.Subscription, Token: x.Token}
-	if !x.OfMember || x.Phase == model.PhaseServing && reported {
-		return g
-	}
-	if m := s.Members.Get(x.Name()); m != nil {
-		g.Config = m.Config
-	}
-	return g
 }
 
 func (r *Rules) willAdopt(s *state.State, now time.Time, p *state.Peer, sub string) bool {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/tidwall/btree"
@@ -52,14 +53,49 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	if d.Placements.In(group, "") == 0 {
 		return
 	}
-	for placement := range d.Placements.keysUnder(d.Placements.byOwner, Parts(name)...) {
-		d.dirtyPlacements.Insert(placement)
-	}
 	d.markReserved(name)
-	for _, sub := range slices.Concat(changed, old.affectedSubscriptions(), p.affectedSubscriptions()) {
+	if onlyReportChanged(old, p) {
+		d.markUnsettled(p)
+		changed = slices.Concat(changed, difference(old.Reported, p.Reported))
+	} else {
+		for placement := range d.Placements.keysUnder(d.Placements.byOwner, Parts(name)...) {
+			d.dirtyPlacements.Insert(placement)
+		}
+		changed = slices.Concat(changed, old.reportedForPlacement(), p.reportedForPlacement())
+	}
+	for _, sub := range slices.Concat(changed, old.unsettledSubscriptions(), p.unsettledSubscriptions()) {
 		if on := Name(group, sub); d.Placements.Get(on) != nil {
 			d.dirtyPlacements.Insert(on)
 		}
+	}
+}
+
+// onlyReportChanged is true if a healthy worker has only started or stopped subscriptions, or has followed a newer
+// list. That cannot affect the subscriptions which it keeps serving, and a worker may have a thousand of them.
+func onlyReportChanged(old, p *Peer) bool {
+	if !old.Eligible() || !p.Eligible() || !old.Worker.SameOffer(p.Worker) {
+		return false
+	}
+	if old.Worker.SeenRevision == 0 || p.Worker.SeenRevision < old.Worker.SeenRevision {
+		return false
+	}
+	withOldReport := *p
+	withOldReport.LastSeen = old.LastSeen
+	withOldReport.Reported = old.Reported
+	withOldReport.Serves = old.Serves
+	withOldReport.Pending = old.Pending
+	withOldReport.Drops = old.Drops
+	withOldReport.Worker = old.Worker
+	return reflect.DeepEqual(old, &withOldReport)
+}
+
+// markUnsettled queues a worker's subscriptions that are starting or stopping, or whose run has yet to prove healthy.
+func (d *Draft) markUnsettled(p *Peer) {
+	for key := range d.Placements.keysUnder(d.Placements.byUnconfirmed, p.Group, p.ID) {
+		d.dirtyPlacements.Insert(Name(p.Group, LastPart(key)))
+	}
+	for x := range d.Placements.Unproved(p.Group, p.ID) {
+		d.dirtyPlacements.Insert(x.Name())
 	}
 }
 
@@ -70,16 +106,21 @@ func (d *Draft) markReserved(worker string) {
 	}
 }
 
-// affectedSubscriptions returns the subscriptions whose placement must be evaluated again after any change of this
+// reportedForPlacement returns the running subscriptions whose placement depends on more than that they run.
+func (p *Peer) reportedForPlacement() []string {
+	if p != nil && (p.Gone() || p.Worker != nil) {
+		return p.Reported
+	}
+	return nil
+}
+
+// unsettledSubscriptions returns the subscriptions whose placement must be evaluated again after any change of this
 // peer.
-func (p *Peer) affectedSubscriptions() []string {
+func (p *Peer) unsettledSubscriptions() []string {
 	if p == nil {
 		return nil
 	}
 	subs := slices.Concat(p.Pending, p.orphaned())
-	if p.Gone() || p.Worker != nil {
-		subs = append(subs, p.Reported...)
-	}
 	for _, drop := range p.Drops {
 		subs = append(subs, drop.Subscription)
 	}

@@ -88,9 +88,10 @@ var runMistakes = []mistake{
 	{"a removed member waits for its crashed owner", members, "o.Crashed = false", ""},
 	{"a removed member stays paused", members, "o.Pause = nil", ""},
 	{"a new config does not end a wait", members, "o.endBackoff()", ""},
-	{"an old token starts with a new config", "rules/serve.go", " && !configOutdated(s, x)", ""},
+	{"an old token starts with a new config", "rules/serve.go", "case !configOutdated(s, x):", "default:"},
 	{"an open range offers what is not declared", "state/offer.go", "begins) && s.Declared(group, sub)", "begins)"},
 	{"a new leader forgets queued members", "state/placement_changes.go", "range d.Members.All()", `range d.Members.All("")`},
+	{"a report does not confirm a start or a stop", "state/placement_changes.go", "d.markUnsettled(p)", ""},
 	{"a troubled worker gets more", balance, "!troubled(d, to) ||", "true ||"},
 	{"a crashing machine gets more after each start", balance, "if crashes == 0 {", "if crashes >= 0 {"},
 }

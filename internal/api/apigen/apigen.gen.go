@@ -1227,7 +1227,10 @@ type MemberCounts struct {
 
 // MemberEdit defines model for MemberEdit.
 type MemberEdit struct {
-	Put    *[]Member `json:"put,omitempty"`
+	// Put The members to add, or to give another config.
+	Put *[]Member `json:"put,omitempty"`
+
+	// Remove The names to remove. None may be in `put` too.
 	Remove *[]string `json:"remove,omitempty"`
 }
 
