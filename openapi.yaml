@@ -3558,6 +3558,14 @@ components:
           nullable: true
           minimum: 0
           description: With `can_serve`, the most subscriptions that the worker takes. 0 or absent means 1,000.
+        prepared:
+          type: array
+          nullable: true
+          maxItems: 1000
+          description: |
+            With `can_serve`, send this key if the worker can load a subscription while its owner still serves it. It names
+            those in `prepare` that are loaded, and may be empty. Never report them in `subscriptions` or `pending`.
+          items: {type: string, minLength: 1, maxLength: 255}
         cannot:
           type: object
           nullable: true
@@ -3657,6 +3665,12 @@ components:
             For a sender of `can_serve`, the whole list that it should run. Start missing subscriptions, and stop
             unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
           items: {$ref: '#/components/schemas/Grant'}
+        prepare:
+          type: array
+          description: |
+            Beside `serve`, the subscriptions to load for a planned move. They have no token, so they must not write or
+            serve yet. Each stays here until it is in `serve`. Cancel one that is in neither list, or whose config differs.
+          items: {$ref: '#/components/schemas/Member'}
         revision:
           type: integer
           format: int64
@@ -3692,12 +3706,14 @@ components:
       type: object
       required: [subscription]
       properties:
-        subscription: {type: string, minLength: 1, maxLength: 255, description: 'One name. A range in it is not expanded.'}
+        subscription: {type: string, minLength: 1, maxLength: 255, description: 'One name, without a range.'}
         config:
           x-go-type: json.RawMessage
           description: Any JSON of up to 1 KiB. Workers and viewers can read it. Null is the same as none.
     MemberRequest:
       type: object
+      description: Other keys are refused, because a config without its wrapper would erase the stored one.
+      maxProperties: 1
       properties:
         config:
           x-go-type: json.RawMessage
@@ -3888,7 +3904,7 @@ components:
         since: {type: string, format: date-time, description: 'When the phase began.'}
         owner: {type: string, nullable: true, description: 'The worker that the service gave it to.'}
         fencing_token: {type: integer, format: int64, minimum: 0, description: 'The token of the newest owner; 0 before the first.'}
-        next_owner: {type: string, nullable: true, description: 'The worker that gets it after the stop.'}
+        next_owner: {type: string, nullable: true, description: 'The worker that gets it after the stop. While it is still `serving`, that worker prepares it.'}
         served_by:
           type: array
           description: Up to 20 healthy peers that report it.
@@ -3924,7 +3940,7 @@ components:
           items: {$ref: '#/components/schemas/Run'}
     Run:
       type: object
-      description: One grant of a subscription, to one worker and with one fencing token.
+      description: One grant of a subscription, to one worker and with one fencing token. A failed preparation is a run too, whose token was never given out.
       required: [instance_id, version, fencing_token, granted_at, ready_at, ended_at, end, detail]
       properties:
         instance_id: {type: string}

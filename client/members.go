@@ -137,14 +137,14 @@ type editAnswer struct {
 	Removed int  `json:"removed"`
 }
 
-// edit removes first, to make room below the group's limit.
+// edit removes last. So if the service refuses a new name, the one that it replaces keeps running.
 func (m *Members) edit(ctx context.Context, put []rest.Member, remove []string) (total Changes, _ error) {
 	var edits []rest.MemberEdit
-	for part := range slices.Chunk(remove, editedAtOnce) {
-		edits = append(edits, rest.MemberEdit{Remove: &part})
-	}
 	for part := range slices.Chunk(put, editedAtOnce) {
 		edits = append(edits, rest.MemberEdit{Put: &part})
+	}
+	for part := range slices.Chunk(remove, editedAtOnce) {
+		edits = append(edits, rest.MemberEdit{Remove: &part})
 	}
 	for _, e := range edits {
 		got, err := ask[editAnswer](

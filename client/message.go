@@ -39,7 +39,7 @@ func (w *Worker) message() *rest.HeartbeatRequest {
 		}
 	}
 	if w.shares != nil {
-		w.shares.describe(m, w.opts.Capacity)
+		w.shares.describe(m, &w.opts)
 	}
 	return m
 }

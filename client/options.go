@@ -58,7 +58,8 @@ type Options struct {
 	// that a rollout moves each subscription once. Capacity is the most that it takes; 0 is the service's limit.
 	Handlers map[string]Handler
 	Capacity int
-	// Staged is for handlers that are slow to start. Each calls Share.Own for its token, and later Share.Ready.
+	// Staged is for handlers that are slow to start. Each loads its state, calls Share.Own for its token, and later
+	// Share.Ready. In a planned move, it loads while the previous owner still serves.
 	Staged bool
 	// JoinLater makes the worker send no heartbeat and no notification until Join is called. It can campaign meanwhile,
 	// so a candidate that never leads is no peer.

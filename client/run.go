@@ -24,8 +24,11 @@ type Share struct {
 	Token int64
 
 	w *Worker
-	// granted is the token, also before Own.
+	// granted is the token, also before Own. It is 0 while the previous owner still serves.
 	granted int64
+	// ownable is closed when granted is set. awaited is true once Own was called.
+	ownable chan struct{}
+	awaited bool
 	// starting is true for a staged share until it is ready.
 	starting bool
 	reports  int64
@@ -33,16 +36,28 @@ type Share struct {
 	deadline time.Time
 }
 
-// Own returns the fencing token once the previous owner has stopped. A staged handler calls it before it reads the
-// subscription's position or writes anything. It returns an error if ctx has ended.
+// Own says that a staged handler has loaded what it can, and returns the fencing token once the previous owner has
+// stopped. That owner may have written meanwhile, so read the subscription's position only afterwards. Before Own, the
+// handler must not write. It returns an error if ctx has ended.
 func (s *Share) Own(ctx context.Context) (token int64, err error) {
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
-	if s.w != nil && s.w.opts.Staged {
-		s.w.edit(func(*state) { s.Token = s.granted })
+	if s.w == nil || !s.w.opts.Staged {
+		return s.Token, nil
 	}
-	return s.Token, nil
+	s.w.edit(func(*state) { s.awaited = true })
+	s.w.hurry()
+	select {
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	case <-s.ownable:
+	}
+	s.w.edit(func(*state) {
+		s.Token = s.granted
+		token = s.granted
+	})
+	return token, nil
 }
 
 // Ready ends the start of a staged handler: the subscription counts as served from now on. It panics before Own.
@@ -59,7 +74,7 @@ func (s *Share) Ready() {
 
 // endStart returns false before Own. The lock is held.
 func (s *Share) endStart() (owned bool) {
-	owned = s.Token == s.granted
+	owned = s.Token != 0
 	if owned && s.starting {
 		s.starting = false
 		s.w.followList()

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -31,6 +32,8 @@ type shares struct {
 	// listed has the tokens of the list that has the revision follows.
 	listed  map[string]int64
 	follows int64
+	// prepare has the config of each subscription that the same list asks to load. Its token counts as 0.
+	prepare map[string]string
 	running map[string]*running
 	// failed stays until the service takes the subscription off the list.
 	failed map[string]failure
@@ -123,17 +126,26 @@ func (s *shares) keepConfigs(grants []rest.Grant) {
 }
 
 // describe fills in the keys of placement.
-func (s *shares) describe(m *rest.HeartbeatRequest, capacity int) {
+func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 	pending := []string{}
+	prepared := []string{}
 	work := map[string]rest.Work{}
 	cannot := map[string]string{}
 	room := maxRefusals
 	for _, name := range slices.Sorted(maps.Keys(s.running)) {
-		if r := s.running[name]; r.stopping || r.starting {
+		switch r := s.running[name]; {
+		case r.granted == 0: // in pending, it would count as a second owner
+			if r.awaited && !r.stopping {
+				prepared = append(prepared, name)
+			}
+		case r.stopping || r.starting:
 			pending = append(pending, name)
-		} else if r.work != nil {
+		case r.work != nil:
 			work[name] = *r.work
 		}
+	}
+	if o.Staged {
+		m.Prepared = &prepared
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.failed)) {
 		room -= len(name) + len(s.failed[name].reason)
@@ -142,7 +154,7 @@ func (s *shares) describe(m *rest.HeartbeatRequest, capacity int) {
 		}
 	}
 	m.CanServe = &s.canServe
-	m.Capacity = new(int64(capacity))
+	m.Capacity = new(int64(o.Capacity))
 	m.Follows = new(s.follows)
 	m.Pending = &pending
 	m.Work = &work
@@ -160,9 +172,48 @@ func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 			s.listed[g.Subscription] = g.FencingToken
 		}
 		s.keepConfigs(*reply.Serve)
-		maps.DeleteFunc(s.failed, func(name string, f failure) bool { return s.listed[name] != f.token })
+		s.prepare = configsOf(reply.Prepare)
+		maps.DeleteFunc(s.failed, func(name string, f failure) bool { return !s.wants(name, f.token) })
 	}
 	w.checkCutOff()
+}
+
+func configsOf(list *[]rest.Member) map[string]string {
+	configs := map[string]string{}
+	for _, m := range *cmp.Or(list, new([]rest.Member)) {
+		configs[m.Subscription] = string(*cmp.Or(m.Config, new(json.RawMessage)))
+	}
+	return configs
+}
+
+// wants reports whether the list has a subscription under a token.
+func (s *shares) wants(name string, token int64) bool {
+	if token != 0 {
+		return s.listed[name] == token
+	}
+	_, listed := s.prepare[name]
+	return listed
+}
+
+func (s *shares) configOf(name string) string {
+	if config, preparing := s.prepare[name]; preparing {
+		return config
+	}
+	return s.configs[name].json
+}
+
+// follow gives a preparing handler its token, or returns false if the handler must stop.
+func (s *shares) follow(r *running) (goesOn bool) {
+	name := r.Subscription
+	if r.granted == 0 && r.Config != s.configOf(name) {
+		return false
+	}
+	if r.granted == 0 && s.listed[name] != 0 {
+		r.granted = s.listed[name]
+		close(r.ownable)
+		r.w.hurry()
+	}
+	return s.wants(name, r.granted)
 }
 
 // checkCutOff drops the list if the worker must stop by itself, and then follows the list. The lock is held.
@@ -179,6 +230,7 @@ func (w *Worker) checkCutOff() {
 	case len(s.listed)+len(s.running) > 0:
 		w.opts.Logger.Warn("no heartbeat was answered for a timeout; stopping all subscriptions")
 		s.listed = nil
+		s.prepare = nil
 		for _, r := range s.running {
 			r.deadline = cmp.Or(r.deadline, time.Now().Add(left+cutOffMargin))
 		}
@@ -190,17 +242,23 @@ func (w *Worker) checkCutOff() {
 func (w *Worker) followList() {
 	s := w.shares
 	serves := []string{}
-	for name, r := range s.running {
-		if !r.stopping && (s.closed || s.listed[name] != r.granted) {
+	for _, r := range s.running {
+		if !r.stopping && (s.closed || !s.follow(r)) {
 			r.stopping = true
 			r.stop()
 			w.hurry()
 		}
 	}
-	for name, token := range s.listed {
+	start := func(name string, token int64) {
 		if _, failed := s.failed[name]; s.running[name] == nil && !failed && w.staying.Err() == nil {
 			w.startHandler(name, token)
 		}
+	}
+	for name := range s.prepare {
+		start(name, 0)
+	}
+	for name, token := range s.listed {
+		start(name, token)
 		if r := s.running[name]; r != nil && !r.stopping && !r.starting {
 			serves = append(serves, name)
 		}
@@ -222,7 +280,11 @@ func (w *Worker) startHandler(name string, token int64) {
 	}
 	ctx, stop := context.WithCancel(w.beating)
 	r := &running{Share: &Share{Subscription: name, Index: of.index, granted: token, w: w}, stop: stop}
-	r.Config = s.configs[name].json
+	r.Config = s.configOf(name)
+	r.ownable = make(chan struct{})
+	if token != 0 {
+		close(r.ownable)
+	}
 	r.starting = w.opts.Staged
 	if !r.starting {
 		r.Token = token
@@ -237,7 +299,7 @@ func (w *Worker) startHandler(name string, token int64) {
 			if ctx.Err() == nil && w.staying.Err() == nil {
 				reason := cmp.Or(err, errReturned).Error()
 				w.opts.Logger.Warn("handler failed", "subscription", name, "error", reason)
-				s.failed[name] = failure{token, strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")}
+				s.failed[name] = failure{r.granted, strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")}
 			} else if err != nil && !errors.Is(err, context.Canceled) {
 				w.opts.Logger.Warn("handler stopped with an error", "subscription", name, "error", err)
 			}
@@ -248,45 +310,3 @@ func (w *Worker) startHandler(name string, token int64) {
 }
 
 var errReturned = errors.New("the handler returned before its context ended")
-
-// stopShares stops all handlers of a worker that is leaving, without waiting for successors.
-func (w *Worker) stopShares() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.shares != nil && !w.shares.closed {
-		w.shares.closed = true
-		w.followList()
-	}
-}
-
-// drainShares waits until all handlers have stopped. The service takes each off the list when another worker has room.
-// If it does not answer, or half of the window is over, the worker stops the rest by itself.
-func (w *Worker) drainShares(within time.Duration) {
-	s := w.shares
-	half := time.NewTimer(within / 2)
-	slow := time.NewTimer(time.Second)
-	defer half.Stop()
-	defer slow.Stop()
-	for {
-		if w.Snapshot().Err != nil {
-			w.stopShares()
-		}
-		w.mu.Lock()
-		done := len(s.running) == 0
-		kept := len(w.state.subscriptions)
-		w.mu.Unlock()
-		if done {
-			return
-		}
-		select {
-		case <-s.changed:
-		case <-slow.C:
-			if kept > 0 {
-				w.opts.Logger.Warn("no other worker has room; still serving for up to half of the drain timeout",
-					"subscriptions", kept, "at_most", within/2)
-			}
-		case <-half.C:
-			w.stopShares()
-		}
-	}
-}

@@ -95,6 +95,8 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 	flags.StringSliceVar(&o.Each, "each", nil,
 		"comma-separated names or ranges such as 'bot-{0..7}' and 'tenant-{..}'; run the program once for each that this agent gets")
 	flags.IntVar(&o.Worker.Capacity, "capacity", 0, "with --each, the most programs that run here; 0: no limit")
+	flags.BoolVar(&o.Prepare, "prepare", false,
+		"like --staged, but start a program while the old owner still serves; it gets its token from /own")
 	flags.BoolVar(&o.Worker.Staged, "staged", false,
 		"with --each, count a program as starting until it posts to /ready or /progress")
 	flags.DurationVar(&o.ReadyAfter, "ready-after", 0, "with --each, count a program as starting for at most this time")

@@ -114,6 +114,8 @@ func placementNote(p *rest.Placement) string {
 		until = p.Pause.Until
 	} else if p.Stalled {
 		note = "stalled"
+	} else if p.Phase == "serving" && p.NextOwner != nil {
+		note = *p.NextOwner + " prepares it"
 	}
 	if until != nil {
 		note += " until " + timestamp(until)

@@ -42,7 +42,7 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	if len(o.Each) > 0 {
 		// Several children cannot share a terminal.
 		m.opts.Stdin = nil
-		o.Worker.Staged = o.Worker.Staged || o.ReadyAfter > 0
+		o.Worker.Staged = o.Worker.Staged || o.ReadyAfter > 0 || o.Prepare
 		o.Worker.Handlers = map[string]client.Handler{}
 		for _, pattern := range o.Each {
 			o.Worker.Handlers[pattern] = m.serve
@@ -171,19 +171,23 @@ func (m *managed) await(ctx context.Context, c *child, mayRun func() bool, every
 
 // serve is the handler of every subscription.
 func (m *managed) serve(ctx context.Context, share *client.Share) error {
-	token, err := share.Own(ctx)
-	if err != nil {
-		return err
+	values := map[string]string{"subscription": share.Subscription, "index": share.Index, "fencing_token": ""}
+	if !m.opts.Prepare {
+		token, err := share.Own(ctx)
+		if err != nil {
+			return err
+		}
+		values["fencing_token"] = strconv.FormatInt(token, 10)
 	}
 	environ := []string{"COORDSVC_SUBSCRIPTION_CONFIG=" + share.Config}
 	if m.endpoint != nil {
-		url, remove := m.endpoint.add(share)
+		r := &shareRun{share: share, own: func() (int64, error) { return share.Own(ctx) }}
+		r.owned.Store(!m.opts.Prepare)
+		url, remove := m.endpoint.add(r)
 		defer remove()
 		environ = append(environ, EnvEndpoint+"="+url)
 	}
-	c, err := m.start(map[string]string{
-		"subscription": share.Subscription, "index": share.Index, "fencing_token": strconv.FormatInt(token, 10),
-	}, environ...)
+	c, err := m.start(values, environ...)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"strings"
 	"syscall"
 	"time"
 
@@ -49,6 +50,9 @@ type Options struct {
 	Each []string
 	// ReadyAfter, if set, makes each program of Each ready when it has run for that time. It implies Worker.Staged.
 	ReadyAfter time.Duration
+	// Prepare starts each program of Each before it has a token, which it gets from the endpoint. It implies
+	// Worker.Staged.
+	Prepare bool
 	// ProbeListen is the address of the readiness probe; empty: none.
 	ProbeListen string
 	// Elect names an election. The command runs only while this agent leads it. For Once see client.Candidacy.
@@ -85,8 +89,12 @@ func (o *Options) validateManaged() error {
 		return errors.New("--once and --recycle are both set; give one of them")
 	case o.Worker.Capacity != 0 && len(o.Each) == 0:
 		return errors.New("--capacity needs --each")
-	case (o.Worker.Staged || o.ReadyAfter != 0) && len(o.Each) == 0:
-		return errors.New("--staged and --ready-after need --each")
+	case (o.Worker.Staged || o.ReadyAfter != 0 || o.Prepare) && len(o.Each) == 0:
+		return errors.New("--staged, --prepare and --ready-after need --each")
+	case o.Prepare && (o.ReadyAfter != 0 || o.Endpoint == ""):
+		return errors.New("with --prepare, the program reports to --endpoint; leave out --ready-after and an empty --endpoint")
+	case o.Prepare && strings.Contains(strings.Join(o.Command, " "), "{fencing_token}"):
+		return errors.New("with --prepare, there is no {fencing_token} at the start; the program gets it from POST /own")
 	case o.ReadyAfter < 0:
 		return fmt.Errorf("--ready-after is %s; give a positive duration", o.ReadyAfter)
 	case o.Worker.Staged && o.ReadyAfter == 0 && o.Endpoint == "":

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coordsvc/coordsvc/client"
@@ -19,50 +20,89 @@ import (
 type shareEndpoint struct {
 	*endpoint
 
-	mu     sync.Mutex
-	shares map[string]*client.Share
+	mu   sync.Mutex
+	runs map[string]*shareRun
+}
+
+// shareRun is one run of a program.
+type shareRun struct {
+	share *client.Share
+	// own is the share's Own. It fails when the program must stop.
+	own func() (token int64, err error)
+	// owned is true once the program may know its token.
+	owned atomic.Bool
 }
 
 func openShareEndpoint(ctx context.Context, address string) (*shareEndpoint, error) {
-	e := &shareEndpoint{shares: map[string]*client.Share{}}
+	e := &shareEndpoint{runs: map[string]*shareRun{}}
 	mux := http.NewServeMux()
-	mux.HandleFunc("POST /{run}/ready", e.handle(func(share *client.Share, _ []byte) error {
-		share.Ready()
+	mux.HandleFunc("POST /{run}/own", e.own)
+	mux.HandleFunc("POST /{run}/ready", e.handle(func(r *shareRun, _ []byte) error {
+		if !r.owned.Load() {
+			return errors.New("the program has no token yet; call POST /own first")
+		}
+		r.share.Ready()
 		return nil
 	}))
-	mux.HandleFunc("POST /{run}/progress", e.handle(reportProgress))
+	mux.HandleFunc("POST /{run}/progress", e.handle(func(r *shareRun, text []byte) error {
+		return reportProgress(r.share, text)
+	}))
 	var err error
 	e.endpoint, err = listen(ctx, address, mux)
 	return e, err
 }
 
 // add returns the URL for one run, which is valid until remove is called.
-func (e *shareEndpoint) add(share *client.Share) (url string, remove func()) {
-	run := rand.Text()
+func (e *shareEndpoint) add(r *shareRun) (url string, remove func()) {
+	id := rand.Text()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.shares[run] = share
-	return e.url() + "/" + run, func() {
+	e.runs[id] = r
+	return e.url() + "/" + id, func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		delete(e.shares, run)
+		delete(e.runs, id)
 	}
 }
 
-func (e *shareEndpoint) handle(apply func(*client.Share, []byte) error) http.HandlerFunc {
+// find answers 404 and returns nil if the run has ended.
+func (e *shareEndpoint) find(w http.ResponseWriter, r *http.Request) *shareRun {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	found := e.runs[r.PathValue("run")]
+	if found == nil {
+		http.Error(w, "this run has ended; use the URL in "+EnvEndpoint, http.StatusNotFound)
+	}
+	return found
+}
+
+// own answers with the fencing token once the previous owner has stopped.
+func (e *shareEndpoint) own(w http.ResponseWriter, r *http.Request) {
+	run := e.find(w, r)
+	if run == nil {
+		return
+	}
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // the previous owner may stop slowly
+	token, err := run.own()
+	if err != nil {
+		http.Error(w, "the move was cancelled; stop", http.StatusGone)
+		return
+	}
+	run.owned.Store(true)
+	_, _ = fmt.Fprintln(w, token)
+}
+
+func (e *shareEndpoint) handle(apply func(*shareRun, []byte) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		e.mu.Lock()
-		share := e.shares[r.PathValue("run")]
-		e.mu.Unlock()
-		if share == nil {
-			http.Error(w, "this run has ended; use the URL in "+EnvEndpoint, http.StatusNotFound)
+		run := e.find(w, r)
+		if run == nil {
 			return
 		}
 		text, ok := body(w, r)
 		if !ok {
 			return
 		}
-		if err := apply(share, text); err != nil {
+		if err := apply(run, text); err != nil {
 			http.Error(w, err.Error(), http.StatusUnprocessableEntity)
 			return
 		}

@@ -39,13 +39,14 @@ type listForm struct {
 	assignmentForm
 	TargetIncarnation string      `json:"target_incarnation"`
 	Serve             []grantForm `json:"serve"`
+	Prepare           []grantForm `json:"prepare,omitzero"`
 	Revision          uint64      `json:"revision"`
 	WhenCutOff        string      `json:"when_cut_off"`
 }
 
 type grantForm struct {
 	Subscription string         `json:"subscription"`
-	FencingToken uint64         `json:"fencing_token"`
+	FencingToken uint64         `json:"fencing_token,omitzero"`
 	Config       jsontext.Value `json:"config,omitzero"`
 }
 

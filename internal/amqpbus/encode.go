@@ -51,14 +51,20 @@ func EncodeAssignment(a model.Assignment) []byte {
 		assignmentForm: form, TargetIncarnation: a.TargetIncarnation, Revision: a.List.Revision,
 		WhenCutOff: model.WhenCutOff(a.List.StopWhenCutOff),
 	}
-	for _, g := range a.List.Grants {
-		grant := grantForm{Subscription: g.Subscription, FencingToken: g.Token}
-		if g.Config != "" {
-			grant.Config = jsontext.Value(g.Config)
-		}
-		list.Serve = append(list.Serve, grant)
-	}
+	list.Serve = grantForms(a.List.Grants)
+	list.Prepare = grantForms(a.List.Prepare)
 	return encodeForm(&list)
+}
+
+func grantForms(grants []model.Grant) (forms []grantForm) {
+	for _, g := range grants {
+		form := grantForm{Subscription: g.Subscription, FencingToken: g.Token}
+		if g.Config != "" {
+			form.Config = jsontext.Value(g.Config)
+		}
+		forms = append(forms, form)
+	}
+	return forms
 }
 
 var encoding = json.JoinOptions( //nolint:gochecknoglobals // constant; it caches lookups

@@ -211,6 +211,11 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 				Config:       configBody(g.Config),
 			}
 		}))
+		if list.Prepare != nil {
+			out.Prepare = new(each(list.Prepare, func(g model.Grant) apigen.Member {
+				return apigen.Member{Subscription: g.Subscription, Config: configBody(g.Config)}
+			}))
+		}
 		out.Revision = new(signed(list.Revision))
 		out.WhenCutOff = new(apigen.WhenCutOff(model.WhenCutOff(list.StopWhenCutOff)))
 	}

@@ -62,6 +62,8 @@ func TestEditMembers_NamesTheMistakeAndChangesNothing(t *testing.T) {
 	} {
 		assert.Contains(t, h.want(422, "PATCH", pollers+"/subscriptions", body).problem(t).Detail, want)
 	}
+	h.want(422, "PUT", pollers+"/subscriptions/a", `{"url":"without the wrapper"}`)
+	h.want(422, "PUT", pollers+"/subscriptions/a-{0..3}", nil)
 	h.want(404, "GET", pollers, nil)
 	assert.Contains(t, h.want(422, "PUT", pollers, `{"subscriptions":["t-{..}"]}`).problem(t).Detail, "only a worker")
 	for _, pattern := range []string{"t-{..}-x", "t-{0..1}-{..}"} {

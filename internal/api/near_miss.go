@@ -32,6 +32,8 @@ type vocabulary struct {
 	answered []string
 	// items has the vocabulary of each key whose value is a list of objects.
 	items map[string]*vocabulary
+	// closed is true if the body has no room for other keys.
+	closed bool
 	// changes is false for a read.
 	changes bool
 }
@@ -64,6 +66,7 @@ func vocabularyOf(method string, item *openapi3.PathItem, op *openapi3.Operation
 	if op.RequestBody != nil {
 		v.keys = keysOf(op.RequestBody.Value.Content)
 		v.items = itemsOf(op.RequestBody.Value.Content)
+		v.closed = len(v.keys) > 0 && op.RequestBody.Value.Content["application/json"].Schema.Value.MaxProps != nil
 	}
 	for status, answer := range op.Responses.Map() {
 		if strings.HasPrefix(status, "2") {
@@ -141,6 +144,9 @@ func (v *vocabulary) nearMiss(given, known []string) (name, detail string) {
 		}
 		if detail := v.misplaced(name); detail != "" {
 			return name, detail
+		}
+		if v.closed && slices.Equal(known, v.keys) {
+			return name, "is not known; the body has only " + strings.Join(known, ", ")
 		}
 	}
 	return "", ""

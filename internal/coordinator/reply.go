@@ -139,7 +139,7 @@ func etag(r *HeartbeatReply) string {
 		for _, g := range r.List.Grants { // a token's config never changes
 			add(g.Subscription, g.Token)
 		}
-		add(r.List.StopWhenCutOff, r.List.Changed)
+		add(r.List.Prepare, r.List.StopWhenCutOff, r.List.Changed)
 	}
 	return strconv.FormatUint(h.Sum64(), 36)
 }

@@ -3,6 +3,8 @@ package model
 import (
 	"fmt"
 	"strconv"
+
+	"github.com/coordsvc/coordsvc/internal/ranges"
 )
 
 // Member is one declared subscription with a record of its own, so that it can be added and removed at run time.
@@ -33,8 +35,17 @@ const (
 func (l Limits) CheckMember(m Member) error {
 	var wrong FieldErrors
 	l.id(&wrong, "/name", m.Subscription)
+	checkPlain(&wrong, "/name", m)
 	checkConfig(&wrong, "/config", m)
 	return wrong.Err()
+}
+
+// checkPlain refuses a name that the commands and the remedies would read as a range.
+func checkPlain(wrong *FieldErrors, pointer string, m Member) {
+	r, err := ranges.Parse(m.Subscription)
+	if name, _ := r.Member(0); err != nil || name != m.Subscription {
+		wrong.Add(pointer, fmt.Sprintf("is %.80q, which looks like a range; add each name by itself", m.Subscription))
+	}
 }
 
 func checkConfig(wrong *FieldErrors, pointer string, m Member) {
@@ -61,6 +72,7 @@ func (l Limits) CheckMemberEdit(group string, e MemberEdit) error {
 	}
 	for i, m := range e.Put {
 		checkName("/put/"+strconv.Itoa(i)+"/subscription", m.Subscription)
+		checkPlain(&wrong, "/put/"+strconv.Itoa(i)+"/subscription", m)
 		checkConfig(&wrong, "/put/"+strconv.Itoa(i)+"/config", m)
 	}
 	for i, name := range e.Remove {

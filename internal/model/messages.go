@@ -83,6 +83,8 @@ type Heartbeat struct {
 	// Capacity is the most subscriptions that it takes; 0 is no limit. Cannot has its refusals, with reasons.
 	Capacity int64
 	Cannot   map[string]string
+	// Prepared is nil unless the worker can prepare subscriptions. It names those that wait for their token.
+	Prepared []string
 	// Follows is the revision of the newest list that it has applied.
 	Follows int64
 	// UnansweredSeconds is the time since it sent the last heartbeat that was answered. It is 0 if it does not say.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/ranges"
@@ -54,6 +55,8 @@ type Grant struct {
 // ServeList is all that one worker is to serve.
 type ServeList struct {
 	Grants []Grant
+	// Prepare has the subscriptions that the worker is to load while their owners still serve them. They have no token.
+	Prepare []Grant
 	// Revision is the entry that the list was read from.
 	Revision uint64
 	// Changed is the newest entry that granted or revoked something of what the worker has or must stop. A grant that
@@ -150,6 +153,9 @@ func (l Limits) offer(wrong *FieldErrors, h *Heartbeat) {
 	l.patternsOf(wrong, "/can_serve", h.CanServe, parseOffered)
 	if h.Incarnation == "" {
 		wrong.Add("/incarnation", "is required with can_serve; send a value that is new for every start of the process")
+	}
+	if len(h.Prepared) > l.Subscriptions || len(strings.Join(h.Prepared, "")) > l.SubscriptionsBytes {
+		wrong.Add("/prepared", fmt.Sprintf("may have %d names and %d bytes", l.Subscriptions, l.SubscriptionsBytes))
 	}
 	if h.Capacity < 0 {
 		wrong.Add("/capacity", "is negative; 0 means no limit")

@@ -96,6 +96,11 @@ func follows(hb *model.Heartbeat, list *model.ServeList) bool {
 	if hb.Follows == 0 || uint64(hb.Follows) < list.Changed {
 		return false
 	}
+	for _, sub := range hb.Prepared {
+		if !slices.ContainsFunc(list.Prepare, func(g model.Grant) bool { return g.Subscription == sub }) {
+			return false
+		}
+	}
 	runs := state.Set(hb.Subscriptions, hb.Pending)
 	missing := slices.ContainsFunc(list.Grants, func(g model.Grant) bool { return !runs[g.Subscription] })
 	return !missing && len(runs) == len(list.Grants)

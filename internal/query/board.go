@@ -43,6 +43,8 @@ type Seat struct {
 	// Capacity is 0 unless the worker has set a limit.
 	Capacity int
 	Squares  []Square
+	// Preparing names the subscriptions that it loads while their owners still serve them.
+	Preparing []string
 	// FailedHere names the subscriptions whose newest failure was on this worker.
 	FailedHere []string
 }
@@ -150,12 +152,16 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 	stalled := stalledIn(v, group)
 	owned := map[string][]Square{}
 	failed := map[string][]string{}
+	preparing := map[string][]string{}
 	for _, x := range v.Placements.All(group) {
 		square := Square{x.Subscription, stateOf(x, stalled[x.Subscription], now)}
 		if x.Owned() {
 			owned[x.Owner.ID] = append(owned[x.Owner.ID], square)
 		} else if square.State != StateServed && square.State != StateStalled {
 			unowned = append(unowned, square)
+		}
+		if id := x.Preparer(); id != "" {
+			preparing[id] = append(preparing[id], x.Subscription)
 		}
 		if x.FailedOn != "" {
 			failed[x.FailedOn] = append(failed[x.FailedOn], x.Subscription)
@@ -164,6 +170,7 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 	watchOnly := v.Workloads.Of(group).WatchOnly
 	for _, p := range v.Peers.All(group) {
 		seat := Seat{ID: p.ID, Version: p.Version(), Status: p.Status, Squares: owned[p.ID], FailedHere: failed[p.ID]}
+		seat.Preparing = preparing[p.ID]
 		works := !p.Gone() || p.Leaving()
 		if works && (p.Worker == nil || watchOnly) {
 			seat.Squares = reportedSquares(p, stalled)

@@ -93,14 +93,14 @@ func judge(v *state.State, group, version string, now time.Time) RolloutReport {
 // unsettled reports whether a subscription is moving, or may yet make a version failing.
 func unsettled(x *state.Placement, judged *VersionReport, now time.Time) bool {
 	switch {
-	case x.Pause != nil:
+	case x.Pause != nil, x.NewConfig: // members come and go during a rollout too
 		return false
 	case x.FailedBefore(judged.Name): // it must not block a fix for something else
 		return false
 	case x.Convicts(judged.Name), x.Streak > 0:
 		return true
 	case x.Owned():
-		return x.Phase != model.PhaseServing || now.Sub(x.CurrentRun().ReadyAt) < state.LeastProof
+		return x.Phase != model.PhaseServing || x.Preparation != nil || now.Sub(x.CurrentRun().ReadyAt) < state.LeastProof
 	case x.Unserved: // likewise, unless it went down in this rollout
 		return !x.DownSince.Before(judged.Began)
 	}

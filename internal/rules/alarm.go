@@ -25,6 +25,8 @@ func (o *ownership) updateAlarm(events *batch) {
 	switch {
 	case o.Pause != nil:
 		o.endAlarm(events, "paused")
+	case o.removed():
+		o.endAlarm(events, "retired")
 	case served || o.Retired:
 		o.endAlarm(events, "served")
 	case !o.Unserved:

@@ -11,7 +11,7 @@ import (
 
 // balance moves one subscription from a group's most loaded worker to a worker with at least two subscriptions fewer.
 // It does nothing if workers have recently joined or left. It also does nothing while a tenth of the subscriptions are
-// starting or stopping.
+// starting, stopping or being prepared.
 func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool) {
 	f := d.Fleets.Get(group)
 	if f == nil || d.Now.Before(settledAt(f)) {
@@ -29,22 +29,27 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 		}
 	}
 	if x != nil {
-		move(d, x, to, "balancing")
+		o := ownership{Placement: new(*x), d: d}
+		o.moveTo(to, "balancing")
+		d.PutPlacement(o.Name(), o.Placement)
 	}
 }
 
-// move tells the owner to stop a subscription, and chooses its successor.
-func move(d *state.Draft, x *state.Placement, to *state.Peer, cause string) {
-	o := ownership{Placement: new(*x), d: d}
-	o.revoke(to.ID, model.RunMoved, cause)
-	d.PutPlacement(o.Name(), o.Placement)
+// leastGap returns by how much the loads of two workers must differ for a move.
+func leastGap(d *state.Draft, group string) int {
+	if !d.Fleets.Get(group).Relaxed {
+		return 2
+	}
+	mean := d.Placements.Owned(group) / max(1, d.Peers.Workers(group))
+	return 4 + mean/10
 }
 
 // findMove returns a subscription to move and its new worker, or nil.
 func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
 	load := func(p *state.Peer) int { return d.Placements.Load(group, p.ID) }
 	startedBy := d.Now.Add(-leastAge(d, group))
-	for from := range d.Overloaded(group) {
+	gap := leastGap(d, group)
+	for from := range d.Overloaded(group, gap) {
 		if immovable[from.Name()] {
 			continue
 		}
@@ -55,7 +60,7 @@ func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool
 				continue
 			}
 			admits := func(p *state.Peer) bool { return !p.StartedAt.After(startedBy) && safeMove(d, x, from, p) }
-			if to := r.leastLoaded(d, x, admits); to != nil && load(to) <= load(from)-2 {
+			if to := r.leastLoaded(d, x, admits); to != nil && load(to) <= load(from)-gap {
 				return r.surplus(d, owned[i:], from, to), to
 			}
 		}
@@ -67,7 +72,8 @@ func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool
 // movable reports whether a subscription is serving and may be moved. If it is failing, or a bad run counts against its
 // owner's version, it must stay. A move would interrupt the run that can end the alarm or clear the version.
 func movable(x *state.Placement) bool {
-	return x.Phase == model.PhaseServing && !x.Failing() && !x.Convicts(x.Run.Version)
+	settled := x.Phase == model.PhaseServing && x.Preparation == nil && x.PrepareAfter.IsZero()
+	return settled && !x.Failing() && !x.Convicts(x.Run.Version)
 }
 
 // surplus chooses which of the owned subscriptions to move. It prefers the Kind in which the source worker's count most

@@ -115,6 +115,9 @@ func rankByBadRuns(d *state.Draft, x *state.Placement, p *state.Peer) (own rank)
 		own.leavesVersion = x.Streak == 1 && last.Failed && p.Version() != last.Version
 		own.young = d.Now.Sub(p.StartedAt) < youngFor
 	}
+	if version, found := versionOnProbation(x); found {
+		own.leavesVersion = p.Version() != version
+	}
 	if x.Blame() > 0 {
 		own.blame = d.Placements.BlameOn(p.Group, p.ID)
 	}
@@ -160,6 +163,10 @@ func (r *Rules) fits(s *state.State, p *state.Peer, x *state.Placement) bool {
 		load-- // the load already includes this subscription
 	}
 	names, bytes := s.Placements.ListSize(p.Group, p.ID)
+	if x.Preparer() == p.ID { // likewise
+		names--
+		bytes -= len(x.Subscription)
+	}
 	return load < p.Worker.Capacity && names < p.Worker.Capacity &&
 		bytes+len(x.Subscription) <= model.DefaultLimits().SubscriptionsBytes
 }

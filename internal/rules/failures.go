@@ -36,13 +36,17 @@ func (o *ownership) fail(reason string) {
 	if o.Phase == model.PhaseServing && o.d.Now.Sub(o.Since) >= steadyAfter {
 		o.Failures = 0
 	}
-	o.NotBefore = o.d.Now.Add(min(time.Second<<min(o.Failures, 10), maxRetryWait)).UTC()
+	o.NotBefore = o.d.Now.Add(retryWait(o.Failures)).UTC()
 	o.Failures++
 	o.FailedOn = o.Owner.ID
 	o.Failure = reason
 	o.revoke("", model.RunFailed, reason)
 	run := o.recordRun(o.d.Now)
 	o.convict(o.addBadRun(&run))
+}
+
+func retryWait(earlierFailures int) time.Duration {
+	return min(time.Second<<min(earlierFailures, 10), maxRetryWait)
 }
 
 // forgetFailures makes the subscription's backoff start from the beginning.

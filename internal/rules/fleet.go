@@ -66,6 +66,7 @@ func (r *Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 		f.MixedSince = time.Time{}
 	}
 	f.ChangedAt = now
+	f.Relaxed = false
 	if c.Joined != nil {
 		f.NewestVersion = c.Joined.Version()
 		for x := range d.Placements.BackingOff(c.Group) {

@@ -35,15 +35,15 @@ func placementInvariants(x *state.Placement) map[string]bool {
 	free := x.Phase == model.PhaseFree
 	stopping := x.Phase == model.PhaseStopping
 	return map[string]bool{
-		"an owner unless free":                free == (x.Owner == state.Process{}),
-		"no successor while it runs":          x.Next == "" || free || stopping,
-		"no wait for a grant while it runs":   x.NotBefore.IsZero() || free || stopping,
-		"StoppedBy only while stopping":       x.StoppedBy.IsZero() || stopping,
-		"Returns and Retired only while free": (!x.AwaitsReturn && !x.Retired) || free,
-		"a streak of known bad runs":          0 <= x.Streak && x.Streak <= len(x.BadRuns),
-		"few bad runs":                        len(x.BadRuns) <= maxBadRuns,
-		"no run while free":                   !free || x.Run == state.RunState{},
-		"an alarm only while it is down":      !x.Unserved || !x.DownSince.IsZero(),
+		"an owner unless free":                                free == (x.Owner == state.Process{}),
+		"no successor while it runs, unless that prepares it": x.Next == x.Preparer() || free || stopping,
+		"no wait for a grant while it runs":                   x.NotBefore.IsZero() || free || stopping,
+		"StoppedBy only while stopping":                       x.StoppedBy.IsZero() || stopping,
+		"Returns and Retired only while free":                 (!x.AwaitsReturn && !x.Retired) || free,
+		"a streak of known bad runs":                          0 <= x.Streak && x.Streak <= len(x.BadRuns),
+		"few bad runs":                                        len(x.BadRuns) <= maxBadRuns,
+		"no run while free":                                   !free || x.Run == state.RunState{},
+		"an alarm only while it is down":                      !x.Unserved || !x.DownSince.IsZero(),
 	}
 }
 

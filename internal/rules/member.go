@@ -44,6 +44,16 @@ func removeMember(d *state.Draft, name string, counts *model.MemberCounts) {
 	if d.Members.Get(name) != nil {
 		d.PutMember(name, nil)
 		counts.Removed++
+		relax(d, state.GroupOf(name))
+	}
+}
+
+// relax keeps balancing from restarting another subscription for each removed one.
+func relax(d *state.Draft, group string) {
+	if f := d.Fleets.Get(group); f != nil && !f.Relaxed {
+		relaxed := *f
+		relaxed.Relaxed = true
+		d.PutFleet(group, &relaxed)
 	}
 }
 
@@ -88,7 +98,8 @@ func configOutdated(s *state.State, x *state.Placement) bool {
 // followMember applies a change of the subscription's member. A new config restarts it on the same worker.
 func (o *ownership) followMember() {
 	m := o.d.Members.Get(o.Name())
-	removed := o.OfMember && !o.wanted
+	removed := o.removed()
+	o.NewConfig = o.NewConfig || m != nil && o.Token == 0
 	o.OfMember = m != nil || removed
 	if removed && !o.Owned() {
 		o.Pause = nil
@@ -98,11 +109,18 @@ func (o *ownership) followMember() {
 		return
 	}
 	o.ConfigRevision = configRevision(m)
-	switch {
-	case removed: // ownerUnfit stops it
-	case o.Phase == model.PhaseStarting, o.Phase == model.PhaseServing:
+	o.cancelPreparation()
+	if removed { // ownerUnfit stops it
+		return
+	}
+	o.NewConfig = true
+	if o.Streak > 0 { // the new config may be the fix
+		o.forgive()
+	}
+	if o.Phase == model.PhaseStarting || o.Phase == model.PhaseServing {
 		o.revoke(o.Owner.ID, model.RunRestarted, "its config has changed")
-	case !o.AwaitsReturn: // the new config may be the fix
-		o.endBackoff()
 	}
 }
+
+// removed reports whether the subscription was a member, and should no longer run.
+func (o *ownership) removed() bool { return o.OfMember && !o.wanted }

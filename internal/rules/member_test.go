@@ -155,3 +155,53 @@ func TestEditMembers_ChangesNothingBeyondTheGroupsLimit(t *testing.T) {
 	_, err = EditMembers(d, "g", two, &counts)
 	assert.NoError(t, err)
 }
+
+func TestConvict_ANewConfigBlamesNoVersionUntilItHasRun(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	failTwice := func() {
+		for range 2 {
+			c.fail("a", "t-1")
+			c.edit(model.RemedyRetry, "t-1")
+			c.obey("a")
+		}
+	}
+	failTwice()
+	assert.False(t, c.record("t-1").Fails(""))
+	c.put("t-1", "2")
+	assert.Zero(t, c.record("t-1").Streak)
+	c.obey("a", "a")
+	c.wait(state.LeastProof)
+	failTwice()
+	assert.True(t, c.record("t-1").Fails(""))
+}
+
+func TestRelax_ARemovalMovesNoOtherMemberUnlessTheLoadsAreFarApart(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "t-{..}")
+	c.join("b", "t-{..}")
+	c.wait(settleAfter)
+	for i := range 8 {
+		c.put("t-"+strconv.Itoa(i), "")
+	}
+	c.obey("a", "b")
+	for i, sub := range c.list("b") {
+		c.drop(sub)
+		c.obey("b")
+		assert.Len(t, c.list("a"), 4-i/3)
+	}
+}
+
+func TestRetire_AForcedAndRemovedMemberLeavesNoAlarmAndNoOrphan(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	c.drop("t-1")
+	c.wait(time.Minute)
+	assert.False(t, c.record("t-1").Unserved)
+	require.True(t, c.edit(model.RemedyForce, "t-1"))
+	delete(c.beating, "a")
+	c.wait(2 * timeout)
+	assert.Nil(t, c.record("t-1"))
+	assert.Zero(t, c.draft.Peers.Orphaned(model.DefaultGroup))
+}

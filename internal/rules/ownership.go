@@ -22,6 +22,7 @@ import (
 //	owned*     stopping   it needs such a token, but its owner is leaving or another peer runs it too
 //	owned*     stopping   the owner refuses it or can no longer serve it, or it is paused or rebalanced
 //	owned*     stopping   its member is removed, or gets another config: see member.go
+//	serving    stopping   its successor has prepared it: see prepare.go
 //	owned*     stopping   the owner drains, and a successor is available or none is needed
 //	owned*     stopping   the owner has drained for 3 s, and no healthy worker can serve the subscription
 //	owned*     stopping   the owner was replaced under its id, and is still connected: see replaced.go
@@ -79,6 +80,7 @@ func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
 	o.pardonReturned()
 	o.endWaits(events)
 	o.followMember()
+	o.checkPreparer()
 	switch {
 	case o.Owned():
 		o.checkOwner()
@@ -138,6 +140,9 @@ func (o *ownership) retire(events *batch) {
 	if o.OfMember || !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
 		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription)
 	}
+	if o.OfMember && len(o.d.Peers.Runners(o.Group, o.Subscription, 1)) > 0 { // that peer may yet leave an orphan
+		o.Retired = true
+	}
 	o.endAlarm(events, "retired")
 }
 
@@ -182,7 +187,8 @@ func (o *ownership) checkOwner() {
 	case needsNewToken(&o.d.State, o.Placement, p, reported):
 		o.replaceToken(p)
 	default:
-		if p.Gone() {
+		o.followPreparation(p)
+		if p.Gone() && o.Preparation == nil {
 			o.handOver(p)
 		}
 		o.followReport(informed, reported)
@@ -210,7 +216,7 @@ func (o *ownership) followReport(informed, reported bool) {
 
 // ownerUnfit returns why the owner must give up the subscription. The end is "" if the owner may keep it.
 func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) {
-	if o.OfMember && !o.wanted {
+	if o.removed() {
 		return model.RunRemoved, "the member was removed"
 	}
 	offerKnown := !p.Gone() && o.d.Offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
@@ -241,8 +247,11 @@ func (o *ownership) handOver(owner *state.Peer) {
 		return
 	}
 	switch to := o.r.pick(o.d, o.Placement); {
-	case to != nil:
+	case to != nil && (!to.Worker.Prepares || o.mustLeave(owner)):
 		o.revoke(to.ID, model.RunDrained, "")
+	case to != nil && o.PrepareAfter.IsZero():
+		o.moveTo(to, "")
+	case to != nil: // it waits after a failed preparation
 	case o.d.AnyOffer(o.Group, o.Subscription), o.waitsUntil(owner.Since.Add(lastWorkerWait)):
 		o.Waiting = true
 	default:
@@ -281,7 +290,7 @@ func (o *ownership) loseOwner(p *state.Peer) {
 			if !same {
 				wait += o.r.Timeout(o.Group)
 			}
-			o.revoke("", o.Run.End, o.Run.Detail)
+			o.revoke(o.Preparer(), o.Run.End, o.Run.Detail)
 			o.StoppedBy = o.d.Now.Add(wait).UTC()
 		}
 	}
@@ -331,6 +340,7 @@ func (o *ownership) grant(to *state.Peer) {
 	o.NotBefore = time.Time{}
 	o.AwaitsReturn = false
 	o.Next = ""
+	o.PrepareAfter = time.Time{}
 	o.Crashed = false
 }
 

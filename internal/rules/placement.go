@@ -99,7 +99,7 @@ func (r *Rules) Successors(d *state.Draft, p *state.Peer) (moves []Move) {
 	d.PutPeer(&leaving)
 	for _, x := range d.Placements.OwnedBy(p.Group, p.ID) {
 		o := ownership{Placement: new(*x), d: d}
-		if x.Phase != model.PhaseStopping {
+		if x.Next == "" && x.Phase != model.PhaseStopping {
 			if to := r.pick(d, x); to != nil {
 				o.revoke(to.ID, model.RunDrained, "")
 				d.PutPlacement(o.Name(), o.Placement)

@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -93,7 +94,9 @@ func (r *Rules) displace(d *state.Draft, full *state.Peer) bool {
 			continue
 		}
 		if to := r.leastLoaded(d, x, func(p *state.Peer) bool { return safeMove(d, x, full, p) }); to != nil {
-			move(d, x, to, "it makes room for a subscription that can run nowhere else")
+			o := ownership{Placement: new(*x), d: d}
+			o.revoke(to.ID, model.RunMoved, "it makes room for a subscription that can run nowhere else")
+			d.PutPlacement(o.Name(), o.Placement)
 			return true
 		}
 	}

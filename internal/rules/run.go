@@ -19,8 +19,12 @@ const maxDetail = 200
 func (o *ownership) noteEnd(end model.RunEnd, detail string) {
 	if o.Run.End == "" {
 		o.Run.End = end
-		o.Run.Detail = strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], "")
+		o.Run.Detail = clipDetail(detail)
 	}
+}
+
+func clipDetail(detail string) string {
+	return strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], "")
 }
 
 // recordRun adds the current run to the history.
@@ -29,6 +33,9 @@ func (o *ownership) recordRun(endedAt time.Time) state.Run {
 	run.EndedAt = later(endedAt.UTC(), later(run.GrantedAt, run.ReadyAt))
 	if run.End == "" { // version e4b7771 told the owner to stop, and kept no cause
 		run.End = model.RunMoved
+	}
+	if !run.ReadyAt.IsZero() && run.EndedAt.Sub(run.ReadyAt) >= state.LeastProof {
+		o.NewConfig = false
 	}
 	o.d.EndRun(&run)
 	return run

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -16,7 +17,7 @@ func (r *Rules) workerOf(hb *model.Heartbeat) *state.Worker {
 	}
 	w := &state.Worker{
 		OfferID: state.OfferID(hb.CanServe), Capacity: r.MaxServed(), Refusals: hb.Cannot,
-		SeenRevision: uint64(hb.Follows),
+		SeenRevision: uint64(hb.Follows), Prepares: hb.Prepared != nil, Prepared: hb.Prepared,
 	}
 	if hb.Capacity > 0 {
 		w.Capacity = int(min(hb.Capacity, int64(w.Capacity)))
@@ -39,6 +40,9 @@ func (r *Rules) OfferUnchanged(s *state.State, now time.Time, p *state.Peer, hb 
 	w := r.workerOf(hb)
 	if w == nil || !w.SameOffer(p.Worker) {
 		return w == p.Worker
+	}
+	if w.Prepares != p.Worker.Prepares || !slices.Equal(w.Prepared, p.Worker.Prepared) {
+		return false
 	}
 	if _, revealed := revealedRestore(s, hb); revealed || provesRun(s, now, hb) {
 		return false
@@ -106,7 +110,18 @@ func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, inca
 			return nil
 		}
 	}
+	addPreparations(s, p, list)
 	return list
+}
+
+func addPreparations(s *state.State, p *state.Peer, list *model.ServeList) {
+	if !p.Worker.Prepares {
+		return
+	}
+	for _, x := range s.Placements.PreparedBy(p.Group, p.Process()) {
+		list.Changed = max(list.Changed, x.Preparation.Revision)
+		list.Prepare = append(list.Prepare, model.Grant{Subscription: x.Subscription, Config: configOf(s, x)})
+	}
 }
 
 func (r *Rules) willAdopt(s *state.State, now time.Time, p *state.Peer, sub string) bool {

@@ -37,10 +37,14 @@ func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	if !run.ReadyAt.IsZero() {
 		bad.Lasted = run.EndedAt.Sub(run.ReadyAt)
 	}
-	kept := o.BadRuns[max(0, len(o.BadRuns)-maxBadRuns+1):]
-	o.BadRuns = append(slices.Clone(kept), bad)
+	o.keepBadRun(bad)
 	o.Streak = min(o.Streak+1, len(o.BadRuns))
 	return o.LastOfStreak()
+}
+
+func (o *ownership) keepBadRun(bad state.BadRun) {
+	kept := o.BadRuns[max(0, len(o.BadRuns)-maxBadRuns+1):]
+	o.BadRuns = append(slices.Clone(kept), bad)
 }
 
 // highestPosition returns the highest stream position that the current run or a bad run has reported, or nil. It
@@ -67,7 +71,7 @@ func (o *ownership) lastWork() model.Work {
 // convict makes a bad run count against its version, unless the streak has already marked another version as failing.
 // In that case the fault predates this version. Marking this version too could stop the rollout of a fix.
 func (o *ownership) convict(bad *state.BadRun) {
-	bad.Convicts = !o.FailedBefore(bad.Version)
+	bad.Convicts = !o.FailedBefore(bad.Version) && !o.NewConfig
 	if bad.Convicts && o.Fails(bad.Version) {
 		o.FirstFailing = new(bad.Version)
 	}

@@ -30,6 +30,8 @@ type Fleet struct {
 	// VoidTokens is set after the store was restored from a backup. The group's fencing tokens up to this value must be
 	// replaced, because workers may have used higher tokens that the backup lacks.
 	VoidTokens uint64 `json:"void_tokens,omitempty"`
+	// Relaxed is true if a member was removed since ChangedAt. Balancing then tolerates a larger difference.
+	Relaxed bool `json:"relaxed,omitempty"`
 }
 
 // Fleets is the table of fleets, keyed by group.

@@ -15,9 +15,9 @@ import (
 type Offer struct {
 	Group string `json:"group"`
 	ID    string `json:"id"`
-	// CanServe has the names and the closed ranges. Each of them counts as declared.
+	// CanServe has the names and the closed ranges. Each of them should run while it is offered.
 	CanServe []string `json:"can_serve"`
-	// Prefixes are those of the open ranges. They declare nothing, and cover the names that are declared otherwise.
+	// Prefixes are those of the open ranges. They declare nothing, and cover the members and the names of the workload.
 	// Version e4b7771 would read an open range in CanServe as an empty name.
 	Prefixes []string `json:"prefixes,omitempty"`
 }

@@ -37,8 +37,14 @@ type Placement struct {
 	// The rules wait for a heartbeat which shows that the owner has seen this revision.
 	ListRevision uint64 `json:"listed,omitempty"`
 	// Next is the instance id of the worker that gets the subscription once the owner has stopped, or "" if none is
-	// chosen. The subscription already counts towards that worker's load. Next is "" in PhaseStarting and PhaseServing.
+	// chosen. The subscription already counts towards that worker's load. In PhaseStarting and PhaseServing, Next is
+	// set only together with Preparation.
 	Next string `json:"next,omitempty"`
+	// Preparation is set from when Next is told to load the subscription, until its grant. PutPlacement clears it if Next
+	// has changed.
+	Preparation *Preparation `json:"preparation,omitempty"`
+	// PrepareAfter is the end of the wait after a failed preparation, or zero. No planned move begins before it.
+	PrepareAfter time.Time `json:"prepare_after,omitzero"`
 	// StoppedBy is when an unreachable owner can be assumed to have stopped by itself. It is set only in PhaseStopping,
 	// and only for workers that are configured to stop when they lose contact.
 	StoppedBy time.Time `json:"stopped_by,omitzero"`
@@ -93,6 +99,9 @@ type Placement struct {
 	OfMember bool `json:"of_member,omitempty"`
 	// ConfigRevision is that of the member's config with which the subscription runs, or will start.
 	ConfigRevision uint64 `json:"config_revision,omitempty"`
+	// NewConfig is true from when the member is added or changed, until a run ends that has lasted. Until then a bad run
+	// says nothing about the worker's version.
+	NewConfig bool `json:"new_config,omitempty"`
 	// Retired is true if the subscription should no longer run. The record is deleted as soon as the subscription's
 	// orphans are resolved.
 	Retired bool `json:"retired,omitempty"`
@@ -108,6 +117,25 @@ type Placement struct {
 	// Due is when the rules must evaluate this record again, because one of its deadlines passes. It is zero if there
 	// is no deadline.
 	Due time.Time `json:"due,omitzero"`
+}
+
+// Preparation is the order to a subscription's next owner to load it. It gives no right to serve or to write.
+type Preparation struct {
+	By      Process `json:"by"`
+	Version string  `json:"version,omitempty"`
+	// Revision is the number of the ledger entry that gave the order.
+	Revision uint64    `json:"revision"`
+	Since    time.Time `json:"since"`
+	// Cause is why the subscription moves. It is "" for a drain.
+	Cause string `json:"cause,omitempty"`
+}
+
+// Preparer returns the instance id of the worker that prepares the subscription, or "".
+func (x *Placement) Preparer() string {
+	if x == nil || x.Preparation == nil {
+		return ""
+	}
+	return x.Preparation.By.ID
 }
 
 // Pause is an operator's order that no worker serves a subscription. If Until is zero, it lasts until the operator
@@ -182,7 +210,7 @@ func (x *Placement) chargedTo() string {
 	switch {
 	case x == nil:
 		return ""
-	case x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing:
+	case x.Preparation == nil && (x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing):
 		return x.Owner.ID
 	}
 	return x.Next

@@ -99,7 +99,7 @@ func (d *Draft) markUnsettled(p *Peer) {
 	}
 }
 
-// markReserved queues the free subscriptions that are reserved for the given worker, because it may have room now.
+// markReserved queues the subscriptions that wait for the given worker to have room, or to have prepared them.
 func (d *Draft) markReserved(worker string) {
 	for name := range d.Placements.keysUnder(d.Placements.byReservation, Parts(worker)...) {
 		d.dirtyPlacements.Insert(name)
@@ -195,6 +195,9 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	old := d.Placements.Get(name)
 	if x != nil {
 		x.Losses = x.newestCrashes()
+		if x.Preparer() != x.Next {
+			x.Preparation = nil
+		}
 	}
 	put(d, &d.Placements.Table, name, x)
 	group := cmp.Or(x, old).Group
@@ -206,6 +209,9 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	for _, version := range []*Placement{old, x} {
 		if version.Owned() {
 			d.changedReplies = append(d.changedReplies, Name(group, version.Owner.ID))
+		}
+		if id := version.Preparer(); id != "" {
+			d.changedReplies = append(d.changedReplies, Name(group, id))
 		}
 	}
 	if id := old.chargedTo(); id != "" && (id != x.chargedTo() || old.OnTrial() && !x.OnTrial()) {

@@ -28,7 +28,7 @@ func newPlacements() Placements {
 		}
 	})
 	t.byReservation = t.addIndex(func(x *Placement, list func(key ...string)) {
-		if !x.Owned() && x.Next != "" {
+		if !x.Owned() && x.Next != "" || x.Preparation != nil {
 			list(x.Group, x.Next)
 		}
 	})
@@ -58,7 +58,7 @@ func newPlacements() Placements {
 				count(1, group, owned)
 			}
 		}
-		if x.Owned() && x.Phase != model.PhaseServing {
+		if x.Owned() && (x.Phase != model.PhaseServing || x.Preparation != nil) {
 			count(1, x.Group, inTransition)
 		}
 	})
@@ -67,9 +67,11 @@ func newPlacements() Placements {
 			count(1, x.Group, id)
 			count(1, x.Group, id, ofKind, x.Kind())
 		}
-		if x.Owned() {
-			count(1, x.Group, x.Owner.ID, listedNames)
-			count(len(x.Subscription), x.Group, x.Owner.ID, listedBytes)
+		for _, id := range []string{x.Owner.ID, x.Preparer()} {
+			if id != "" {
+				count(1, x.Group, id, listedNames)
+				count(len(x.Subscription), x.Group, id, listedBytes)
+			}
 		}
 	})
 	t.addStreakIndexes()
@@ -86,7 +88,7 @@ func (t *Placements) In(group string, c Condition) int {
 // Owned counts a group's subscriptions that have an owner. An empty group selects all groups.
 func (t *Placements) Owned(group string) int { return t.counted(t.conditionCounts, group, owned) }
 
-// InTransition counts a group's subscriptions that are starting or stopping.
+// InTransition counts a group's subscriptions that are starting, stopping or being prepared.
 func (t *Placements) InTransition(group string) int {
 	return t.counted(t.conditionCounts, group, inTransition)
 }
@@ -100,7 +102,7 @@ func (t *Placements) LoadOfKind(group, id, kind string) int {
 }
 
 // ListSize returns the number and the total length of the names that a worker must list in a heartbeat. It includes the
-// subscriptions that the worker is stopping.
+// subscriptions that the worker is stopping or preparing.
 func (t *Placements) ListSize(group, id string) (names, bytes int) {
 	return t.counted(t.loadCounts, group, id, listedNames), t.counted(t.loadCounts, group, id, listedBytes)
 }
@@ -109,6 +111,16 @@ func (t *Placements) ListSize(group, id string) (names, bytes int) {
 func (t *Placements) OwnedBy(group, id string) (all []*Placement) {
 	for name := range t.keysUnder(t.byOwner, group, id) {
 		all = append(all, t.Get(name))
+	}
+	return all
+}
+
+// PreparedBy returns the placements that a process is to prepare.
+func (t *Placements) PreparedBy(group string, by Process) (all []*Placement) {
+	for name := range t.keysUnder(t.byReservation, group, by.ID) {
+		if x := t.Get(name); x.Preparation != nil && x.Preparation.By == by {
+			all = append(all, x)
+		}
 	}
 	return all
 }

@@ -18,6 +18,8 @@ type BadRun struct {
 	Token   uint64    `json:"token,omitempty"`
 	// Failed is true if the handler failed, and false if the worker crashed.
 	Failed bool `json:"failed,omitempty"`
+	// Preparing is true if the handler failed while it only prepared the subscription. That is no part of a streak.
+	Preparing bool `json:"preparing,omitempty"`
 	// Lasted is how long the subscription ran after its start.
 	Lasted time.Duration `json:"lasted_ns,omitempty"`
 	// Accused is how many of the crashed worker's subscriptions are suspected of causing the crash. It is 0 if this

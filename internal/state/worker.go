@@ -19,6 +19,10 @@ type Worker struct {
 	Refusals map[string]string `json:"cannot,omitempty"`
 	// SeenRevision is the newest version of its subscription list that the worker has confirmed.
 	SeenRevision uint64 `json:"follows,omitempty"`
+	// Prepares is true if the worker can load a subscription while its owner still serves it. Prepared names those of
+	// them that it has loaded.
+	Prepares bool     `json:"prepares,omitempty"`
+	Prepared []string `json:"prepared,omitempty"`
 }
 
 // SameOffer reports whether two workers can serve the same subscriptions, with the same capacity and the same refusals.
@@ -165,9 +169,9 @@ func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 	}
 }
 
-// Overloaded yields a group's eligible workers that have at least two subscriptions more than the least loaded one. The
+// Overloaded yields a group's eligible workers that have at least gap subscriptions more than the least loaded one. The
 // most loaded worker is first.
-func (s *State) Overloaded(group string) iter.Seq[*Peer] {
+func (s *State) Overloaded(group string, gap int) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
 		all := span{keys: s.workersByLoad}.under(group, "")
 		lightest, found := all.first("")
@@ -176,7 +180,7 @@ func (s *State) Overloaded(group string) iter.Seq[*Peer] {
 		}
 		least := s.Placements.Load(group, s.workerAt(group, lightest).ID)
 		s.workersByLoad.Descend(all.prefix+"~", func(key string) bool {
-			return key >= all.prefix+padded(uint64(least+2), 6) && yield(s.workerAt(group, key))
+			return key >= all.prefix+padded(uint64(least+gap), 6) && yield(s.workerAt(group, key))
 		})
 	}
 }

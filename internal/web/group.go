@@ -44,7 +44,7 @@ func (p *screen) groupTotals(b *query.Board) node {
 	))
 }
 
-func roomOf(s *query.Seat) int { return max(s.Capacity-len(s.Squares), 0) }
+func roomOf(s *query.Seat) int { return max(s.Capacity-len(s.Squares)-len(s.Preparing), 0) }
 
 // hasLimits reports whether all healthy workers have set a capacity.
 func hasLimits(b *query.Board) bool {

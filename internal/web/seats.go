@@ -135,7 +135,8 @@ func eventfulFirst(seats []query.Seat) []query.Seat {
 	unusual := func(q query.Square) bool { return q.State != query.StateServed }
 	var eventful, calm []query.Seat
 	for _, s := range seats {
-		if s.Status == model.StatusHealthy && s.FailedHere == nil && !slices.ContainsFunc(s.Squares, unusual) {
+		if s.Status == model.StatusHealthy && len(s.FailedHere)+len(s.Preparing) == 0 &&
+			!slices.ContainsFunc(s.Squares, unusual) {
 			calm = append(calm, s)
 		} else {
 			eventful = append(eventful, s)
@@ -151,6 +152,7 @@ func (p *screen) seatNote(s *query.Seat) node {
 		when(s.Status == model.StatusStale || s.Status == model.StatusTerminated, mark(amber, s.Status)),
 		stateCounts(s.Squares),
 		when(s.Capacity > 0, dim(pick(roomOf(s) > 0, say("room for {}", roomOf(s)), say("full")))),
+		when(s.Preparing != nil, mark(blue, "prepares", p.subscriptionLinks(p.group(), s.Preparing, 2))),
 		say("{} failed here", p.subscriptionLinks(p.group(), s.FailedHere, 1)),
 	))
 }

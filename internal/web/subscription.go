@@ -53,6 +53,7 @@ func (p *screen) subscription() []node {
 				"Last owner",
 				when(owner == "", p.peerLink(s.Group, x.Last)),
 			),
+			fact("Prepared by", p.peerLink(s.Group, x.Preparer())),
 			fact("Fencing token", when(x.Token > 0 && x.Owned(), x.Token)),
 		),
 		configOf(&x),

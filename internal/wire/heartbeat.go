@@ -19,6 +19,7 @@ type Heartbeat struct {
 	CanServe      []string          `json:"can_serve,omitzero"`
 	Capacity      int64             `json:"capacity,omitzero"`
 	Cannot        map[string]string `json:"cannot,omitempty"`
+	Prepared      []string          `json:"prepared,omitzero"`
 	Follows       int64             `json:"follows,omitzero"`
 	Unanswered    float64           `json:"unanswered_seconds,omitzero"`
 	Work          map[string]Work   `json:"work,omitempty"`
@@ -52,7 +53,7 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 		InFlightCount: Value(h.InFlightCount), HasInFlight: h.InFlightCount != nil,
 		Pending: h.Pending, HasPending: h.Pending != nil,
 		Progress: Value(h.Progress), HasProgress: h.Progress != nil, Transient: h.Transient,
-		UnansweredSeconds: h.Unanswered,
+		UnansweredSeconds: h.Unanswered, Prepared: h.Prepared,
 	}
 }
 

@@ -36,6 +36,7 @@ type message struct {
 	Incarnation       string   `json:"incarnation"`
 	Subscriptions     []string `json:"subscriptions"`
 	Pending           []string `json:"pending"`
+	Prepared          []string `json:"prepared"`
 	CanServe          []string `json:"can_serve"`
 	Finished          bool     `json:"finished"`
 	TTLSeconds        float64  `json:"ttl_seconds"`

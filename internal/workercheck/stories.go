@@ -41,6 +41,7 @@ func stories() []story {
 	holds := unless("it sends no held heartbeats", func(p *profile) bool { return p.beats != nil && p.beats.held })
 	placed := unless("it sends no can_serve", (*profile).placed)
 	open := unless("it offers no open range", func(p *profile) bool { _, is := p.openRange(); return is })
+	prepares := unless("it sends no prepared", func(p *profile) bool { return p.placed() && p.beats.Prepared != nil })
 	elects := unless("it stands in no election", func(p *profile) bool { return p.candidacy != nil })
 	stops := unless("it has no placed work and no election",
 		func(p *profile) bool { return p.placed() || p.candidacy != nil })
@@ -66,6 +67,7 @@ func stories() []story {
 		{"last worker", false, defaultTimeout, []need{placed}, (*scene).lastWorker},
 		{"same id", false, Timeout, []need{placed, holds}, (*scene).sameID},
 		{"members", false, Timeout, []need{open}, (*scene).members},
+		{"prepare", false, Timeout, []need{prepares}, (*scene).prepare},
 		{"standby", false, Timeout, []need{elects}, (*scene).standby},
 		{"hanging standby", false, Timeout, []need{elects}, (*scene).hangingStandby},
 		{"lost win", false, Timeout, []need{elects, brief}, (*scene).lostWin},

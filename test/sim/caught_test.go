@@ -34,10 +34,10 @@ func TestMistakesAreCaught(t *testing.T) {
 				suites = [][2]string{{"../../internal/rules", "Place"}, {".", "Trouble"}}
 			case slices.Contains(placementMistakes, m):
 				suites = [][2]string{
+					{"../../internal/rules", "."},
 					{".", "Scenario"},
 					{".", "OneOwner"},
 					{".", "Restored"},
-					{"../../internal/rules", "Place"},
 					{"../../internal/coordinator", "HeldHeartbeat"},
 				}
 			}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -29,6 +30,8 @@ type process struct {
 	// floors are the largest tokens that had started when its list was asked for.
 	floors  map[string]uint64
 	running map[string]*handler
+	// loading is nil unless the process prepares subscriptions.
+	loading map[string]*preparation
 	cannot  map[string]uint64
 	// answered is when the newest heartbeat was sent that got an answer.
 	answered time.Time
@@ -38,9 +41,11 @@ type process struct {
 }
 
 type handler struct {
-	token             uint64
-	config            string
-	began             time.Time
+	token  uint64
+	config string
+	began  time.Time
+	// loadedAt is the earliest time at which it can have started.
+	loadedAt          time.Time
 	started, stopping bool
 	// position is where it believes the subscription to be.
 	position int
@@ -62,7 +67,12 @@ type fleet struct {
 
 	workload model.Workload
 	// open are the open ranges that its workers offer besides.
-	open      []string
+	open []string
+	// staged is the percentage of new processes that prepare, and loadTime how long a handler needs to load.
+	staged   int
+	loadTime time.Duration
+	// drainTime is the workers' drain window, if it is not 10 s.
+	drainTime time.Duration
 	processes []*process
 	letters   []letter
 	posted    int
@@ -86,6 +96,9 @@ func (f *fleet) spawn(id, version string) *process {
 		Process: state.Process{ID: id, Incarnation: fmt.Sprint("i", len(f.processes))}, version: version,
 		canServe: slices.Concat(f.workload.Subscriptions, f.open), running: map[string]*handler{},
 		cannot: map[string]uint64{}, configs: map[model.Grant]string{}, born: time.Now(),
+	}
+	if f.staged > 0 && f.chance(f.staged) {
+		p.loading = map[string]*preparation{}
 	}
 	f.processes = append(f.processes, p)
 	f.logf("%v of version %s starts", p.Process, version)
@@ -123,6 +136,7 @@ func (f *fleet) send(p *process) {
 		}
 		hb.Cannot[sub] = "it failed"
 	}
+	p.reportPreparations(hb)
 	f.letters = append(f.letters, letter{number: f.posted, of: p, sent: time.Now(), hb: hb})
 }
 
@@ -178,6 +192,7 @@ func (f *fleet) receive(l letter) {
 	}
 	maps.DeleteFunc(p.cannot, func(sub string, token uint64) bool { return p.listed[sub] != token })
 	f.follow(p)
+	f.followPreparations(p, l.list.Prepare)
 }
 
 // follow tells handlers to stop, and begins those that the list has.
@@ -228,6 +243,10 @@ func (f *fleet) begin(p *process, sub string) {
 	f.fence[sub] = max(f.fence[sub], token)
 	config := p.configs[model.Grant{Subscription: sub, Token: token}]
 	p.running[sub] = &handler{token: token, config: config, began: time.Now(), position: f.position[sub]}
+	p.running[sub].loadedAt = time.Now().Add(f.loadTime)
+	if prepared := p.loading[sub]; prepared != nil && !prepared.failed {
+		p.running[sub].loadedAt = prepared.loadedAt
+	}
 }
 
 // write handles the next event. If the database accepts two owners, one of them repeats an event.
@@ -250,11 +269,12 @@ func (f *fleet) work(p *process, chance int) {
 			continue
 		}
 		h := p.running[sub]
-		h.started = true
+		h.started = !time.Now().Before(h.loadedAt)
 		if h.stopping {
 			delete(p.running, sub)
 		}
 	}
+	f.load(p, chance)
 	f.follow(p)
 	if p.leaving && len(p.running) == 0 && !p.dead {
 		f.announce(p, true)
@@ -270,7 +290,7 @@ func (f *fleet) announce(p *process, finished bool) {
 	f.ask(&p.route, func(ctx context.Context, r *replica) error {
 		_, err := r.Shutdown(ctx, model.Shutdown{
 			Group: "g", InstanceID: p.ID, Incarnation: p.Incarnation, Intent: model.IntentGraceful, Finished: finished,
-			HasDrainTimeout: true, DrainTimeout: 10 * time.Second,
+			HasDrainTimeout: true, DrainTimeout: cmp.Or(f.drainTime, 10*time.Second),
 		})
 		return err
 	})

@@ -2,7 +2,7 @@ package sim
 
 const ownership, choice, fleetRules = "rules/ownership.go", "rules/choice.go", "rules/fleet.go"
 
-const members = "rules/member.go"
+const members, prepare = "rules/member.go", "rules/prepare.go"
 
 // placementMistakes must be caught by the simulation of placement, its scenarios, or the tables of its rules.
 var placementMistakes = []mistake{
@@ -66,7 +66,7 @@ var runMistakes = []mistake{
 	{"each start ends the alarm", "rules/alarm.go", "PhaseServing && !o.Failing()", "PhaseServing"},
 	{"one bad run raises the alarm", "state/streak.go", "x.Streak >= 2", "x.Streak >= 1"},
 	{"a bad version gets it again", choice, "own.badVersion = ", "own.badVersion = false && "},
-	{"a first failure leaves the version", choice, "own.leavesVersion = ", "own.leavesVersion = false && "},
+	{"a first failure leaves the version", choice, "own.leavesVersion = x.Streak", "own.leavesVersion = false && x.Streak"},
 	{"a bad worker gets it again", choice, "own.badRuns = ", "own.badRuns = 0 * "},
 	{"a young process gets it during a streak", choice, "own.young = ", "own.young = false && "},
 	{"the accused stay together", choice, "own.blame = ", "own.blame = 0 * "},
@@ -87,7 +87,16 @@ var runMistakes = []mistake{
 	{"the same config restarts its member", members, "old.Config == m.Config:", "false:"},
 	{"a removed member waits for its crashed owner", members, "o.Crashed = false", ""},
 	{"a removed member stays paused", members, "o.Pause = nil", ""},
-	{"a new config does not end a wait", members, "o.endBackoff()", ""},
+	{"a new config does not end a wait", members, "o.forgive()", ""},
+	{"a bad config convicts a version", streak, " && !o.NewConfig", ""},
+	{"a removal moves another member", members, "relaxed.Relaxed = true", ""},
+	{"the owner stops before its successor has prepared", prepare, "case prepared, ", "case prepared || true, "},
+	{"a prepared successor starts beside the owner", prepare, "o.revokeFor(o.Next, o.Preparation.Cause)", "o.makeFree()"},
+	{"a lost successor is awaited", prepare, "same := p.Eligible() &&", "same := p != nil && p.Worker != nil &&"},
+	{"a preparation outlasts the drain", prepare, ", o.mustLeave(owner):", ":"},
+	{"a failed preparation is repeated at once", prepare, "now.Add(retryWait(earlier))", "time.Time{}"},
+	{"a failed preparation convicts no version", prepare, "Convicts: true,", ""},
+	{"preparations do not count as moving", "state/placements.go", " || x.Preparation != nil) {", ") {"},
 	{"an old token starts with a new config", "rules/serve.go", "case !configOutdated(s, x):", "default:"},
 	{"an open range offers what is not declared", "state/offer.go", "begins) && s.Declared(group, sub)", "begins)"},
 	{"a new leader forgets queued members", "state/placement_changes.go", "range d.Members.All()", `range d.Members.All("")`},

@@ -130,6 +130,11 @@ func (f *fleet) checkServed() {
 			f.failf("%d processes run %s, whose record is %+v", len(by), sub, x)
 		}
 	}
+	for _, p := range f.living() {
+		if len(p.loading) > 0 {
+			f.failf("%v still prepares %v", p.Process, slices.Sorted(maps.Keys(p.loading)))
+		}
+	}
 	if n := s.Peers.Orphaned("g"); n > 0 {
 		f.failf("%d orphans are left", n)
 	}
@@ -145,6 +150,7 @@ func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
 		f := newFleet(t, seed, subscriptions, func(w *model.Workload) {
 			w.StopWhenCutOff, w.ReturnWithin = seed%3 == 0, time.Duration(seed%5/4)*timeout
 		})
+		f.staged = []int{0, 70, 100}[seed/8%3]
 		if seed%7 < 4 {
 			f.open = []string{"m{..}"}
 		}
@@ -155,7 +161,7 @@ func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
 		f.recover()
 		f.pass(45 * time.Second)
 		f.checkServed()
-		if loads := f.loads(); loads[len(loads)-1]-loads[0] > 1 {
+		if loads := f.loads(); loads[len(loads)-1]-loads[0] > 1 && !f.stored().Fleets.Get("g").Relaxed {
 			f.failf("the loads are %v", loads)
 		}
 		newest := f.store.newest

@@ -24,6 +24,7 @@ export interface Reply {
   directives: { type: string }[];
   lost?: { subscription: string; holder: string }[];
   serve?: Grant[];
+  prepare?: Omit<Grant, "fencing_token">[];
   revision?: number;
   when_cut_off?: string;
   version_failing?: boolean;

@@ -80,10 +80,10 @@ async function namesOf(service: Service, prefix: string): Promise<string[]> {
   }
 }
 
-/** Removes first, to make room below the group's limit. */
+/** Removes last. So if the service refuses a new name, the one that it replaces keeps running. */
 async function edit(service: Service, put: [string, unknown][], gone: string[]): Promise<Changes> {
   const total = { added: 0, changed: 0, removed: 0 };
-  const lists = { remove: gone, put: put.map(([subscription, config]) => ({ subscription, config })) };
+  const lists = { put: put.map(([subscription, config]) => ({ subscription, config })), remove: gone };
   for (const [key, items] of Object.entries(lists)) {
     for (let at = 0; at < items.length; at += EDITED_AT_ONCE) {
       const body = { [key]: items.slice(at, at + EDITED_AT_ONCE) };

@@ -9,7 +9,10 @@ export interface RunOptions extends MemberOptions {
   signals?: readonly NodeJS.Signals[];
   /** Begins the drain too. */
   signal?: AbortSignal;
-  /** For handlers that are slow to start. Each calls `share.own` for its token, and `share.ready` when it works. */
+  /**
+   * For handlers that are slow to start. Each loads its state, calls `share.own` for its token, and `share.ready` when
+   * it works. In a planned move, it loads while the previous owner still serves.
+   */
   staged?: boolean;
   /**
    * Called when the worker's readiness changes. It is ready once a heartbeat was answered, unless its version is
@@ -59,11 +62,16 @@ const READY_FOR_GOOD = 600;
 
 const serves = (share: Share): boolean => !share.signal.aborted && !share.starting;
 
+const isPrepared = (share: Share): boolean => !share.signal.aborted && share.awaited && share.granted === 0;
+
 class Placed extends Member {
+  /** The token is 0 for a subscription that is only to be prepared. */
   #listed = new Map<string, number>();
   /** Each with its config, which the service leaves out once the subscription runs. */
   #grants = new Map<string, Grant>();
   readonly #running = new Map<string, Share>();
+  /** The config with which each running handler began, as text. */
+  readonly #began = new WeakMap<Share, string | undefined>();
   /** Until the service takes the name off the list. */
   readonly #failed = new Map<string, { token: number; reason: string }>();
   #follows = 0;
@@ -96,25 +104,41 @@ class Placed extends Member {
       capacity: this.options.capacity,
       follows: this.#follows,
       subscriptions: serving.map((share) => share.subscription).sort(),
-      pending: all.filter((share) => !serves(share)).map((share) => share.subscription),
+      // In pending, a subscription without a token would count as a second owner.
+      pending: all.filter((share) => share.granted !== 0 && !serves(share)).map((share) => share.subscription),
+      prepared: this.options.staged ? all.filter(isPrepared).map((share) => share.subscription) : undefined,
       cannot: Object.fromEntries(cannot.map(([name, { reason }]) => [name, reason])),
       work: Object.fromEntries(serving.map((share) => [share.subscription, share.work])),
     };
   }
 
-  protected apply({ serve, revision = 0, when_cut_off, etag, version_failing = false }: Reply): void {
+  protected apply({ serve, prepare = [], revision = 0, when_cut_off, etag, version_failing = false }: Reply): void {
     this.#noteReadiness(version_failing);
     if (!etag) this.#warnOnce("this version of coordsvc places no work; upgrade the service");
     if (!serve || revision < this.#follows) return; // answers may overtake one another
     [this.#follows, this.#stopWhenCutOff] = [revision, when_cut_off === "stop"];
-    this.#listed = new Map(serve.map((grant) => [grant.subscription, grant.fencing_token]));
-    this.#grants = new Map(serve.map((grant) => [grant.subscription, this.#withConfig(grant)]));
+    const grants = [...prepare.map((member) => ({ ...member, fencing_token: 0 })), ...serve];
+    this.#listed = new Map(grants.map((grant) => [grant.subscription, grant.fencing_token]));
+    this.#grants = new Map(grants.map((grant) => [grant.subscription, this.#withConfig(grant)]));
     for (const [name, { token }] of this.#failed) if (this.#listed.get(name) !== token) this.#failed.delete(name);
   }
 
   #withConfig(grant: Grant): Grant {
     const known = this.#grants.get(grant.subscription);
-    return grant.config === undefined && known?.fencing_token === grant.fencing_token ? known : grant;
+    const sameRun = grant.fencing_token !== 0 && known?.fencing_token === grant.fencing_token;
+    return sameRun && grant.config === undefined ? known : grant;
+  }
+
+  /** Gives a preparing handler its token, or returns false if the handler must stop. */
+  #goesOn(share: Share): boolean {
+    const token = this.#listed.get(share.subscription);
+    if (share.granted !== 0 || token === undefined) return token === share.granted;
+    if (JSON.stringify(this.#grants.get(share.subscription)?.config) !== this.#began.get(share)) return false;
+    if (token !== 0) {
+      share.grant(token);
+      this.hurry();
+    }
+    return true;
   }
 
   #noteReadiness(versionFailing: boolean): void {
@@ -154,8 +178,8 @@ class Placed extends Member {
         this.#warnOnce(`no other worker has room; serving for at most ${Math.ceil(half - now)} s more`);
       }
     }
-    for (const [name, share] of this.#running) {
-      if (!share.signal.aborted && (this.#closed || this.#listed.get(name) !== share.granted)) {
+    for (const share of this.#running.values()) {
+      if (!share.signal.aborted && (this.#closed || !this.#goesOn(share))) {
         share.end();
         this.hurry();
       }
@@ -191,6 +215,7 @@ class Placed extends Member {
     const name = share.subscription;
     share.valid = () => !this.#cutOff();
     if (this.options.staged) share.stage(() => this.hurry());
+    this.#began.set(share, JSON.stringify(share.config));
     this.#running.set(name, share);
     this.hurry();
     let error: unknown;

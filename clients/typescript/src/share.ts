@@ -4,12 +4,16 @@ import { Lost } from "./errors.js";
 export class Share {
   /** @internal */
   work: { position: number; reports: number; behind_seconds?: number } | undefined;
+  /** @internal It is 0 while the share is being prepared. */
+  granted: number;
   /** @internal */
-  readonly granted: number;
+  awaited = false;
+  #decide = (): void => {};
+  #decided = Promise.resolve();
   /** @internal */
   starting = false;
   #owned = true;
-  #onReady = (): void => {};
+  #onChange = (): void => {};
   /** @internal */
   valid = (): boolean => true;
   readonly #ending = new AbortController();
@@ -38,10 +42,14 @@ export class Share {
   }
 
   /**
-   * Resolves to the token once the previous owner has stopped. Rejects with Lost if the handler must stop.
-   * A staged handler calls it before it reads the subscription's position or writes anything.
+   * Says that the handler has loaded what it can, and resolves to the token once the previous owner has stopped. That
+   * owner may have written meanwhile, so read the subscription's position only afterwards. Before `own`, a staged
+   * handler must not write. Rejects with Lost if the handler must stop.
    */
   async own(): Promise<number> {
+    this.awaited = true;
+    this.#onChange();
+    await this.#decided;
     this.check();
     this.#owned = true;
     return this.granted;
@@ -52,14 +60,21 @@ export class Share {
     if (!this.#owned) throw new TypeError("this share is not owned yet; call `await share.own()` before `ready`");
     if (!this.starting) return;
     this.starting = false;
-    this.#onReady();
+    this.#onChange();
   }
 
   /** @internal */
-  stage(onReady: () => void): void {
+  stage(onChange: () => void): void {
     this.#owned = false;
     this.starting = true;
-    this.#onReady = onReady;
+    this.#onChange = onChange;
+    if (this.granted === 0) this.#decided = new Promise((resolve) => (this.#decide = resolve));
+  }
+
+  /** @internal */
+  grant(token: number): void {
+    this.granted = token;
+    this.#decide();
   }
 
   /** Throw Lost if the handler must stop. It reads the clock, so it is right even after a blocked event loop. */
@@ -83,6 +98,7 @@ export class Share {
   /** @internal */
   end(): void {
     this.#ending.abort(new Lost(`${this.subscription} has ended for this process (token ${this.granted})`));
+    this.#decide();
   }
 }
 

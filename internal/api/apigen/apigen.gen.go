@@ -1076,6 +1076,10 @@ type HeartbeatReply struct {
 	// `rejoined`, the heartbeat ended a shutdown notification.
 	Outcome HeartbeatReplyOutcome `json:"outcome"`
 
+	// Prepare Beside `serve`, the subscriptions to load for a planned move. They have no token, so they must not write or
+	// serve yet. Each stays here until it is in `serve`. Cancel one that is in neither list, or whose config differs.
+	Prepare *[]Member `json:"prepare,omitempty"`
+
 	// ReceivedAt The service's clock.
 	ReceivedAt time.Time `json:"received_at"`
 
@@ -1149,6 +1153,10 @@ type HeartbeatRequest struct {
 	// The two lists share the limits of `subscriptions`.
 	Pending *[]string `json:"pending,omitempty"`
 
+	// Prepared With `can_serve`, send this key if the worker can load a subscription while its owner still serves it. It names
+	// those in `prepare` that are loaded, and may be empty. Never report them in `subscriptions` or `pending`.
+	Prepared *[]string `json:"prepared,omitempty"`
+
 	// Progress A number that changes whenever the process makes progress, such as the count of handled messages. Without
 	// it, a peer is never `stuck`.
 	Progress *int64 `json:"progress,omitempty"`
@@ -1212,7 +1220,7 @@ type Member struct {
 	// Config Any JSON of up to 1 KiB. Workers and viewers can read it. Null is the same as none.
 	Config *json.RawMessage `json:"config,omitempty"`
 
-	// Subscription One name. A range in it is not expanded.
+	// Subscription One name, without a range.
 	Subscription string `json:"subscription"`
 }
 
@@ -1241,7 +1249,7 @@ type MemberList struct {
 	Total      int      `json:"total"`
 }
 
-// MemberRequest defines model for MemberRequest.
+// MemberRequest Other keys are refused, because a config without its wrapper would erase the stored one.
 type MemberRequest struct {
 	// Config As in a `Member`.
 	Config *json.RawMessage `json:"config,omitempty"`
@@ -1539,7 +1547,7 @@ type Placement struct {
 	// MissingSince Null while it is served or paused.
 	MissingSince *time.Time `json:"missing_since"`
 
-	// NextOwner The worker that gets it after the stop.
+	// NextOwner The worker that gets it after the stop. While it is still `serving`, that worker prepares it.
 	NextOwner *string `json:"next_owner"`
 
 	// Owner The worker that the service gave it to.
@@ -1790,7 +1798,7 @@ type RotateSecretRequest struct {
 	Secret *string `json:"secret,omitempty"`
 }
 
-// Run One grant of a subscription, to one worker and with one fencing token.
+// Run One grant of a subscription, to one worker and with one fencing token. A failed preparation is a run too, whose token was never given out.
 type Run struct {
 	// Detail The handler's error, or the cause of the move; at most 200 bytes.
 	Detail *string `json:"detail"`

@@ -19,7 +19,7 @@ import (
 
 const stories = "testdata/stories/"
 
-// ourClients return the command of a worker of one kind: placed, elected, reporting or staged.
+// ourClients return the command of a worker of one kind: placed, preparing, elected, reporting or staged.
 var ourClients = map[string]func(t *testing.T, kind string) []string{
 	"Go": func(t *testing.T, kind string) []string {
 		t.Helper()
@@ -52,6 +52,9 @@ func agentWorker(binary, kind string) []string {
 		flags := strings.Fields("agent --each s --staged --probe-listen 127.0.0.1:0 --log-level info --")
 		return slices.Concat([]string{binary}, flags, []string{stories + "staged.sh"})
 	}
+	if kind == "preparing" {
+		return []string{binary, "agent", "--each", "s", "--prepare", "--", stories + "preparing.sh"}
+	}
 	flags := map[string]string{
 		"placed": "--each s-{0..1},t-{..}", "elected": "--elect chief",
 		"reporting": "--instance-id w --subscriptions s --stop-on-lost",
@@ -67,8 +70,8 @@ func TestEveryClientPassesEveryStory(t *testing.T) {
 			t.Parallel()
 			var reports strings.Builder
 			skips := regexp.MustCompile("(?m)^skip +(.*?):")
-			for _, kind := range []string{"placed", "elected", "reporting"} {
-				report, code := workerCheck(t, []string{"--strict"}, command(t, kind))
+			for kind, only := range map[string]string{"placed": "", "elected": "", "reporting": "", "preparing": "prepare"} {
+				report, code := workerCheck(t, []string{"--strict", "--story=" + only}, command(t, kind))
 				assert.Zero(t, code, "%s:\n%s", kind, report)
 				reports.WriteString(report)
 			}

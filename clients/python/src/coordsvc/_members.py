@@ -102,9 +102,9 @@ def _names(service: Service, path: str, prefix: str) -> Iterator[str]:
 
 
 def _edit(service: Service, path: str, put: Sequence[Json], gone: Sequence[str]) -> Changes:
-    """Remove first, to make room below the group's limit."""
+    """Remove last. So if the service refuses a new name, the one that it replaces keeps running."""
     total: Counter[str] = Counter()
-    for key, items in (("remove", gone), ("put", put)):
+    for key, items in (("put", put), ("remove", gone)):
         for at in range(0, len(items), EDITED_AT_ONCE):
             body = {key: items[at : at + EDITED_AT_ONCE]}
             answer = service.call(f"{path}/subscriptions", body, method="PATCH", timeout=EDIT_TIMEOUT)

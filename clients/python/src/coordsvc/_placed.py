@@ -2,10 +2,12 @@
 
 import asyncio
 import copy
+import json
 import math
 import re
 import traceback
 from collections.abc import Callable, Sequence
+from concurrent.futures import Future
 
 from ._errors import Lost
 from ._member import Member, log
@@ -27,11 +29,15 @@ class _Running:
 
     def __init__(self, share: Share) -> None:
         self.share, self.stopping = share, False
+        self.config = json.dumps(share.config)  # a handler may change its own
         self.task: asyncio.Task[None] | None = None
         self.cancel: Callable[[], None] = lambda: None
 
     def serves(self) -> bool:
         return not self.stopping and not self.share._starting
+
+    def is_prepared(self) -> bool:
+        return not self.stopping and self.share._awaited and not self.share._token
 
 
 class Placed(Member):
@@ -54,7 +60,7 @@ class Placed(Member):
         self._handler, self._names, self._capacity = handler, names, capacity
         self._ranges = [found.groups() for name in names if (found := _RANGE.fullmatch(name))]
         self._event_loop = asyncio.get_running_loop()
-        self._listed: dict[str, int] = {}
+        self._listed: dict[str, int] = {}  # the token is 0 for a subscription that is only to be prepared
         self._grants: dict[str, Json] = {}  # each with its config, which the service leaves out once it runs
         self._running: dict[str, _Running] = {}
         self._failed: dict[str, tuple[int, str]] = {}  # until the service takes the name off the list
@@ -66,6 +72,9 @@ class Placed(Member):
 
     def describe(self) -> Json:
         serving = {name: run.share for name, run in self._running.items() if run.serves()}
+        # In pending, a subscription without a token would count as a second owner.
+        granted = {name for name, run in self._running.items() if run.share._token}
+        prepared = [name for name, run in self._running.items() if run.is_prepared()]
         cannot, room = {}, MAX_REFUSALS
         for name, (_, reason) in self._failed.items():
             if (room := room - len(name.encode()) - len(reason.encode())) >= 0:
@@ -75,7 +84,8 @@ class Placed(Member):
             "capacity": self._capacity,
             "follows": self._follows,
             "subscriptions": sorted(serving),
-            "pending": sorted(self._running.keys() - serving.keys()),
+            "pending": sorted(granted - serving.keys()),
+            "prepared": sorted(prepared) if self._staged else None,
             "cannot": cannot,
             "work": {
                 name: {"position": share._position, "behind_seconds": share._behind, "reports": share._reports}
@@ -92,13 +102,14 @@ class Placed(Member):
         if reply.get("serve") is None or reply["revision"] < self._follows:  # answers may overtake one another
             return
         self._follows, self._stop_when_cut_off = reply["revision"], reply.get("when_cut_off") == "stop"
-        self._listed = {grant["subscription"]: grant["fencing_token"] for grant in reply["serve"]}
-        self._grants = {grant["subscription"]: self._with_config(grant) for grant in reply["serve"]}
+        grants = [grant | {"fencing_token": 0} for grant in reply.get("prepare", [])] + reply["serve"]
+        self._listed = {grant["subscription"]: grant["fencing_token"] for grant in grants}
+        self._grants = {grant["subscription"]: self._with_config(grant) for grant in grants}
         self._failed = {name: why for name, why in self._failed.items() if self._listed.get(name) == why[0]}
 
     def _with_config(self, grant: Json) -> Json:
         known = self._grants.get(grant["subscription"])
-        same_run = known is not None and known["fencing_token"] == grant["fencing_token"]
+        same_run = known is not None and known["fencing_token"] == grant["fencing_token"] != 0
         return known if known and same_run and "config" not in grant else grant
 
     def _note_readiness(self, version_failing: bool) -> None:
@@ -152,13 +163,27 @@ class Placed(Member):
         return clock() < self.answered_at + self.timeout
 
     def _follow(self) -> None:
-        for name, run in self._running.items():
-            if not run.stopping and (self._closed or self._listed.get(name) != run.share._token):
+        for run in self._running.values():
+            if not run.stopping and (self._closed or not self._goes_on(run)):
                 self._stop(run)
         if self.leaving_since is None:
             for name in sorted(self._listed.keys() - self._running.keys() - self._failed.keys()):
                 config = copy.deepcopy(self._grants[name].get("config"))  # a handler may change its own
                 self._start(Share(name, self._listed[name], self._index(name), config))
+
+    def _goes_on(self, run: _Running) -> bool:
+        """Give a preparing handler its token, or return False if the handler must stop."""
+        share = run.share
+        token = self._listed.get(share.subscription)
+        if share._token or token is None:
+            return token == share._token
+        if json.dumps(self._grants[share.subscription].get("config")) != run.config:
+            return False
+        if token:
+            share._token = token
+            share._decide()
+            self.hurry()
+        return True
 
     def _index(self, name: str) -> int | None:
         for prefix, first, last, suffix in self._ranges:
@@ -168,11 +193,15 @@ class Placed(Member):
         return None
 
     def _start(self, share: Share) -> None:
-        log.info("starting %s with token %d", share.subscription, share._token)
+        if share._token:
+            log.info("starting %s with token %d", share.subscription, share._token)
+        else:
+            log.info("preparing %s", share.subscription)
+            share._decided = Future()
         run = self._running[share.subscription] = _Running(share)
         share._owned = not self._staged
         share._starting = self._staged
-        share._on_ready = lambda: self.post(self.hurry)
+        share._on_change = lambda: self.post(self.hurry)
         share._valid = lambda: not self._stop_when_cut_off or self._connected()
 
         def begin() -> None:
@@ -189,6 +218,7 @@ class Placed(Member):
     def _stop(self, run: _Running) -> None:
         run.stopping = True
         run.share.lost.set()
+        run.share._decide()
         call_soon(self._event_loop, lambda: run.cancel())
         self.hurry()
 

@@ -51,7 +51,8 @@ def run(
     ca_file: PEM certificates for https. Default: COORDSVC_TLS_CA_FILE, else the system's.
     signals: those that begin the drain. Pass () outside the main thread.
     stop: an event that begins the drain too, for a worker in another thread.
-    staged: for handlers that are slow to start. Each calls `share.own` for its token, and `share.ready` when it works.
+    staged: for handlers that are slow to start. Each loads its state, calls `share.own` for its token, and
+        `share.ready` when it works. In a planned move, it loads while the previous owner still serves.
     on_ready: called on the event loop when the worker's readiness changes. It is ready once a heartbeat was answered,
         unless its version is failing. After ten minutes it stays ready. Serve that as the readiness probe.
 

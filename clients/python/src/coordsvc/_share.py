@@ -4,6 +4,7 @@ import asyncio
 import inspect
 import threading
 from collections.abc import Awaitable, Callable
+from concurrent.futures import Future
 from typing import Any
 
 from ._errors import Lost
@@ -30,11 +31,15 @@ class Share:
         self._token = token
         self._owned = True
         self._starting = False
+        self._awaited = False
+        # A share that is being prepared has the token 0, and an open future. It is done once it has a token or is lost.
+        self._decided: Future[None] = Future()
+        self._decided.set_result(None)
         self._position = 0
         self._reports = 0
         self._behind: float | None = None
         self._valid: Callable[[], bool] = lambda: True
-        self._on_ready: Callable[[], None] = lambda: None
+        self._on_change: Callable[[], None] = lambda: None
 
     def __repr__(self) -> str:
         return f"Share({self.subscription!r}, token={self._token if self._owned else None})"
@@ -51,17 +56,32 @@ class Share:
         self._token = token
 
     async def own(self) -> int:
-        """Return the token once the previous owner has stopped. Raises Lost if the handler must stop.
+        """Say that the handler has loaded what it can, and return the token once the previous owner has stopped.
 
-        A staged handler calls it before it reads the subscription's position or writes anything.
+        That owner may have written meanwhile, so read the subscription's position only afterwards. Before `own`, a
+        staged handler must not write. Raises Lost if the handler must stop.
         """
+        self._announce()
+        if not self._decided.done():
+            await asyncio.shield(asyncio.wrap_future(self._decided))
         return self.own_blocking()
 
     def own_blocking(self) -> int:
         """`own` for a handler that is a plain function."""
+        self._announce()
+        self._decided.result()
         self.check()
         self._owned = True
         return self._token
+
+    def _announce(self) -> None:
+        if not self._awaited:
+            self._awaited = True
+            self._on_change()
+
+    def _decide(self) -> None:
+        if not self._decided.done():
+            self._decided.set_result(None)
 
     def ready(self) -> None:
         """End the start of a staged handler: the subscription counts as served from now on."""
@@ -69,7 +89,7 @@ class Share:
             raise RuntimeError("this share is not owned yet; call `await share.own()` before `ready`")
         if self._starting:
             self._starting = False
-            self._on_ready()
+            self._on_change()
 
     def check(self) -> None:
         """Raise Lost if the handler must stop."""

@@ -1,4 +1,4 @@
-// The TypeScript package's worker for coordsvc worker-check. Its argument is placed, elected, reporting or staged.
+// The TypeScript package's worker for coordsvc worker-check. Its argument is one of the kinds at the end.
 const { once } = require("node:events");
 const { readFileSync } = require("node:fs");
 const { setTimeout: sleep } = require("node:timers/promises");
@@ -9,6 +9,12 @@ async function work(share) {
   await once(share.signal, "abort");
   await sleep(1000 * process.env.COORDSVC_WORKER_STOP_SECONDS);
   console.log("coordsvc-check: stop", share.subscription);
+}
+
+async function preparing(share) {
+  await share.own();
+  share.ready();
+  await work(share);
 }
 
 /** Obeys the file that ORDERS names. */
@@ -31,6 +37,7 @@ const { signal } = terminated;
 
 const kinds = {
   placed: () => run(work, ["s-{0..1}", "t-{..}"]),
+  preparing: () => run(preparing, "s", { staged: true }),
   staged: () => run(staged, "s", { staged: true, onReady: (ready) => console.log(`ready ${ready}`) }),
   elected: () => new Elector("chief").run(work, { signal }),
   async reporting() {

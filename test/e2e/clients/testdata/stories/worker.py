@@ -1,4 +1,4 @@
-"""The Python package's worker for coordsvc worker-check. Its argument is placed, elected, reporting or staged."""
+"""The Python package's worker for coordsvc worker-check. Its argument is one of the kinds at the end."""
 
 import asyncio
 import contextlib
@@ -17,6 +17,12 @@ async def work(share: coordsvc.Share) -> None:
     finally:
         await asyncio.sleep(int(os.environ["COORDSVC_WORKER_STOP_SECONDS"]))
         print("coordsvc-check: stop", share.subscription, flush=True)
+
+
+async def preparing(share: coordsvc.Share) -> None:
+    await share.own()
+    share.ready()
+    await work(share)
 
 
 async def staged(share: coordsvc.Share) -> None:
@@ -51,6 +57,8 @@ def reporting() -> None:
 match sys.argv[1]:
     case "placed":
         coordsvc.run(work, ["s-{0..1}", "t-{..}"])
+    case "preparing":
+        coordsvc.run(preparing, "s", staged=True)
     case "elected":
         asyncio.run(elected())
     case "reporting":

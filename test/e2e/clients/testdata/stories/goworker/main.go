@@ -1,5 +1,4 @@
-// Command goworker is the Go client's worker for coordsvc worker-check. Its argument is placed, elected, reporting
-// or staged.
+// Command goworker is the Go client's worker for coordsvc worker-check. Its argument is one of the kinds in main.
 package main
 
 import (
@@ -20,6 +19,15 @@ func work(ctx context.Context, name string) {
 	stopping, _ := time.ParseDuration(os.Getenv("COORDSVC_WORKER_STOP_SECONDS") + "s")
 	time.Sleep(stopping)
 	fmt.Println("coordsvc-check: stop", name)
+}
+
+func preparing(ctx context.Context, share *client.Share) error {
+	if _, err := share.Own(ctx); err != nil {
+		return err
+	}
+	share.Ready()
+	work(ctx, share.Subscription)
+	return nil
 }
 
 // staged obeys the file that ORDERS names.
@@ -57,6 +65,9 @@ func main() {
 			return nil
 		}
 		o.Handlers = map[string]client.Handler{"s-{0..1}": handler, "t-{..}": handler}
+	case "preparing":
+		o.Handlers = map[string]client.Handler{"s": preparing}
+		o.Staged = true
 	case "staged":
 		o.Handlers = map[string]client.Handler{"s": staged}
 		o.Staged = true

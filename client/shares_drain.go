@@ -1,0 +1,45 @@
+package client
+
+import "time"
+
+// stopShares stops all handlers of a worker that is leaving, without waiting for successors.
+func (w *Worker) stopShares() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.shares != nil && !w.shares.closed {
+		w.shares.closed = true
+		w.followList()
+	}
+}
+
+// drainShares waits until all handlers have stopped. The service takes each off the list when another worker has room.
+// If it does not answer, or half of the window is over, the worker stops the rest by itself.
+func (w *Worker) drainShares(within time.Duration) {
+	s := w.shares
+	half := time.NewTimer(within / 2)
+	slow := time.NewTimer(time.Second)
+	defer half.Stop()
+	defer slow.Stop()
+	for {
+		if w.Snapshot().Err != nil {
+			w.stopShares()
+		}
+		w.mu.Lock()
+		done := len(s.running) == 0
+		kept := len(w.state.subscriptions)
+		w.mu.Unlock()
+		if done {
+			return
+		}
+		select {
+		case <-s.changed:
+		case <-slow.C:
+			if kept > 0 {
+				w.opts.Logger.Warn("no other worker has room; still serving for up to half of the drain timeout",
+					"subscriptions", kept, "at_most", within/2)
+			}
+		case <-half.C:
+			w.stopShares()
+		}
+	}
+}

@@ -1,0 +1,133 @@
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// In a planned move to a worker that can prepare, that worker loads the subscription while the owner still serves it.
+// The phases and the tokens are those of every other move: only the revocation comes later.
+//
+//	when                                                     the preparation
+//	-------------------------------------------------------  -----------------------------------------------
+//	balancing, a drain or an operator moves the subscription  begins, and the owner serves on
+//	the successor lists it in prepared                        continues, and the owner is told to stop
+//	the owner no longer serves it, or is halfway in a drain   the same
+//	the owner crashes                                         continues: the successor keeps its head start
+//	the successor gets the grant                              ends
+//	the successor leaves, restarts or no longer offers it     is cancelled
+//	the subscription is paused, removed or gets a new config  is cancelled
+//	the successor refuses it, or exceeds start_within         fails, and the next move waits
+
+// moveTo begins a planned move. cause is "" for a drain.
+func (o *ownership) moveTo(to *state.Peer, cause string) {
+	if !to.Worker.Prepares || o.Phase != model.PhaseServing || o.Streak > 0 {
+		o.revokeFor(to.ID, cause)
+		return
+	}
+	o.Next = to.ID
+	o.Preparation = &state.Preparation{
+		By: to.Process(), Version: to.Version(), Revision: o.d.Number, Since: o.d.Now.UTC(), Cause: cause,
+	}
+}
+
+func (o *ownership) revokeFor(next, cause string) {
+	end := model.RunMoved
+	if cause == "" {
+		end = model.RunDrained
+	}
+	o.revoke(next, end, cause)
+}
+
+// checkPreparer ends a preparation whose worker can no longer take the subscription.
+func (o *ownership) checkPreparer() {
+	if !o.waitsUntil(o.PrepareAfter) {
+		o.PrepareAfter = time.Time{}
+	}
+	if o.Preparation == nil {
+		if o.Phase == model.PhaseServing { // an older leader has dropped the preparation
+			o.Next = ""
+		}
+		return
+	}
+	p := o.peer(o.Preparer())
+	same := p.Eligible() && p.Process() == o.Preparation.By && p.Worker.Prepares
+	if !same || !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription) {
+		o.cancelPreparation()
+	} else if reason, refuses := p.Worker.Refusals[o.Subscription]; refuses {
+		o.failPreparation(reason)
+	}
+}
+
+func (o *ownership) cancelPreparation() {
+	if o.Preparation != nil {
+		o.Preparation = nil
+		o.Next = ""
+	}
+}
+
+// followPreparation tells the owner to stop once its successor has prepared, or waiting no longer helps.
+func (o *ownership) followPreparation(owner *state.Peer) {
+	if o.Preparation == nil {
+		return
+	}
+	prepared := slices.Contains(o.peer(o.Next).Worker.Prepared, o.Subscription)
+	switch {
+	case prepared, o.Phase != model.PhaseServing, o.mustLeave(owner):
+		o.revokeFor(o.Next, o.Preparation.Cause)
+	case !o.waitsUntil(o.Preparation.Since.Add(o.workload.StartWithin)):
+		o.failPreparation("it took longer than start_within")
+	}
+}
+
+// mustLeave reports whether an owner has used half of its drain window. The packages stop by themselves then.
+func (o *ownership) mustLeave(owner *state.Peer) bool {
+	if !owner.Gone() {
+		return false
+	}
+	return owner.Status != model.StatusDraining || !o.waitsUntil(owner.Since.Add(owner.Drain.Deadline.Sub(owner.Since)/2))
+}
+
+// failPreparation records a bad run against the successor and its version. It begins no streak, because the owner
+// serves on.
+func (o *ownership) failPreparation(reason string) {
+	failed := o.Preparation
+	o.cancelPreparation()
+	now := o.d.Now.UTC()
+	o.d.EndRun(&state.Run{
+		Group: o.Group, Subscription: o.Subscription, Process: failed.By, Token: failed.Revision, EndedAt: now,
+		RunState: state.RunState{
+			Version: failed.Version, GrantedAt: failed.Since, End: model.RunFailed,
+			Detail: clipDetail("while preparing: " + reason),
+		},
+	})
+	if o.Streak > 0 { // a streak must stay the last of the bad runs
+		return
+	}
+	earlier := 0
+	for _, run := range o.BadRuns {
+		if run.Preparing {
+			earlier++
+		}
+	}
+	o.PrepareAfter = now.Add(retryWait(earlier))
+	o.keepBadRun(state.BadRun{
+		Process: failed.By, At: now, Version: failed.Version, Token: failed.Revision, Failed: true, Preparing: true,
+		Convicts: true,
+	})
+}
+
+// versionOnProbation returns the version on which the subscription's only and newest bad run was a failed preparation.
+// The next try should be on that version too, so that a bad version is found before its rollout goes on.
+func versionOnProbation(x *state.Placement) (version string, found bool) {
+	n := len(x.BadRuns)
+	if n == 0 || !x.BadRuns[n-1].Preparing || x.BadRuns[n-1].Redeemed {
+		return "", false
+	}
+	version = x.BadRuns[n-1].Version
+	onIt := func(run state.BadRun) bool { return run.Version == version && !run.Redeemed }
+	return version, !slices.ContainsFunc(x.BadRuns[:n-1], onIt)
+}
