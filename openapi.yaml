@@ -740,6 +740,45 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/owners:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: getOwners
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: Read who serves each subscription, and at what address
+      description: |
+        For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
+        hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+      parameters:
+        - name: version
+          in: query
+          description: With `wait`, the `version` of the last answer, or 0. The service answers when it has another.
+          schema: {type: integer, format: int64, minimum: 0}
+          example: 57
+        - name: wait
+          in: query
+          description: Waits for a change for at most this long, such as `30s`; up to a minute.
+          schema: {type: string, maxLength: 32}
+          example: 1s
+      responses:
+        '200':
+          description: The whole map.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Owners'}
+              examples:
+                one:
+                  value: {version: 58, owners: [{instance_id: w1, address: 'http://w1:9000', subscriptions: [shard-0, shard-7]}]}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}/members:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -3710,6 +3749,24 @@ components:
         config:
           x-go-type: json.RawMessage
           description: Any JSON of up to 1 KiB. Workers and viewers can read it. Null is the same as none.
+    Owners:
+      type: object
+      required: [version, owners]
+      properties:
+        version: {type: integer, format: int64, minimum: 0, description: 'It grows, also across leaders. Ignore a map with a lower one.'}
+        owners:
+          type: array
+          description: The workers that serve something.
+          items: {$ref: '#/components/schemas/Owner'}
+    Owner:
+      type: object
+      required: [instance_id, address, subscriptions]
+      properties:
+        instance_id: {type: string}
+        address: {type: string, nullable: true, description: 'The worker''s label `address`.'}
+        subscriptions:
+          type: array
+          items: {type: string}
     MemberRequest:
       type: object
       description: Other keys are refused, because a config without its wrapper would erase the stored one.

@@ -83,6 +83,8 @@ func complete(answer any) bool {
 		return a.Items != nil
 	case *rest.MemberList:
 		return a.Items != nil
+	case *rest.Owners:
+		return a.Owners != nil
 	case *editAnswer:
 		return a.Added != nil
 	case *rest.OrphanList:

@@ -1378,6 +1378,23 @@ type OrphanState string
 // OrphanedSubscriptions defines model for OrphanedSubscriptions.
 type OrphanedSubscriptions map[string][]string
 
+// Owner defines model for Owner.
+type Owner struct {
+	// Address The worker's label `address`.
+	Address       *string  `json:"address"`
+	InstanceID    string   `json:"instance_id"`
+	Subscriptions []string `json:"subscriptions"`
+}
+
+// Owners defines model for Owners.
+type Owners struct {
+	// Owners The workers that serve something.
+	Owners []Owner `json:"owners"`
+
+	// Version It grows, also across leaders. Ignore a map with a lower one.
+	Version int64 `json:"version"`
+}
+
 // Part defines model for Part.
 type Part struct {
 	// Kind The engine behind it, such as `bbolt`.
@@ -2697,6 +2714,15 @@ type ListMembersParams struct {
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
+// GetOwnersParams defines parameters for GetOwners.
+type GetOwnersParams struct {
+	// Version With `wait`, the `version` of the last answer, or 0. The service answers when it has another.
+	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
+
+	// Wait Waits for a change for at most this long, such as `30s`; up to a minute.
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
 // GetRolloutParams defines parameters for GetRollout.
 type GetRolloutParams struct {
 	// Version The version to judge. The default is the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
@@ -3641,6 +3667,14 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/workloads/{group}/members (the `ListMembers` operationId).
 	ListMembers(ctx context.Context, group GroupPath, params *ListMembersParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetOwners Read who serves each subscription, and at what address
+	//
+	// For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
+	// hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+	//
+	// Corresponds with GET /v1/workloads/{group}/owners (the `GetOwners` operationId).
+	GetOwners(ctx context.Context, group GroupPath, params *GetOwnersParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PauseSubscriptionsWithBody Pause a range or a whole group
 	//
@@ -5356,6 +5390,24 @@ func (c *Client) PutWorkload(ctx context.Context, group GroupPath, params *PutWo
 // Corresponds with GET /v1/workloads/{group}/members (the `ListMembers` operationId).
 func (c *Client) ListMembers(ctx context.Context, group GroupPath, params *ListMembersParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListMembersRequest(c.Server, group, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetOwners Read who serves each subscription, and at what address
+//
+// For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
+// hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+//
+// Corresponds with GET /v1/workloads/{group}/owners (the `GetOwners` operationId).
+func (c *Client) GetOwners(ctx context.Context, group GroupPath, params *GetOwnersParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetOwnersRequest(c.Server, group, params)
 	if err != nil {
 		return nil, err
 	}
@@ -9105,6 +9157,79 @@ func NewListMembersRequest(server string, group GroupPath, params *ListMembersPa
 	return req, nil
 }
 
+// NewGetOwnersRequest constructs an http.Request for the GetOwners method
+func NewGetOwnersRequest(server string, group GroupPath, params *GetOwnersParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/owners", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Version != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "version", *params.Version, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewPauseSubscriptionsRequest calls the generic PauseSubscriptions builder with application/json body
 func NewPauseSubscriptionsRequest(server string, group GroupPath, body PauseSubscriptionsJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -10647,6 +10772,16 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/workloads/{group}/members (the `ListMembers` operationId).
 	ListMembersWithResponse(ctx context.Context, group GroupPath, params *ListMembersParams, reqEditors ...RequestEditorFn) (*ListMembersResponse, error)
+
+	// GetOwnersWithResponse Read who serves each subscription, and at what address
+	//
+	// For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
+	// hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/owners (the `GetOwners` operationId).
+	GetOwnersWithResponse(ctx context.Context, group GroupPath, params *GetOwnersParams, reqEditors ...RequestEditorFn) (*GetOwnersResponse, error)
 
 	// PauseSubscriptionsWithBodyWithResponse Pause a range or a whole group
 	//
@@ -17887,6 +18022,117 @@ func (r ListMembersResponse) ContentType() string {
 	return ""
 }
 
+// GetOwnersResponse401Headers the declared response headers of an HTTP 401 response for GetOwners
+type GetOwnersResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// GetOwnersResponse429Headers the declared response headers of an HTTP 429 response for GetOwners
+type GetOwnersResponse429Headers struct {
+	RetryAfter *int
+}
+
+// GetOwnersResponse503Headers the declared response headers of an HTTP 503 response for GetOwners
+type GetOwnersResponse503Headers struct {
+	RetryAfter *int
+}
+
+type GetOwnersResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Owners
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *GetOwnersResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *GetOwnersResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetOwnersResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetOwnersResponse) GetJSON200() *Owners {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetOwnersResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetOwnersResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetOwnersResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r GetOwnersResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetOwnersResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r GetOwnersResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetOwnersResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r GetOwnersResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetOwnersResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetOwnersResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetOwnersResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // PauseSubscriptionsResponse401Headers the declared response headers of an HTTP 401 response for PauseSubscriptions
 type PauseSubscriptionsResponse401Headers struct {
 	WWWAuthenticate *string
@@ -20803,6 +21049,22 @@ func (c *ClientWithResponses) ListMembersWithResponse(ctx context.Context, group
 		return nil, err
 	}
 	return ParseListMembersResponse(rsp)
+}
+
+// GetOwnersWithResponse Read who serves each subscription, and at what address
+//
+// For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
+// hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/owners (the `GetOwners` operationId).
+func (c *ClientWithResponses) GetOwnersWithResponse(ctx context.Context, group GroupPath, params *GetOwnersParams, reqEditors ...RequestEditorFn) (*GetOwnersResponse, error) {
+	rsp, err := c.GetOwners(ctx, group, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetOwnersResponse(rsp)
 }
 
 // PauseSubscriptionsWithBodyWithResponse Pause a range or a whole group
@@ -28042,6 +28304,114 @@ func ParseListMembersResponse(rsp *http.Response) (*ListMembersResponse, error) 
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers ListMembersResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetOwnersResponse parses an HTTP response from a GetOwnersWithResponse call
+func ParseGetOwnersResponse(rsp *http.Response) (*GetOwnersResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetOwnersResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Owners
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers GetOwnersResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers GetOwnersResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers GetOwnersResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -110,6 +110,8 @@ func TestTourOfEveryOperation(t *testing.T) {
 	tourReads(h, orphanID, claimID)
 	tourWorkloads(h)
 	tourMembers(h)
+	h.want(200, "GET", pollers+"/owners?version=0&wait=1s", nil)
+	h.want(422, "GET", pollers+"/owners?wait=1s", nil)
 	tourEnds(h)
 	for _, item := range h.contract.doc.Paths.Map() {
 		for _, op := range item.Operations() {

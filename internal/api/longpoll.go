@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ func (a *API) longPoll(c echo.Context, wait string, answer func() (any, error)) 
 	if err != nil {
 		return nil, err
 	}
-	ctx, leave, err := a.polls.join(c.Request().Context(), c.QueryParam("group"))
+	ctx, leave, err := a.polls.join(c.Request().Context(), cmp.Or(c.Param("group"), c.QueryParam("group")))
 	if err != nil {
 		return nil, err
 	}

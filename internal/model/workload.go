@@ -86,6 +86,9 @@ type Work struct {
 // VersionLabel is the label by which placement recognises a rollout.
 const VersionLabel = "version"
 
+// AddressLabel is the label that tells routers where a worker takes requests.
+const AddressLabel = "address"
+
 // The bounds of a list of names and ranges, and of a heartbeat's refusals. A record with them must fit into an entry.
 const (
 	maxPatterns, maxPatternBytes = 1000, 32 << 10

@@ -113,7 +113,7 @@ func (s *signal) quietThrough(w wakeup) Position {
 // signals has one signal for each kind of waiting read. Their names are groups, except that elections uses election
 // names.
 type signals struct {
-	takeovers, events, elections, expiries signal
+	takeovers, events, elections, expiries, owners signal
 }
 
 // minWakeInterval limits how often a waiting request reads again, because a mass failure stores many ledger entries in
@@ -133,6 +133,8 @@ func awaitChange(ctx context.Context, changed wakeup) {
 func (rd *Reader) Wake(d *state.Draft) {
 	s := &rd.signals
 	s.takeovers.fire(d.TakeoverGroups()...)
+	rd.owners.noteChanges(d)
+	s.owners.fire(d.Rerouted()...)
 	s.elections.fire(d.WrittenElections()...)
 	for _, e := range d.Emitted() {
 		s.events.fire(e.Group)
@@ -149,6 +151,8 @@ func (rd *Reader) WakeAll() {
 	rd.signals.events.fireAll()
 	rd.signals.events.advance(Position{})
 	rd.signals.elections.fireAll()
+	rd.owners.reset()
+	rd.signals.owners.fireAll()
 }
 
 // NextExpiry returns a function that waits until an assignment expires after this call, or until its ctx ends.

@@ -87,6 +87,8 @@ type sideEffects struct {
 	changedReplies []string
 	// These groups had their workload settings changed by this ledger entry.
 	redeclared []string
+	// In these groups, a subscription began or ceased to be served, or a worker changed its address.
+	rerouted []string
 	// These placements got a new owner or a new token in this ledger entry.
 	granted []*Placement
 	// endedRuns become one record of the history when the ledger entry is closed.
@@ -171,6 +173,9 @@ func (d *Draft) ChangedReplies() []string { return d.changedReplies }
 
 // Redeclared returns the groups whose workload settings were changed by this ledger entry.
 func (d *Draft) Redeclared() []string { return d.redeclared }
+
+// Rerouted returns the groups whose map of owners this ledger entry may have changed. It may have duplicates.
+func (d *Draft) Rerouted() []string { return d.rerouted }
 
 // Granted returns the placements that got a new owner or a new token in this ledger entry.
 func (d *Draft) Granted() []*Placement { return d.granted }

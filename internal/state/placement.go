@@ -174,6 +174,14 @@ func (x *Placement) Kind() string {
 // Owned reports whether the subscription has an owner, including one that has yet to stop it.
 func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree }
 
+// ServingOn returns the instance id of the owner if the phase is PhaseServing, or else "".
+func (x *Placement) ServingOn() string {
+	if x == nil || x.Phase != model.PhaseServing {
+		return ""
+	}
+	return x.Owner.ID
+}
+
 // HangsOn reports whether the worker p still runs the subscription, although an operator has forced its handover.
 func (x *Placement) HangsOn(p *Peer) bool {
 	return slices.Contains(x.Abandoned, p.Process()) && p.Runs(x.Subscription)

@@ -43,6 +43,9 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	case old.Placed() != p.Placed(), p.Placed() && (old.Gone() != p.Gone() || old.Version() != p.Version()):
 		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
 	}
+	if old.Placed() && p.Placed() && old.Labels[model.AddressLabel] != p.Labels[model.AddressLabel] {
+		d.rerouted = append(d.rerouted, group)
+	}
 	if old.Placed() {
 		d.dirtyOffers.Insert(Name(group, old.Worker.OfferID))
 	}
@@ -220,6 +223,9 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	if old.Owned() && !x.Owned() {
 		d.dirtyWorkers.Insert(Name(group, old.Owner.ID))
 		d.markReserved(Name(group, old.Owner.ID))
+	}
+	if old.ServingOn() != x.ServingOn() {
+		d.rerouted = append(d.rerouted, group)
 	}
 	if x.Owned() && (old == nil || old.Token != x.Token) {
 		d.granted = append(d.granted, x)

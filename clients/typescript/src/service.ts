@@ -186,8 +186,10 @@ export class Service {
 }
 
 /** A proxy's page may have any status. Every answer that this package needs has one of these keys. */
+const RESULT_KEYS = ["outcome", "epoch", "added", "items", "owners"];
+
 const isResult = (status: number, answer: Answer): boolean =>
-  status < 300 && answer !== undefined && ["outcome", "epoch", "added", "items"].some((key) => key in answer);
+  status < 300 && answer !== undefined && RESULT_KEYS.some((key) => key in answer);
 
 const isProblem = (answer: Answer): boolean => String(answer?.type).startsWith(PROBLEM_PREFIX);
 

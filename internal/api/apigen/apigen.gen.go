@@ -1378,6 +1378,23 @@ type OrphanState string
 // OrphanedSubscriptions defines model for OrphanedSubscriptions.
 type OrphanedSubscriptions map[string][]string
 
+// Owner defines model for Owner.
+type Owner struct {
+	// Address The worker's label `address`.
+	Address       *string  `json:"address"`
+	InstanceID    string   `json:"instance_id"`
+	Subscriptions []string `json:"subscriptions"`
+}
+
+// Owners defines model for Owners.
+type Owners struct {
+	// Owners The workers that serve something.
+	Owners []Owner `json:"owners"`
+
+	// Version It grows, also across leaders. Ignore a map with a lower one.
+	Version int64 `json:"version"`
+}
+
 // Part defines model for Part.
 type Part struct {
 	// Kind The engine behind it, such as `bbolt`.
@@ -2697,6 +2714,15 @@ type ListMembersParams struct {
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
+// GetOwnersParams defines parameters for GetOwners.
+type GetOwnersParams struct {
+	// Version With `wait`, the `version` of the last answer, or 0. The service answers when it has another.
+	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
+
+	// Wait Waits for a change for at most this long, such as `30s`; up to a minute.
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
 // GetRolloutParams defines parameters for GetRollout.
 type GetRolloutParams struct {
 	// Version The version to judge. The default is the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
@@ -3000,6 +3026,9 @@ type ServerInterface interface {
 	// ListMembers List a group's members, with their configs
 	// (GET /v1/workloads/{group}/members)
 	ListMembers(ctx echo.Context, group GroupPath, params ListMembersParams) error
+	// GetOwners Read who serves each subscription, and at what address
+	// (GET /v1/workloads/{group}/owners)
+	GetOwners(ctx echo.Context, group GroupPath, params GetOwnersParams) error
 	// PauseSubscriptions Pause a range or a whole group
 	// (POST /v1/workloads/{group}/pause)
 	PauseSubscriptions(ctx echo.Context, group GroupPath) error
@@ -4440,6 +4469,38 @@ func (w *ServerInterfaceWrapper) ListMembers(ctx echo.Context) error {
 	return err
 }
 
+// GetOwners converts echo context to params.
+func (w *ServerInterfaceWrapper) GetOwners(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetOwnersParams
+	// ------------- Optional query parameter "version" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "version", ctx.QueryParams(), &params.Version, runtime.BindQueryParameterOptions{Type: "integer", Format: "int64"})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter version: %s", err))
+	}
+
+	// ------------- Optional query parameter "wait" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "wait", ctx.QueryParams(), &params.Wait, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter wait: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.GetOwners(ctx, group, params)
+	return err
+}
+
 // PauseSubscriptions converts echo context to params.
 func (w *ServerInterfaceWrapper) PauseSubscriptions(ctx echo.Context) error {
 	var err error
@@ -4790,6 +4851,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.POST(options.BaseURL+"/v1/workloads/:group/restart", wrapper.RestartSubscriptions, options.OperationMiddlewares["restartSubscriptions"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions", wrapper.ListPlacements, options.OperationMiddlewares["listPlacements"]...)
 	router.PATCH(options.BaseURL+"/v1/workloads/:group/subscriptions", wrapper.EditMembers, options.OperationMiddlewares["editMembers"]...)
+	router.GET(options.BaseURL+"/v1/workloads/:group/owners", wrapper.GetOwners, options.OperationMiddlewares["getOwners"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/members", wrapper.ListMembers, options.OperationMiddlewares["listMembers"]...)
 	router.DELETE(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.DeleteMember, options.OperationMiddlewares["deleteMember"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.GetPlacement, options.OperationMiddlewares["getPlacement"]...)
@@ -14656,6 +14718,150 @@ func (response ListMembers503ApplicationProblemPlusJSONResponse) VisitListMember
 	return err
 }
 
+type GetOwnersRequestObject struct {
+	Group  GroupPath `json:"group"`
+	Params GetOwnersParams
+}
+
+type GetOwnersResponseObject interface {
+	VisitGetOwnersResponse(w http.ResponseWriter) error
+}
+
+type GetOwners200JSONResponse Owners
+
+func (response GetOwners200JSONResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetOwners400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response GetOwners400ApplicationProblemPlusJSONResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetOwners401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response GetOwners401ApplicationProblemPlusJSONResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetOwners403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response GetOwners403ApplicationProblemPlusJSONResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetOwners422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response GetOwners422ApplicationProblemPlusJSONResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetOwners429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response GetOwners429ApplicationProblemPlusJSONResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetOwners500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response GetOwners500ApplicationProblemPlusJSONResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetOwners503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response GetOwners503ApplicationProblemPlusJSONResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type PauseSubscriptionsRequestObject struct {
 	Group GroupPath `json:"group"`
 	Body  *PauseSubscriptionsJSONRequestBody
@@ -17089,6 +17295,9 @@ type StrictServerInterface interface {
 	// ListMembers List a group's members, with their configs
 	// (GET /v1/workloads/{group}/members)
 	ListMembers(ctx context.Context, request ListMembersRequestObject) (ListMembersResponseObject, error)
+	// GetOwners Read who serves each subscription, and at what address
+	// (GET /v1/workloads/{group}/owners)
+	GetOwners(ctx context.Context, request GetOwnersRequestObject) (GetOwnersResponseObject, error)
 	// PauseSubscriptions Pause a range or a whole group
 	// (POST /v1/workloads/{group}/pause)
 	PauseSubscriptions(ctx context.Context, request PauseSubscriptionsRequestObject) (PauseSubscriptionsResponseObject, error)
@@ -19131,6 +19340,32 @@ func (sh *strictHandler) ListMembers(ctx echo.Context, group GroupPath, params L
 		return err
 	} else if validResponse, ok := response.(ListMembersResponseObject); ok {
 		return validResponse.VisitListMembersResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// GetOwners operation middleware
+func (sh *strictHandler) GetOwners(ctx echo.Context, group GroupPath, params GetOwnersParams) error {
+	var request GetOwnersRequestObject
+
+	request.Group = group
+	request.Params = params
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.GetOwners(ctx.Request().Context(), request.(GetOwnersRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "GetOwners")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(GetOwnersResponseObject); ok {
+		return validResponse.VisitGetOwnersResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

@@ -34,7 +34,7 @@ var contents = []string{
 	"deploy/examples/kubernetes/worker-agent.yaml", "deploy/examples/kubernetes/worker-prestop.yaml",
 	"deploy/examples/python/election.py", "deploy/examples/python/poller.py",
 	"deploy/examples/python/rabbitmq_worker.py",
-	"deploy/examples/typescript/worker.ts",
+	"deploy/examples/rooms/server.mjs", "deploy/examples/typescript/worker.ts",
 	"man/coordsvc-agent.1", "man/coordsvc-config-check.1", "man/coordsvc-config.1",
 	"man/coordsvc-demo.1", "man/coordsvc-drain.1", "man/coordsvc-events.1",
 	"man/coordsvc-healthcheck.1", "man/coordsvc-heartbeat.1", "man/coordsvc-install.1",

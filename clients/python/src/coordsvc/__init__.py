@@ -6,6 +6,7 @@
     coordsvc.run(consume, ["invoices", "stock"], group="orders")
 
 `run` and `serve` let the service place the work. `add`, `remove` and `sync` change its names at run time.
+`watch_owners` and `shard_of` find the owner of a key.
 `Worker` reports work that the program chose itself. `Elector` elects one leader. `webhooks.verify` checks a delivery,
 and `coordsvc.eventsource` runs projections of eventsource-py.
 """
@@ -14,6 +15,7 @@ from . import webhooks
 from ._elector import Elector
 from ._errors import Error, Lost, Refused, Unreachable
 from ._members import Changes, add, remove, sync
+from ._owners import Owners, shard_of, watch_owners
 from ._run import run, serve
 from ._share import Share
 from ._worker import Worker
@@ -23,6 +25,7 @@ __all__ = [
     "Elector",
     "Error",
     "Lost",
+    "Owners",
     "Refused",
     "Share",
     "Unreachable",
@@ -31,9 +34,11 @@ __all__ = [
     "remove",
     "run",
     "serve",
+    "shard_of",
     "sync",
+    "watch_owners",
     "webhooks",
 ]
 
-for _public in (Changes, Elector, Error, Lost, Refused, Share, Unreachable, Worker, add, remove, run, serve, sync):
-    _public.__module__ = __name__  # for tracebacks and help()
+for _name in set(__all__) - {"webhooks"}:
+    globals()[_name].__module__ = __name__  # for tracebacks and help()

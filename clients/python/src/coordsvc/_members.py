@@ -16,7 +16,7 @@ OPEN = "{..}"
 
 
 class Where(TypedDict, total=False):
-    """As for `run`. The token needs the scope operator."""
+    """As for `run`. To edit members, the token needs the scope operator."""
 
     group: str
     url: str | Sequence[str] | None
@@ -71,13 +71,19 @@ def sync(pattern: str, table: Mapping[str, object], *, force: bool = False, **wh
         return _edit(service, path, put, gone)
 
 
-@contextlib.contextmanager
-def _connect(where: Where) -> Iterator[tuple[Service, str]]:
+def connect(where: Where) -> tuple[Service, str]:
+    """Return the service, and the path of the group's workload."""
     if unknown := where.keys() - Where.__annotations__.keys():
         raise TypeError(f"unexpected keyword argument {min(unknown)!r}")
     service = Service(where.get("url"), where.get("token"), where.get("ca_file"), where.get("token_file"))
+    return service, "/v1/workloads/" + quote(where.get("group", "default"), safe="")
+
+
+@contextlib.contextmanager
+def _connect(where: Where) -> Iterator[tuple[Service, str]]:
+    service, path = connect(where)
     try:
-        yield service, "/v1/workloads/" + quote(where.get("group", "default"), safe="")
+        yield service, path
     finally:
         service.close()
 

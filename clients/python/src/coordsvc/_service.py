@@ -173,7 +173,7 @@ class Service:
             raise Unreachable(f"{replica.url}: {str(error) or type(error).__name__}") from None
         answer = _object(text)
         # A proxy's page may have any status. Every answer that this package needs has one of these keys.
-        if status < 300 and answer.keys() & {"outcome", "epoch", "added", "items"}:
+        if status < 300 and answer.keys() & {"outcome", "epoch", "added", "items", "owners"}:
             self._prefer(replica)
             return answer
         outage = _outage(status, answer)

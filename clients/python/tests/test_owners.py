@@ -1,0 +1,30 @@
+import asyncio
+import json
+
+import pytest
+from conftest import PACKAGE
+
+import coordsvc
+
+
+def test_shard_of_agrees_with_the_other_packages():
+    vectors = json.loads((PACKAGE / "../../client/testdata/shards.json").read_text())
+    assert [coordsvc.shard_of(v["key"], v["pattern"]) for v in vectors] == [v["shard"] for v in vectors]
+    with pytest.raises(ValueError, match="not a range"):
+        coordsvc.shard_of("k", "shard-{..}")
+
+
+def test_owners_wait_during_a_handover_and_outlast_an_outage(python, service):
+    script = "import coordsvc, sys; coordsvc.run(lambda s: s.lost.wait(), 's', labels={'address': sys.argv[1]})"
+    with coordsvc.watch_owners(url=service.url) as owners:
+        first = python(script, "one")
+        assert asyncio.run(owners.of("s")) == "one"
+        with pytest.raises(TimeoutError):
+            asyncio.run(owners.of("s", other_than="one", within=0.05))
+        python(script, "two")
+        first.signal(15)
+        assert owners.of_blocking("s", other_than="one") == "two"
+        service.close()
+        assert owners.of_blocking("s") == "two"
+    with pytest.raises(coordsvc.Error, match="closed"):
+        owners.of_blocking("s")
