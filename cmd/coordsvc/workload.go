@@ -109,12 +109,13 @@ func placementTable(all ...decoded[rest.Placement]) table {
 func placementNote(p *rest.Placement) string {
 	note := textOr(p.Reason, "")
 	until := p.RetryAt
-	if p.Pause != nil {
+	switch {
+	case p.Pause != nil:
 		note = fmt.Sprintf("%q", p.Pause.Reason)
 		until = p.Pause.Until
-	} else if p.Stalled {
+	case p.Stalled:
 		note = "stalled"
-	} else if p.Phase == "serving" && p.NextOwner != nil {
+	case p.Phase == "serving" && p.NextOwner != nil:
 		note = *p.NextOwner + " prepares it"
 	}
 	if until != nil {

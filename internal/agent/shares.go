@@ -72,6 +72,7 @@ func (e *shareEndpoint) find(w http.ResponseWriter, r *http.Request) *shareRun {
 	found := e.runs[r.PathValue("run")]
 	if found == nil {
 		http.Error(w, "this run has ended; use the URL in "+EnvEndpoint, http.StatusNotFound)
+		return nil
 	}
 	return found
 }

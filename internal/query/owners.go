@@ -90,7 +90,7 @@ func (m *ownerMaps) of(view func() *state.State, group string) (*ownerMap, *Owne
 	return m.byGroup[group], nil
 }
 
-// ownersNow reads a group's owners at most every minWakeInterval. late is how long a newer version has to wait for that.
+// ownersNow reads a group's owners at most every minWakeInterval. late is how long a newer version must wait.
 func (rd *Reader) ownersNow(group string) (o *Owners, late time.Duration) {
 	cache, none := rd.owners.of(rd.view, group)
 	if cache == nil {

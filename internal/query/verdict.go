@@ -100,7 +100,8 @@ func unsettled(x *state.Placement, judged *VersionReport, now time.Time) bool {
 	case x.Convicts(judged.Name), x.Streak > 0:
 		return true
 	case x.Owned():
-		return x.Phase != model.PhaseServing || x.Preparation != nil || now.Sub(x.CurrentRun().ReadyAt) < state.LeastProof
+		return x.Phase != model.PhaseServing || x.Preparation != nil ||
+			now.Sub(x.CurrentRun().ReadyAt) < state.LeastProof
 	case x.Unserved: // likewise, unless it went down in this rollout
 		return !x.DownSince.Before(judged.Began)
 	}

@@ -88,7 +88,8 @@ func (o *ownership) mustLeave(owner *state.Peer) bool {
 	if !owner.Gone() {
 		return false
 	}
-	return owner.Status != model.StatusDraining || !o.waitsUntil(owner.Since.Add(owner.Drain.Deadline.Sub(owner.Since)/2))
+	return owner.Status != model.StatusDraining ||
+		!o.waitsUntil(owner.Since.Add(owner.Drain.Deadline.Sub(owner.Since)/2))
 }
 
 // failPreparation records a bad run against the successor and its version. It begins no streak, because the owner

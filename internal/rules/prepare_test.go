@@ -47,7 +47,11 @@ func TestMoveTo_TheOwnerStopsOnlyAfterItsSuccessorHasPrepared(t *testing.T) {
 	t.Parallel()
 	c := preparing(t, nil)
 	names, _ := c.draft.Placements.ListSize(model.DefaultGroup, "b")
-	assert.Equal(t, []int{0, 1, 1}, []int{c.draft.Placements.Load("default", "a"), c.draft.Placements.Load("default", "b"), names})
+	assert.Equal(
+		t,
+		[]int{0, 1, 1},
+		[]int{c.draft.Placements.Load("default", "a"), c.draft.Placements.Load("default", "b"), names},
+	)
 	c.prepared("b", "s")
 	assert.Empty(t, c.list("a"))
 	assert.Empty(t, c.list("b"))

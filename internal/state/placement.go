@@ -40,8 +40,8 @@ type Placement struct {
 	// chosen. The subscription already counts towards that worker's load. In PhaseStarting and PhaseServing, Next is
 	// set only together with Preparation.
 	Next string `json:"next,omitempty"`
-	// Preparation is set from when Next is told to load the subscription, until its grant. PutPlacement clears it if Next
-	// has changed.
+	// Preparation is set from when Next is told to load the subscription, until its grant. PutPlacement clears it if
+	// Next has changed.
 	Preparation *Preparation `json:"preparation,omitempty"`
 	// PrepareAfter is the end of the wait after a failed preparation, or zero. No planned move begins before it.
 	PrepareAfter time.Time `json:"prepare_after,omitzero"`
@@ -99,8 +99,8 @@ type Placement struct {
 	OfMember bool `json:"of_member,omitempty"`
 	// ConfigRevision is that of the member's config with which the subscription runs, or will start.
 	ConfigRevision uint64 `json:"config_revision,omitempty"`
-	// NewConfig is true from when the member is added or changed, until a run ends that has lasted. Until then a bad run
-	// says nothing about the worker's version.
+	// NewConfig is true from when the member is added or changed, until a run ends that has lasted. Until then a bad
+	// run says nothing about the worker's version.
 	NewConfig bool `json:"new_config,omitempty"`
 	// Retired is true if the subscription should no longer run. The record is deleted as soon as the subscription's
 	// orphans are resolved.

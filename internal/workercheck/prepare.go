@@ -8,14 +8,18 @@ import (
 	"time"
 )
 
-// prepare lets another worker serve a subscription, and then drain. That worker stops only when the program has prepared.
+// prepare lets another worker serve a subscription, and then drain. It stops only when the program has prepared.
 func (s *scene) prepare(ctx context.Context) error {
 	offer := s.program.beats
 	if prefix, open := s.program.openRange(); open {
 		s.addMember(ctx, &s.program, prefix+"check-1")
 	}
 	owner := object{
-		"group": offer.Group, "instance_id": "check-owner", "incarnation": "1", "can_serve": offer.CanServe, "capacity": 1,
+		"group":       offer.Group,
+		"instance_id": "check-owner",
+		"incarnation": "1",
+		"can_serve":   offer.CanServe,
+		"capacity":    1,
 	}
 	beat := func() reply { return s.post(ctx, "/v1/heartbeats", owner) }
 	var got reply

@@ -70,7 +70,8 @@ func TestEveryClientPassesEveryStory(t *testing.T) {
 			t.Parallel()
 			var reports strings.Builder
 			skips := regexp.MustCompile("(?m)^skip +(.*?):")
-			for kind, only := range map[string]string{"placed": "", "elected": "", "reporting": "", "preparing": "prepare"} {
+			onlyStory := map[string]string{"placed": "", "elected": "", "reporting": "", "preparing": "prepare"}
+			for kind, only := range onlyStory {
 				report, code := workerCheck(t, []string{"--strict", "--story=" + only}, command(t, kind))
 				assert.Zero(t, code, "%s:\n%s", kind, report)
 				reports.WriteString(report)
