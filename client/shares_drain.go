@@ -34,7 +34,7 @@ func (w *Worker) drainShares(within time.Duration) {
 		select {
 		case <-s.changed:
 		case <-slow.C:
-			if kept > 0 {
+			if kept > 0 && !w.opts.Staged { // a staged successor is loading
 				w.opts.Logger.Warn("no other worker has room; still serving for up to half of the drain timeout",
 					"subscriptions", kept, "at_most", within/2)
 			}

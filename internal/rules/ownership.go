@@ -181,9 +181,9 @@ func (o *ownership) checkOwner() {
 	case o.Pause != nil:
 		o.revoke("", model.RunPaused, o.Pause.Reason)
 	case unfit != "":
-		o.revoke("", unfit, why)
+		o.revoke(o.Preparer(), unfit, why)
 	case p.Gone() && o.Phase == model.PhaseServing && !reported:
-		o.revoke("", model.RunDrained, "")
+		o.revoke(o.Preparer(), model.RunDrained, "")
 	case needsNewToken(&o.d.State, o.Placement, p, reported):
 		o.replaceToken(p)
 	default:

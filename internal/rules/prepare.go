@@ -18,9 +18,9 @@ import (
 //	the owner no longer serves it, or is halfway in a drain   the same
 //	the owner crashes                                         continues: the successor keeps its head start
 //	the successor gets the grant                              ends
-//	the successor leaves, restarts or no longer offers it     is cancelled
+//	the successor drains, or no longer offers it              is cancelled
 //	the subscription is paused, removed or gets a new config  is cancelled
-//	the successor refuses it, or exceeds start_within         fails, and the next move waits
+//	the successor refuses it, crashes or exceeds start_within fails, and the next move waits
 
 // moveTo begins a planned move. cause is "" for a drain.
 func (o *ownership) moveTo(to *state.Peer, cause string) {
@@ -54,11 +54,15 @@ func (o *ownership) checkPreparer() {
 		return
 	}
 	p := o.peer(o.Preparer())
-	same := p.Eligible() && p.Process() == o.Preparation.By && p.Worker.Prepares
-	if !same || !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription) {
+	switch {
+	case p != nil && (p.Status == model.StatusStale || p.Process() != o.Preparation.By):
+		o.failPreparation(model.RunCrashed, "its worker was lost")
+	case !p.Eligible() || !p.Worker.Prepares || !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription):
 		o.cancelPreparation()
-	} else if reason, refuses := p.Worker.Refusals[o.Subscription]; refuses {
-		o.failPreparation(reason)
+	default:
+		if reason, refuses := p.Worker.Refusals[o.Subscription]; refuses {
+			o.failPreparation(model.RunFailed, reason)
+		}
 	}
 }
 
@@ -78,8 +82,8 @@ func (o *ownership) followPreparation(owner *state.Peer) {
 	switch {
 	case prepared, o.Phase != model.PhaseServing, o.mustLeave(owner):
 		o.revokeFor(o.Next, o.Preparation.Cause)
-	case !o.waitsUntil(o.Preparation.Since.Add(o.workload.StartWithin)):
-		o.failPreparation("it took longer than start_within")
+	case !o.waitsUntil(later(o.Preparation.Since.Add(o.workload.StartWithin), o.d.QuietUntil)):
+		o.failPreparation(model.RunFailed, "it took longer than start_within")
 	}
 }
 
@@ -94,14 +98,14 @@ func (o *ownership) mustLeave(owner *state.Peer) bool {
 
 // failPreparation records a bad run against the successor and its version. It begins no streak, because the owner
 // serves on.
-func (o *ownership) failPreparation(reason string) {
+func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 	failed := o.Preparation
 	o.cancelPreparation()
 	now := o.d.Now.UTC()
 	o.d.EndRun(&state.Run{
 		Group: o.Group, Subscription: o.Subscription, Process: failed.By, Token: failed.Revision, EndedAt: now,
 		RunState: state.RunState{
-			Version: failed.Version, GrantedAt: failed.Since, End: model.RunFailed,
+			Version: failed.Version, GrantedAt: failed.Since, End: end,
 			Detail: clipDetail("while preparing: " + reason),
 		},
 	})
@@ -115,9 +119,11 @@ func (o *ownership) failPreparation(reason string) {
 		}
 	}
 	o.PrepareAfter = now.Add(retryWait(earlier))
+	untestedConfig := o.NewConfig && now.Sub(o.Run.ReadyAt) < state.LeastProof
+	convicts := !untestedConfig && (end == model.RunFailed || earlier > 0) // one lost node blames no version
 	o.keepBadRun(state.BadRun{
-		Process: failed.By, At: now, Version: failed.Version, Token: failed.Revision, Failed: true, Preparing: true,
-		Convicts: true,
+		Process: failed.By, At: now, Version: failed.Version, Token: failed.Revision, Failed: end == model.RunFailed,
+		Preparing: true, Convicts: convicts,
 	})
 }
 

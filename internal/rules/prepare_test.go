@@ -88,10 +88,11 @@ func TestCheckPreparer_TheOwnerNoticesNothingIfTheSuccessorIsLost(t *testing.T) 
 		c.join("c", "s")
 		c.prepared("c")
 		lose(c)
+		c.wait(time.Second)
 		assert.Equal(t, []string{"s"}, c.prepares("c"), name)
 		assert.Equal(t, model.PhaseServing, c.record("s").Phase, name)
 		assert.Equal(t, token, c.record("s").Token, name)
-		assert.Empty(t, c.record("s").BadRuns, name)
+		assert.False(t, c.record("s").Convicts(""), name)
 	}
 }
 
@@ -156,4 +157,39 @@ func TestHandOver_PreparesNothingForAnOwnerThatShouldReturn(t *testing.T) {
 	c.leave("a")
 	assert.Empty(t, c.list("a"))
 	assert.Empty(t, c.prepares("b"))
+}
+
+func TestCheckOwner_APreparationOutlastsAnOwnerThatStopsByItself(t *testing.T) {
+	t.Parallel()
+	c := preparing(t, nil)
+	c.send("a", func(hb *model.Heartbeat) { hb.Subscriptions, hb.Pending = nil, []string{"s"} })
+	assert.Equal(t, model.PhaseStopping, c.record("s").Phase)
+	assert.Equal(t, []string{"s"}, c.prepares("b"))
+}
+
+func TestFailPreparation_AVersionThatCrashesInEachLoadIsFailing(t *testing.T) {
+	t.Parallel()
+	c := preparing(t, nil)
+	restart := func() {
+		c.send("b", func(hb *model.Heartbeat) {
+			hb.Incarnation += "+"
+			hb.Labels = map[string]string{model.VersionLabel: "v2"}
+		})
+		c.wait(10 * time.Second)
+		require.Equal(t, []string{"s"}, c.prepares("b"))
+	}
+	restart()
+	restart()
+	assert.False(t, c.record("s").Fails("v2"))
+	restart()
+	assert.True(t, c.record("s").Fails("v2"))
+	assert.Equal(t, state.Served, c.record("s").Condition())
+}
+
+func TestFollowPreparation_WaitsForAReportAfterAnOutageOfTheService(t *testing.T) {
+	t.Parallel()
+	c := preparing(t, func(w *model.Workload) { w.StartWithin = time.Second })
+	c.draft.QuietUntil = c.now.Add(time.Minute)
+	c.wait(time.Minute - 1)
+	assert.Equal(t, []string{"s"}, c.prepares("b"))
 }

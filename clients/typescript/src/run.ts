@@ -174,7 +174,8 @@ class Placed extends Member {
       const half = this.leavingSince + this.drain / 2;
       this.#closed = now >= half || this.failures > 1 || this.announcementFailed;
       deadline = Math.min(deadline, half);
-      if (now >= this.leavingSince + 1 && this.#listed.size > 0) {
+      const unexpected = this.#listed.size > 0 && !this.options.staged; // a staged successor is loading
+      if (now >= this.leavingSince + 1 && unexpected) {
         this.#warnOnce(`no other worker has room; serving for at most ${Math.ceil(half - now)} s more`);
       }
     }

@@ -153,7 +153,8 @@ class Placed(Member):
             half = self.leaving_since + self.drain_seconds / 2
             self._closed = now >= half or self.failures > 1 or self.announcement_failed
             deadlines.append(half)
-            if now >= self.leaving_since + 1 and self._listed and not self._warned:
+            unexpected = self._listed and not self._staged  # a staged successor is loading
+            if now >= self.leaving_since + 1 and unexpected and not self._warned:
                 log.warning("no other worker has room; serving for at most %.0f s more", half - now)
                 self._warned = True
         self._follow()
