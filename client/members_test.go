@@ -57,6 +57,7 @@ func TestShare_OwnWaitsForTheGrantAndACancelledPreparationStops(t *testing.T) {
 		var steps calls
 		o := p.options()
 		o.Staged = true
+		o.InstanceID = "w"
 		o.Handlers = map[string]client.Handler{"s": func(ctx context.Context, share *client.Share) error {
 			steps.add("load", share.Config)
 			token, _ := share.Own(ctx)
