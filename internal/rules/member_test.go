@@ -205,3 +205,35 @@ func TestRetire_AForcedAndRemovedMemberLeavesNoAlarmAndNoOrphan(t *testing.T) {
 	assert.Nil(t, c.record("t-1"))
 	assert.Zero(t, c.draft.Peers.Orphaned(model.DefaultGroup))
 }
+
+func TestFollowMember_ANewConfigRestartsOnTheSameWorker(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	c.put("t-2", "")
+	c.join("idle", "t-{..}")
+	c.put("t-1", "2")
+	c.obey("a")
+	assert.Equal(t, []string{"t-1", "t-2"}, c.list("a"))
+}
+
+func TestFollowMember_RemovingAMemberResolvesTheOrphanOfItsCrashedOwner(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	delete(c.beating, "a")
+	c.wait(2 * timeout)
+	require.Equal(t, 1, c.draft.Peers.Orphaned(model.DefaultGroup))
+	c.drop("t-1")
+	c.tick()
+	assert.Nil(t, c.record("t-1"))
+	assert.Zero(t, c.draft.Peers.Orphaned(model.DefaultGroup))
+}
+
+func TestMarkUnsettled_ANewerRevisionAloneConfirmsTheStopOfAnUnseenMember(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	c.put("t-2", "")
+	c.drop("t-2")
+	require.Equal(t, model.PhaseStopping, c.record("t-2").Phase)
+	c.obey("a")
+	assert.Nil(t, c.record("t-2"))
+}

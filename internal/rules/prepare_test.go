@@ -52,6 +52,7 @@ func TestMoveTo_TheOwnerStopsOnlyAfterItsSuccessorHasPrepared(t *testing.T) {
 		[]int{0, 1, 1},
 		[]int{c.draft.Placements.Load("default", "a"), c.draft.Placements.Load("default", "b"), names},
 	)
+	assert.Equal(t, 1, c.draft.Placements.InTransition(model.DefaultGroup))
 	c.prepared("b", "s")
 	assert.Empty(t, c.list("a"))
 	assert.Empty(t, c.list("b"))
