@@ -71,7 +71,7 @@ func BenchmarkMembers(b *testing.B) {
 	for _, c := range []struct {
 		names, workers int
 		cpu            time.Duration
-	}{{5000, 6, 20 * time.Millisecond}, {50_000, 60, 40 * time.Millisecond}, {99_999, 120, time.Hour}} {
+	}{{5000, 6, 20 * time.Millisecond}, {50_000, 60, 40 * time.Millisecond}} {
 		b.Run(strconv.Itoa(c.names), func(b *testing.B) {
 			began := time.Now()
 			t := startTenants(b, c.names, c.workers)

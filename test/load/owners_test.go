@@ -55,15 +55,19 @@ func BenchmarkOwners(b *testing.B) {
 			took = append(took, time.Since(<-started))
 		}
 	}
+	idleCores := func() float64 {
+		spent := service.cpuSeconds(b)
+		<-time.After(31 * time.Second) // one whole wait
+		return (service.cpuSeconds(b) - spent) / 31
+	}
+	ofWorkers := idleCores()
 	for range routers {
 		idle, err := client.WatchOwners(b.Context(), o)
 		require.NoError(b, err)
 		_, err = idle.Of(b.Context(), "shard-1")
 		require.NoError(b, err)
 	}
-	spent := service.cpuSeconds(b)
-	<-time.After(31 * time.Second) // one whole wait
-	cores := (service.cpuSeconds(b) - spent) / 31
+	cores := idleCores() - ofWorkers
 	slices.Sort(took)
 	p99 := took[(len(took)-1)*99/100]
 	size := answerSize(b, o.Servers[0]+"/v1/workloads/g/owners")
