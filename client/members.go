@@ -37,13 +37,8 @@ const (
 
 // NewMembers uses the Servers, the Group and the credentials of the options. The token needs the scope operator.
 func NewMembers(o Options) (*Members, error) {
-	o.InstanceID = orElse(o.InstanceID, DefaultInstanceID())
 	o.RequestTimeout = orElse(o.RequestTimeout, editTimeout)
-	o, err := o.withDefaults()
-	if err != nil {
-		return nil, err
-	}
-	r, err := newReplicas(o)
+	o, r, err := connectWithoutWorker(o)
 	if err != nil {
 		return nil, err
 	}

@@ -176,6 +176,17 @@ func (o Options) withDefaults() (Options, error) {
 	return o, nil
 }
 
+// connectWithoutWorker completes the options of a caller that sends no heartbeats, and so needs no instance id.
+func connectWithoutWorker(o Options) (Options, *replicas, error) {
+	o.InstanceID = orElse(o.InstanceID, DefaultInstanceID())
+	o, err := o.withDefaults()
+	if err != nil {
+		return o, nil, err
+	}
+	r, err := newReplicas(o)
+	return o, r, err
+}
+
 func (o Options) checkHandlers() error {
 	switch {
 	case o.Handlers == nil:

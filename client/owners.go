@@ -44,12 +44,7 @@ const ownersWait = 30 * time.Second
 
 // WatchOwners follows the owners of Options.Group until ctx ends. Workers must set the label "address".
 func WatchOwners(ctx context.Context, o Options) (*Owners, error) {
-	o.InstanceID = orElse(o.InstanceID, DefaultInstanceID())
-	o, err := o.withDefaults()
-	if err != nil {
-		return nil, err
-	}
-	r, err := newReplicas(o)
+	o, r, err := connectWithoutWorker(o)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-// backupWithin bounds a whole download. --timeout bounds only the wait for its beginning.
+// backupWithin bounds a whole download. --timeout bounds the wait for its beginning, and each pause in it.
 const backupWithin = 10 * time.Minute
 
 func storeBackupCommand(s *streams) *cobra.Command {

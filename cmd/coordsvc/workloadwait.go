@@ -108,11 +108,8 @@ func (w *rolloutWait) causes(ctx context.Context, failing []string) string {
 		lines.WriteString("\n  " + name)
 		p, _ := get[rest.Placement](ctx, w.client, placementPath(w.group, name)) // the verdict stands without it
 		for _, run := range *cmp.Or(p.Runs, new([]rest.Run)) {
-			if end := textOr(
-				run.End,
-				"",
-			); textOr(run.Version, "") == w.version &&
-				(end == "failed" || end == "crashed") {
+			end := textOr(run.End, "")
+			if textOr(run.Version, "") == w.version && (end == "failed" || end == "crashed") {
 				line := fmt.Sprintf(" %s on %s: %s", end, run.InstanceID, printable(textOr(run.Detail, "")))
 				lines.WriteString(strings.TrimSuffix(line, ": "))
 				break

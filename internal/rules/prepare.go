@@ -11,16 +11,16 @@ import (
 // In a planned move to a worker that can prepare, that worker loads the subscription while the owner still serves it.
 // The phases and the tokens are those of every other move: only the revocation comes later.
 //
-//	when                                                     the preparation
-//	-------------------------------------------------------  -----------------------------------------------
-//	balancing, a drain or an operator moves the subscription  begins, and the owner serves on
-//	the successor lists it in prepared                        continues, and the owner is told to stop
-//	the owner no longer serves it, or is halfway in a drain   the same
-//	the owner crashes                                         continues: the successor keeps its head start
-//	the successor gets the grant                              ends
-//	the successor drains, or no longer offers it              is cancelled
-//	the subscription is paused, removed or gets a new config  is cancelled
-//	the successor refuses it, crashes or exceeds start_within fails, and the next move waits
+//	when                                                       the preparation
+//	---------------------------------------------------------  -----------------------------------------------
+//	balancing or a drain moves the subscription                begins, and the owner serves on
+//	the successor lists it in prepared                         continues, and the owner is told to stop
+//	the owner no longer serves it, or is halfway in a drain    the same
+//	the owner crashes                                          continues: the successor keeps its head start
+//	the successor gets the grant                               ends
+//	the successor drains, or no longer offers it               is cancelled
+//	the subscription is paused, removed or gets a new config   is cancelled
+//	the successor refuses it, crashes or exceeds start_within  fails, and the next move waits
 
 // moveTo begins a planned move. cause is "" for a drain.
 func (o *ownership) moveTo(to *state.Peer, cause string) {
