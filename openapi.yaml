@@ -3655,6 +3655,13 @@ components:
           nullable: true
           description: How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
         in_flight: {type: integer, format: int64, nullable: true, minimum: 0, description: 'Messages being handled.'}
+        load:
+          type: number
+          format: double
+          nullable: true
+          description: |
+            Only in a heartbeat: what the subscription costs now, from 0 to 1e15, in any unit that the whole group shares.
+            The service derives its `weight` from it.
     HeartbeatReply:
       type: object
       required: [status, outcome, received_at, heartbeat_timeout_seconds, next_heartbeat_seconds, leader, claims, assignments, directives]
@@ -3987,6 +3994,7 @@ components:
           description: The progress in the newest heartbeat; null if it has none.
           allOf: [{$ref: '#/components/schemas/Work'}]
         stalled: {type: boolean, description: 'It is behind and its position does not move, or its handler has stopped reporting.'}
+        weight: {type: number, format: double, description: 'Its load over the last minutes, where 1 is the group''s average. Absent unless it reports `load`.'}
         member: {type: boolean, description: 'True if it was added by itself, apart from the workload.'}
         config:
           x-go-type: json.RawMessage

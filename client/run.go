@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"log/slog"
+	"math"
 	"time"
 
 	"github.com/coordsvc/coordsvc/client/rest"
@@ -32,7 +33,7 @@ type Share struct {
 	// starting is true for a staged share until it is ready.
 	starting bool
 	reports  int64
-	work     *rest.Work
+	work     rest.Work
 	deadline time.Time
 }
 
@@ -100,9 +101,23 @@ func (s *Share) Report(position int64, behind time.Duration) {
 	}
 	s.w.edit(func(*state) {
 		s.reports++
-		s.work = &rest.Work{Position: &position, BehindSeconds: new(behind.Seconds()), Reports: new(s.reports)}
+		s.work.Position = &position
+		s.work.BehindSeconds = new(behind.Seconds())
+		s.work.Reports = new(s.reports)
 		s.endStart()
 	})
+}
+
+// maxLoad is the largest load that the service accepts.
+const maxLoad = 1e15
+
+// Load says what the subscription costs now, such as its events a second, in a unit that the whole group shares. The
+// service then balances the workers' loads instead of their counts. The value holds until the next call. NaN and
+// infinities are ignored.
+func (s *Share) Load(load float64) {
+	if s.w != nil && !math.IsNaN(load) && !math.IsInf(load, 0) {
+		s.w.edit(func(*state) { s.work.Load = new(min(max(load, 0), maxLoad)) })
+	}
 }
 
 // Run serves the subscriptions that the service gives to this process, until ctx ends and they are handed over.

@@ -140,8 +140,8 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 			}
 		case r.stopping || r.starting:
 			pending = append(pending, name)
-		case r.work != nil:
-			work[name] = *r.work
+		case r.work != rest.Work{}:
+			work[name] = r.work
 		}
 	}
 	if o.Staged {

@@ -1600,6 +1600,9 @@ type Placement struct {
 	State        *string `json:"state,omitempty"`
 	Subscription string  `json:"subscription"`
 
+	// Weight Its load over the last minutes, where 1 is the group's average. Absent unless it reports `load`.
+	Weight *float64 `json:"weight,omitempty"`
+
 	// Work The progress in the newest heartbeat; null if it has none.
 	Work *Work `json:"work"`
 }
@@ -2191,6 +2194,10 @@ type Work struct {
 
 	// InFlight Messages being handled.
 	InFlight *int64 `json:"in_flight,omitempty"`
+
+	// Load Only in a heartbeat: what the subscription costs now, from 0 to 1e15, in any unit that the whole group shares.
+	// The service derives its `weight` from it.
+	Load *float64 `json:"load,omitempty"`
 
 	// Position A number that changes whenever the subscription makes progress, such as an offset.
 	Position *int64 `json:"position,omitempty"`

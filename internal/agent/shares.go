@@ -7,7 +7,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,6 +48,9 @@ func openShareEndpoint(ctx context.Context, address string) (*shareEndpoint, err
 	}))
 	mux.HandleFunc("POST /{run}/progress", e.handle(func(r *shareRun, text []byte) error {
 		return reportProgress(r.share, text)
+	}))
+	mux.HandleFunc("POST /{run}/load", e.handle(func(r *shareRun, text []byte) error {
+		return reportLoad(r.share, text)
 	}))
 	var err error
 	e.endpoint, err = listen(ctx, address, mux)
@@ -120,7 +125,7 @@ func reportProgress(share *client.Share, text []byte) error {
 		Position      *int64  `json:"position"`
 		BehindSeconds float64 `json:"behind_seconds"`
 	}
-	text = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff")))
+	text = trimmed(text)
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	var into any = &report.Position
@@ -136,3 +141,15 @@ func reportProgress(share *client.Share, text []byte) error {
 	share.Report(*report.Position, time.Duration(max(report.BehindSeconds, 0)*float64(time.Second)))
 	return nil
 }
+
+func reportLoad(share *client.Share, text []byte) error {
+	load, err := strconv.ParseFloat(string(trimmed(text)), 64)
+	if err != nil || load < 0 || math.IsNaN(load) || math.IsInf(load, 0) {
+		return fmt.Errorf("%.40q is not a number of 0 or more, such as 12.5", text)
+	}
+	share.Load(load)
+	return nil
+}
+
+// trimmed removes a byte order mark, and white space at both ends.
+func trimmed(text []byte) []byte { return bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))) }

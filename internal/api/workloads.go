@@ -132,6 +132,9 @@ func placement(p query.Placement) apigen.Placement {
 		out.Member = new(true)
 		out.Config = configBody(p.Member.Config)
 	}
+	if p.StoredWeight != 0 {
+		out.Weight = new(float64(p.StoredWeight) / state.AverageWeight)
+	}
 	if p.FailedOn != "" {
 		out.Failure = &p.Failure
 	}

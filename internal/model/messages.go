@@ -90,6 +90,8 @@ type Heartbeat struct {
 	// UnansweredSeconds is the time since it sent the last heartbeat that was answered. It is 0 if it does not say.
 	UnansweredSeconds float64
 	Work              map[string]Work
+	// Loads has what each subscription costs, in the worker's own unit.
+	Loads map[string]float64
 }
 
 // Key is the peer the heartbeat belongs to.

@@ -77,6 +77,7 @@ func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 		l.offer(&wrong, h)
 	}
 	checkWork(&wrong, h.Work)
+	checkLoads(&wrong, h.Loads)
 	return wrong.Err()
 }
 

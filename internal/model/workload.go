@@ -191,3 +191,14 @@ func checkWork(wrong *FieldErrors, work map[string]Work) {
 		}
 	}
 }
+
+// MaxLoad bounds the load that a handler reports.
+const MaxLoad = 1e15
+
+func checkLoads(wrong *FieldErrors, loads map[string]float64) {
+	for name, load := range loads {
+		if math.IsNaN(load) || load < 0 || load > MaxLoad {
+			wrong.Add("/work"+pointer(name)+"/load", "must be from 0 to 1e15")
+		}
+	}
+}

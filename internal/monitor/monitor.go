@@ -44,6 +44,7 @@ type Monitor struct {
 	rules   *rules.Rules
 	peers   peerCache
 	badRuns badRunCounts
+	scales scales
 
 	// stalls times each subscription that is behind, since its position last advanced.
 	stalls *timers.Set
@@ -94,6 +95,7 @@ func (m *Monitor) timerSets() []*timers.Set {
 func (m *Monitor) Reset() {
 	m.Presence.Reset()
 	m.Lags.Reset()
+	m.scales.reset()
 	for _, set := range m.timerSets() {
 		set.Reset()
 	}

@@ -57,6 +57,7 @@ func (m *Monitor) Record(
 	if a.Newest {
 		m.timeProgress(name, hb, a.Progressed)
 		m.recordWork(v, now, hb)
+		m.scales.record(v, now, hb)
 	}
 	return a
 }

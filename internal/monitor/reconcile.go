@@ -32,6 +32,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	m.reportRollback(d)
 	d.QuietUntil = m.GraceUntil(d.Now)
 	d.LastWork = m.Lags.LastWork
+	m.scales.weigh(d)
 	unrecorded := rules.Deliver(d, m.delivered.take())
 	m.delivered.add(unrecorded...)
 	if d.PlacementsPending() { // placements can fill many entries, and crash detection must not wait for them

@@ -32,6 +32,8 @@ type Board struct {
 type Square struct {
 	Name  string
 	State WorkState
+	// Weight is 0 unless it was measured: see state.AverageWeight.
+	Weight int
 }
 
 // Seat is a worker with its subscriptions.
@@ -43,6 +45,10 @@ type Seat struct {
 	// Capacity is 0 unless the worker has set a limit.
 	Capacity int
 	Squares  []Square
+	// Load is its load as a multiple of the workers' mean. It is 0 unless the group has weights.
+	Load float64
+	// TooLarge names its subscriptions that by themselves outweigh the mean by a quarter.
+	TooLarge []string
 	// Preparing names the subscriptions that it loads while their owners still serve them.
 	Preparing []string
 	// FailedHere names the subscriptions whose newest failure was on this worker.
@@ -154,7 +160,7 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 	failed := map[string][]string{}
 	preparing := map[string][]string{}
 	for _, x := range v.Placements.All(group) {
-		square := Square{x.Subscription, stateOf(x, stalled[x.Subscription], now)}
+		square := Square{x.Subscription, stateOf(x, stalled[x.Subscription], now), x.StoredWeight}
 		if x.Owned() {
 			owned[x.Owner.ID] = append(owned[x.Owner.ID], square)
 		} else if square.State != StateServed && square.State != StateStalled {
@@ -180,6 +186,7 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 			seat.Deadline = p.Drain.Deadline
 		}
 		seat.Capacity = rd.limitOf(p)
+		seat.weigh(v, group)
 		if works || len(seat.Squares) > 0 || p.Status == model.StatusStale && now.Sub(p.Since) < staleShownFor {
 			seats = append(seats, seat)
 		}
@@ -188,6 +195,22 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 		return cmp.Or(cmp.Compare(a.Version, b.Version), ranges.Compare(a.ID, b.ID))
 	})
 	return seats, unowned
+}
+
+func (s *Seat) weigh(v *state.State, group string) {
+	total := v.Placements.OwnedWeight(group)
+	if total == 0 || !v.Placements.Weighed(group) {
+		return
+	}
+	mean := float64(total) / float64(max(1, v.Peers.Workers(group)))
+	for _, square := range s.Squares {
+		share := float64(cmp.Or(square.Weight, state.AverageWeight)) / mean
+		s.Load += share
+		// With more workers than subscriptions, even an average one outweighs the mean.
+		if share > 1.25 && square.Weight >= 2*state.AverageWeight {
+			s.TooLarge = append(s.TooLarge, square.Name)
+		}
+	}
 }
 
 // limitOf returns the capacity that a worker has set, or 0.
@@ -201,7 +224,7 @@ func (rd *Reader) limitOf(p *state.Peer) int {
 // reportedSquares returns the subscriptions of a peer that chooses its own work.
 func reportedSquares(p *state.Peer, stalled map[string]bool) (squares []Square) {
 	for _, name := range p.Reported {
-		square := Square{name, StateServed}
+		square := Square{Name: name, State: StateServed}
 		if stalled[name] {
 			square.State = StateStalled
 		}

@@ -9,9 +9,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// balance moves one subscription from a group's most loaded worker to a worker with at least two subscriptions fewer.
-// It does nothing if workers have recently joined or left. It also does nothing while a tenth of the subscriptions are
-// starting, stopping or being prepared.
+// Balancing moves a subscription only if load(to) + weight + slack <= load(from). Each such move lowers the sum of the
+// squared loads. So while the weights stay the same, balancing comes to an end.
+
+// balance moves one subscription away from a group's most loaded worker that has one to give. It does nothing if
+// workers have recently joined or left. It also does nothing while a tenth of the subscriptions are starting, stopping
+// or being prepared.
 func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool) {
 	f := d.Fleets.Get(group)
 	if f == nil || d.Now.Before(settledAt(f)) {
@@ -35,33 +38,37 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 	}
 }
 
-// leastGap returns by how much the loads of two workers must differ for a move.
-func leastGap(d *state.Draft, group string) int {
-	if !d.Fleets.Get(group).Relaxed {
-		return 2
+// slackIn returns how much lighter than the giver a receiver must be, even with the moved subscription.
+func slackIn(d *state.Draft, group string) int {
+	workers := max(1, d.Peers.Workers(group))
+	switch {
+	case d.Placements.Weighed(group): // measurements scatter
+		return max(1, d.Placements.OwnedWeight(group)*26/100/workers)
+	case d.Fleets.Get(group).Relaxed:
+		return (3 + d.Placements.Owned(group)/workers/10) * state.AverageWeight
 	}
-	mean := d.Placements.Owned(group) / max(1, d.Peers.Workers(group))
-	return 4 + mean/10
+	return state.AverageWeight
 }
 
 // findMove returns a subscription to move and its new worker, or nil.
 func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
-	load := func(p *state.Peer) int { return d.Placements.Load(group, p.ID) }
 	startedBy := d.Now.Add(-leastAge(d, group))
-	gap := leastGap(d, group)
-	for from := range d.Overloaded(group, gap) {
+	slack := slackIn(d, group)
+	least := d.LeastLoad(group)
+	for from := range d.LoadedAbove(group, least+slack) {
 		if immovable[from.Name()] {
 			continue
 		}
-		owned := d.Placements.OwnedBy(group, from.ID)
+		// After a move, the receiver's load may be at most this.
+		ceiling := d.Placements.Load(group, from.ID) - slack
+		owned := slices.DeleteFunc(d.Placements.OwnedBy(group, from.ID), func(x *state.Placement) bool {
+			return !movable(x) || least+x.Weight() > ceiling
+		})
 		slices.SortStableFunc(owned, func(a, b *state.Placement) int { return cmp.Compare(a.Token, b.Token) })
 		for i, x := range owned {
-			if !movable(x) {
-				continue
-			}
 			admits := func(p *state.Peer) bool { return !p.StartedAt.After(startedBy) && safeMove(d, x, from, p) }
-			if to := r.leastLoaded(d, x, admits); to != nil && load(to) <= load(from)-gap {
-				return r.surplus(d, owned[i:], from, to), to
+			if to := r.leastLoaded(d, x, admits); to != nil && d.Placements.Load(group, to.ID)+x.Weight() <= ceiling {
+				return r.surplus(d, owned[i:], from, to, ceiling), to
 			}
 		}
 		immovable[from.Name()] = true
@@ -76,23 +83,29 @@ func movable(x *state.Placement) bool {
 	return settled && !x.Failing() && !x.Convicts(x.Run.Version)
 }
 
-// surplus chooses which of the owned subscriptions to move. It prefers the Kind in which the source worker's count most
-// exceeds the target's. Kinds differ in cost, so each kind should be spread evenly. In a tie, the first subscription
-// wins. The caller must ensure that owned[0] can move to the target.
-func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer) *state.Placement {
+// surplus chooses which of the movable subscriptions to move. It prefers the weight that leaves both workers nearest to
+// equal. Among equal weights, it prefers the Kind in which the source worker's count most exceeds the target's. Kinds
+// differ in cost, so each kind should be spread evenly. In a tie, the first subscription wins. The caller must ensure
+// that owned[0] can move to the target.
+func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer, ceiling int) *state.Placement {
+	load := d.Placements.Load(to.Group, to.ID)
+	gap := d.Placements.Load(from.Group, from.ID) - load
+	gapAfter := func(x *state.Placement) int { return max(gap-2*x.Weight(), 2*x.Weight()-gap) }
 	leads := map[string]int{}
-	leadIn := func(kind string) int {
+	leadOf := func(x *state.Placement) int {
+		kind := x.Kind()
 		if _, known := leads[kind]; !known {
-			given := d.Placements.LoadOfKind(from.Group, from.ID, kind)
-			leads[kind] = given - d.Placements.LoadOfKind(to.Group, to.ID, kind)
+			given := d.Placements.CountOfKind(from.Group, from.ID, kind)
+			leads[kind] = given - d.Placements.CountOfKind(to.Group, to.ID, kind)
 		}
 		return leads[kind]
 	}
 	chosen := owned[0]
-	mostLead := leadIn(chosen.Kind())
+	mostLead := leadOf(chosen)
 	for _, x := range owned[1:] {
-		lead := leadIn(x.Kind())
-		if lead > mostLead && movable(x) && r.fits(&d.State, to, x) && safeMove(d, x, from, to) {
+		lead := leadOf(x)
+		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > mostLead
+		if better && load+x.Weight() <= ceiling && r.fits(&d.State, to, x) && safeMove(d, x, from, to) {
 			chosen = x
 			mostLead = lead
 		}

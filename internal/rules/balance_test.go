@@ -42,7 +42,7 @@ func TestPlace_BalancingKeepsKindsMixed(t *testing.T) {
 		for kind := range kinds {
 			var loads []int
 			for id := range c.beating {
-				loads = append(loads, c.draft.Placements.LoadOfKind(model.DefaultGroup, id, kind))
+				loads = append(loads, c.draft.Placements.CountOfKind(model.DefaultGroup, id, kind))
 			}
 			require.Positive(t, slices.Max(loads), kind)
 			assert.LessOrEqual(t, slices.Max(loads)-slices.Min(loads), 2, "%+v: %s has %v", fleet, kind, loads)

@@ -39,7 +39,7 @@ type rank struct {
 	// blame is set only if the subscription is suspected of causing a crash. It is the total blame of the suspects that
 	// the worker already has. Spreading the suspects over workers reveals which one causes the crashes.
 	blame int
-	// load counts the worker's subscriptions.
+	// load adds up the weights of the worker's subscriptions.
 	load int
 }
 
@@ -89,7 +89,7 @@ func (r *Rules) pickExcept(d *state.Draft, x *state.Placement, id string) *state
 		return nil
 	}
 	inRollout := !f.MixedSince.IsZero()
-	fairShare := (d.Placements.In(x.Group, "")-1)/max(1, d.Peers.Workers(x.Group)) + 1
+	fairShare := fairShareIn(d, x.Group)
 	candidates := usualCandidates + len(x.Abandoned) + len(x.BadRuns)
 	if x.Failing() {
 		candidates = failingCandidates
@@ -104,6 +104,12 @@ func (r *Rules) pickExcept(d *state.Draft, x *state.Placement, id string) *state
 		}
 		return own
 	})
+}
+
+// fairShareIn returns the mean load of a group's workers if all subscriptions run, rounded up to whole subscriptions.
+func fairShareIn(d *state.Draft, group string) int {
+	subscriptions := (d.Placements.Weight(group)-1)/state.AverageWeight/max(1, d.Peers.Workers(group)) + 1
+	return subscriptions * state.AverageWeight
 }
 
 // rankByBadRuns returns a rank with the fields that depend on the subscription's bad runs.
@@ -158,16 +164,16 @@ func (r *Rules) fits(s *state.State, p *state.Peer, x *state.Placement) bool {
 	if !offers(s, p, x) {
 		return false
 	}
-	load := s.Placements.Load(p.Group, p.ID)
+	count := s.Placements.Count(p.Group, p.ID)
 	if x.Next == p.ID {
-		load-- // the load already includes this subscription
+		count-- // it already includes this subscription
 	}
 	names, bytes := s.Placements.ListSize(p.Group, p.ID)
 	if x.Preparer() == p.ID { // likewise
 		names--
 		bytes -= len(x.Subscription)
 	}
-	return load < p.Worker.Capacity && names < p.Worker.Capacity &&
+	return count < p.Worker.Capacity && names < p.Worker.Capacity &&
 		bytes+len(x.Subscription) <= model.DefaultLimits().SubscriptionsBytes
 }
 
@@ -180,7 +186,7 @@ func offers(s *state.State, p *state.Peer, x *state.Placement) bool {
 	return !refuses && s.Offered(p.Group, p.Worker.OfferID, x.Subscription)
 }
 
-// leastLoaded returns the admitted worker with the fewest subscriptions among those that can take x, or nil.
+// leastLoaded returns the admitted worker with the lowest load among those that can take x, or nil.
 func (r *Rules) leastLoaded(d *state.Draft, x *state.Placement, admits func(*state.Peer) bool) *state.Peer {
 	byLoad := func(p *state.Peer) rank { return rank{load: d.Placements.Load(p.Group, p.ID)} }
 	return r.bestWorker(&d.State, x, 1, admits, byLoad)

@@ -54,7 +54,7 @@ func (o *ownership) place() {
 // successor is full only because it is still stopping a subscription, and no other worker is available.
 func (o *ownership) successorIsStopping() bool {
 	next := o.peer(o.Next)
-	if !offers(&o.d.State, next, o.Placement) || o.d.Placements.Load(o.Group, o.Next) > next.Worker.Capacity {
+	if !offers(&o.d.State, next, o.Placement) || o.d.Placements.Count(o.Group, o.Next) > next.Worker.Capacity {
 		return false
 	}
 	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Worker.Capacity {

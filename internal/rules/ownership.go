@@ -223,7 +223,7 @@ func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) 
 	if offerKnown && !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription) {
 		return model.RunRemoved, "the worker no longer offers it"
 	}
-	if o.d.Placements.Load(o.Group, p.ID) > p.Worker.Capacity {
+	if o.d.Placements.Count(o.Group, p.ID) > p.Worker.Capacity {
 		return model.RunMoved, "the worker is over its capacity"
 	}
 	servesByRight := func(by *state.Peer) bool {

@@ -42,6 +42,9 @@ func (r *Rules) Place(d *state.Draft) {
 			return
 		}
 	}
+	if !storeWeights(d) { // balancing on half of the new weights would make needless moves
+		return
+	}
 	// This map remembers the overloaded workers whose subscriptions no other worker can take.
 	immovable := map[string]bool{}
 	// This map remembers the full workers that makeRoom can skip: no subscription needs them, or none of theirs can
@@ -57,6 +60,22 @@ func (r *Rules) Place(d *state.Draft) {
 	}
 }
 
+// storeWeights writes the queued weights. It returns false if the work must continue in the next ledger entry.
+func storeWeights(d *state.Draft) (done bool) {
+	for !d.Full() {
+		name, weight, found := d.PopWeight()
+		if !found {
+			return true
+		}
+		if old := d.Placements.Get(name); old != nil {
+			x := *old
+			x.StoredWeight = weight
+			d.PutPlacement(name, &x)
+		}
+	}
+	return false
+}
+
 // fillWorker gives waiting subscriptions to a worker until it has no capacity left. It returns false if the work must
 // continue in the next ledger entry.
 func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconcile func() bool) (done bool) {
@@ -65,7 +84,7 @@ func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bo
 	}
 	needed := false
 	for x := d.Placements.NextWaiting(p.Group, ""); x != nil; x = d.Placements.NextWaiting(p.Group, x.Name()) {
-		if d.Placements.Load(p.Group, p.ID) >= p.Worker.Capacity {
+		if d.Placements.Count(p.Group, p.ID) >= p.Worker.Capacity {
 			return true
 		}
 		if !d.Offered(p.Group, p.Worker.OfferID, x.Subscription) {

@@ -50,7 +50,7 @@ func TestMoveTo_TheOwnerStopsOnlyAfterItsSuccessorHasPrepared(t *testing.T) {
 	assert.Equal(
 		t,
 		[]int{0, 1, 1},
-		[]int{c.draft.Placements.Load("default", "a"), c.draft.Placements.Load("default", "b"), names},
+		[]int{c.draft.Placements.Count("default", "a"), c.draft.Placements.Count("default", "b"), names},
 	)
 	assert.Equal(t, 1, c.draft.Placements.InTransition(model.DefaultGroup))
 	c.prepared("b", "s")

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -51,6 +52,9 @@ type Placement struct {
 	// Abandoned lists the former owners that did not stop before an operator forced the handover, the newest last.
 	// The rules do not wait for these processes, even if they still report the subscription.
 	Abandoned []Process `json:"abandoned,omitempty"`
+
+	// StoredWeight is the subscription's measured cost, or 0 if it reports no load. Read it with Weight.
+	StoredWeight int `json:"weight,omitempty"`
 
 	// NotBefore is the earliest time at which the subscription may get a new owner. It delays the next attempt after a
 	// failed start or repeated crashes, and gives a departed owner time to stop or return. It is zero in PhaseStarting
@@ -170,6 +174,12 @@ func (x *Placement) Kind() string {
 	}
 	return strings.TrimRight(x.Subscription[:last], digits) + "#" + x.Subscription[last+1:]
 }
+
+// AverageWeight is the weight of an average subscription of a group, and of one that reports no load.
+const AverageWeight = 100
+
+// Weight returns what the subscription adds to the load of its worker.
+func (x *Placement) Weight() int { return cmp.Or(x.StoredWeight, AverageWeight) }
 
 // Owned reports whether the subscription has an owner, including one that has yet to stop it.
 func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree }

@@ -20,6 +20,8 @@ type placementQueues struct {
 	// dirtyRuns names the records of ended runs to check for deletion, because newer runs may have replaced those runs.
 	dirtyRuns    btree.Set[string]
 	fleetChanges []FleetChange
+	// newWeights has the measured weights that are not stored yet, by the placement's name.
+	newWeights btree.Map[string, int]
 	// The queue of placements serves the groups round-robin. turnOf is the group being served, and turnLeft is how many
 	// more of its placements are dequeued before the next group's turn.
 	turnOf   string
@@ -170,6 +172,12 @@ func (d *Draft) PopFleetChange() (c FleetChange, found bool) {
 	d.fleetChanges = d.fleetChanges[1:]
 	return c, true
 }
+
+// QueueWeight makes the rules store a subscription's weight. 0 removes it.
+func (d *Draft) QueueWeight(name string, weight int) { d.newWeights.Set(name, weight) }
+
+// PopWeight removes and returns a queued weight. found is false if there is none.
+func (d *Draft) PopWeight() (name string, weight int, found bool) { return d.newWeights.PopMin() }
 
 // UnusedOffers pops and yields the stored can_serve lists that no healthy worker sends any more.
 func (d *Draft) UnusedOffers() iter.Seq[*Offer] {

@@ -18,6 +18,9 @@ const (
 	ofKind       = "kind"
 	listedNames  = "names"
 	listedBytes  = "bytes"
+	weighed = "weighed"
+	weight = "weight"
+	ownedWeight = "owned weight"
 )
 
 func newPlacements() Placements {
@@ -61,10 +64,18 @@ func newPlacements() Placements {
 		if x.Owned() && (x.Phase != model.PhaseServing || x.Preparation != nil) {
 			count(1, x.Group, inTransition)
 		}
+		count(x.Weight(), x.Group, weight)
+		if x.Owned() {
+			count(x.Weight(), x.Group, ownedWeight)
+		}
+		if x.StoredWeight != 0 {
+			count(1, x.Group, weighed)
+		}
 	})
 	t.loadCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
 		if id := x.chargedTo(); id != "" {
 			count(1, x.Group, id)
+			count(x.Weight(), x.Group, id, weight)
 			count(1, x.Group, id, ofKind, x.Kind())
 		}
 		for _, id := range []string{x.Owner.ID, x.Preparer()} {
@@ -93,13 +104,25 @@ func (t *Placements) InTransition(group string) int {
 	return t.counted(t.conditionCounts, group, inTransition)
 }
 
-// Load counts the subscriptions that a worker serves, is starting, or will get in a handover.
-func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id) }
+// Weighed reports whether any of a group's subscriptions has a measured weight.
+func (t *Placements) Weighed(group string) bool { return t.counted(t.conditionCounts, group, weighed) > 0 }
 
-// LoadOfKind is Load for the subscriptions of one kind.
-func (t *Placements) LoadOfKind(group, id, kind string) int {
+// Weight adds up the weights of a group's subscriptions.
+func (t *Placements) Weight(group string) int { return t.counted(t.conditionCounts, group, weight) }
+
+// OwnedWeight is Weight for the subscriptions that have an owner.
+func (t *Placements) OwnedWeight(group string) int { return t.counted(t.conditionCounts, group, ownedWeight) }
+
+// Count counts the subscriptions that a worker serves, is starting, or will get in a handover.
+func (t *Placements) Count(group, id string) int { return t.counted(t.loadCounts, group, id) }
+
+// CountOfKind is Count for the subscriptions of one kind.
+func (t *Placements) CountOfKind(group, id, kind string) int {
 	return t.counted(t.loadCounts, group, id, ofKind, kind)
 }
+
+// Load adds up the weights of the subscriptions in a worker's Count.
+func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id, weight) }
 
 // ListSize returns the number and the total length of the names that a worker must list in a heartbeat. It includes the
 // subscriptions that the worker is stopping or preparing.

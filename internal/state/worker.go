@@ -98,15 +98,34 @@ func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
 // full replaces the offer id in the index key of a worker that has no free capacity.
 const full = "full"
 
-// loadKeys generates the index keys that sort a worker by its number of subscriptions. The first is for rebalancing.
-// The second is for choosing an owner while the worker has free capacity, and otherwise for making room.
-func (p *Peer) loadKeys(load int, list func(string)) {
+// loadDigits is enough for all the subscriptions of a group on one worker.
+const loadDigits = 10
+
+// burden is what a worker is charged with: see Placements.Count and Placements.Load.
+type burden struct{ count, load int }
+
+func (s *State) burdenOf(group, id string) burden {
+	return burden{s.Placements.Count(group, id), s.Placements.Load(group, id)}
+}
+
+// burdenOn returns what the subscription adds to the burden of a worker.
+func (x *Placement) burdenOn(id string) burden {
+	if x.chargedTo() != id {
+		return burden{}
+	}
+	return burden{1, x.Weight()}
+}
+
+// loadKeys generates the index keys that sort a worker by its load. The first is for rebalancing. The second is for
+// choosing an owner while the worker has free capacity, and otherwise for making room.
+func (p *Peer) loadKeys(b burden, list func(string)) {
 	if !p.Eligible() {
 		return
 	}
-	list(Name(p.Group, "", padded(uint64(load), 6), p.ID))
-	if load < p.Worker.Capacity {
-		list(Name(p.Group, p.Worker.OfferID, p.Version(), padded(uint64(load), 6), p.ID))
+	load := padded(uint64(b.load), loadDigits)
+	list(Name(p.Group, "", load, p.ID))
+	if b.count < p.Worker.Capacity {
+		list(Name(p.Group, p.Worker.OfferID, p.Version(), load, p.ID))
 	} else {
 		list(Name(p.Group, full, p.ID))
 	}
@@ -114,9 +133,9 @@ func (p *Peer) loadKeys(load int, list func(string)) {
 
 func (s *State) indexWorker(name string, old, p *Peer) {
 	if old.Eligible() || p.Eligible() {
-		load := s.Placements.counted(s.Placements.loadCounts, name)
-		old.loadKeys(load, s.workersByLoad.Delete)
-		p.loadKeys(load, s.workersByLoad.Insert)
+		b := s.burdenOf(SplitName(name))
+		old.loadKeys(b, s.workersByLoad.Delete)
+		p.loadKeys(b, s.workersByLoad.Insert)
 	}
 }
 
@@ -125,17 +144,23 @@ func (s *State) indexPlacement(_ string, old, x *Placement) {
 	if old == nil || x == nil {
 		s.indexGroup(group)
 	}
-	if old.chargedTo() == x.chargedTo() {
+	for _, id := range slices.Compact([]string{old.chargedTo(), x.chargedTo()}) {
+		if id != "" {
+			s.reseat(group, id, old.burdenOn(id), x.burdenOn(id))
+		}
+	}
+}
+
+// reseat updates a worker's index keys after one subscription's part of its burden has changed.
+func (s *State) reseat(group, id string, oldPart, newPart burden) {
+	if oldPart == newPart {
 		return
 	}
-	reseat := func(id string, change int) {
-		p := s.Peers.Get(Name(group, id))
-		load := s.Placements.Load(group, id)
-		p.loadKeys(load-change, s.workersByLoad.Delete)
-		p.loadKeys(load, s.workersByLoad.Insert)
-	}
-	reseat(old.chargedTo(), -1)
-	reseat(x.chargedTo(), 1)
+	p := s.Peers.Get(Name(group, id))
+	now := s.burdenOf(group, id)
+	before := burden{now.count - newPart.count + oldPart.count, now.load - newPart.load + oldPart.load}
+	p.loadKeys(before, s.workersByLoad.Delete)
+	p.loadKeys(now, s.workersByLoad.Insert)
 }
 
 func (s *State) workerAt(group, key string) *Peer {
@@ -169,18 +194,19 @@ func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 	}
 }
 
-// Overloaded yields a group's eligible workers that have at least gap subscriptions more than the least loaded one. The
-// most loaded worker is first.
-func (s *State) Overloaded(group string, gap int) iter.Seq[*Peer] {
+// LeastLoad returns the load of a group's least loaded eligible worker, or 0.
+func (s *State) LeastLoad(group string) int {
+	lightest, _ := span{keys: s.workersByLoad}.under(group, "").first("")
+	return s.Placements.Load(group, LastPart(lightest))
+}
+
+// LoadedAbove yields a group's eligible workers with a higher load than the given one. The most loaded worker is first.
+func (s *State) LoadedAbove(group string, load int) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
 		all := span{keys: s.workersByLoad}.under(group, "")
-		lightest, found := all.first("")
-		if !found {
-			return
-		}
-		least := s.Placements.Load(group, s.workerAt(group, lightest).ID)
+		least := all.prefix + padded(uint64(load+1), loadDigits)
 		s.workersByLoad.Descend(all.prefix+"~", func(key string) bool {
-			return key >= all.prefix+padded(uint64(least+gap), 6) && yield(s.workerAt(group, key))
+			return key >= least && yield(s.workerAt(group, key))
 		})
 	}
 }

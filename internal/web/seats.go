@@ -1,11 +1,13 @@
 package web
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -41,6 +43,9 @@ func scaleOf(b *query.Board) scale {
 func (p *screen) seats(b *query.Board) node {
 	sc := scaleOf(b)
 	m := views.Map{Dense: !sc.named, Scale: plural(sc.per, "One square is one subscription.", "One square is {}.")}
+	if slices.ContainsFunc(b.Seats, func(s query.Seat) bool { return s.Load > 0 }) {
+		m.Scale = all(m.Scale, "The workers' mean load is 1×.")
+	}
 	for _, seats := range byVersion(b) {
 		m.Sections = append(m.Sections, p.seatSection(seats, sc))
 	}
@@ -135,7 +140,7 @@ func eventfulFirst(seats []query.Seat) []query.Seat {
 	unusual := func(q query.Square) bool { return q.State != query.StateServed }
 	var eventful, calm []query.Seat
 	for _, s := range seats {
-		if s.Status == model.StatusHealthy && len(s.FailedHere)+len(s.Preparing) == 0 &&
+		if s.Status == model.StatusHealthy && len(s.FailedHere)+len(s.Preparing)+len(s.TooLarge) == 0 &&
 			!slices.ContainsFunc(s.Squares, unusual) {
 			calm = append(calm, s)
 		} else {
@@ -151,6 +156,8 @@ func (p *screen) seatNote(s *query.Seat) node {
 		when(s.Status == model.StatusDraining, mark(blue, "drains", p.countdown(s.Deadline, false))),
 		when(s.Status == model.StatusStale || s.Status == model.StatusTerminated, mark(amber, s.Status)),
 		stateCounts(s.Squares),
+		when(s.Load > 0, dim(fmt.Sprintf("load %.2f×", s.Load))),
+		when(s.TooLarge != nil, mark(amber, p.subscriptionLinks(p.group(), s.TooLarge, 1), "outweighs a fair share")),
 		when(s.Capacity > 0, dim(pick(roomOf(s) > 0, say("room for {}", roomOf(s)), say("full")))),
 		when(s.Preparing != nil, mark(blue, "prepares", p.subscriptionLinks(p.group(), s.Preparing, 2))),
 		say("{} failed here", p.subscriptionLinks(p.group(), s.FailedHere, 1)),
@@ -181,7 +188,8 @@ func (sc scale) squares(list []query.Square, free int) (squares []views.Squares)
 	if sc.named {
 		byName := func(a, b query.Square) int { return ranges.Compare(a.Name, b.Name) }
 		for _, s := range slices.SortedFunc(slices.Values(list), byName) {
-			squares = append(squares, views.Squares{Kind: string(s.State), Count: 1, Title: s.Name})
+			title := pick(s.Weight == 0, s.Name, s.Name+", weight "+weightText(s.Weight))
+			squares = append(squares, views.Squares{Kind: string(s.State), Count: 1, Title: title})
 		}
 	} else {
 		counts := countStates(list)
@@ -198,3 +206,5 @@ func (sc scale) add(squares []views.Squares, kind string, n int) []views.Squares
 	}
 	return append(squares, views.Squares{Kind: kind, Count: (n + sc.per - 1) / sc.per})
 }
+
+func weightText(weight int) string { return fmt.Sprint(float64(weight) / state.AverageWeight) }

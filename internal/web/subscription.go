@@ -54,6 +54,7 @@ func (p *screen) subscription() []node {
 				when(owner == "", p.peerLink(s.Group, x.Last)),
 			),
 			fact("Prepared by", p.peerLink(s.Group, x.Preparer())),
+			fact("Weight", when(x.StoredWeight != 0, weightText(x.StoredWeight)+"× the average")),
 			fact("Fencing token", when(x.Token > 0 && x.Owned(), x.Token)),
 		),
 		configOf(&x),

@@ -31,20 +31,35 @@ type Work struct {
 	BehindSeconds float64 `json:"behind_seconds,omitzero"`
 	InFlight      int64   `json:"in_flight,omitzero"`
 	Reports       int64   `json:"reports,omitzero"`
+	Load *float64 `json:"load,omitzero"`
 }
 
-// Message converts it.
-func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
-	var work map[string]model.Work
-	for name, w := range h.Work {
+// splitWork separates the reports of progress from the loads. A load alone says nothing about progress.
+func splitWork(all map[string]Work) (work map[string]model.Work, loads map[string]float64) {
+	for name, w := range all {
+		if w.Load != nil {
+			if loads == nil {
+				loads = make(map[string]float64, len(all))
+			}
+			loads[name] = *w.Load
+			if w == (Work{Load: w.Load}) {
+				continue
+			}
+		}
 		if work == nil {
-			work = make(map[string]model.Work, len(h.Work))
+			work = make(map[string]model.Work, len(all))
 		}
 		work[name] = model.Work{
 			Position: Value(w.Position), HasPosition: w.Position != nil, BehindSeconds: w.BehindSeconds,
 			InFlight: w.InFlight, Reports: w.Reports,
 		}
 	}
+	return work, loads
+}
+
+// Message converts it.
+func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
+	work, loads := splitWork(h.Work)
 	return model.Heartbeat{
 		CanServe: h.CanServe, Capacity: h.Capacity, Cannot: h.Cannot, Follows: h.Follows, Work: work,
 		Group: f.Group(h.Group), InstanceID: Value(h.InstanceID), Timestamp: f.Time("/timestamp", h.Timestamp),
@@ -53,7 +68,7 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 		InFlightCount: Value(h.InFlightCount), HasInFlight: h.InFlightCount != nil,
 		Pending: h.Pending, HasPending: h.Pending != nil,
 		Progress: Value(h.Progress), HasProgress: h.Progress != nil, Transient: h.Transient,
-		UnansweredSeconds: h.Unanswered, Prepared: h.Prepared,
+		UnansweredSeconds: h.Unanswered, Prepared: h.Prepared, Loads: loads,
 	}
 }
 

@@ -73,6 +73,8 @@ type fleet struct {
 	loadTime time.Duration
 	// drainTime is the workers' drain window, if it is not 10 s.
 	drainTime time.Duration
+	// loadOf is nil unless the handlers report their loads.
+	loadOf func(p *process, sub string) float64
 	processes []*process
 	letters   []letter
 	posted    int
@@ -137,6 +139,7 @@ func (f *fleet) send(p *process) {
 		hb.Cannot[sub] = "it failed"
 	}
 	p.reportPreparations(hb)
+	f.reportLoads(p, hb)
 	f.letters = append(f.letters, letter{number: f.posted, of: p, sent: time.Now(), hb: hb})
 }
 
@@ -336,9 +339,6 @@ func (f *fleet) recover() {
 	f.spawn("spare", "last")
 	f.pass(25 * time.Second)
 	for _, x := range f.stored().Placements.All() {
-		f.operate(func(ctx context.Context, r *replica) error {
-			_, err := r.Remedy(ctx, "g", []string{x.Subscription}, model.Remedy{Kind: model.RemedyResume})
-			return err
-		})
+		f.remedy(model.RemedyResume, x.Subscription)
 	}
 }

@@ -35,24 +35,35 @@ func (f *fleet) operate(request func(context.Context, *replica) error) {
 	f.turn()
 }
 
+func (f *fleet) remedy(kind model.RemedyKind, sub string) {
+	f.operate(func(ctx context.Context, r *replica) error {
+		_, err := r.Remedy(ctx, "g", []string{sub}, model.Remedy{Kind: kind})
+		return err
+	})
+}
+
 // pass lets time go by without faults: every process sends a heartbeat, gets its answer, and acts on it.
 func (f *fleet) pass(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		f.sleep(400 * time.Millisecond)
-		for _, p := range f.living() {
-			f.send(p)
+		f.exchange()
+	}
+}
+
+func (f *fleet) exchange() {
+	for _, p := range f.living() {
+		f.send(p)
+	}
+	for range 2 {
+		for len(f.letters) > 0 {
+			f.deliver(0)
 		}
-		for range 2 {
-			for len(f.letters) > 0 {
-				f.deliver(0)
-			}
-			f.turn()
-			f.turn()
-			f.collect()
-		}
-		for _, p := range f.living() {
-			f.work(p, 100)
-		}
+		f.turn()
+		f.turn()
+		f.collect()
+	}
+	for _, p := range f.living() {
+		f.work(p, 100)
 	}
 }
 

@@ -3,7 +3,7 @@ import { Lost } from "./errors.js";
 /** A subscription that this process owns, or a term of leadership. Tests of a handler can create one. */
 export class Share {
   /** @internal */
-  work: { position: number; reports: number; behind_seconds?: number } | undefined;
+  work: { position?: number; reports?: number; behind_seconds?: number; load?: number } | undefined;
   /** @internal It is 0 while the share is being prepared. */
   granted: number;
   /** @internal */
@@ -88,11 +88,21 @@ export class Share {
    * After `own`, it implies `ready`.
    */
   progress(n = 1, behind?: number): void {
-    this.work ??= { position: 0, reports: 0 };
-    this.work.reports++;
-    this.work.position = Math.min(Math.max(this.work.position + (Math.trunc(n) || 0), 0), Number.MAX_SAFE_INTEGER);
-    if (behind !== undefined) this.work.behind_seconds = Math.min(Math.max(behind || 0, 0), 1e9);
+    const work = (this.work ??= {});
+    work.reports = (work.reports ?? 0) + 1;
+    work.position = Math.min(Math.max((work.position ?? 0) + (Math.trunc(n) || 0), 0), Number.MAX_SAFE_INTEGER);
+    if (behind !== undefined) work.behind_seconds = Math.min(Math.max(behind || 0, 0), 1e9);
     if (this.#owned) this.ready();
+  }
+
+  /**
+   * Says what the subscription costs now, such as its events a second, in a unit that the whole group shares. The
+   * service then balances the workers' loads instead of their counts. The value holds until the next call. NaN and
+   * infinities are ignored.
+   */
+  load(load: number): void {
+    if (typeof load !== "number") throw new TypeError(`load is a ${typeof load}; give a number`);
+    if (Number.isFinite(load)) (this.work ??= {}).load = Math.min(Math.max(load, 0), 1e15);
   }
 
   /** @internal */

@@ -87,11 +87,7 @@ class Placed(Member):
             "pending": sorted(granted - serving.keys()),
             "prepared": sorted(prepared) if self._staged else None,
             "cannot": cannot,
-            "work": {
-                name: {"position": share._position, "behind_seconds": share._behind, "reports": share._reports}
-                for name, share in serving.items()
-                if share._reports
-            },
+            "work": {name: work for name, share in serving.items() if (work := share._work())},
         }
 
     def apply(self, reply: Json) -> None:

@@ -2,6 +2,7 @@
 
 import asyncio
 import inspect
+import math
 import threading
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
@@ -38,6 +39,7 @@ class Share:
         self._position = 0
         self._reports = 0
         self._behind: float | None = None
+        self._load: float | None = None
         self._valid: Callable[[], bool] = lambda: True
         self._on_change: Callable[[], None] = lambda: None
 
@@ -109,6 +111,21 @@ class Share:
         self._reports += 1
         if self._owned:
             self.ready()
+
+    def load(self, load: float) -> None:
+        """Say what the subscription costs now, such as its events a second, in a unit that the whole group shares.
+
+        The service then balances the workers' loads instead of their counts. The value holds until the next call.
+        NaN and infinities are ignored.
+        """
+        if math.isfinite(load):
+            self._load = min(max(0.0, float(load)), 1e15)
+
+    def _work(self) -> dict[str, float | None]:
+        work: dict[str, float | None] = {} if self._load is None else {"load": self._load}
+        if self._reports:
+            work |= {"position": self._position, "behind_seconds": self._behind, "reports": self._reports}
+        return work
 
 
 Handler = Callable[[Share], Awaitable[object] | None]

@@ -1,0 +1,199 @@
+package monitor
+
+import (
+	"math"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Handlers report their loads in any unit. The leader averages the reports in memory. Once a minute it divides each
+// average by that of the group, and has the rules store the weights that have changed enough. Placement uses only the
+// stored weights, so a heartbeat writes nothing, and a group that gets busier as a whole moves nothing.
+const (
+	// warmUp is how long after a start a subscription's reports are ignored, because it is catching up.
+	warmUp = time.Minute
+	// loadWindow is the time constant of the moving average. A subscription that runs for so long without a report loses
+	// its weight.
+	loadWindow = 10 * time.Minute
+	// leastCovered is how much time the reports must cover before they change a weight.
+	leastCovered = 2 * time.Minute
+	weighEvery   = time.Minute
+	// leastWeight keeps all idle subscriptions from going to one worker.
+	leastWeight = state.AverageWeight / 20
+	// weightBand is the factor by which a measured weight must differ from the stored one to replace it.
+	weightBand = 1.25
+)
+
+// average is the mean of one subscription's loads: a plain one at first, then a moving one.
+type average struct {
+	mean    float64
+	covered time.Duration
+	// reportedAt is when the newest report arrived.
+	reportedAt time.Time
+	// weighed is true once it has been part of a weighing.
+	weighed bool
+}
+
+// add counts a load for the time since the previous report, or since the given time if that is later.
+func (a *average) add(now, since time.Time, load float64) {
+	if a.reportedAt.After(since) {
+		since = a.reportedAt
+	}
+	if span := min(now.Sub(since), loadWindow); span > 0 {
+		a.covered = min(a.covered+span, loadWindow)
+		a.mean += (load - a.mean) * float64(span) / float64(a.covered)
+		a.reportedAt = now
+	}
+}
+
+// groupLoads has the averages of one group, by subscription.
+type groupLoads struct {
+	since    time.Time
+	averages map[string]*average
+}
+
+// scales turns reported loads into weights.
+type scales struct {
+	mu     sync.Mutex
+	groups map[string]*groupLoads
+	// due is the time of the next weighing.
+	due time.Time
+}
+
+func (s *scales) reset() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.groups = nil
+}
+
+func (s *scales) loadsOf(group string, now time.Time) *groupLoads {
+	if s.groups == nil {
+		s.groups = map[string]*groupLoads{}
+	}
+	if s.groups[group] == nil {
+		s.groups[group] = &groupLoads{since: now, averages: map[string]*average{}}
+	}
+	return s.groups[group]
+}
+
+// record adds the loads that a heartbeat reports for the subscriptions that its sender serves.
+func (s *scales) record(v *state.State, now time.Time, hb *model.Heartbeat) {
+	if len(hb.Loads) == 0 {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if v.Peers.Mixed(hb.Group) { // the new version may have another unit
+		delete(s.groups, hb.Group)
+		return
+	}
+	sender := state.Process{ID: hb.InstanceID, Incarnation: hb.Incarnation}
+	for sub, load := range hb.Loads {
+		x := v.Placements.Get(state.Name(hb.Group, sub))
+		if x.ServingOn() == "" || x.Owner != sender || now.Before(x.Since.Add(warmUp)) {
+			continue
+		}
+		g := s.loadsOf(hb.Group, now)
+		if g.averages[sub] == nil {
+			g.averages[sub] = &average{reportedAt: now}
+		}
+		g.averages[sub].add(now, x.Since.Add(warmUp), load)
+	}
+}
+
+// weigh queues the weights that have changed, if a weighing is due.
+func (s *scales) weigh(d *state.Draft) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if d.Now.Before(s.due) {
+		return
+	}
+	s.due = d.Now.Add(weighEvery)
+	kept := map[string]*groupLoads{}
+	for group := range d.Fleets.All() {
+		if d.Peers.Mixed(group) || s.groups[group] == nil && !d.Placements.Weighed(group) {
+			continue
+		}
+		g := s.loadsOf(group, d.Now)
+		if d.Now.Sub(g.since) >= leastCovered {
+			weighReadings(d, g.read(d, group))
+		}
+		if len(g.averages) > 0 || d.Placements.Weighed(group) {
+			kept[group] = g
+		}
+	}
+	s.groups = kept
+}
+
+// reading is a subscription with its average.
+type reading struct {
+	*average
+
+	placement *state.Placement
+}
+
+// read returns the subscriptions that have an average. It forgets those that were deleted or report no longer, and
+// queues the removal of their weights.
+func (g *groupLoads) read(d *state.Draft, group string) (readings []reading) {
+	kept := make(map[string]*average, len(g.averages))
+	cutoff := d.Now.Add(-loadWindow)
+	for name, x := range d.Placements.All(group) {
+		a := g.averages[x.Subscription]
+		expected := x.Phase == model.PhaseServing && x.Since.Before(cutoff) && g.since.Before(cutoff)
+		switch silent := expected && (a == nil || a.reportedAt.Before(cutoff)); {
+		case silent && x.StoredWeight != 0:
+			d.QueueWeight(name, 0)
+		case !silent && a != nil:
+			kept[x.Subscription] = a
+			if a.covered > 0 {
+				readings = append(readings, reading{a, x})
+			}
+		}
+	}
+	g.averages = kept
+	return readings
+}
+
+func weighReadings(d *state.Draft, readings []reading) {
+	continueStored(readings)
+	total := 0.0
+	for _, r := range readings {
+		total += r.mean
+	}
+	if total <= 0 {
+		return
+	}
+	for _, r := range readings {
+		weight := r.placement.Weight()
+		measured := max(r.mean/total*float64(len(readings))*state.AverageWeight, leastWeight)
+		if measured >= float64(weight)*weightBand || measured*weightBand <= float64(weight) {
+			weight = int(math.Round(measured))
+		}
+		if r.covered >= leastCovered && weight != r.placement.StoredWeight {
+			d.QueueWeight(r.placement.Name(), weight)
+		}
+	}
+}
+
+// continueStored lets new averages start from the stored weights, as after a failover or a rollout. A few minutes of
+// reports scatter more than those weights do, so the reports give only the unit.
+func continueStored(readings []reading) {
+	loads := 0.0
+	weights := 0.0
+	for _, r := range readings {
+		if r.placement.StoredWeight != 0 {
+			loads += r.mean
+			weights += float64(r.placement.StoredWeight)
+		}
+	}
+	for _, r := range readings {
+		if !r.weighed && r.placement.StoredWeight != 0 {
+			r.mean = float64(r.placement.StoredWeight) * loads / weights
+			r.covered = loadWindow
+		}
+		r.weighed = true
+	}
+}
