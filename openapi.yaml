@@ -960,6 +960,47 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/subscriptions/{name}/move:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+      - {$ref: '#/components/parameters/SubscriptionPath'}
+    post:
+      tags: [workloads]
+      operationId: moveSubscription
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      summary: Move a subscription to another worker, and keep it there
+      description: |
+        The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+        alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
+        impossible, the request gets 409 `unmovable`.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/MoveRequest'}
+            examples:
+              chosen:
+                value: {to: worker-2}
+      responses:
+        '200':
+          description: The subscription.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Placement'}
+              examples:
+                one: {$ref: '#/components/examples/Placement'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}/subscriptions/{name}/force-handover:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -1222,6 +1263,66 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/peers/{instance_id}/cordon:
+    parameters:
+      - {$ref: '#/components/parameters/InstanceIDPath'}
+      - {$ref: '#/components/parameters/GroupOfPath'}
+    put:
+      tags: [peers]
+      operationId: cordonPeer
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: query.group, default: default}
+      summary: Take a worker's subscriptions away, and leave it running
+      description: |
+        The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
+        has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+        A peer that chooses its own work gets 409 `not-placed`.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/CordonRequest'}
+            examples:
+              debugging:
+                value: {reason: taking a heap dump}
+      responses:
+        '200':
+          description: The worker is cordoned.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Cordon'}
+              examples:
+                one:
+                  value: {reason: taking a heap dump, since: '2026-07-27T12:00:00Z', remaining: 3}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [peers]
+      operationId: uncordonPeer
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: query.group, default: default}
+      summary: Withdraw a worker's cordon
+      description: The worker then gets work like one that has just joined. Without a cordon, nothing changes.
+      responses:
+        '204':
+          description: The worker is not cordoned.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
         '422': {$ref: '#/components/responses/Invalid'}
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
@@ -3464,7 +3565,7 @@ components:
         (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
         (405), `peer-terminated`,
         `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-        `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+        `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
         `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
         `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
       required: [type, title, status]
@@ -3994,6 +4095,7 @@ components:
           description: The progress in the newest heartbeat; null if it has none.
           allOf: [{$ref: '#/components/schemas/Work'}]
         stalled: {type: boolean, description: 'It is behind and its position does not move, or its handler has stopped reporting.'}
+        pinned_to: {type: string, description: 'The worker to which an operator has moved it, or is moving it. Balancing leaves it there.'}
         weight: {type: number, format: double, description: 'Its load over the last minutes, where 1 is the group''s average. Absent unless it reports `load`.'}
         member: {type: boolean, description: 'True if it was added by itself, apart from the workload.'}
         config:
@@ -4106,6 +4208,21 @@ components:
       type: string
       description: '`drain` asks the worker to announce a shutdown and leave. Ignore types that you do not know.'
       enum: [drain]
+    MoveRequest:
+      type: object
+      properties:
+        to: {type: string, nullable: true, minLength: 1, maxLength: 255, description: 'The instance id of the next owner. Without it, the service chooses another worker.'}
+    CordonRequest:
+      type: object
+      properties:
+        reason: {type: string, nullable: true, maxLength: 1024, description: 'The reason, for other operators.'}
+    Cordon:
+      type: object
+      required: [reason, since, remaining]
+      properties:
+        reason: {type: string, nullable: true}
+        since: {type: string, format: date-time}
+        remaining: {type: integer, minimum: 0, description: 'How many subscriptions the worker still owns.'}
     DirectiveRequest:
       type: object
       required: [type]
@@ -4391,6 +4508,7 @@ components:
           type: array
           description: Operators' requests to this peer.
           items: {$ref: '#/components/schemas/Directive'}
+        cordon: {$ref: '#/components/schemas/Cordon'}
     PeerList:
       type: object
       required: [items, next_cursor, total]

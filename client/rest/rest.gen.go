@@ -593,6 +593,21 @@ type ClaimRequest struct {
 // in another way.
 type ClaimState string
 
+// Cordon defines model for Cordon.
+type Cordon struct {
+	Reason *string `json:"reason"`
+
+	// Remaining How many subscriptions the worker still owns.
+	Remaining int       `json:"remaining"`
+	Since     time.Time `json:"since"`
+}
+
+// CordonRequest defines model for CordonRequest.
+type CordonRequest struct {
+	// Reason The reason, for other operators.
+	Reason *string `json:"reason,omitempty"`
+}
+
 // Delivery defines model for Delivery.
 type Delivery struct {
 	// AttemptCount All attempts made.
@@ -1265,6 +1280,12 @@ type Move struct {
 	To *string `json:"to"`
 }
 
+// MoveRequest defines model for MoveRequest.
+type MoveRequest struct {
+	// To The instance id of the next owner. Without it, the service chooses another worker.
+	To *string `json:"to,omitempty"`
+}
+
 // NodeTermination The handler's event, in the form of the template in docs/guides/aws.md.
 type NodeTermination struct {
 	// Ec2InstanceID The EC2 instance; shown in the notifications' metadata.
@@ -1448,6 +1469,7 @@ type PauseRequest struct {
 type Peer struct {
 	// ClockSkewSeconds The sender's clock minus the service's, as the last heartbeat showed; positive is ahead.
 	ClockSkewSeconds *float64 `json:"clock_skew_seconds"`
+	Cordon           *Cordon  `json:"cordon,omitempty"`
 
 	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
@@ -1576,6 +1598,9 @@ type Placement struct {
 	// Phase One of `free`, `starting`, `serving` and `stopping`. If a worker without `can_serve` serves the subscription, it is `free`.
 	Phase string `json:"phase"`
 
+	// PinnedTo The worker to which an operator has moved it, or is moving it. Balancing leaves it there.
+	PinnedTo *string `json:"pinned_to,omitempty"`
+
 	// Reason Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `failing`,
 	// `resting`, `awaiting_return` or `claimed`. A `failing` one has had two bad runs in a row, and stays missing
 	// until a run has lasted. More may be added.
@@ -1687,7 +1712,7 @@ type PlanStrategy string
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Problem struct {
@@ -1729,7 +1754,7 @@ type RejectedHeartbeat struct {
 	// (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 	// (405), `peer-terminated`,
 	// `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-	// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+	// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 	// `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 	// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 	Problem Problem `json:"problem"`
@@ -2321,7 +2346,7 @@ type SubscriptionPath = string
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type BadRequest = Problem
@@ -2330,7 +2355,7 @@ type BadRequest = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Conflict = Problem
@@ -2339,7 +2364,7 @@ type Conflict = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Forbidden = Problem
@@ -2348,7 +2373,7 @@ type Forbidden = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Internal = Problem
@@ -2357,7 +2382,7 @@ type Internal = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Invalid = Problem
@@ -2366,7 +2391,7 @@ type Invalid = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Limited = Problem
@@ -2375,7 +2400,7 @@ type Limited = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type NotFound = Problem
@@ -2384,7 +2409,7 @@ type NotFound = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type TooLarge = Problem
@@ -2393,7 +2418,7 @@ type TooLarge = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unauthorized = Problem
@@ -2402,7 +2427,7 @@ type Unauthorized = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unavailable = Problem
@@ -2411,7 +2436,7 @@ type Unavailable = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type UnsupportedMediaType = Problem
@@ -2652,6 +2677,18 @@ type GetPeerParams struct {
 	Group *GroupOfPath `form:"group,omitempty" json:"group,omitempty"`
 }
 
+// UncordonPeerParams defines parameters for UncordonPeer.
+type UncordonPeerParams struct {
+	// Group The group that the name in the path belongs to.
+	Group *GroupOfPath `form:"group,omitempty" json:"group,omitempty"`
+}
+
+// CordonPeerParams defines parameters for CordonPeer.
+type CordonPeerParams struct {
+	// Group The group that the name in the path belongs to.
+	Group *GroupOfPath `form:"group,omitempty" json:"group,omitempty"`
+}
+
 // CreateDirectiveParams defines parameters for CreateDirective.
 type CreateDirectiveParams struct {
 	// Group The group that the name in the path belongs to.
@@ -2791,6 +2828,9 @@ type PostNodeTerminationJSONRequestBody = NodeTermination
 // DismissOrphanJSONRequestBody defines body for DismissOrphan for application/json ContentType.
 type DismissOrphanJSONRequestBody = DismissRequest
 
+// CordonPeerJSONRequestBody defines body for CordonPeer for application/json ContentType.
+type CordonPeerJSONRequestBody = CordonRequest
+
 // CreateDirectiveJSONRequestBody defines body for CreateDirective for application/json ContentType.
 type CreateDirectiveJSONRequestBody = DirectiveRequest
 
@@ -2832,6 +2872,9 @@ type EditMembersJSONRequestBody = MemberEdit
 
 // PutMemberJSONRequestBody defines body for PutMember for application/json ContentType.
 type PutMemberJSONRequestBody = MemberRequest
+
+// MoveSubscriptionJSONRequestBody defines body for MoveSubscription for application/json ContentType.
+type MoveSubscriptionJSONRequestBody = MoveRequest
 
 // PauseSubscriptionJSONRequestBody defines body for PauseSubscription for application/json ContentType.
 type PauseSubscriptionJSONRequestBody = PauseRequest
@@ -3355,6 +3398,35 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/peers/{instance_id} (the `GetPeer` operationId).
 	GetPeer(ctx context.Context, instanceID InstanceIDPath, params *GetPeerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// UncordonPeer Withdraw a worker's cordon
+	//
+	// The worker then gets work like one that has just joined. Without a cordon, nothing changes.
+	//
+	// Corresponds with DELETE /v1/peers/{instance_id}/cordon (the `UncordonPeer` operationId).
+	UncordonPeer(ctx context.Context, instanceID InstanceIDPath, params *UncordonPeerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CordonPeerWithBody Take a worker's subscriptions away, and leave it running
+	//
+	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
+	// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+	// A peer that chooses its own work gets 409 `not-placed`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
+	CordonPeerWithBody(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CordonPeer Take a worker's subscriptions away, and leave it running
+	//
+	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
+	// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+	// A peer that chooses its own work gets 409 `not-placed`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
+	CordonPeer(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, body CordonPeerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// CreateDirectiveWithBody Ask a peer to drain
 	//
 	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
@@ -3836,6 +3908,28 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/force-handover (the `ForceHandover` operationId).
 	ForceHandover(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MoveSubscriptionWithBody Move a subscription to another worker, and keep it there
+	//
+	// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
+	// impossible, the request gets 409 `unmovable`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/move (the `MoveSubscription` operationId).
+	MoveSubscriptionWithBody(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MoveSubscription Move a subscription to another worker, and keep it there
+	//
+	// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
+	// impossible, the request gets 409 `unmovable`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/move (the `MoveSubscription` operationId).
+	MoveSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, body MoveSubscriptionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PauseSubscriptionWithBody Pause a subscription
 	//
@@ -4737,6 +4831,65 @@ func (c *Client) DeletePeer(ctx context.Context, instanceID InstanceIDPath, para
 // Corresponds with GET /v1/peers/{instance_id} (the `GetPeer` operationId).
 func (c *Client) GetPeer(ctx context.Context, instanceID InstanceIDPath, params *GetPeerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetPeerRequest(c.Server, instanceID, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UncordonPeer Withdraw a worker's cordon
+//
+// The worker then gets work like one that has just joined. Without a cordon, nothing changes.
+//
+// Corresponds with DELETE /v1/peers/{instance_id}/cordon (the `UncordonPeer` operationId).
+func (c *Client) UncordonPeer(ctx context.Context, instanceID InstanceIDPath, params *UncordonPeerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUncordonPeerRequest(c.Server, instanceID, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CordonPeerWithBody Take a worker's subscriptions away, and leave it running
+//
+// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
+// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+// A peer that chooses its own work gets 409 `not-placed`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
+func (c *Client) CordonPeerWithBody(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCordonPeerRequestWithBody(c.Server, instanceID, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CordonPeer Take a worker's subscriptions away, and leave it running
+//
+// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
+// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+// A peer that chooses its own work gets 409 `not-placed`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
+func (c *Client) CordonPeer(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, body CordonPeerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCordonPeerRequest(c.Server, instanceID, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -5739,6 +5892,48 @@ func (c *Client) PutMember(ctx context.Context, group GroupPath, name Subscripti
 // Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/force-handover (the `ForceHandover` operationId).
 func (c *Client) ForceHandover(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewForceHandoverRequest(c.Server, group, name)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MoveSubscriptionWithBody Move a subscription to another worker, and keep it there
+//
+// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
+// impossible, the request gets 409 `unmovable`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/move (the `MoveSubscription` operationId).
+func (c *Client) MoveSubscriptionWithBody(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMoveSubscriptionRequestWithBody(c.Server, group, name, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MoveSubscription Move a subscription to another worker, and keep it there
+//
+// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
+// impossible, the request gets 409 `unmovable`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/move (the `MoveSubscription` operationId).
+func (c *Client) MoveSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, body MoveSubscriptionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMoveSubscriptionRequest(c.Server, group, name, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7915,6 +8110,141 @@ func NewGetPeerRequest(server string, instanceID InstanceIDPath, params *GetPeer
 	return req, nil
 }
 
+// NewUncordonPeerRequest constructs an http.Request for the UncordonPeer method
+func NewUncordonPeerRequest(server string, instanceID InstanceIDPath, params *UncordonPeerParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "instance_id", instanceID, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/peers/%s/cordon", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Group != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "group", *params.Group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewCordonPeerRequest calls the generic CordonPeer builder with application/json body
+func NewCordonPeerRequest(server string, instanceID InstanceIDPath, params *CordonPeerParams, body CordonPeerJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewCordonPeerRequestWithBody(server, instanceID, params, "application/json", bodyReader)
+}
+
+// NewCordonPeerRequestWithBody constructs an http.Request for the CordonPeer method, with any body, and a specified content type
+func NewCordonPeerRequestWithBody(server string, instanceID InstanceIDPath, params *CordonPeerParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "instance_id", instanceID, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/peers/%s/cordon", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Group != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "group", *params.Group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewCreateDirectiveRequest calls the generic CreateDirective builder with application/json body
 func NewCreateDirectiveRequest(server string, instanceID InstanceIDPath, params *CreateDirectiveParams, body CreateDirectiveJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -9795,6 +10125,60 @@ func NewForceHandoverRequest(server string, group GroupPath, name SubscriptionPa
 	return req, nil
 }
 
+// NewMoveSubscriptionRequest calls the generic MoveSubscription builder with application/json body
+func NewMoveSubscriptionRequest(server string, group GroupPath, name SubscriptionPath, body MoveSubscriptionJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMoveSubscriptionRequestWithBody(server, group, name, "application/json", bodyReader)
+}
+
+// NewMoveSubscriptionRequestWithBody constructs an http.Request for the MoveSubscription method, with any body, and a specified content type
+func NewMoveSubscriptionRequestWithBody(server string, group GroupPath, name SubscriptionPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/subscriptions/%s/move", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewPauseSubscriptionRequest calls the generic PauseSubscription builder with application/json body
 func NewPauseSubscriptionRequest(server string, group GroupPath, name SubscriptionPath, body PauseSubscriptionJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -10424,6 +10808,37 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/peers/{instance_id} (the `GetPeer` operationId).
 	GetPeerWithResponse(ctx context.Context, instanceID InstanceIDPath, params *GetPeerParams, reqEditors ...RequestEditorFn) (*GetPeerResponse, error)
 
+	// UncordonPeerWithResponse Withdraw a worker's cordon
+	//
+	// The worker then gets work like one that has just joined. Without a cordon, nothing changes.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/peers/{instance_id}/cordon (the `UncordonPeer` operationId).
+	UncordonPeerWithResponse(ctx context.Context, instanceID InstanceIDPath, params *UncordonPeerParams, reqEditors ...RequestEditorFn) (*UncordonPeerResponse, error)
+
+	// CordonPeerWithBodyWithResponse Take a worker's subscriptions away, and leave it running
+	//
+	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
+	// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+	// A peer that chooses its own work gets 409 `not-placed`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
+	CordonPeerWithBodyWithResponse(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CordonPeerResponse, error)
+
+	// CordonPeerWithResponse Take a worker's subscriptions away, and leave it running
+	//
+	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
+	// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+	// A peer that chooses its own work gets 409 `not-placed`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
+	CordonPeerWithResponse(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, body CordonPeerJSONRequestBody, reqEditors ...RequestEditorFn) (*CordonPeerResponse, error)
+
 	// CreateDirectiveWithBodyWithResponse Ask a peer to drain
 	//
 	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
@@ -10953,6 +11368,28 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/force-handover (the `ForceHandover` operationId).
 	ForceHandoverWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*ForceHandoverResponse, error)
+
+	// MoveSubscriptionWithBodyWithResponse Move a subscription to another worker, and keep it there
+	//
+	// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
+	// impossible, the request gets 409 `unmovable`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/move (the `MoveSubscription` operationId).
+	MoveSubscriptionWithBodyWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveSubscriptionResponse, error)
+
+	// MoveSubscriptionWithResponse Move a subscription to another worker, and keep it there
+	//
+	// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
+	// impossible, the request gets 409 `unmovable`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/move (the `MoveSubscription` operationId).
+	MoveSubscriptionWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, body MoveSubscriptionJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveSubscriptionResponse, error)
 
 	// PauseSubscriptionWithBodyWithResponse Pause a subscription
 	//
@@ -14878,6 +15315,263 @@ func (r GetPeerResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetPeerResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// UncordonPeerResponse401Headers the declared response headers of an HTTP 401 response for UncordonPeer
+type UncordonPeerResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// UncordonPeerResponse429Headers the declared response headers of an HTTP 429 response for UncordonPeer
+type UncordonPeerResponse429Headers struct {
+	RetryAfter *int
+}
+
+// UncordonPeerResponse503Headers the declared response headers of an HTTP 503 response for UncordonPeer
+type UncordonPeerResponse503Headers struct {
+	RetryAfter *int
+}
+
+type UncordonPeerResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *UncordonPeerResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *UncordonPeerResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *UncordonPeerResponse503Headers
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r UncordonPeerResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r UncordonPeerResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r UncordonPeerResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r UncordonPeerResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r UncordonPeerResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r UncordonPeerResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r UncordonPeerResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r UncordonPeerResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r UncordonPeerResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r UncordonPeerResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r UncordonPeerResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r UncordonPeerResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// CordonPeerResponse401Headers the declared response headers of an HTTP 401 response for CordonPeer
+type CordonPeerResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// CordonPeerResponse409Headers the declared response headers of an HTTP 409 response for CordonPeer
+type CordonPeerResponse409Headers struct {
+	RetryAfter *int
+}
+
+// CordonPeerResponse429Headers the declared response headers of an HTTP 429 response for CordonPeer
+type CordonPeerResponse429Headers struct {
+	RetryAfter *int
+}
+
+// CordonPeerResponse503Headers the declared response headers of an HTTP 503 response for CordonPeer
+type CordonPeerResponse503Headers struct {
+	RetryAfter *int
+}
+
+type CordonPeerResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Cordon
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationProblemJSON409 *Conflict
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *CordonPeerResponse401Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *CordonPeerResponse409Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *CordonPeerResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *CordonPeerResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r CordonPeerResponse) GetJSON200() *Cordon {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON409() *Conflict {
+	return r.ApplicationProblemJSON409
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r CordonPeerResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r CordonPeerResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r CordonPeerResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r CordonPeerResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r CordonPeerResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -19494,6 +20188,152 @@ func (r ForceHandoverResponse) ContentType() string {
 	return ""
 }
 
+// MoveSubscriptionResponse401Headers the declared response headers of an HTTP 401 response for MoveSubscription
+type MoveSubscriptionResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// MoveSubscriptionResponse409Headers the declared response headers of an HTTP 409 response for MoveSubscription
+type MoveSubscriptionResponse409Headers struct {
+	RetryAfter *int
+}
+
+// MoveSubscriptionResponse429Headers the declared response headers of an HTTP 429 response for MoveSubscription
+type MoveSubscriptionResponse429Headers struct {
+	RetryAfter *int
+}
+
+// MoveSubscriptionResponse503Headers the declared response headers of an HTTP 503 response for MoveSubscription
+type MoveSubscriptionResponse503Headers struct {
+	RetryAfter *int
+}
+
+type MoveSubscriptionResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Placement
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationProblemJSON409 *Conflict
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *MoveSubscriptionResponse401Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *MoveSubscriptionResponse409Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *MoveSubscriptionResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *MoveSubscriptionResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MoveSubscriptionResponse) GetJSON200() *Placement {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON409() *Conflict {
+	return r.ApplicationProblemJSON409
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r MoveSubscriptionResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r MoveSubscriptionResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MoveSubscriptionResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MoveSubscriptionResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MoveSubscriptionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // PauseSubscriptionResponse401Headers the declared response headers of an HTTP 401 response for PauseSubscription
 type PauseSubscriptionResponse401Headers struct {
 	WWWAuthenticate *string
@@ -20498,6 +21338,55 @@ func (c *ClientWithResponses) GetPeerWithResponse(ctx context.Context, instanceI
 	return ParseGetPeerResponse(rsp)
 }
 
+// UncordonPeerWithResponse Withdraw a worker's cordon
+//
+// The worker then gets work like one that has just joined. Without a cordon, nothing changes.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/peers/{instance_id}/cordon (the `UncordonPeer` operationId).
+func (c *ClientWithResponses) UncordonPeerWithResponse(ctx context.Context, instanceID InstanceIDPath, params *UncordonPeerParams, reqEditors ...RequestEditorFn) (*UncordonPeerResponse, error) {
+	rsp, err := c.UncordonPeer(ctx, instanceID, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUncordonPeerResponse(rsp)
+}
+
+// CordonPeerWithBodyWithResponse Take a worker's subscriptions away, and leave it running
+//
+// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
+// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+// A peer that chooses its own work gets 409 `not-placed`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
+func (c *ClientWithResponses) CordonPeerWithBodyWithResponse(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CordonPeerResponse, error) {
+	rsp, err := c.CordonPeerWithBody(ctx, instanceID, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCordonPeerResponse(rsp)
+}
+
+// CordonPeerWithResponse Take a worker's subscriptions away, and leave it running
+//
+// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
+// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+// A peer that chooses its own work gets 409 `not-placed`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
+func (c *ClientWithResponses) CordonPeerWithResponse(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, body CordonPeerJSONRequestBody, reqEditors ...RequestEditorFn) (*CordonPeerResponse, error) {
+	rsp, err := c.CordonPeer(ctx, instanceID, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCordonPeerResponse(rsp)
+}
+
 // CreateDirectiveWithBodyWithResponse Ask a peer to drain
 //
 // After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
@@ -21338,6 +22227,40 @@ func (c *ClientWithResponses) ForceHandoverWithResponse(ctx context.Context, gro
 		return nil, err
 	}
 	return ParseForceHandoverResponse(rsp)
+}
+
+// MoveSubscriptionWithBodyWithResponse Move a subscription to another worker, and keep it there
+//
+// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
+// impossible, the request gets 409 `unmovable`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/move (the `MoveSubscription` operationId).
+func (c *ClientWithResponses) MoveSubscriptionWithBodyWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveSubscriptionResponse, error) {
+	rsp, err := c.MoveSubscriptionWithBody(ctx, group, name, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMoveSubscriptionResponse(rsp)
+}
+
+// MoveSubscriptionWithResponse Move a subscription to another worker, and keep it there
+//
+// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
+// impossible, the request gets 409 `unmovable`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/move (the `MoveSubscription` operationId).
+func (c *ClientWithResponses) MoveSubscriptionWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, body MoveSubscriptionJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveSubscriptionResponse, error) {
+	rsp, err := c.MoveSubscription(ctx, group, name, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMoveSubscriptionResponse(rsp)
 }
 
 // PauseSubscriptionWithBodyWithResponse Pause a subscription
@@ -25196,6 +26119,263 @@ func ParseGetPeerResponse(rsp *http.Response) (*GetPeerResponse, error) {
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetPeerResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseUncordonPeerResponse parses an HTTP response from a UncordonPeerWithResponse call
+func ParseUncordonPeerResponse(rsp *http.Response) (*UncordonPeerResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &UncordonPeerResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers UncordonPeerResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers UncordonPeerResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers UncordonPeerResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseCordonPeerResponse parses an HTTP response from a CordonPeerWithResponse call
+func ParseCordonPeerResponse(rsp *http.Response) (*CordonPeerResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &CordonPeerResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Cordon
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Conflict
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers CordonPeerResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 409:
+		var headers CordonPeerResponse409Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers409 = &headers
+	case rsp.StatusCode == 429:
+		var headers CordonPeerResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers CordonPeerResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
@@ -29746,6 +30926,152 @@ func ParseForceHandoverResponse(rsp *http.Response) (*ForceHandoverResponse, err
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers ForceHandoverResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseMoveSubscriptionResponse parses an HTTP response from a MoveSubscriptionWithResponse call
+func ParseMoveSubscriptionResponse(rsp *http.Response) (*MoveSubscriptionResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MoveSubscriptionResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Placement
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Conflict
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers MoveSubscriptionResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 409:
+		var headers MoveSubscriptionResponse409Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers409 = &headers
+	case rsp.StatusCode == 429:
+		var headers MoveSubscriptionResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers MoveSubscriptionResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -74,6 +74,7 @@ and COORDSVC_INDEX too. A program of --each can report that it has started, and 
 
   curl -X POST "$` + agent.EnvEndpoint + `/ready"
   curl -X POST "$` + agent.EnvEndpoint + `/progress" -d '{"position": 17, "behind_seconds": 2.5}'
+  curl -X POST "$` + agent.EnvEndpoint + `/load" -d 12.5
 
 Without --each or --elect, a slow or unavailable service never delays the program.
 The agent exits with the program's code, or with 128 plus the number of the signal that ended it.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -23,8 +22,7 @@ func peerPath(group, id, below string) string {
 func drainCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var group, reason string
-	wait := false
-	limit := length(10 * time.Minute)
+	var wait effectWait
 	cmd := &cobra.Command{
 		Use: "drain ID", Short: "Ask a worker to hand its work over and leave", Args: cobra.ExactArgs(1),
 		Long: `Ask a worker to hand its work over and leave. It receives the request in the answer to a heartbeat.
@@ -34,10 +32,8 @@ With --wait, the command returns when the worker has finished, or has restarted.
 			ctx := cmd.Context()
 			id := args[0]
 			before, err := get[rest.Peer](ctx, client, peerPath(group, id, ""))
-			if notFound(err) {
-				return fmt.Errorf("%w; see `coordsvc peers`, and check --group", err)
-			} else if err != nil {
-				return err
+			if err != nil {
+				return hintAtPeers(err)
 			}
 			_, err = client.call(ctx, http.MethodPost, peerPath(group, id, "/directives"),
 				rest.DirectiveRequest{Type: "drain", Reason: &reason})
@@ -49,22 +45,18 @@ With --wait, the command returns when the worker has finished, or has restarted.
 			default:
 				client.printf("%s is asked to drain\n", id)
 			}
-			if !wait && !cmd.Flags().Changed("wait-timeout") {
-				return nil
-			}
-			err = await(ctx, client, time.Duration(limit), func(ctx context.Context) error {
-				return hasLeft(ctx, client, &before, notKnownToHaveEnded)
+			return wait.await(cmd, client, func(ctx context.Context) error {
+				err := hasLeft(ctx, client, &before, notKnownToHaveEnded)
+				if err == nil {
+					client.printf("%s has left\n", id)
+				}
+				return err
 			})
-			if err == nil {
-				client.printf("%s has left\n", id)
-			}
-			return err
 		},
 	}
 	cmd.Flags().StringVar(&group, "group", "", `the worker's group (default "default")`)
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, which the worker receives")
-	cmd.Flags().BoolVar(&wait, "wait", false, "return only when the worker has left")
-	cmd.Flags().Var(&limit, "wait-timeout", "longest time to wait; implies --wait (exit code 5 when it runs out)")
+	wait.register(cmd, "the worker has left")
 	client.register(cmd)
 	return cmd
 }

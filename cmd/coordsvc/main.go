@@ -131,7 +131,7 @@ The agent exits with its program's code instead.`,
 		serveCommand(s), configCommand(s), versionCommand(s), healthcheckCommand(s),
 		heartbeatCommand(s), shutdownCommand(s), agentCommand(s), tokenCommand(s), installCommand(s), demoCommand(s),
 		workloadCommand(s), workerCheckCommand(s), storeCommand(s), statusCommand(s), peersCommand(s), drainCommand(s),
-		eventsCommand(s))
+		cordonCommand(s), uncordonCommand(s), eventsCommand(s))
 	root.AddCommand(buildTimeCommands(s)...)
 	wrapArgs(root)
 	return root

@@ -117,6 +117,7 @@ func peerNote(p *rest.Peer) string {
 	var notes []string
 	for note, applies := range map[string]bool{
 		"overdue": p.Overdue, "stuck": p.Stuck, "flapping": p.Flapping, "asked to drain": len(p.Directives) > 0,
+		"cordoned": p.Cordon != nil,
 	} {
 		if applies {
 			notes = append(notes, note)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/spf13/cobra"
 )
 
 // pollEvery is how often a waiting command asks the service.
@@ -17,6 +19,26 @@ type pendingError struct{ progress string }
 func (e *pendingError) Error() string { return e.progress }
 
 func pending(format string, args ...any) error { return &pendingError{fmt.Sprintf(format, args...)} }
+
+// effectWait has the flags that make a command wait for the effect of its request.
+type effectWait struct {
+	wanted bool
+	limit  length
+}
+
+func (w *effectWait) register(cmd *cobra.Command, until string) {
+	w.limit = length(10 * time.Minute)
+	cmd.Flags().BoolVar(&w.wanted, "wait", false, "return only when "+until)
+	cmd.Flags().Var(&w.limit, "wait-timeout", "longest time to wait; implies --wait (exit code 5 when it runs out)")
+}
+
+// await does nothing unless the flags ask for it.
+func (w *effectWait) await(cmd *cobra.Command, client *clientFlags, look func(context.Context) error) error {
+	if !w.wanted && !cmd.Flags().Changed("wait-timeout") {
+		return nil
+	}
+	return await(cmd.Context(), client, time.Duration(w.limit), look)
+}
 
 // await calls look until it returns something else than a pendingError. An outage of the service does not end the wait.
 // A terminal shows each change of the progress.

@@ -124,6 +124,9 @@ func placementNote(p *rest.Placement) string {
 	if p.Pause != nil && p.Owner != nil {
 		note += "; still stopping"
 	}
+	if p.PinnedTo != nil {
+		note += "; pinned to " + *p.PinnedTo
+	}
 	if p.Weight != nil {
 		note += fmt.Sprintf("; weight %g", *p.Weight)
 	}

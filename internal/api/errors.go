@@ -31,6 +31,8 @@ func kinds() []kind {
 		{is: model.ErrNotDraining, slug: "not-draining"},
 		{is: model.ErrLeaving, slug: "peer-leaving"},
 		{is: model.ErrNotStopping, slug: "not-stopping"},
+		{is: model.ErrUnmovable, slug: "unmovable"},
+		{is: model.ErrNotPlaced, slug: "not-placed"},
 		{is: model.ErrClaimTaken, slug: "claim-held"},
 		{is: model.ErrServed, slug: "subscription-served"},
 		{is: model.ErrClaimDelayed, slug: "held", retryAfter: time.Second},

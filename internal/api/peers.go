@@ -115,6 +115,7 @@ func peer(p query.Peer) apigen.Peer {
 			Progress:      hb.Progress,
 		}
 	}
+	out.Cordon = cordon(p.Cordon)
 	if p.Shutdown != nil {
 		n := notification(p.Shutdown)
 		out.Shutdown = &n

@@ -25,6 +25,8 @@ func TestProblemTypesKeepTheirTitles(t *testing.T) {
 		"method-not-allowed":     "The method is not allowed",
 		"peer-terminated":        "The drain is over and cannot be cancelled",
 		"not-draining":           "There is no drain to cancel",
+		"unmovable": "The subscription cannot be moved",
+		"not-placed": "The peer chooses its own work",
 		"not-stopping":           "The subscription is not stopping",
 		"peer-leaving":           "The peer is leaving already",
 		"claim-held":             "Another peer holds the claim",

@@ -76,6 +76,16 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 			"No.",
 		},
 		{
+			"unmovable", http.StatusConflict, "The subscription cannot be moved",
+			"It is paused, coordsvc does not place it, or the worker cannot take it. `detail` says which.",
+			"After you have removed the cause.",
+		},
+		{
+			"not-placed", http.StatusConflict, "The peer chooses its own work",
+			"You cordoned a peer that sends no `can_serve`, or whose workload has `place: false`.",
+			"No. Ask it to drain.",
+		},
+		{
 			"peer-leaving", http.StatusConflict, "The peer is leaving already",
 			"The peer has already announced its shutdown.",
 			"No.",

@@ -132,6 +132,7 @@ func placement(p query.Placement) apigen.Placement {
 		out.Member = new(true)
 		out.Config = configBody(p.Member.Config)
 	}
+	out.PinnedTo = orNull(p.PinnedTo)
 	if p.StoredWeight != 0 {
 		out.Weight = new(float64(p.StoredWeight) / state.AverageWeight)
 	}

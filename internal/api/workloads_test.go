@@ -47,6 +47,7 @@ func tourWorkloads(h *harness) {
 	require.Len(t, *p.Runs, 1)
 	assert.Nil(t, (*p.Runs)[0].End)
 	assert.NotNil(t, (*p.Runs)[0].ReadyAt)
+	tourMoves(h, path)
 	assert.Equal(t, "not-stopping",
 		slug(h.want(409, "POST", path+"/subscriptions/a%2Fb/force-handover", nil).problem(t)))
 	h.want(200, "POST", path+"/subscriptions/a%2Fb/pause", `{"reason":"migration","duration_seconds":60}`).decode(t, &p)
@@ -95,6 +96,8 @@ func TestPutWorkload_AndHeartbeatsNameWhatIsWrong(t *testing.T) {
 		{"POST", "/v1/workloads/g/subscriptions/s/pause", `{}`, "/reason"},
 		{"POST", "/v1/heartbeats", `{"instance_id":"w","can_serve":["s"]}`, "/incarnation is required with can_serve"},
 		{"POST", "/v1/heartbeats", `{"instance_id":"w","work":{"s":{"in_flight":-1}}}`, "/work/s/in_flight"},
+		{"POST", "/v1/heartbeats", `{"instance_id":"w","work":{"s":{"load":-1}}}`, "/work/s/load must be from 0"},
+		{"POST", "/v1/workloads/g/subscriptions/s/move", `{"to":""}`, "/to is empty"},
 	} {
 		assert.Contains(t, h.want(422, c.method, c.path, c.body).problem(t).Detail, c.detail)
 	}
@@ -157,4 +160,35 @@ func tourRemedies(h *harness, path string) {
 	refused := h.want(422, "POST", "/v1/assignments",
 		`{"group":"eu/orders","target_instance_id":"w","subscriptions":["p-0"]}`).problem(t)
 	assert.Contains(t, refused.Detail, "sends can_serve")
+}
+
+func tourMoves(h *harness, path string) {
+	const move, peer = "/subscriptions/a%2Fb/move", "/v1/peers/w?group=eu%2Forders"
+	const cordon = "/v1/peers/w/cordon?group=eu%2Forders"
+	t := h.t
+	var x apigen.Placement
+	h.want(200, "POST", path+move, `{"to":"w"}`).decode(t, &x)
+	assert.Equal(t, new("w"), x.PinnedTo)
+	assert.Equal(t, "unmovable", slug(h.want(409, "POST", path+move, nil).problem(t)))
+	h.want(404, "POST", path+"/subscriptions/typo/move", nil)
+
+	h.want(200, "PUT", cordon, `{"reason":"heap dump"}`)
+	h.want(200, "PUT", cordon, nil)
+	var p apigen.Peer
+	h.want(200, "GET", peer, nil).decode(t, &p)
+	assert.Equal(t, apigen.Cordon{Reason: new("heap dump"), Since: p.Cordon.Since, Remaining: 1}, *p.Cordon)
+	h.want(204, "DELETE", cordon, nil)
+	h.want(204, "DELETE", cordon, nil)
+	h.want(404, "PUT", "/v1/peers/typo/cordon", nil)
+}
+
+func TestHeartbeat_ALoadAloneIsNoReportOfProgress(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	h.want(200, "PUT", "/v1/workloads/g", `{"subscriptions":["s"]}`)
+	h.want(200, "POST", "/v1/heartbeats", `{"group":"g","instance_id":"w","subscriptions":["s"],"work":{"s":{"load":2}}}`)
+	var x apigen.Placement
+	h.want(200, "GET", "/v1/workloads/g/subscriptions/s", nil).decode(t, &x)
+	assert.Nil(t, x.Work)
+	assert.Equal(t, "not-placed", slug(h.want(409, "PUT", "/v1/peers/w/cordon?group=g", nil).problem(t)))
 }

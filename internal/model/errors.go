@@ -22,6 +22,10 @@ var (
 	ErrLeaving = errors.New("peer is already leaving")
 	// ErrNotStopping: only a subscription that its owner was told to stop can be handed over by force.
 	ErrNotStopping = errors.New("subscription is not stopping")
+	// ErrUnmovable: the subscription or the worker does not allow the move that an operator asked for.
+	ErrUnmovable = errors.New("it cannot be moved")
+	// ErrNotPlaced: only a worker that gets its subscriptions from the service can be cordoned.
+	ErrNotPlaced = errors.New("the peer does not get its work from coordsvc")
 	// ErrClaimTaken: another peer has the claim; see ClaimRefusedError.
 	ErrClaimTaken = errors.New("claim is held")
 	// ErrServed: a healthy peer serves the subscription; see ClaimRefusedError.

@@ -9,7 +9,7 @@ type RemedyKind string
 const (
 	// RemedyPause stops a subscription, and turns its alarm off.
 	RemedyPause RemedyKind = "pause"
-	// RemedyResume ends a pause and any wait, and forgets the subscription's bad runs.
+	// RemedyResume ends a pause, a pin and any wait, and forgets the subscription's bad runs.
 	RemedyResume RemedyKind = "resume"
 	// RemedyRetry ends the wait after a failure or a crash. The bad runs still count.
 	RemedyRetry RemedyKind = "retry"

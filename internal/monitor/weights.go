@@ -114,7 +114,7 @@ func (s *scales) weigh(d *state.Draft) {
 	s.due = d.Now.Add(weighEvery)
 	kept := map[string]*groupLoads{}
 	for group := range d.Fleets.All() {
-		if d.Peers.Mixed(group) || s.groups[group] == nil && !d.Placements.Weighed(group) {
+		if s.groups[group] == nil && !d.Placements.Weighed(group) {
 			continue
 		}
 		g := s.loadsOf(group, d.Now)

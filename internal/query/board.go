@@ -40,6 +40,7 @@ type Square struct {
 type Seat struct {
 	ID, Version string
 	Status      model.Status
+	Cordoned bool
 	// Deadline is the end of its drain, or zero.
 	Deadline time.Time
 	// Capacity is 0 unless the worker has set a limit.
@@ -177,6 +178,7 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 	for _, p := range v.Peers.All(group) {
 		seat := Seat{ID: p.ID, Version: p.Version(), Status: p.Status, Squares: owned[p.ID], FailedHere: failed[p.ID]}
 		seat.Preparing = preparing[p.ID]
+		seat.Cordoned = p.Cordoned()
 		works := !p.Gone() || p.Leaving()
 		if works && (p.Worker == nil || watchOnly) {
 			seat.Squares = reportedSquares(p, stalled)

@@ -49,6 +49,9 @@ type Peer struct {
 	EndUncertain bool
 	// Capacity is 0 unless the peer takes placed work, and has set a limit.
 	Capacity int
+	// Placed is true if the service chooses the peer's subscriptions.
+	Placed bool
+	Cordon *Cordon
 	// OverdueSince is the drain deadline that has passed. It is zero unless Overdue is true.
 	OverdueSince time.Time
 	// LastSeen is the arrival of the newest heartbeat, or zero if the peer never sent one.
@@ -86,6 +89,21 @@ type Peer struct {
 	Assigned int
 }
 
+// Cordon is a worker's cordon. Remaining counts the subscriptions that the worker still owns.
+type Cordon struct {
+	state.Cordon
+
+	Remaining int
+}
+
+// DescribeCordon returns nil for a peer that is not cordoned.
+func DescribeCordon(v *state.State, p *state.Peer) *Cordon {
+	if p.Cordon == nil {
+		return nil
+	}
+	return &Cordon{*p.Cordon, len(v.Placements.OwnedBy(p.Group, p.ID))}
+}
+
 // describePeer combines a peer's stored record with its newest heartbeat.
 func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 	now := rd.now()
@@ -95,6 +113,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		LastSeen:      latest(r.LastSeen, seen.LastSeen),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
+		Placed: r.Worker != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
 		Capacity: rd.limitOf(r), EndUncertain: r.EndUncertain(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),
 		HeartbeatTimeout: rd.rules.Timeout(r.Group), Directives: rd.Directives(v, r.Group, r.ID),

@@ -57,3 +57,9 @@ func (rd *Reader) Successors(k model.PeerKey) []Move {
 	}
 	return nil
 }
+
+// MoveTargets returns the workers to which an operator can move a subscription, the least loaded first. It stops at
+// the given number.
+func (rd *Reader) MoveTargets(k model.SubscriptionKey, most int) []string {
+	return rd.rules.MoveTargets(rd.scratch(rd.view()), k, most)
+}

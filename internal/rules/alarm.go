@@ -69,7 +69,7 @@ func Obstacle(s *state.State, x *state.Placement) string {
 	switch {
 	case x.DownSince.IsZero():
 		return ""
-	case x.Failing() && (x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing):
+	case x.Failing() && x.Running():
 		return "failing"
 	case x.Owned():
 		return string(x.Phase)

@@ -38,12 +38,16 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 	}
 }
 
+// slackPercent is the slack in a group with weights, as a part of the mean load. A lower one moves more on noise, and
+// a higher one leaves the busiest worker busier.
+const slackPercent = 26
+
 // slackIn returns how much lighter than the giver a receiver must be, even with the moved subscription.
 func slackIn(d *state.Draft, group string) int {
 	workers := max(1, d.Peers.Workers(group))
 	switch {
-	case d.Placements.Weighed(group): // measurements scatter
-		return max(1, d.Placements.OwnedWeight(group)*26/100/workers)
+	case d.Placements.Weighed(group):
+		return max(1, d.Placements.OwnedWeight(group)*slackPercent/100/workers)
 	case d.Fleets.Get(group).Relaxed:
 		return (3 + d.Placements.Owned(group)/workers/10) * state.AverageWeight
 	}
@@ -62,7 +66,7 @@ func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool
 		// After a move, the receiver's load may be at most this.
 		ceiling := d.Placements.Load(group, from.ID) - slack
 		owned := slices.DeleteFunc(d.Placements.OwnedBy(group, from.ID), func(x *state.Placement) bool {
-			return !movable(x) || least+x.Weight() > ceiling
+			return !movable(x) || x.PinnedTo != "" || least+x.Weight() > ceiling
 		})
 		slices.SortStableFunc(owned, func(a, b *state.Placement) int { return cmp.Compare(a.Token, b.Token) })
 		for i, x := range owned {

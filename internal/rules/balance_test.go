@@ -97,3 +97,52 @@ func TestPlace_SwapsASubscriptionThatFailsOnTheOnlyWorkerWithRoom(t *testing.T) 
 	assert.Equal(t, []string{"s"}, c.list("b"))
 	assert.Equal(t, []string{"u"}, c.list("a"))
 }
+
+func (c *crew) weigh(weights map[string]int) {
+	require.NoError(c.t, c.entry(func(d *state.Draft) error {
+		for sub, weight := range weights {
+			d.QueueWeight(state.Name(model.DefaultGroup, sub), weight)
+		}
+		return nil
+	}))
+}
+
+func TestPlace_BalancingMovesTheWeightNearestToHalfOfTheGap(t *testing.T) {
+	t.Parallel()
+	// "a" has s1, s3 and s5, and "b" has the others, with a weight of 100 each.
+	for name, c := range map[string]struct {
+		s1, s3, s5 int
+		kept       []string
+	}{
+		"within the slack":     {150, 150, 100, []string{"s1", "s3", "s5"}},
+		"the best fit":         {50, 600, 250, []string{"s1", "s3"}},
+		"each is too heavy":    {170, 170, 170, []string{"s1", "s3", "s5"}},
+		"one move, not two":    {50, 400, 150, []string{"s1", "s3"}},
+		"a giant stays, alone": {5000, 100, 100, []string{"s1"}},
+	} {
+		crew := newCrew(t)
+		crew.join("a", "s{1..6}")
+		crew.join("b", "s{1..6}")
+		crew.wait(settleAfter)
+		crew.settle()
+		crew.weigh(map[string]int{"s1": c.s1, "s3": c.s3, "s5": c.s5})
+		crew.settle()
+		assert.Equal(t, c.kept, crew.list("a"), name)
+	}
+}
+
+func TestPick_ChoosesByWeightButCapacityCountsNames(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	for _, id := range []string{"a", "b", "c"} {
+		c.join(id, "s{1..6}")
+	}
+	c.send("c", func(hb *model.Heartbeat) { hb.Capacity = 3 })
+	c.wait(gatherFor)
+	c.settle()
+	c.weigh(map[string]int{"s2": 500, "s3": 5, "s6": 5})
+	c.leave("a")
+	c.settle()
+	assert.Equal(t, []string{"s1", "s3", "s6"}, c.list("c"))
+	assert.Equal(t, []string{"s2", "s4", "s5"}, c.list("b"))
+}

@@ -117,7 +117,7 @@ func (o *ownership) followMember() {
 	if o.Streak > 0 { // the new config may be the fix
 		o.forgive()
 	}
-	if o.Phase == model.PhaseStarting || o.Phase == model.PhaseServing {
+	if o.Running() {
 		o.revoke(o.Owner.ID, model.RunRestarted, "its config has changed")
 	}
 }

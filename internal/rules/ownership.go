@@ -22,6 +22,7 @@ import (
 //	owned*     stopping   it needs such a token, but its owner is leaving or another peer runs it too
 //	owned*     stopping   the owner refuses it or can no longer serve it, or it is paused or rebalanced
 //	owned*     stopping   its member is removed, or gets another config: see member.go
+//	owned*     stopping   an operator moves it, or cordons its owner: see move.go and cordon.go
 //	serving    stopping   its successor has prepared it: see prepare.go
 //	owned*     stopping   the owner drains, and a successor is available or none is needed
 //	owned*     stopping   the owner has drained for 3 s, and no healthy worker can serve the subscription
@@ -96,6 +97,7 @@ func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
 			return
 		}
 	}
+	o.checkPin()
 	o.forgetOldRuns()
 	o.updateAlarm(events)
 	if !reflect.DeepEqual(o.Placement, d.Placements.Get(name)) {
@@ -125,7 +127,8 @@ func (o *ownership) endWaits(events *batch) {
 		o.endPause()
 		events.add(o.Placement, model.EventSubscriptionResumed, "expired")
 	}
-	if !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {
+	awaitsInVain := o.AwaitsReturn && o.peer(o.Last).Cordoned()
+	if awaitsInVain || !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {
 		o.endBackoff()
 		o.AwaitsReturn = false
 	}
@@ -188,8 +191,12 @@ func (o *ownership) checkOwner() {
 		o.replaceToken(p)
 	default:
 		o.followPreparation(p)
-		if p.Gone() && o.Preparation == nil {
+		switch {
+		case o.Preparation != nil:
+		case p.Gone():
 			o.handOver(p)
+		case p.Cordon != nil:
+			o.leaveCordoned()
 		}
 		o.followReport(informed, reported)
 		o.checkProof(p)
@@ -304,7 +311,9 @@ func (o *ownership) loseOwner(p *state.Peer) {
 }
 
 // mayAwaitReturn is false for a failing subscription, because its last worker may be the cause.
-func (o *ownership) mayAwaitReturn() bool { return o.workload.ReturnWithin > 0 && !o.Failing() }
+func (o *ownership) mayAwaitReturn() bool {
+	return o.workload.ReturnWithin > 0 && !o.Failing() && !o.peer(o.Last).Cordoned()
+}
 
 // awaitReturn keeps the subscription free for return_within, so that its departed owner can restart and get it back.
 func (o *ownership) awaitReturn() {

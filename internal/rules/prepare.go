@@ -13,7 +13,7 @@ import (
 //
 //	when                                                       the preparation
 //	---------------------------------------------------------  -----------------------------------------------
-//	balancing or a drain moves the subscription                begins, and the owner serves on
+//	balancing, a drain, a cordon or an operator moves it       begins, and the owner serves on
 //	the successor lists it in prepared                         continues, and the owner is told to stop
 //	the owner no longer serves it, or is halfway in a drain    the same
 //	the owner crashes                                          continues: the successor keeps its head start

@@ -25,7 +25,7 @@ func applies(m model.Remedy, until time.Time, x *state.Placement) bool {
 	case model.RemedyRetry:
 		return x.Pause == nil && (x.Resting || !x.NotBefore.IsZero())
 	case model.RemedyRestart:
-		return x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing
+		return x.Running()
 	case model.RemedyForce:
 		return x.Phase == model.PhaseStopping
 	}
@@ -81,6 +81,7 @@ func (o *ownership) remedy(m model.Remedy, until time.Time) {
 		o.endPause()
 		if !m.InBulk {
 			o.forgive()
+			o.PinnedTo = ""
 		}
 	case model.RemedyRetry:
 		o.endBackoff()

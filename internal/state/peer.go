@@ -55,6 +55,8 @@ type Peer struct {
 	YieldRanks map[string]int `json:"yields,omitempty"`
 	// Worker is set only if the peer lets the service choose its subscriptions, by sending the field can_serve.
 	Worker *Worker `json:"worker,omitempty"`
+	// Cordon is set while an operator keeps subscriptions away from the worker. It outlasts a restart.
+	Cordon *Cordon `json:"cordon,omitempty"`
 	// Transient is true for one run of a job, as long as nothing has gone wrong. See rules/transient.go.
 	Transient bool `json:"transient,omitempty"`
 

@@ -200,8 +200,10 @@ func (p *Peer) countWorkers(count func(n int, of ...string)) {
 	count(1, p.Group, versions, p.Version(), "")
 	if !p.Gone() {
 		count(1, p.Group, healthy)
-		count(p.Worker.Capacity, p.Group, places)
 		count(1, p.Group, offering, p.Worker.OfferID)
+	}
+	if !p.Gone() && p.Cordon == nil {
+		count(p.Worker.Capacity, p.Group, places)
 	}
 }
 

@@ -53,6 +53,9 @@ type Placement struct {
 	// The rules do not wait for these processes, even if they still report the subscription.
 	Abandoned []Process `json:"abandoned,omitempty"`
 
+	// PinnedTo is the instance id of the worker to which an operator has moved the subscription, or "". Balancing leaves
+	// it there. The pin ends when the subscription is charged to another worker, or to none.
+	PinnedTo string `json:"pinned_to,omitempty"`
 	// StoredWeight is the subscription's measured cost, or 0 if it reports no load. Read it with Weight.
 	StoredWeight int `json:"weight,omitempty"`
 
@@ -64,7 +67,8 @@ type Placement struct {
 	// is true, Phase is PhaseFree.
 	AwaitsReturn bool `json:"returns,omitempty"`
 	// Waiting is true if the subscription needs a new owner, but no worker can take it now. The rules try again when a
-	// worker joins or has free capacity. If it is true, either Phase is PhaseFree or the owner is draining.
+	// worker joins or has free capacity. If it is true, either Phase is PhaseFree, or the owner is draining or
+	// cordoned.
 	Waiting bool `json:"waiting,omitempty"`
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
@@ -184,6 +188,9 @@ func (x *Placement) Weight() int { return cmp.Or(x.StoredWeight, AverageWeight) 
 // Owned reports whether the subscription has an owner, including one that has yet to stop it.
 func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree }
 
+// Running reports whether the subscription has an owner that has not been told to stop it.
+func (x *Placement) Running() bool { return x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing }
+
 // ServingOn returns the instance id of the owner if the phase is PhaseServing, or else "".
 func (x *Placement) ServingOn() string {
 	if x == nil || x.Phase != model.PhaseServing {
@@ -222,13 +229,13 @@ func (x *Placement) Condition() Condition {
 	return Served
 }
 
-// chargedTo returns the id of the worker whose load includes the subscription, or "". During a handover, that is the
+// ChargedTo returns the id of the worker whose load includes the subscription, or "". During a handover, that is the
 // next owner.
-func (x *Placement) chargedTo() string {
+func (x *Placement) ChargedTo() string {
 	switch {
 	case x == nil:
 		return ""
-	case x.Preparation == nil && (x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing):
+	case x.Preparation == nil && x.Running():
 		return x.Owner.ID
 	}
 	return x.Next

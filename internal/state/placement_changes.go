@@ -28,7 +28,8 @@ type placementQueues struct {
 	turnLeft int
 }
 
-// FleetChange records that a worker joined, left or began to drain. Joined is nil unless the worker joined.
+// FleetChange records that a worker joined, left, began to drain, or was cordoned or uncordoned.
+// Joined is nil unless the worker joined.
 type FleetChange struct {
 	Group  string
 	Joined *Peer
@@ -42,7 +43,8 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	switch {
 	case joined:
 		d.fleetChanges = append(d.fleetChanges, FleetChange{group, p})
-	case old.Placed() != p.Placed(), p.Placed() && (old.Gone() != p.Gone() || old.Version() != p.Version()):
+	case old.Placed() != p.Placed(), p.Placed() && (old.Gone() != p.Gone() || old.Version() != p.Version()),
+		p.Placed() && old.Cordoned() != p.Cordoned():
 		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
 	}
 	if old.Placed() && p.Placed() && old.Labels[model.AddressLabel] != p.Labels[model.AddressLabel] {
@@ -225,7 +227,7 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 			d.changedReplies = append(d.changedReplies, Name(group, id))
 		}
 	}
-	if id := old.chargedTo(); id != "" && (id != x.chargedTo() || old.OnTrial() && !x.OnTrial()) {
+	if id := old.ChargedTo(); id != "" && (id != x.ChargedTo() || old.OnTrial() && !x.OnTrial()) {
 		d.dirtyWorkers.Insert(Name(group, id))
 	}
 	if old.Owned() && !x.Owned() {

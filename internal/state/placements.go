@@ -73,7 +73,7 @@ func newPlacements() Placements {
 		}
 	})
 	t.loadCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
-		if id := x.chargedTo(); id != "" {
+		if id := x.ChargedTo(); id != "" {
 			count(1, x.Group, id)
 			count(x.Weight(), x.Group, id, weight)
 			count(1, x.Group, id, ofKind, x.Kind())

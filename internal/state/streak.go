@@ -196,7 +196,7 @@ func (t *Placements) addStreakIndexes() {
 }
 
 func (x *Placement) countBlame(count func(n int, of ...string)) {
-	id := x.chargedTo()
+	id := x.ChargedTo()
 	if id == "" || x.Blame() == 0 {
 		return
 	}

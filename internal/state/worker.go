@@ -35,8 +35,17 @@ func (w *Worker) SameOffer(o *Worker) bool {
 func (p *Peer) Placed() bool { return p != nil && p.Worker != nil && (!p.Gone() || p.Leaving()) }
 
 // Eligible reports whether the service may give the peer more subscriptions. That is true for a healthy peer that sends
-// can_serve and is not stuck.
-func (p *Peer) Eligible() bool { return p.Placed() && !p.Gone() && p.Stuck == nil }
+// can_serve, and is neither stuck nor cordoned.
+func (p *Peer) Eligible() bool { return p.Placed() && !p.Gone() && p.Stuck == nil && p.Cordon == nil }
+
+// Cordon is an operator's order that a worker hands over its subscriptions, and gets no others.
+type Cordon struct {
+	Reason string    `json:"reason,omitempty"`
+	Since  time.Time `json:"since"`
+}
+
+// Cordoned is false for nil.
+func (p *Peer) Cordoned() bool { return p != nil && p.Cordon != nil }
 
 // Process returns the identity of the peer's current process.
 func (p *Peer) Process() Process { return Process{p.ID, p.Incarnation} }
@@ -52,7 +61,7 @@ func (p *Peer) Version() string { return p.Labels[model.VersionLabel] }
 // Workers counts a group's peers that take their work from the service and may still be running.
 func (t *Peers) Workers(group string) int { return t.counted(t.workerCounts, group, living) }
 
-// Places adds up the capacities of a group's healthy workers.
+// Places adds up the capacities of a group's healthy workers that are not cordoned.
 func (t *Peers) Places(group string) int { return t.counted(t.workerCounts, group, places) }
 
 // Choosers counts a group's healthy peers that pick their subscriptions themselves, instead of letting the service
@@ -110,7 +119,7 @@ func (s *State) burdenOf(group, id string) burden {
 
 // burdenOn returns what the subscription adds to the burden of a worker.
 func (x *Placement) burdenOn(id string) burden {
-	if x.chargedTo() != id {
+	if x.ChargedTo() != id {
 		return burden{}
 	}
 	return burden{1, x.Weight()}
@@ -144,7 +153,7 @@ func (s *State) indexPlacement(_ string, old, x *Placement) {
 	if old == nil || x == nil {
 		s.indexGroup(group)
 	}
-	for _, id := range slices.Compact([]string{old.chargedTo(), x.chargedTo()}) {
+	for _, id := range slices.Compact([]string{old.ChargedTo(), x.ChargedTo()}) {
 		if id != "" {
 			s.reseat(group, id, old.burdenOn(id), x.burdenOn(id))
 		}

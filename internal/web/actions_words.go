@@ -45,6 +45,8 @@ func inWords(err error) (status int, text string) {
 			"Its drain has ended, so it cannot be cancelled. Start the worker again, or forget the peer."
 	case errors.Is(err, model.ErrPlanChanged):
 		return http.StatusConflict, capital(err.Error()) + ". Nothing was assigned. Go back, and make another plan."
+	case errors.Is(err, model.ErrUnmovable), errors.Is(err, model.ErrNotPlaced):
+		return http.StatusConflict, capital(err.Error()) + "."
 	case errors.Is(err, model.ErrEnded):
 		return http.StatusConflict, "It has ended already. Nothing is left to do."
 	case errors.Is(err, webhook.ErrWebhookDisabled):

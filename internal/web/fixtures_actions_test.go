@@ -69,6 +69,20 @@ func (s *stage) WithdrawDrain(_ context.Context, k model.PeerKey) error {
 	return s.deeds.do("withdraw", k.InstanceID)
 }
 
+func (s *stage) Move(_ context.Context, k model.SubscriptionKey, to string) (query.Placement, error) {
+	return query.Placement{}, s.deeds.do("move", k.Subscription+" "+to)
+}
+
+func (s *stage) MoveTargets(model.SubscriptionKey, int) []string { return nil }
+
+func (s *stage) Cordon(_ context.Context, k model.PeerKey, reason string) (query.Cordon, error) {
+	return query.Cordon{}, s.deeds.do("cordon", k.InstanceID+" "+reason)
+}
+
+func (s *stage) Uncordon(_ context.Context, k model.PeerKey) error {
+	return s.deeds.do("uncordon", k.InstanceID)
+}
+
 func (s *stage) CancelDrain(_ context.Context, k model.PeerKey) (query.Peer, error) {
 	return query.Peer{}, s.deeds.do("cancel", k.InstanceID)
 }

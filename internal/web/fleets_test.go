@@ -222,7 +222,7 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 		const page, object = "/subscriptions/x%2Fy", "?subscription=default%2Fx%252Fy"
 		f.shows(
 			page,
-			"Served Restart elsewhere Pause Runs on a Since 00:00:10",
+			"Served Restart elsewhere Pause Move Runs on a Since 00:00:10",
 			"Behind 1 min 30 s at position 7",
 			"b would get it.",
 		)

@@ -45,7 +45,7 @@ func (m moment) peerFacts(x *query.Peer) []views.Fact {
 	list := []views.Fact{
 		fact("Last heartbeat", cmp.Or(m.age(x.LastSeen), say("never"))), fact("First seen", m.clock(x.FirstSeen)),
 		fact("Incarnation", name(x.Incarnation)), fact("Last progress", m.age(x.ProgressAt)),
-		fact("Flapping until", when(x.Flapping, m.clock(x.FlappingUntil))),
+		fact("Flapping until", when(x.Flapping, m.clock(x.FlappingUntil))), m.cordonFact(x),
 	}
 	if hb := x.LastHeartbeat; hb != nil {
 		list = append(
@@ -95,6 +95,7 @@ func (p *screen) peerActions(x *query.Peer) (list []views.Link) {
 	default:
 		list = p.action("Ask to drain", "drain", paramPeer, who)
 	}
+	list = append(list, p.cordonAction(x)...)
 	return append(list, p.action("Forget", "forget", paramPeer, who, paramBack, p.at("/peers").String())...)
 }
 

@@ -17,6 +17,9 @@ type Commands interface {
 	RequestDrain(ctx context.Context, key model.PeerKey, reason string) (d state.Directive, created bool, err error)
 	WithdrawDrain(ctx context.Context, key model.PeerKey) error
 	Remedy(ctx context.Context, group string, names []string, m model.Remedy) (changed []string, err error)
+	Move(ctx context.Context, k model.SubscriptionKey, to string) (query.Placement, error)
+	Cordon(ctx context.Context, key model.PeerKey, reason string) (query.Cordon, error)
+	Uncordon(ctx context.Context, key model.PeerKey) error
 	Choose(group string, patterns []string) (names []string, err error)
 	DismissOrphan(ctx context.Context, id, reason string) (query.Orphan, error)
 	ReleaseClaim(ctx context.Context, id string) (query.Claim, error)
@@ -47,6 +50,7 @@ type Reader interface {
 	Standing(group string) query.Standing
 	Rollout(group string) query.Rollout
 	Successors(key model.PeerKey) []query.Move
+	MoveTargets(k model.SubscriptionKey, most int) []string
 	Orphans(q query.OrphanQuery) (model.List[query.Orphan], error)
 	PeerOrphans(key model.PeerKey, limit int) model.List[query.Orphan]
 	ClaimByID(id string) (query.Claim, error)

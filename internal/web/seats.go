@@ -140,7 +140,7 @@ func eventfulFirst(seats []query.Seat) []query.Seat {
 	unusual := func(q query.Square) bool { return q.State != query.StateServed }
 	var eventful, calm []query.Seat
 	for _, s := range seats {
-		if s.Status == model.StatusHealthy && len(s.FailedHere)+len(s.Preparing)+len(s.TooLarge) == 0 &&
+		if s.Status == model.StatusHealthy && !s.Cordoned && len(s.FailedHere)+len(s.Preparing)+len(s.TooLarge) == 0 &&
 			!slices.ContainsFunc(s.Squares, unusual) {
 			calm = append(calm, s)
 		} else {
@@ -155,6 +155,7 @@ func (p *screen) seatNote(s *query.Seat) node {
 	return join(" · ", nodes(
 		when(s.Status == model.StatusDraining, mark(blue, "drains", p.countdown(s.Deadline, false))),
 		when(s.Status == model.StatusStale || s.Status == model.StatusTerminated, mark(amber, s.Status)),
+		when(s.Cordoned, mark(amber, "cordoned")),
 		stateCounts(s.Squares),
 		when(s.Load > 0, dim(fmt.Sprintf("load %.2f×", s.Load))),
 		when(s.TooLarge != nil, mark(amber, p.subscriptionLinks(p.group(), s.TooLarge, 1), "outweighs a fair share")),

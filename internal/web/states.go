@@ -57,7 +57,7 @@ func (p *screen) cause(x *query.Placement) node {
 	failedOn := p.peerLink(x.Group, x.FailedOn)
 	return all(map[string]node{
 		"no_worker": say("No healthy worker serves or offers it."),
-		"no_room":   say("Every worker that offers it is full, stuck or refuses it."),
+		"no_room":   say("Every worker that offers it is full, stuck or cordoned, or refuses it."),
 		"gathering": say("The first workers have joined. Placement waits a few seconds for more."),
 		"starting":  say("It has been starting on {} for {}.", owner, p.age(x.Since)),
 		"stopping":  say("{} is stopping it.", owner),

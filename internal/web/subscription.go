@@ -45,7 +45,7 @@ func (p *screen) subscription() []node {
 			span("", say("for {}", since)),
 			when(unplaced == nil, span("", p.cause(&x))),
 		),
-		when(unplaced == nil, views.Buttons(p.remediesOf(&x))),
+		when(unplaced == nil, views.Buttons(append(p.remediesOf(&x), p.moveAction(&x)...))),
 		views.Facts(
 			fact("Runs on", p.servedBy(&s)),
 			fact("Since", p.clock(ownedSince(&s, events))),
@@ -54,6 +54,7 @@ func (p *screen) subscription() []node {
 				when(owner == "", p.peerLink(s.Group, x.Last)),
 			),
 			fact("Prepared by", p.peerLink(s.Group, x.Preparer())),
+			fact("Pinned to", p.peerLink(s.Group, x.PinnedTo)),
 			fact("Weight", when(x.StoredWeight != 0, weightText(x.StoredWeight)+"× the average")),
 			fact("Fencing token", when(x.Token > 0 && x.Owned(), x.Token)),
 		),

@@ -135,3 +135,29 @@ func TestSuccessors_ThePageOfAWorkerSaysWhoWouldTakeOver(t *testing.T) {
 		f.shows("/peers/a", "If it leaves No worker has room for u b takes s")
 	})
 }
+
+func TestSeats_ShowWeightsCordonsAndPins(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		runs := map[string][]string{"a": {"big"}, "b": {"s1", "s2"}, "c": nil}
+		follows := map[string]int64{}
+		for range 60 {
+			for id, subs := range runs {
+				reply, err := f.Heartbeat(t.Context(), model.Heartbeat{
+					InstanceID: id, Incarnation: "1", CanServe: append([]string{}, subs...), Subscriptions: subs,
+					Follows: follows[id], Loads: map[string]float64{"big": 80, "s1": 10, "s2": 10},
+				})
+				f.must(reply, err)
+				if reply.List != nil {
+					follows[id] = int64(reply.List.Revision)
+				}
+			}
+			<-time.After(5 * time.Second)
+		}
+		f.must(f.Cordon(t.Context(), model.PeerKey{Group: model.DefaultGroup, InstanceID: "c"}, "<b>heap</b>"))
+		f.must(f.Move(t.Context(), model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "big"}, "a"))
+		f.shows("/groups/default", "load 2.40× · big outweighs a fair share", "2 served · load 0.60×", "c cordoned")
+		f.shows("/subscriptions/big", "Pinned to a", "Weight 2.4× the average")
+		f.shows("/peers/c", "Uncordon", "<b>heap</b>")
+		f.shows("/actions/move?subscription=default%2Fbig", "No other healthy worker offers it")
+	})
+}

@@ -67,6 +67,7 @@ func stories() []story {
 		{"last worker", false, defaultTimeout, []need{placed}, (*scene).lastWorker},
 		{"same id", false, Timeout, []need{placed, holds}, (*scene).sameID},
 		{"members", false, Timeout, []need{open}, (*scene).members},
+		{"cordon", false, Timeout, []need{placed}, (*scene).cordon},
 		{"prepare", false, Timeout, []need{prepares}, (*scene).prepare},
 		{"standby", false, Timeout, []need{elects}, (*scene).standby},
 		{"hanging standby", false, Timeout, []need{elects}, (*scene).hangingStandby},

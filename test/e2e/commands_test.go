@@ -161,3 +161,20 @@ func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
 	assert.Contains(t, s.prints("workload", "resume", "a", "--all"), "p-2 missing")
 	assert.Contains(t, operate(t, s.url, "workload", "retry", "a", "--all").err, "nothing was done")
 }
+
+func TestMoveAndCordonWaitForTheirEffect(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", "6s")
+	wrap(t, s.url, "a", "echo runs; "+forEver, "--each", "s").awaitLine("runs")
+	alone := operate(t, s.url, "cordon", "a", "--reason", "heap dump", "--wait-timeout", "1s")
+	assert.Equal(t, 5, alone.code)
+	assert.Contains(t, alone.err, "a still has 1 of its subscriptions")
+
+	wrap(t, s.url, "b", forEver, "--each", "s")
+	assert.Equal(t, "a is cordoned a has no subscriptions", s.prints("cordon", "a", "--wait"))
+	assert.Regexp(t, `a healthy .* cordoned`, s.prints("peers"))
+	assert.Contains(t, operate(t, s.url, "workload", "move", "default", "s", "--to", "a").err, `"a" is cordoned`)
+	assert.Equal(t, "a is not cordoned", s.prints("uncordon", "a"))
+	assert.Contains(t, s.prints("workload", "move", "default", "s", "--wait"), "s served a - pinned to a")
+	assert.Contains(t, operate(t, s.url, "uncordon", "typo").err, "check --group")
+}

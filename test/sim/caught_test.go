@@ -36,6 +36,7 @@ func TestMistakesAreCaught(t *testing.T) {
 				suites = [][2]string{
 					{"../../internal/rules", "."},
 					{".", "Scenario"},
+					{".", "WeightsSpread"},
 					{".", "OneOwner"},
 					{".", "Restored"},
 					{"../../internal/coordinator", "HeldHeartbeat"},

@@ -73,6 +73,8 @@ type fleet struct {
 	loadTime time.Duration
 	// drainTime is the workers' drain window, if it is not 10 s.
 	drainTime time.Duration
+	// steered is true if an operator moves and cordons, weights change, and a router reads.
+	steered bool
 	// loadOf is nil unless the handlers report their loads.
 	loadOf func(p *process, sub string) float64
 	processes []*process
@@ -319,6 +321,7 @@ func (f *fleet) checkEntry(before, after *state.State) {
 			continue
 		}
 		f.grants[x.Subscription]++
+		f.checkCordon(before, after, old, x)
 		if old != nil && x.Token <= old.Token {
 			f.failf("%v got %s with the token %d, after %d", x.Owner, x.Subscription, x.Token, old.Token)
 		}
@@ -337,7 +340,9 @@ func (f *fleet) recover() {
 		ids[p.ID] = true
 	}
 	f.spawn("spare", "last")
-	f.pass(25 * time.Second)
+	f.pass(time.Second)
+	f.uncordonAll()
+	f.pass(24 * time.Second)
 	for _, x := range f.stored().Placements.All() {
 		f.remedy(model.RemedyResume, x.Subscription)
 	}

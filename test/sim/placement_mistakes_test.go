@@ -2,7 +2,7 @@ package sim
 
 const ownership, choice, fleetRules = "rules/ownership.go", "rules/choice.go", "rules/fleet.go"
 
-const members, prepare = "rules/member.go", "rules/prepare.go"
+const members, prepare, weights = "rules/member.go", "rules/prepare.go", "monitor/weights.go"
 
 // placementMistakes must be caught by the simulation of placement, its scenarios, or the tables of its rules.
 var placementMistakes = []mistake{
@@ -85,6 +85,25 @@ var placementMistakes = []mistake{
 		"range d.Members.All()",
 		`range d.Members.All("")`,
 	},
+	{"catching up counts as load", weights, "warmUp = time.Minute", "warmUp = 0"},
+	{"every measured weight is stored", weights, "weightBand = 1.25", "weightBand = 1.0"},
+	{"idle names weigh nothing", weights, "state.AverageWeight / 20", "1"},
+	{"weights are absolute", weights, "r.mean/total*float64(len(readings))", "r.mean"},
+	{"a new leader forgets the stored weights", weights, "	continueStored(readings)\n", ""},
+	{"two versions share one unit", weights, "v.Peers.Mixed(hb.Group)", "false"},
+	{"a weight outlasts its reports", weights, "d.QueueWeight(name, 0)", "_ = name"},
+	{"weights move without a slack", balance, "slackPercent = 26", "slackPercent = 0"},
+	{"any weight is moved", balance, "gapAfter(x) < gapAfter(chosen) ||", ""},
+	{"capacity counts weights", choice, "count := s.Placements.Count(", "count := s.Placements.Load("},
+	{"a new weight leaves the worker's rank", "state/worker.go", "oldPart == newPart", "oldPart.count == newPart.count"},
+	{"balancing undoes a move", balance, ` || x.PinnedTo != ""`, ""},
+	{"a pin outlasts its owner", ownership, "	o.checkPin()\n", ""},
+	{"a move skips the preparation", "rules/move.go", "o.moveTo(target, ", "o.revokeFor(target.ID, "},
+	{"a cordoned worker gets work", "state/worker.go", " && p.Cordon == nil }", " }"},
+	{"a cordoned worker keeps its work", ownership, "			o.leaveCordoned()\n", ""},
+	{"a cordon stops work that has no place", "rules/cordon.go", "o.Waiting = true", `o.revokeFor("", "")`},
+	{"work awaits a cordoned worker", ownership, "awaitsInVain ||", "awaitsInVain && false ||"},
+	{"a router misses a change", "state/placement_changes.go", "old.ServingOn() != x.ServingOn()", `x.ServingOn() != ""`},
 	{"a report does not confirm a start or a stop", "state/placement_changes.go", "d.markUnsettled(p)", ""},
 }
 
@@ -117,7 +136,7 @@ var runMistakes = []mistake{
 	{"a trial never ends", failures, "trialProofs = 3", "trialProofs = 3000"},
 	{"an old poison message convicts a new version", streak, "= !o.FailedBefore(bad.Version)", "= true"},
 	{"a proof on one version clears all", streak, "if run.Version == o.Run.Version {", "{"},
-	{"balancing ignores kinds", balance, "lead > mostLead", "lead > mostLead+1000"},
+	{"balancing ignores kinds", balance, "&& lead > mostLead", "&& lead > mostLead+1000"},
 	{"no subscription moves to make room", "rules/room.go", "&& r.displace(", "&& false && r.displace("},
 	{"a proved version stays bad", streak, " && !run.Redeemed", ""},
 	{"a stopping subscription takes no place", choice, "names < p.Worker.Capacity", "names < r.MaxServed()"},

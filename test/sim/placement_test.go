@@ -84,6 +84,10 @@ func (f *fleet) step() {
 	case p.frozen:
 	case n < 800:
 		f.send(p)
+	case n < 810 && f.steered:
+		f.steer(p)
+	case n < 812 && f.steered:
+		f.checkOwners()
 	case n < 930:
 		f.work(p, 60)
 	case n < 945:
@@ -147,7 +151,21 @@ func (f *fleet) checkServed() {
 		}
 	}
 	if n := s.Peers.Orphaned("g"); n > 0 {
+		for _, p := range s.Peers.All() {
+			if p.HasOrphans() {
+				f.logf("%s has %+v", p.ID, p.Episode.Orphans)
+			}
+		}
 		f.failf("%d orphans are left", n)
+	}
+}
+
+// useFeatures chooses by the seed whether workers prepare, members change, and an operator steers.
+func (f *fleet) useFeatures() {
+	f.staged = []int{0, 70, 100}[f.seed/8%3]
+	f.steered = f.seed%11 < 7
+	if f.seed%7 < 4 {
+		f.open = []string{"m{..}"}
 	}
 }
 
@@ -161,10 +179,7 @@ func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
 		f := newFleet(t, seed, subscriptions, func(w *model.Workload) {
 			w.StopWhenCutOff, w.ReturnWithin = seed%3 == 0, time.Duration(seed%5/4)*timeout
 		})
-		f.staged = []int{0, 70, 100}[seed/8%3]
-		if seed%7 < 4 {
-			f.open = []string{"m{..}"}
-		}
+		f.useFeatures()
 		f.faults.Store(true)
 		for range 3000 {
 			f.world.step()
@@ -172,9 +187,8 @@ func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
 		f.recover()
 		f.pass(45 * time.Second)
 		f.checkServed()
-		if loads := f.loads(); loads[len(loads)-1]-loads[0] > 1 && !f.stored().Fleets.Get("g").Relaxed {
-			f.failf("the loads are %v", loads)
-		}
+		f.checkBalanced()
+		f.checkOwners()
 		newest := f.store.newest
 		f.pass(2 * time.Second)
 		if f.store.newest != newest {

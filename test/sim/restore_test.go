@@ -164,6 +164,7 @@ func TestWhateverIsRestoredNoStartUsesALowerToken(t *testing.T) {
 	eachSeed(t, 16, func(t *testing.T, seed uint64) uint64 {
 		t.Helper()
 		f := newFleet(t, seed, 6, func(w *model.Workload) { w.StopWhenCutOff = seed%3 == 0 })
+		f.useFeatures()
 		c := &contest{world: f.world, started: map[string]uint64{}}
 		for i := range 3 {
 			c.contenders = append(c.contenders, &contender{id: fmt.Sprint("c", i)})

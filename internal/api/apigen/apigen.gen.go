@@ -593,6 +593,21 @@ type ClaimRequest struct {
 // in another way.
 type ClaimState string
 
+// Cordon defines model for Cordon.
+type Cordon struct {
+	Reason *string `json:"reason"`
+
+	// Remaining How many subscriptions the worker still owns.
+	Remaining int       `json:"remaining"`
+	Since     time.Time `json:"since"`
+}
+
+// CordonRequest defines model for CordonRequest.
+type CordonRequest struct {
+	// Reason The reason, for other operators.
+	Reason *string `json:"reason,omitempty"`
+}
+
 // Delivery defines model for Delivery.
 type Delivery struct {
 	// AttemptCount All attempts made.
@@ -1265,6 +1280,12 @@ type Move struct {
 	To *string `json:"to"`
 }
 
+// MoveRequest defines model for MoveRequest.
+type MoveRequest struct {
+	// To The instance id of the next owner. Without it, the service chooses another worker.
+	To *string `json:"to,omitempty"`
+}
+
 // NodeTermination The handler's event, in the form of the template in docs/guides/aws.md.
 type NodeTermination struct {
 	// Ec2InstanceID The EC2 instance; shown in the notifications' metadata.
@@ -1448,6 +1469,7 @@ type PauseRequest struct {
 type Peer struct {
 	// ClockSkewSeconds The sender's clock minus the service's, as the last heartbeat showed; positive is ahead.
 	ClockSkewSeconds *float64 `json:"clock_skew_seconds"`
+	Cordon           *Cordon  `json:"cordon,omitempty"`
 
 	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`
@@ -1576,6 +1598,9 @@ type Placement struct {
 	// Phase One of `free`, `starting`, `serving` and `stopping`. If a worker without `can_serve` serves the subscription, it is `free`.
 	Phase string `json:"phase"`
 
+	// PinnedTo The worker to which an operator has moved it, or is moving it. Balancing leaves it there.
+	PinnedTo *string `json:"pinned_to,omitempty"`
+
 	// Reason Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `failing`,
 	// `resting`, `awaiting_return` or `claimed`. A `failing` one has had two bad runs in a row, and stays missing
 	// until a run has lasted. More may be added.
@@ -1687,7 +1712,7 @@ type PlanStrategy string
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Problem struct {
@@ -1729,7 +1754,7 @@ type RejectedHeartbeat struct {
 	// (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 	// (405), `peer-terminated`,
 	// `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-	// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+	// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 	// `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 	// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 	Problem Problem `json:"problem"`
@@ -2321,7 +2346,7 @@ type SubscriptionPath = string
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type BadRequest = Problem
@@ -2330,7 +2355,7 @@ type BadRequest = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Conflict = Problem
@@ -2339,7 +2364,7 @@ type Conflict = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Forbidden = Problem
@@ -2348,7 +2373,7 @@ type Forbidden = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Internal = Problem
@@ -2357,7 +2382,7 @@ type Internal = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Invalid = Problem
@@ -2366,7 +2391,7 @@ type Invalid = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Limited = Problem
@@ -2375,7 +2400,7 @@ type Limited = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type NotFound = Problem
@@ -2384,7 +2409,7 @@ type NotFound = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type TooLarge = Problem
@@ -2393,7 +2418,7 @@ type TooLarge = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unauthorized = Problem
@@ -2402,7 +2427,7 @@ type Unauthorized = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unavailable = Problem
@@ -2411,7 +2436,7 @@ type Unavailable = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type UnsupportedMediaType = Problem
@@ -2652,6 +2677,18 @@ type GetPeerParams struct {
 	Group *GroupOfPath `form:"group,omitempty" json:"group,omitempty"`
 }
 
+// UncordonPeerParams defines parameters for UncordonPeer.
+type UncordonPeerParams struct {
+	// Group The group that the name in the path belongs to.
+	Group *GroupOfPath `form:"group,omitempty" json:"group,omitempty"`
+}
+
+// CordonPeerParams defines parameters for CordonPeer.
+type CordonPeerParams struct {
+	// Group The group that the name in the path belongs to.
+	Group *GroupOfPath `form:"group,omitempty" json:"group,omitempty"`
+}
+
 // CreateDirectiveParams defines parameters for CreateDirective.
 type CreateDirectiveParams struct {
 	// Group The group that the name in the path belongs to.
@@ -2791,6 +2828,9 @@ type PostNodeTerminationJSONRequestBody = NodeTermination
 // DismissOrphanJSONRequestBody defines body for DismissOrphan for application/json ContentType.
 type DismissOrphanJSONRequestBody = DismissRequest
 
+// CordonPeerJSONRequestBody defines body for CordonPeer for application/json ContentType.
+type CordonPeerJSONRequestBody = CordonRequest
+
 // CreateDirectiveJSONRequestBody defines body for CreateDirective for application/json ContentType.
 type CreateDirectiveJSONRequestBody = DirectiveRequest
 
@@ -2832,6 +2872,9 @@ type EditMembersJSONRequestBody = MemberEdit
 
 // PutMemberJSONRequestBody defines body for PutMember for application/json ContentType.
 type PutMemberJSONRequestBody = MemberRequest
+
+// MoveSubscriptionJSONRequestBody defines body for MoveSubscription for application/json ContentType.
+type MoveSubscriptionJSONRequestBody = MoveRequest
 
 // PauseSubscriptionJSONRequestBody defines body for PauseSubscription for application/json ContentType.
 type PauseSubscriptionJSONRequestBody = PauseRequest
@@ -2955,6 +2998,12 @@ type ServerInterface interface {
 	// GetPeer Read one peer
 	// (GET /v1/peers/{instance_id})
 	GetPeer(ctx echo.Context, instanceID InstanceIDPath, params GetPeerParams) error
+	// UncordonPeer Withdraw a worker's cordon
+	// (DELETE /v1/peers/{instance_id}/cordon)
+	UncordonPeer(ctx echo.Context, instanceID InstanceIDPath, params UncordonPeerParams) error
+	// CordonPeer Take a worker's subscriptions away, and leave it running
+	// (PUT /v1/peers/{instance_id}/cordon)
+	CordonPeer(ctx echo.Context, instanceID InstanceIDPath, params CordonPeerParams) error
 	// CreateDirective Ask a peer to drain
 	// (POST /v1/peers/{instance_id}/directives)
 	CreateDirective(ctx echo.Context, instanceID InstanceIDPath, params CreateDirectiveParams) error
@@ -3069,6 +3118,9 @@ type ServerInterface interface {
 	// ForceHandover Stop waiting for an owner that does not stop
 	// (POST /v1/workloads/{group}/subscriptions/{name}/force-handover)
 	ForceHandover(ctx echo.Context, group GroupPath, name SubscriptionPath) error
+	// MoveSubscription Move a subscription to another worker, and keep it there
+	// (POST /v1/workloads/{group}/subscriptions/{name}/move)
+	MoveSubscription(ctx echo.Context, group GroupPath, name SubscriptionPath) error
 	// PauseSubscription Pause a subscription
 	// (POST /v1/workloads/{group}/subscriptions/{name}/pause)
 	PauseSubscription(ctx echo.Context, group GroupPath, name SubscriptionPath) error
@@ -3984,6 +4036,56 @@ func (w *ServerInterfaceWrapper) GetPeer(ctx echo.Context) error {
 	return err
 }
 
+// UncordonPeer converts echo context to params.
+func (w *ServerInterfaceWrapper) UncordonPeer(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "instance_id" -------------
+	var instanceID InstanceIDPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "instance_id", ctx.Param("instance_id"), &instanceID, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter instance_id: %s", err))
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params UncordonPeerParams
+	// ------------- Optional query parameter "group" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "group", ctx.QueryParams(), &params.Group, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.UncordonPeer(ctx, instanceID, params)
+	return err
+}
+
+// CordonPeer converts echo context to params.
+func (w *ServerInterfaceWrapper) CordonPeer(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "instance_id" -------------
+	var instanceID InstanceIDPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "instance_id", ctx.Param("instance_id"), &instanceID, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter instance_id: %s", err))
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params CordonPeerParams
+	// ------------- Optional query parameter "group" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "group", ctx.QueryParams(), &params.Group, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.CordonPeer(ctx, instanceID, params)
+	return err
+}
+
 // CreateDirective converts echo context to params.
 func (w *ServerInterfaceWrapper) CreateDirective(ctx echo.Context) error {
 	var err error
@@ -4748,6 +4850,30 @@ func (w *ServerInterfaceWrapper) ForceHandover(ctx echo.Context) error {
 	return err
 }
 
+// MoveSubscription converts echo context to params.
+func (w *ServerInterfaceWrapper) MoveSubscription(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Path parameter "name" -------------
+	var name SubscriptionPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", ctx.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter name: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.MoveSubscription(ctx, group, name)
+	return err
+}
+
 // PauseSubscription converts echo context to params.
 func (w *ServerInterfaceWrapper) PauseSubscription(ctx echo.Context) error {
 	var err error
@@ -4865,11 +4991,14 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.PUT(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.PutMember, options.OperationMiddlewares["putMember"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/pause", wrapper.PauseSubscription, options.OperationMiddlewares["pauseSubscription"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/resume", wrapper.ResumeSubscription, options.OperationMiddlewares["resumeSubscription"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/move", wrapper.MoveSubscription, options.OperationMiddlewares["moveSubscription"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/force-handover", wrapper.ForceHandover, options.OperationMiddlewares["forceHandover"]...)
 	router.GET(options.BaseURL+"/v1/peers", wrapper.ListPeers, options.OperationMiddlewares["listPeers"]...)
 	router.DELETE(options.BaseURL+"/v1/peers/:instance_id", wrapper.DeletePeer, options.OperationMiddlewares["deletePeer"]...)
 	router.GET(options.BaseURL+"/v1/peers/:instance_id", wrapper.GetPeer, options.OperationMiddlewares["getPeer"]...)
 	router.DELETE(options.BaseURL+"/v1/peers/:instance_id/shutdown", wrapper.CancelShutdown, options.OperationMiddlewares["cancelShutdown"]...)
+	router.DELETE(options.BaseURL+"/v1/peers/:instance_id/cordon", wrapper.UncordonPeer, options.OperationMiddlewares["uncordonPeer"]...)
+	router.PUT(options.BaseURL+"/v1/peers/:instance_id/cordon", wrapper.CordonPeer, options.OperationMiddlewares["cordonPeer"]...)
 	router.POST(options.BaseURL+"/v1/peers/:instance_id/directives", wrapper.CreateDirective, options.OperationMiddlewares["createDirective"]...)
 	router.DELETE(options.BaseURL+"/v1/peers/:instance_id/directives/:type", wrapper.WithdrawDirective, options.OperationMiddlewares["withdrawDirective"]...)
 	router.GET(options.BaseURL+"/v1/peers/:instance_id/directives/:type", wrapper.GetDirective, options.OperationMiddlewares["getDirective"]...)
@@ -10483,6 +10612,372 @@ type GetPeer503ApplicationProblemPlusJSONResponse struct {
 }
 
 func (response GetPeer503ApplicationProblemPlusJSONResponse) VisitGetPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type UncordonPeerRequestObject struct {
+	InstanceID InstanceIDPath `json:"instance_id"`
+	Params     UncordonPeerParams
+}
+
+type UncordonPeerResponseObject interface {
+	VisitUncordonPeerResponse(w http.ResponseWriter) error
+}
+
+type UncordonPeer204Response struct {
+}
+
+func (response UncordonPeer204Response) VisitUncordonPeerResponse(w http.ResponseWriter) error {
+	w.WriteHeader(204)
+	return nil
+}
+
+type UncordonPeer400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response UncordonPeer400ApplicationProblemPlusJSONResponse) VisitUncordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type UncordonPeer401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response UncordonPeer401ApplicationProblemPlusJSONResponse) VisitUncordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type UncordonPeer403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response UncordonPeer403ApplicationProblemPlusJSONResponse) VisitUncordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type UncordonPeer404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response UncordonPeer404ApplicationProblemPlusJSONResponse) VisitUncordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type UncordonPeer422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response UncordonPeer422ApplicationProblemPlusJSONResponse) VisitUncordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type UncordonPeer429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response UncordonPeer429ApplicationProblemPlusJSONResponse) VisitUncordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type UncordonPeer500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response UncordonPeer500ApplicationProblemPlusJSONResponse) VisitUncordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type UncordonPeer503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response UncordonPeer503ApplicationProblemPlusJSONResponse) VisitUncordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeerRequestObject struct {
+	InstanceID InstanceIDPath `json:"instance_id"`
+	Params     CordonPeerParams
+	Body       *CordonPeerJSONRequestBody
+}
+
+type CordonPeerResponseObject interface {
+	VisitCordonPeerResponse(w http.ResponseWriter) error
+}
+
+type CordonPeer200JSONResponse Cordon
+
+func (response CordonPeer200JSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer400ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer401ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer403ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer404ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer409ApplicationProblemPlusJSONResponse struct {
+	ConflictApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer409ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(409)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer413ApplicationProblemPlusJSONResponse struct {
+	TooLargeApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer413ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(413)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer415ApplicationProblemPlusJSONResponse struct {
+	UnsupportedMediaTypeApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer415ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(415)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer422ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer429ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer500ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type CordonPeer503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response CordonPeer503ApplicationProblemPlusJSONResponse) VisitCordonPeerResponse(w http.ResponseWriter) error {
 
 	var buf bytes.Buffer
 	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
@@ -16755,6 +17250,218 @@ func (response ForceHandover503ApplicationProblemPlusJSONResponse) VisitForceHan
 	return err
 }
 
+type MoveSubscriptionRequestObject struct {
+	Group GroupPath        `json:"group"`
+	Name  SubscriptionPath `json:"name"`
+	Body  *MoveSubscriptionJSONRequestBody
+}
+
+type MoveSubscriptionResponseObject interface {
+	VisitMoveSubscriptionResponse(w http.ResponseWriter) error
+}
+
+type MoveSubscription200JSONResponse Placement
+
+func (response MoveSubscription200JSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription400ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription401ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription403ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription404ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription409ApplicationProblemPlusJSONResponse struct {
+	ConflictApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription409ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(409)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription413ApplicationProblemPlusJSONResponse struct {
+	TooLargeApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription413ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(413)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription415ApplicationProblemPlusJSONResponse struct {
+	UnsupportedMediaTypeApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription415ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(415)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription422ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription429ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription500ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type MoveSubscription503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response MoveSubscription503ApplicationProblemPlusJSONResponse) VisitMoveSubscriptionResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type PauseSubscriptionRequestObject struct {
 	Group GroupPath        `json:"group"`
 	Name  SubscriptionPath `json:"name"`
@@ -17224,6 +17931,12 @@ type StrictServerInterface interface {
 	// GetPeer Read one peer
 	// (GET /v1/peers/{instance_id})
 	GetPeer(ctx context.Context, request GetPeerRequestObject) (GetPeerResponseObject, error)
+	// UncordonPeer Withdraw a worker's cordon
+	// (DELETE /v1/peers/{instance_id}/cordon)
+	UncordonPeer(ctx context.Context, request UncordonPeerRequestObject) (UncordonPeerResponseObject, error)
+	// CordonPeer Take a worker's subscriptions away, and leave it running
+	// (PUT /v1/peers/{instance_id}/cordon)
+	CordonPeer(ctx context.Context, request CordonPeerRequestObject) (CordonPeerResponseObject, error)
 	// CreateDirective Ask a peer to drain
 	// (POST /v1/peers/{instance_id}/directives)
 	CreateDirective(ctx context.Context, request CreateDirectiveRequestObject) (CreateDirectiveResponseObject, error)
@@ -17338,6 +18051,9 @@ type StrictServerInterface interface {
 	// ForceHandover Stop waiting for an owner that does not stop
 	// (POST /v1/workloads/{group}/subscriptions/{name}/force-handover)
 	ForceHandover(ctx context.Context, request ForceHandoverRequestObject) (ForceHandoverResponseObject, error)
+	// MoveSubscription Move a subscription to another worker, and keep it there
+	// (POST /v1/workloads/{group}/subscriptions/{name}/move)
+	MoveSubscription(ctx context.Context, request MoveSubscriptionRequestObject) (MoveSubscriptionResponseObject, error)
 	// PauseSubscription Pause a subscription
 	// (POST /v1/workloads/{group}/subscriptions/{name}/pause)
 	PauseSubscription(ctx context.Context, request PauseSubscriptionRequestObject) (PauseSubscriptionResponseObject, error)
@@ -18513,6 +19229,84 @@ func (sh *strictHandler) GetPeer(ctx echo.Context, instanceID InstanceIDPath, pa
 		return err
 	} else if validResponse, ok := response.(GetPeerResponseObject); ok {
 		return validResponse.VisitGetPeerResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// UncordonPeer operation middleware
+func (sh *strictHandler) UncordonPeer(ctx echo.Context, instanceID InstanceIDPath, params UncordonPeerParams) error {
+	var request UncordonPeerRequestObject
+
+	request.InstanceID = instanceID
+	request.Params = params
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.UncordonPeer(ctx.Request().Context(), request.(UncordonPeerRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "UncordonPeer")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(UncordonPeerResponseObject); ok {
+		return validResponse.VisitUncordonPeerResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// CordonPeer operation middleware
+func (sh *strictHandler) CordonPeer(ctx echo.Context, instanceID InstanceIDPath, params CordonPeerParams) error {
+	var request CordonPeerRequestObject
+
+	request.InstanceID = instanceID
+	request.Params = params
+
+	var body CordonPeerJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		if !errors.Is(err, io.EOF) {
+			return err
+		}
+	} else {
+		request.Body = &body
+	}
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.CordonPeer(ctx.Request().Context(), request.(CordonPeerRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "CordonPeer")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(CordonPeerResponseObject); ok {
+		return validResponse.VisitCordonPeerResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}
@@ -19795,6 +20589,58 @@ func (sh *strictHandler) ForceHandover(ctx echo.Context, group GroupPath, name S
 		return err
 	} else if validResponse, ok := response.(ForceHandoverResponseObject); ok {
 		return validResponse.VisitForceHandoverResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// MoveSubscription operation middleware
+func (sh *strictHandler) MoveSubscription(ctx echo.Context, group GroupPath, name SubscriptionPath) error {
+	var request MoveSubscriptionRequestObject
+
+	request.Group = group
+	request.Name = name
+
+	var body MoveSubscriptionJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		if !errors.Is(err, io.EOF) {
+			return err
+		}
+	} else {
+		request.Body = &body
+	}
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.MoveSubscription(ctx.Request().Context(), request.(MoveSubscriptionRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "MoveSubscription")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(MoveSubscriptionResponseObject); ok {
+		return validResponse.VisitMoveSubscriptionResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

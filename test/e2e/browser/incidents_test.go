@@ -222,3 +222,32 @@ func failingCanary(i *incident) {
 	i.isOver()
 	assert.Equal(i.t, "old", i.awaitState("mail", "served").Owner)
 }
+
+func TestAnOperatorMovesASubscriptionAndCordonsAWorker(t *testing.T) {
+	t.Parallel()
+	s := startService(t, "--heartbeat-timeout", "6s")
+	i := &incident{s: s, tab: openTab(t)}
+	ownedBy := func(id string) func(shownPlacement) bool {
+		return func(p shownPlacement) bool { return p.Owner == id && p.Phase == "serving" }
+	}
+	ask := func(page, action, title string) {
+		i.open(s.url(page + "?group=orders"))
+		i.click(`a[href^="/actions/` + action + `?"]`)
+		i.says("#h-confirm", title)
+		assert.Empty(t, i.violations(everyRule))
+		i.submit()
+	}
+	i.agent("a", "", "--each", "stock")
+	i.awaitPlacement("stock", ownedBy("a"))
+	i.agent("b", "", "--each", "stock")
+	i.open(s.url("/groups/orders"))
+	i.says("#totals", "2 workers")
+
+	ask("/subscriptions/stock", "move", "Move stock to another worker?")
+	i.awaitPlacement("stock", ownedBy("b"))
+	i.says("main", "Pinned to")
+	ask("/peers/b", "cordon", "Cordon b?")
+	i.awaitPlacement("stock", ownedBy("a"))
+	ask("/peers/b", "uncordon", "Let b get work again?")
+	i.says("main", "b is no longer cordoned")
+}

@@ -3,6 +3,14 @@
 package clients_test
 
 import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"log"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"sync/atomic"
 	"net/http"
 	"os"
 	"os/exec"
@@ -27,6 +35,8 @@ type stagedWorker struct {
 	*fleet
 
 	orders  string
+	// sentLoad is true once a request has had the handler's load.
+	sentLoad atomic.Bool
 	mu      sync.Mutex
 	printed strings.Builder
 }
@@ -54,7 +64,7 @@ func startStaged(t *testing.T, args []string) *stagedWorker {
 	w.order("wait")
 	w.call("PUT", "/v1/workloads/default", `{"subscriptions":["s"],"report_within_seconds":3}`, new(any))
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-	cmd.Env = append(os.Environ(), "COORDSVC_SERVER="+w.server, "ORDERS="+w.orders)
+	cmd.Env = append(os.Environ(), "COORDSVC_SERVER="+w.tap(), "ORDERS="+w.orders)
 	cmd.Stdout = w
 	cmd.Stderr = w
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
@@ -65,6 +75,26 @@ func startStaged(t *testing.T, args []string) *stagedWorker {
 		t.Log(w.last(`(?s)(.+)`))
 	})
 	return w
+}
+
+// tap returns the URL of a proxy that reads the worker's requests.
+func (w *stagedWorker) tap() string {
+	target, err := url.Parse(w.server)
+	require.NoError(w.t, err)
+	forward := httputil.NewSingleHostReverseProxy(target)
+	forward.ErrorLog = log.New(w, "", 0)
+	proxy := httptest.NewServer(http.HandlerFunc(func(answer http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // the service refuses what is cut
+		var sent rest.HeartbeatRequest
+		if json.Unmarshal(body, &sent) == nil && sent.Work != nil {
+			load := (*sent.Work)["s"].Load
+			w.sentLoad.CompareAndSwap(false, load != nil && *load == 2.5)
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		forward.ServeHTTP(answer, r)
+	}))
+	w.t.Cleanup(proxy.Close)
+	return proxy.URL
 }
 
 func (w *stagedWorker) order(what string) {
@@ -117,6 +147,7 @@ func TestEveryClientStagesItsStartCountsItsReportsAndTurnsUnready(t *testing.T) 
 
 			w.order("ready")
 			w.until("it serves", func() bool { return w.placement().Phase == "serving" })
+			w.until("it sends its load", w.sentLoad.Load)
 			w.order("report")
 			w.until("it reports", func() bool {
 				p := w.placement()

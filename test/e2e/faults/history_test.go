@@ -25,8 +25,12 @@ var (
 	allGroups    = []string{continuing, stopping, election}
 )
 
-// offered is what the workers of a placed group can serve.
-const offered = "s-{0..7}"
+// The workers of a placed group offer eight subscriptions. Its workload declares seven, and the last is a member.
+const (
+	offered  = "s-{..}"
+	declared = "s-{0..6}"
+	member   = "s-7"
+)
 
 // work is a subscription, or the leadership of the election.
 type work struct{ group, name string }

@@ -67,6 +67,14 @@ var workerFaults = []workerFault{
 	}},
 	{row: "a new version is rolled out", placedOnly: true, promise: orderly, play: rollOut},
 	{row: "a subscription is paused and resumed", placedOnly: true, promise: orderly, play: pause},
+	{row: "a member is changed, removed and added", placedOnly: true, promise: orderly, play: editMember},
+	{row: "an operator moves a subscription", placedOnly: true, promise: orderly, play: move},
+	{row: "an operator cordons a worker", placedOnly: true, promise: orderly, play: func(s *slot, _ *rand.Rand) {
+		path := "/v1/peers/" + s.id + "/cordon?group=" + s.group
+		s.w.must("PUT", path, nil, nil)
+		hold(4 * time.Second)
+		s.w.must("DELETE", path, nil, nil)
+	}},
 	{row: "a worker is killed", promise: crashed, play: func(s *slot, _ *rand.Rand) {
 		s.suffer(func() { s.end(syscall.SIGKILL) })
 		hold(5 * time.Second)
@@ -148,6 +156,22 @@ func pause(s *slot, rng *rand.Rand) {
 	hold(oneOf(rng, 0, 100*time.Millisecond, 4*time.Second))
 	w.must("POST", paused.path()+"/resume", nil, nil)
 	w.edit(func(h *history) { h.pauses[paused] = append(h.pauses[paused], span{began, w.now()}) })
+}
+
+func editMember(s *slot, rng *rand.Rand) {
+	w := s.w
+	edited := work{s.group, member}
+	w.must("PUT", edited.path(), object{"config": rng.Int32()}, nil)
+	hold(oneOf(rng, 0, time.Second))
+	began := w.now()
+	w.must("PATCH", "/v1/workloads/"+s.group+"/subscriptions", object{"remove": []string{member}}, nil)
+	hold(oneOf(rng, 0, 100*time.Millisecond, 4*time.Second))
+	w.must("PUT", edited.path(), object{"config": rng.Int32()}, nil)
+	w.edit(func(h *history) { h.pauses[edited] = append(h.pauses[edited], span{began, w.now()}) })
+}
+
+func move(s *slot, rng *rand.Rand) {
+	s.w.must("POST", oneOf(rng, worksOf(s.group)...).path()+"/move", nil, nil)
 }
 
 func oneOf[T any](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(choices))] }

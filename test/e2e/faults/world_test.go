@@ -78,7 +78,8 @@ func newWorld(t *testing.T, p *programs, s setting) *world {
 	w.startReplicas()
 	w.followEvents()
 	for _, group := range placedGroups {
-		w.must("PUT", "/v1/workloads/"+group, object{"subscriptions": []string{offered}, "when_cut_off": group}, nil)
+		w.must("PUT", "/v1/workloads/"+group, object{"subscriptions": []string{declared}, "when_cut_off": group}, nil)
+		w.must("PUT", work{group, member}.path(), object{"config": 0}, nil)
 	}
 	rng := rand.New(rand.NewPCG(s.seed, 0))
 	for _, group := range allGroups {

@@ -16,10 +16,17 @@ async function work(share) {
   say("stop", share);
 }
 
+async function staged(share) {
+  await sleep(100);
+  await share.own();
+  share.ready();
+  await work(share);
+}
+
 if (group === "election") {
   const terminated = new AbortController();
   process.once("SIGTERM", () => terminated.abort());
   await new Elector("chief", { group, instanceId, logger }).run(work, terminated);
 } else {
-  await run(work, "s-{0..7}", { group, instanceId, logger, labels: { version } });
+  await run(staged, "s-{..}", { group, instanceId, logger, labels: { version }, staged: true });
 }

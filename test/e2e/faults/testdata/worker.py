@@ -27,6 +27,13 @@ async def work(share: coordsvc.Share) -> None:
         say("stop", share)
 
 
+async def staged(share: coordsvc.Share) -> None:
+    await asyncio.sleep(0.1)
+    await share.own()
+    share.ready()
+    await work(share)
+
+
 async def stand() -> None:
     candidacy = asyncio.create_task(coordsvc.Elector("chief", group=group, instance_id=instance_id).run(work))
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, candidacy.cancel)
@@ -37,4 +44,4 @@ async def stand() -> None:
 if group == "election":
     asyncio.run(stand())
 else:
-    coordsvc.run(work, "s-{0..7}", group=group, instance_id=instance_id, labels={"version": version})
+    coordsvc.run(staged, "s-{..}", group=group, instance_id=instance_id, labels={"version": version}, staged=True)

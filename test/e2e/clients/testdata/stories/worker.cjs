@@ -24,6 +24,8 @@ async function staged(share) {
   } catch {
     console.log("token", String(await share.own()));
   }
+  share.load(2.5);
+  share.load(NaN);
   for (let order; order !== "fail"; order = readFileSync(process.env.ORDERS, "utf8")) {
     if (order === "ready") share.ready();
     if (order === "report") share.progress(0, 0);

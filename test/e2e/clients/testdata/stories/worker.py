@@ -30,6 +30,8 @@ async def staged(share: coordsvc.Share) -> None:
     with contextlib.suppress(RuntimeError):
         print("early token", share.token, flush=True)
     print("token", await share.own(), flush=True)
+    share.load(2.5)
+    share.load(float("nan"))
     while (order := Path(os.environ["ORDERS"]).read_text()) != "fail":  # noqa: ASYNC240
         if order == "ready":
             share.ready()

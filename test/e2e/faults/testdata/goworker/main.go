@@ -42,7 +42,12 @@ func main() {
 		Logger: slog.Default(),
 	}
 	if o.Group != "election" {
-		o.Handlers = map[string]client.Handler{"s-{0..7}": func(ctx context.Context, s *client.Share) error {
+		o.Staged = true
+		o.Handlers = map[string]client.Handler{"s-{..}": func(ctx context.Context, s *client.Share) error {
+			if _, err := s.Own(ctx); err != nil {
+				return err
+			}
+			s.Ready()
 			handle(ctx, s.Subscription, s.Token)
 			return nil
 		}}

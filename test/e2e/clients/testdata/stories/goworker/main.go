@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"math"
 	"os"
 	"strings"
 	"time"
@@ -37,6 +38,8 @@ func staged(ctx context.Context, share *client.Share) error {
 	}
 	token, err := share.Own(ctx)
 	fmt.Println("token", token)
+	share.Load(2.5)
+	share.Load(math.NaN())
 	for ticks := time.Tick(100 * time.Millisecond); err == nil; err = ctx.Err() {
 		switch order, _ := os.ReadFile(os.Getenv("ORDERS")); string(order) {
 		case "ready":

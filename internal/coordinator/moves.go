@@ -1,0 +1,51 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Move begins to move a subscription to a worker, and pins it there. If to is "", the rules choose the worker.
+func (c *Coordinator) Move(ctx context.Context, k model.SubscriptionKey, to string) (query.Placement, error) {
+	ids := []id{{"/group", k.Group}, {"/name", k.Subscription}}
+	if to != "" {
+		ids = append(ids, id{"/to", to})
+	}
+	if err := c.checkIDs(ids...); err != nil {
+		return query.Placement{}, err
+	}
+	moving, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Placement, error) { return c.rules.Move(d, k, to) })
+	if err != nil {
+		return query.Placement{}, err
+	}
+	c.opts.Logger.Info("move requested", "group", k.Group, "subscription", k.Subscription, "instance_id", moving.PinnedTo)
+	v := c.View()
+	return c.reader.DescribePlacement(v, cmp.Or(v.Placements.Get(moving.Name()), moving)), nil
+}
+
+// Cordon makes a worker hand over its subscriptions, and gives it no others.
+func (c *Coordinator) Cordon(ctx context.Context, k model.PeerKey, reason string) (query.Cordon, error) {
+	if err := checkReason(reason); err != nil {
+		return query.Cordon{}, err
+	}
+	p, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Peer, error) { return rules.Cordon(d, k, reason) })
+	if err != nil {
+		return query.Cordon{}, err
+	}
+	c.opts.Logger.Info("worker cordoned", "group", k.Group, "instance_id", k.InstanceID, "reason", reason)
+	return *query.DescribeCordon(c.View(), p), nil
+}
+
+// Uncordon lets a worker get subscriptions again.
+func (c *Coordinator) Uncordon(ctx context.Context, k model.PeerKey) error {
+	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error { return rules.Uncordon(d, k) })
+	if err == nil {
+		c.opts.Logger.Info("worker uncordoned", "group", k.Group, "instance_id", k.InstanceID)
+	}
+	return err
+}

@@ -1,0 +1,106 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Move begins an operator's move of a subscription, and pins it to its next owner. If to is "", the rules choose that
+// worker. It returns the changed record.
+func (r *Rules) Move(d *state.Draft, k model.SubscriptionKey, to string) (*state.Placement, error) {
+	old := placementOf(d, k.Group, k.Subscription)
+	if old == nil || old.Retired {
+		return nil, model.NotFound("declared or offered subscription", k.Group+"/"+k.Subscription)
+	}
+	o := ownership{Placement: new(*old), r: r, d: d}
+	target, obstacle := o.moveTarget(to)
+	if obstacle != "" {
+		return nil, fmt.Errorf("%w: %s", model.ErrUnmovable, obstacle)
+	}
+	o.PinnedTo = target.ID
+	o.PrepareAfter = time.Time{}
+	switch {
+	case !o.Running():
+		o.endBackoff()
+		o.AwaitsReturn = false
+		o.Next = target.ID
+	case target.ID == o.Owner.ID:
+		o.cancelPreparation()
+	case target.ID != o.Preparer():
+		o.moveTo(target, "by "+cmp.Or(d.Actor, "an operator"))
+	}
+	d.PutPlacement(o.Name(), o.Placement)
+	return o.Placement, nil
+}
+
+// moveTarget returns the worker for an operator's move, or else what prevents the move.
+func (o *ownership) moveTarget(id string) (to *state.Peer, obstacle string) {
+	s := &o.d.State
+	switch {
+	case o.Pause != nil:
+		return nil, "it is paused; resume it first"
+	case s.Workloads.Of(o.Group).WatchOnly:
+		return nil, "its workload has placement turned off"
+	case !o.Owned() && (len(runnersOf(s, o.Placement)) > 0 || s.Claims.Get(o.Name()).Active()):
+		return nil, "a worker runs or has claimed it, and did not get it from coordsvc"
+	case id != "":
+		return o.peer(id), o.obstacleOn(id)
+	case o.Next != "" && o.Next != o.Owner.ID && o.obstacleOn(o.Next) == "": // it is moving already
+		return o.peer(o.Next), ""
+	}
+	to = o.r.pickExcept(o.d, o.Placement, o.Owner.ID)
+	if to == nil {
+		return nil, "no other healthy worker offers it and has room"
+	}
+	return to, ""
+}
+
+// obstacleOn returns why a worker cannot take the subscription, or "".
+func (o *ownership) obstacleOn(id string) string {
+	p := o.peer(id)
+	switch {
+	case p == nil:
+		return fmt.Sprintf("the group has no worker %q", id)
+	case p.Gone():
+		return fmt.Sprintf("%q is %s", id, p.Status)
+	case p.Cordon != nil:
+		return fmt.Sprintf("%q is cordoned", id)
+	case p.Stuck != nil:
+		return fmt.Sprintf("%q is stuck", id)
+	case p.Worker == nil || !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription):
+		return fmt.Sprintf("%q does not offer it", id)
+	case !offers(&o.d.State, p, o.Placement):
+		return fmt.Sprintf("%q refuses it: %s", id, p.Worker.Refusals[o.Subscription])
+	case o.HangsOn(p):
+		return fmt.Sprintf("%q still runs it after a forced handover", id)
+	case id != o.Owner.ID && !o.r.fits(&o.d.State, p, o.Placement):
+		return fmt.Sprintf("%q is full", id)
+	}
+	return ""
+}
+
+// MoveTargets returns up to so many other workers that can take a subscription, the least loaded first.
+func (r *Rules) MoveTargets(d *state.Draft, k model.SubscriptionKey, most int) (ids []string) {
+	o := ownership{Placement: placementOf(d, k.Group, k.Subscription), r: r, d: d}
+	if o.Placement == nil {
+		return nil
+	}
+	for _, p := range slices.Backward(slices.Collect(d.LoadedAbove(k.Group, -1))) {
+		if len(ids) < most && p.ID != o.Owner.ID && o.obstacleOn(p.ID) == "" {
+			ids = append(ids, p.ID)
+		}
+	}
+	return ids
+}
+
+// checkPin ends a pin once the subscription is neither on its worker nor on the way there.
+func (o *ownership) checkPin() {
+	if o.PinnedTo != o.ChargedTo() {
+		o.PinnedTo = ""
+	}
+}

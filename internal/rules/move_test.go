@@ -1,0 +1,128 @@
+package rules
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func (c *crew) move(sub, to string) error {
+	return c.entry(func(d *state.Draft) error {
+		_, err := c.rules.Move(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub}, to)
+		return err
+	})
+}
+
+func TestMove_BalancingMovesOthersAndLeavesThePinnedAlone(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s{1..4}")
+	c.join("b", "s{1..4}")
+	c.wait(settleAfter)
+	c.settle()
+	require.Equal(t, []string{"s1", "s3"}, c.list("a"))
+	require.NoError(t, c.move("s2", "b"), "it stays where it is")
+	require.NoError(t, c.move("s1", ""))
+	c.settle()
+	assert.Equal(t, []string{"s1", "s2"}, c.list("b"))
+	require.NoError(t, c.move("s3", "b"))
+	require.NoError(t, c.move("s4", "b"))
+	c.settle()
+	assert.Empty(t, c.list("a"))
+	assert.Equal(t, "by an operator", c.draft.Runs.Of(model.DefaultGroup, "s3")[0].Detail)
+
+	c.edit(model.RemedyResume, "s3")
+	c.settle()
+	assert.Equal(t, []string{"s3"}, c.list("a"))
+}
+
+func TestCheckPin_EndsWhenTheSubscriptionLosesItsOwner(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		happens func(*crew)
+		pinned  string
+	}{
+		"a new config": {func(c *crew) { c.put("s", "1") }, "a"},
+		"a restart":    {func(c *crew) { c.edit(model.RemedyRestart, "s") }, ""},
+		"a failure":    {func(c *crew) { c.fail("a", "s") }, ""},
+		"a drain":      {func(c *crew) { c.leave("a") }, ""},
+		"a cordon":     {func(c *crew) { c.cordon("a") }, ""},
+		"a new process": {func(c *crew) { c.join("a", "s") }, ""},
+	} {
+		crew := serving2(t, nil)
+		require.NoError(t, crew.move("s", "a"))
+		c.happens(crew)
+		crew.settle()
+		assert.Equal(t, c.pinned, crew.record("s").PinnedTo, name)
+	}
+}
+
+func TestMove_AStagedWorkerPreparesFirst(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.join("c", "s")
+	c.prepared("b")
+	c.prepared("c")
+	require.NoError(t, c.move("s", "c"))
+	begun := c.record("s").Preparation
+	for _, again := range []string{"c", ""} {
+		require.NoError(t, c.move("s", again))
+		assert.Same(t, begun, c.record("s").Preparation)
+	}
+	require.NoError(t, c.move("s", "a"))
+	assert.Empty(t, c.prepares("c"), "a move to the owner cancels it")
+
+	require.NoError(t, c.move("s", "b"))
+	c.refuse("b", "no memory", "s")
+	assert.Equal(t, []string{"s"}, c.list("a"))
+	assert.Empty(t, c.record("s").PinnedTo)
+
+	require.NoError(t, c.move("s", "c"))
+	c.prepared("c", "s")
+	c.settle()
+	assert.Equal(t, []string{"s"}, c.list("c"))
+}
+
+func TestMove_EndsTheWaitOfASubscriptionWithoutAnOwner(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, func(w *model.Workload) { w.ReturnWithin = time.Hour })
+	c.join("c", "s")
+	c.finish("a")
+	require.True(t, c.record("s").AwaitsReturn)
+	require.NoError(t, c.move("s", "c"))
+	assert.Equal(t, []string{"s"}, c.list("c"))
+}
+
+func TestMove_NamesTheObstacle(t *testing.T) {
+	t.Parallel()
+	offer := func(change func(*model.Heartbeat)) func(*crew) { return func(c *crew) { c.send("b", change) } }
+	for obstacle, c := range map[string]struct {
+		to      string
+		prepare func(*crew)
+	}{
+		`no worker "typo"`:      {"typo", func(*crew) {}},
+		"it is paused":          {"b", func(c *crew) { c.pause("s", time.Time{}) }},
+		"placement turned off":  {"b", func(c *crew) { c.declare(func(w *model.Workload) { w.WatchOnly = true }, "s") }},
+		`"b" is draining`:       {"b", func(c *crew) { c.leave("b") }},
+		`"b" is cordoned`:       {"b", func(c *crew) { c.cordon("b") }},
+		"no other healthy":      {"", func(c *crew) { c.cordon("b") }},
+		`"b" does not offer it`: {"b", offer(func(hb *model.Heartbeat) { hb.CanServe = []string{"t"} })},
+		"refuses it: no disk":   {"b", func(c *crew) { c.refuse("b", "no disk", "s") }},
+		`"b" is full`: {"b", offer(func(hb *model.Heartbeat) {
+			hb.CanServe = []string{"s", "t"}
+			hb.Capacity = 1
+		})},
+	} {
+		crew := serving2(t, nil)
+		c.prepare(crew)
+		err := crew.move("s", c.to)
+		require.ErrorIs(t, err, model.ErrUnmovable, obstacle)
+		assert.ErrorContains(t, err, obstacle)
+	}
+	require.ErrorIs(t, serving2(t, nil).move("typo", "b"), model.ErrNotFound)
+}

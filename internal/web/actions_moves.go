@@ -1,0 +1,106 @@
+package web
+
+import (
+	"context"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// targetsOffered is how many workers the form of a move lists.
+const targetsOffered = 200
+
+func (p *screen) moveAction(x *query.Placement) []views.Link {
+	if !x.Placed || x.Pause != nil {
+		return nil
+	}
+	return p.action("Move", "move", paramSubscription, pairValue(x.Group, x.Subscription))
+}
+
+func (f *form) askMove() (*question, error) {
+	group, sub, valid := pairOf(f.values.Get(paramSubscription))
+	if !valid {
+		return nil, model.Invalid("/"+paramSubscription, "must be group/name")
+	}
+	key := model.SubscriptionKey{Group: group, Subscription: sub}
+	x, err := f.Reader.Placement(key)
+	if err != nil {
+		return nil, missing(err, "declared subscription")
+	}
+	q := asking("Move", say("Move {} to another worker?", name(sub)), group, sub, x.Owner.ID)
+	q.Group = group
+	q.Facts = []views.Fact{
+		fact("Status", views.Badge(stateStatus(&x))), fact("Runs on", f.peerLink(group, x.Owner.ID)),
+	}
+	q.Effects = nodes(
+		"Its owner stops it, and the chosen worker starts it. A staged worker loads it first.",
+		"Balancing then leaves it there, and may move others away from that worker.",
+	)
+	target := views.Field{Name: paramTarget, Label: "To", Hint: "The least loaded worker is first."}
+	for _, id := range f.Reader.MoveTargets(key, targetsOffered) {
+		target.Choices = append(target.Choices, views.Choice{Value: id, Label: id})
+	}
+	if target.Choices == nil {
+		q.Blocked = "No other healthy worker offers it and has room."
+	} else {
+		q.Fields = []views.Field{target}
+	}
+	q.do = func(ctx context.Context) (outcome, error) {
+		_, err := f.Service.Move(ctx, key, f.values.Get(paramTarget))
+		return done(sayOf("Moving %s", sub)), err
+	}
+	return q, nil
+}
+
+func (p *screen) cordonAction(x *query.Peer) []views.Link {
+	who := pairValue(x.Group, x.InstanceID)
+	switch {
+	case x.Cordon != nil:
+		return p.action("Uncordon", "uncordon", paramPeer, who)
+	case x.Placed && x.Shutdown == nil:
+		return p.action("Cordon", "cordon", paramPeer, who)
+	}
+	return nil
+}
+
+func (f *form) askCordon() (*question, error) {
+	x, err := f.peerNamed(f.values.Get(paramPeer))
+	q := f.aboutPeer(asking("Cordon", say("Cordon {}?", name(x.InstanceID))), &x)
+	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; for other operators.", Max: "1024"}}
+	q.Effects = nodes(
+		"It hands its subscriptions over, gets no others, and keeps running.",
+		"It keeps each subscription for which no other worker has room.",
+		"The cordon outlasts a restart under the same id.",
+	)
+	q.Facts = append(q.Facts, fact("Handover", f.successors(keyOf(&x))))
+	if x.Cordon != nil {
+		q.already = sayOf("%s is cordoned already", x.InstanceID)
+	}
+	q.do = func(ctx context.Context) (outcome, error) {
+		_, err := f.Service.Cordon(ctx, keyOf(&x), f.values.Get(paramReason))
+		return done(sayOf("%s is cordoned", x.InstanceID)), err
+	}
+	return q, missing(err, "peer")
+}
+
+func (f *form) askUncordon() (*question, error) {
+	x, err := f.peerNamed(f.values.Get(paramPeer))
+	q := f.aboutPeer(asking("Uncordon", say("Let {} get work again?", name(x.InstanceID))), &x)
+	q.Facts = append(q.Facts, f.cordonFact(&x))
+	q.Effects = nodes("It takes waiting subscriptions at once. Balancing gives it its share once the group has settled.")
+	if x.Cordon == nil {
+		q.already = sayOf("%s is not cordoned", x.InstanceID)
+	}
+	q.do = func(ctx context.Context) (outcome, error) {
+		return done(sayOf("%s is no longer cordoned", x.InstanceID)), f.Service.Uncordon(ctx, keyOf(&x))
+	}
+	return q, missing(err, "peer")
+}
+
+func (m moment) cordonFact(x *query.Peer) views.Fact {
+	if x.Cordon == nil {
+		return fact("Cordoned", nil)
+	}
+	return fact("Cordoned", all(m.clock(x.Cordon.Since), below(name(x.Cordon.Reason))))
+}
