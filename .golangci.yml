@@ -172,6 +172,9 @@ linters:
       - path: ^(cmd|internal/tools)/
         linters: [forbidigo]
         text: (fmt\.Print|os\.(Exit|Getenv|LookupEnv|Environ))
+      # An example is a user's program.
+      - path: ^deploy/examples/
+        linters: [forbidigo]
       # The engines of tests are programs: they are run with the surroundings of the test.
       - path: ^test/engine/
         linters: [forbidigo]

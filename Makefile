@@ -15,7 +15,7 @@ SUITE    := $(BIN)/suite $(BIN)/gotestsum
 RELEASED := $(patsubst testdata/%,$(BIN)/%/coordsvc,$(wildcard testdata/released/*))
 
 PYTHON_PROGRAMS := $(addprefix ../../,deploy/examples/python test/e2e/compat/testdata test/e2e/testdata \
-  test/e2e/clients/testdata/stories test/e2e/faults/testdata)
+  test/e2e/clients/testdata/stories test/e2e/faults/testdata test/load/testdata)
 
 # Without paths in them, the packages of all checkouts share Go's build cache. Without the tables that only a debugger
 # reads, they compile faster.

@@ -4107,7 +4107,7 @@ components:
           items: {$ref: '#/components/schemas/Run'}
     Run:
       type: object
-      description: One grant of a subscription, to one worker and with one fencing token. A failed preparation is a run too, whose token was never given out.
+      description: One grant of a subscription, to one worker and with one fencing token. A failed preparation is a run too, with the token 0.
       required: [instance_id, version, fencing_token, granted_at, ready_at, ended_at, end, detail]
       properties:
         instance_id: {type: string}

@@ -58,7 +58,8 @@ func uncordonCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "uncordon ID", Short: "Let a cordoned worker get subscriptions again", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if _, err := client.call(cmd.Context(), http.MethodDelete, peerPath(group, args[0], "/cordon"), nil); err != nil {
+			_, err := client.call(cmd.Context(), http.MethodDelete, peerPath(group, args[0], "/cordon"), nil)
+			if err != nil {
 				return hintAtPeers(err)
 			}
 			client.printf("%s is not cordoned\n", args[0])

@@ -59,7 +59,7 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	}
 	var err error
 	if len(o.Each) > 0 && o.Endpoint != "" {
-		if m.endpoint, err = openShareEndpoint(life, o.Endpoint); err != nil {
+		if m.endpoint, err = openShareEndpoint(life, o.Endpoint, o.Worker); err != nil {
 			return 0, err
 		}
 		defer m.endpoint.close()

@@ -22,6 +22,9 @@ import (
 type shareEndpoint struct {
 	*endpoint
 
+	// owners begins to watch at the first question.
+	owners func() (*client.Owners, error)
+
 	mu   sync.Mutex
 	runs map[string]*shareRun
 }
@@ -35,9 +38,11 @@ type shareRun struct {
 	owned atomic.Bool
 }
 
-func openShareEndpoint(ctx context.Context, address string) (*shareEndpoint, error) {
+func openShareEndpoint(ctx context.Context, address string, worker client.Options) (*shareEndpoint, error) {
 	e := &shareEndpoint{runs: map[string]*shareRun{}}
+	e.owners = sync.OnceValues(func() (*client.Owners, error) { return client.WatchOwners(ctx, worker) })
 	mux := http.NewServeMux()
+	mux.HandleFunc("GET /{run}/owner", e.owner)
 	mux.HandleFunc("POST /{run}/own", e.own)
 	mux.HandleFunc("POST /{run}/ready", e.handle(func(r *shareRun, _ []byte) error {
 		if !r.owned.Load() {

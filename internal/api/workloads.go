@@ -154,8 +154,8 @@ func placement(p query.Placement) apigen.Placement {
 
 func runBody(r state.Run) apigen.Run {
 	return apigen.Run{
-		InstanceID: r.ID, Version: orNull(r.Version), FencingToken: signed(r.Token), GrantedAt: shown(r.GrantedAt),
-		ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt), End: orNull(string(r.End)),
-		Detail: orNull(r.Detail),
+		InstanceID: r.ID, Version: orNull(r.Version), FencingToken: signed(r.GivenToken()),
+		GrantedAt: shown(r.GrantedAt), ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt),
+		End: orNull(string(r.End)), Detail: orNull(r.Detail),
 	}
 }

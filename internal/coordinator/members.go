@@ -18,11 +18,13 @@ func (c *Coordinator) EditMembers(ctx context.Context, group string, e model.Mem
 		counts model.MemberCounts
 		rest   model.MemberEdit
 	}
+	// Each part causes a heartbeat of every worker that gets a member. Behind those, the next part would wait for them.
+	lane := state.Name(group, "members")
 	done := progress{rest: e}
 	for done.rest.Len() > 0 {
 		before := done
 		var err error
-		done, err = do(ctx, c, group, func(d *state.Draft) (p progress, err error) {
+		done, err = do(ctx, c, lane, func(d *state.Draft) (p progress, err error) {
 			p.counts = before.counts
 			p.rest, err = rules.EditMembers(d, group, before.rest, &p.counts)
 			return p, err

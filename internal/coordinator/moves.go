@@ -23,7 +23,8 @@ func (c *Coordinator) Move(ctx context.Context, k model.SubscriptionKey, to stri
 	if err != nil {
 		return query.Placement{}, err
 	}
-	c.opts.Logger.Info("move requested", "group", k.Group, "subscription", k.Subscription, "instance_id", moving.PinnedTo)
+	c.opts.Logger.Info("move requested", "group", k.Group, "subscription", k.Subscription,
+		"instance_id", moving.PinnedTo)
 	v := c.View()
 	return c.reader.DescribePlacement(v, cmp.Or(v.Placements.Get(moving.Name()), moving)), nil
 }

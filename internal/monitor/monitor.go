@@ -44,7 +44,7 @@ type Monitor struct {
 	rules   *rules.Rules
 	peers   peerCache
 	badRuns badRunCounts
-	scales scales
+	scales  scales
 
 	// stalls times each subscription that is behind, since its position last advanced.
 	stalls *timers.Set

@@ -15,8 +15,8 @@ import (
 const (
 	// warmUp is how long after a start a subscription's reports are ignored, because it is catching up.
 	warmUp = time.Minute
-	// loadWindow is the time constant of the moving average. A subscription that runs for so long without a report loses
-	// its weight.
+	// loadWindow is the time constant of the moving average. A subscription that runs for so long without a report
+	// loses its weight.
 	loadWindow = 10 * time.Minute
 	// leastCovered is how much time the reports must cover before they change a weight.
 	leastCovered = 2 * time.Minute

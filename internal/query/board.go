@@ -40,7 +40,7 @@ type Square struct {
 type Seat struct {
 	ID, Version string
 	Status      model.Status
-	Cordoned bool
+	Cordoned    bool
 	// Deadline is the end of its drain, or zero.
 	Deadline time.Time
 	// Capacity is 0 unless the worker has set a limit.

@@ -47,11 +47,11 @@ func TestCheckPin_EndsWhenTheSubscriptionLosesItsOwner(t *testing.T) {
 		happens func(*crew)
 		pinned  string
 	}{
-		"a new config": {func(c *crew) { c.put("s", "1") }, "a"},
-		"a restart":    {func(c *crew) { c.edit(model.RemedyRestart, "s") }, ""},
-		"a failure":    {func(c *crew) { c.fail("a", "s") }, ""},
-		"a drain":      {func(c *crew) { c.leave("a") }, ""},
-		"a cordon":     {func(c *crew) { c.cordon("a") }, ""},
+		"a new config":  {func(c *crew) { c.put("s", "1") }, "a"},
+		"a restart":     {func(c *crew) { c.edit(model.RemedyRestart, "s") }, ""},
+		"a failure":     {func(c *crew) { c.fail("a", "s") }, ""},
+		"a drain":       {func(c *crew) { c.leave("a") }, ""},
+		"a cordon":      {func(c *crew) { c.cordon("a") }, ""},
 		"a new process": {func(c *crew) { c.join("a", "s") }, ""},
 	} {
 		crew := serving2(t, nil)

@@ -104,6 +104,7 @@ func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 	now := o.d.Now.UTC()
 	o.d.EndRun(&state.Run{
 		Group: o.Group, Subscription: o.Subscription, Process: failed.By, Token: failed.Revision, EndedAt: now,
+		Preparation: true,
 		RunState: state.RunState{
 			Version: failed.Version, GrantedAt: failed.Since, End: end,
 			Detail: clipDetail("while preparing: " + reason),

@@ -105,6 +105,7 @@ func TestFollowPreparation_Deadlines(t *testing.T) {
 	c.wait(1)
 	assert.Empty(t, c.prepares("b"))
 	assert.Contains(t, c.draft.Runs.Of(model.DefaultGroup, "s")[0].Detail, "while preparing: it took longer")
+	assert.Zero(t, c.draft.Runs.Of(model.DefaultGroup, "s")[0].GivenToken())
 	assert.Equal(t, state.Served, c.record("s").Condition())
 	c.wait(time.Second)
 	assert.NotEmpty(t, c.prepares("b"), "there is no other worker")

@@ -53,8 +53,8 @@ type Placement struct {
 	// The rules do not wait for these processes, even if they still report the subscription.
 	Abandoned []Process `json:"abandoned,omitempty"`
 
-	// PinnedTo is the instance id of the worker to which an operator has moved the subscription, or "". Balancing leaves
-	// it there. The pin ends when the subscription is charged to another worker, or to none.
+	// PinnedTo is the instance id of the worker to which an operator has moved the subscription, or "". Balancing
+	// leaves it there. The pin ends when the subscription is charged to another worker, or to none.
 	PinnedTo string `json:"pinned_to,omitempty"`
 	// StoredWeight is the subscription's measured cost, or 0 if it reports no load. Read it with Weight.
 	StoredWeight int `json:"weight,omitempty"`
@@ -189,7 +189,9 @@ func (x *Placement) Weight() int { return cmp.Or(x.StoredWeight, AverageWeight) 
 func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree }
 
 // Running reports whether the subscription has an owner that has not been told to stop it.
-func (x *Placement) Running() bool { return x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing }
+func (x *Placement) Running() bool {
+	return x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing
+}
 
 // ServingOn returns the instance id of the owner if the phase is PhaseServing, or else "".
 func (x *Placement) ServingOn() string {

@@ -18,9 +18,9 @@ const (
 	ofKind       = "kind"
 	listedNames  = "names"
 	listedBytes  = "bytes"
-	weighed = "weighed"
-	weight = "weight"
-	ownedWeight = "owned weight"
+	weighed      = "weighed"
+	weight       = "weight"
+	ownedWeight  = "owned weight"
 )
 
 func newPlacements() Placements {
@@ -105,13 +105,17 @@ func (t *Placements) InTransition(group string) int {
 }
 
 // Weighed reports whether any of a group's subscriptions has a measured weight.
-func (t *Placements) Weighed(group string) bool { return t.counted(t.conditionCounts, group, weighed) > 0 }
+func (t *Placements) Weighed(group string) bool {
+	return t.counted(t.conditionCounts, group, weighed) > 0
+}
 
 // Weight adds up the weights of a group's subscriptions.
 func (t *Placements) Weight(group string) int { return t.counted(t.conditionCounts, group, weight) }
 
 // OwnedWeight is Weight for the subscriptions that have an owner.
-func (t *Placements) OwnedWeight(group string) int { return t.counted(t.conditionCounts, group, ownedWeight) }
+func (t *Placements) OwnedWeight(group string) int {
+	return t.counted(t.conditionCounts, group, ownedWeight)
+}
 
 // Count counts the subscriptions that a worker serves, is starting, or will get in a handover.
 func (t *Placements) Count(group, id string) int { return t.counted(t.loadCounts, group, id) }

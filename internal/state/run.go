@@ -14,9 +14,19 @@ type Run struct {
 	Subscription string `json:"subscription"`
 	Process
 	Token uint64 `json:"token"`
+	// Preparation is true if the process failed before its grant. Token then only orders the run, and was given to none.
+	Preparation bool `json:"preparation,omitempty"`
 	RunState
 	// EndedAt is zero until the run has ended. After a crash, it is when the worker was last seen or connected.
 	EndedAt time.Time `json:"ended_at,omitzero"`
+}
+
+// GivenToken returns the fencing token that the process got, or 0.
+func (r *Run) GivenToken() uint64 {
+	if r.Preparation {
+		return 0
+	}
+	return r.Token
 }
 
 // RunState is the part of a Run that its Placement keeps while the run lasts.

@@ -27,11 +27,11 @@ type Heartbeat struct {
 
 // Work is how far a worker is with one subscription.
 type Work struct {
-	Position      *int64  `json:"position,omitzero"`
-	BehindSeconds float64 `json:"behind_seconds,omitzero"`
-	InFlight      int64   `json:"in_flight,omitzero"`
-	Reports       int64   `json:"reports,omitzero"`
-	Load *float64 `json:"load,omitzero"`
+	Position      *int64   `json:"position,omitzero"`
+	BehindSeconds float64  `json:"behind_seconds,omitzero"`
+	InFlight      int64    `json:"in_flight,omitzero"`
+	Reports       int64    `json:"reports,omitzero"`
+	Load          *float64 `json:"load,omitzero"`
 }
 
 // splitWork separates the reports of progress from the loads. A load alone says nothing about progress.

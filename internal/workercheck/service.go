@@ -33,7 +33,7 @@ type item struct {
 	Subscription string `json:"subscription"`
 	Phase        string `json:"phase"`
 	Token        int64  `json:"fencing_token"`
-	Owner string `json:"owner"`
+	Owner        string `json:"owner"`
 }
 
 // call returns an empty answer if the request fails.

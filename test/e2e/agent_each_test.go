@@ -76,3 +76,16 @@ func TestAnElectedProgramGetsItsDrainTimeoutAfterARequestToDrain(t *testing.T) {
 	first.awaitLine("finished")
 	second.awaitLine("runs alone")
 }
+
+func TestAProgramAsksItsAgentForTheOwnerOfAKey(t *testing.T) {
+	t.Parallel()
+	program.Need(t, "curl")
+	s := serve(t, t.TempDir())
+	wrap(t, s.url, "shards", forEver, "--each", "shard-{0..1}", "--label", "address=http://shards:9000")
+	const ask = `ask() { curl -sSg --noproxy '*' "$COORDSVC_AGENT/owner?$1"; }; `
+	router := wrap(t, s.url, "router",
+		ask+`echo "by name $(ask subscription=shard-1), by key $(ask 'key=k&range=shard-{0..1}')"; ask key=k; `+forEver,
+		"--each", "router")
+	router.awaitLine("by name http://shards:9000, by key http://shards:9000")
+	router.awaitLine("ask with ?subscription=NAME, or with ?key=KEY&range=shard-{0..23}")
+}

@@ -3,9 +3,12 @@
 package load
 
 import (
+	"bufio"
 	"context"
 	"crypto/rand"
 	"fmt"
+	"os"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,9 +19,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
-// tenants are members with random names, and workers of the Go client that serve them.
+// tenants are members with random names, and the workers that serve them.
 type tenants struct {
 	service process
 	members *client.Members
@@ -27,7 +31,7 @@ type tenants struct {
 	changes chan time.Time
 }
 
-func startTenants(b *testing.B, names, workers int) *tenants {
+func startTenants(b *testing.B, names, workers int, startWorker func(*tenants, *testing.B, int)) *tenants {
 	b.Helper()
 	t := &tenants{service: spawn(b, "--heartbeat-timeout", "1m"), changes: make(chan time.Time, 2)}
 	o := client.Options{Servers: []string{"http://" + t.service.address}, Group: "g", RequestTimeout: time.Minute}
@@ -39,12 +43,8 @@ func startTenants(b *testing.B, names, workers int) *tenants {
 	for range names {
 		table["t-"+rand.Text()+rand.Text()[:15]] = map[string]string{"url": "https://example.com/" + rand.Text()}
 	}
-	o.Handlers = map[string]client.Handler{"t-{..}": t.serve}
 	for i := range workers {
-		o.InstanceID = fmt.Sprint("w", i)
-		w, err := client.Start(context.WithoutCancel(b.Context()), o)
-		require.NoError(b, err)
-		b.Cleanup(func() { w.Abandon(); <-w.Done() })
+		startWorker(t, b, i)
 	}
 	_, err = t.members.Sync(b.Context(), "t-{..}", table, false)
 	require.NoError(b, err)
@@ -52,35 +52,69 @@ func startTenants(b *testing.B, names, workers int) *tenants {
 	return t
 }
 
-func (t *tenants) serve(ctx context.Context, share *client.Share) error {
-	t.starts.Add(1)
-	watched := strings.HasPrefix(share.Subscription, "t-new")
-	if watched {
+func (t *tenants) note(started bool, name string) {
+	if started {
+		t.starts.Add(1)
+	}
+	if strings.HasPrefix(name, "t-new") {
 		t.changes <- time.Now()
 	}
-	<-ctx.Done()
-	if watched {
-		t.changes <- time.Now()
-	}
-	return nil
 }
 
-// BenchmarkMembers adds a member, changes its config and removes it, twenty times a turn. It reports the time until a
+func (t *tenants) startGo(b *testing.B, number int) {
+	b.Helper()
+	serve := func(ctx context.Context, share *client.Share) error {
+		t.note(true, share.Subscription)
+		<-ctx.Done()
+		t.note(false, share.Subscription)
+		return nil
+	}
+	w, err := client.Start(context.WithoutCancel(b.Context()), client.Options{
+		Servers: []string{"http://" + t.service.address}, Group: "g", InstanceID: fmt.Sprint("w", number),
+		RequestTimeout: time.Minute, Handlers: map[string]client.Handler{"t-{..}": serve},
+	})
+	require.NoError(b, err)
+	b.Cleanup(func() { w.Abandon(); <-w.Done() })
+}
+
+func (t *tenants) startPython(b *testing.B, _ int) {
+	b.Helper()
+	cmd := exec.CommandContext(b.Context(), program.SystemPython(b), "-B", "testdata/tenants.py")
+	cmd.Env = append(os.Environ(), "COORDSVC_SERVER=http://"+t.service.address,
+		"PYTHONPATH="+program.Path(b, "clients/python/src"))
+	out, err := cmd.StdoutPipe()
+	require.NoError(b, err)
+	require.NoError(b, cmd.Start())
+	b.Cleanup(func() { _ = cmd.Wait() }) // it is killed
+	go func() {
+		for lines := bufio.NewScanner(out); lines.Scan(); {
+			verb, name, _ := strings.Cut(lines.Text(), " ")
+			t.note(verb == "start", name)
+		}
+	}()
+}
+
+// BenchmarkMembers adds a member, changes its config and removes it, 200 times a turn. It reports the time until a
 // handler has started or stopped, and the service's processor time for one edit.
 func BenchmarkMembers(b *testing.B) {
 	for _, c := range []struct {
 		names, workers int
 		cpu            time.Duration
-	}{{5000, 6, 20 * time.Millisecond}, {50_000, 60, 40 * time.Millisecond}} {
+		start          func(*tenants, *testing.B, int)
+	}{
+		{5000, 6, 20 * time.Millisecond, (*tenants).startPython},
+		{50_000, 60, 40 * time.Millisecond, (*tenants).startGo},
+		{99_999, 120, 40 * time.Millisecond, (*tenants).startGo}, // the new member reaches the limit
+	} {
 		b.Run(strconv.Itoa(c.names), func(b *testing.B) {
 			began := time.Now()
-			t := startTenants(b, c.names, c.workers)
+			t := startTenants(b, c.names, c.workers, c.start)
 			placed := time.Since(began)
 			starts := t.starts.Load()
 			spent := t.service.cpuSeconds(b)
 			var took []time.Duration
 			for b.Loop() {
-				for range 20 {
+				for range 200 {
 					took = append(took, t.comeAndGo(b, "t-new-"+rand.Text())...)
 				}
 			}

@@ -50,7 +50,8 @@ func (f *fleet) uncordonAll() {
 func (f *fleet) checkCordon(before, after *state.State, old, x *state.Placement) {
 	name := state.Name("g", x.Owner.ID)
 	was, is := before.Peers.Get(name), after.Peers.Get(name)
-	if was.Cordoned() && is.Cordoned() && was.Cordon.Since.Equal(is.Cordon.Since) && (old == nil || old.Owner != x.Owner) {
+	throughout := was.Cordoned() && is.Cordoned() && was.Cordon.Since.Equal(is.Cordon.Since)
+	if throughout && (old == nil || old.Owner != x.Owner) {
 		f.failf("the cordoned %v got %s", x.Owner, x.Subscription)
 	}
 }

@@ -76,7 +76,7 @@ type fleet struct {
 	// steered is true if an operator moves and cordons, weights change, and a router reads.
 	steered bool
 	// loadOf is nil unless the handlers report their loads.
-	loadOf func(p *process, sub string) float64
+	loadOf    func(p *process, sub string) float64
 	processes []*process
 	letters   []letter
 	posted    int

@@ -150,14 +150,17 @@ func (f *fleet) checkServed() {
 			f.failf("%v still prepares %v", p.Process, slices.Sorted(maps.Keys(p.loading)))
 		}
 	}
-	if n := s.Peers.Orphaned("g"); n > 0 {
-		for _, p := range s.Peers.All() {
-			if p.HasOrphans() {
-				f.logf("%s has %+v", p.ID, p.Episode.Orphans)
-			}
+	for _, p := range s.Peers.All("g") {
+		if p.HasOrphans() && slices.ContainsFunc(p.Episode.Orphans, f.isNeedless) {
+			f.failf("%s has the orphans %+v", p.ID, p.Episode.Orphans)
 		}
-		f.failf("%d orphans are left", n)
 	}
+}
+
+// isNeedless is false for the orphan of a member that a restore has lost. That orphan tells the operator of the loss.
+func (f *fleet) isNeedless(o state.Orphan) bool {
+	lost := f.restoredAt > 0 && !f.stored().Declared("g", o.Subscription)
+	return o.State != model.OrphanResolved && !lost
 }
 
 // useFeatures chooses by the seed whether workers prepare, members change, and an operator steers.

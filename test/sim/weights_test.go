@@ -179,12 +179,12 @@ func TestWeightsSpreadTheLoadWithFewMoves(t *testing.T) {
 		shape          func(*rand.Rand) float64
 		usual          bool
 	}{
-		"24 on 4, from 1 to 100":       {24, 4, oneTo100, true},
-		"100 on 10, from 1 to 100":     {100, 10, oneTo100, false},
-		"500 on 10, from 1 to 100":     {500, 10, oneTo100, false},
+		"24 on 4, from 1 to 100":        {24, 4, oneTo100, true},
+		"100 on 10, from 1 to 100":      {100, 10, oneTo100, false},
+		"500 on 10, from 1 to 100":      {500, 10, oneTo100, false},
 		"500 on 10, a twentieth is 100": {500, 10, fewAre100, false},
 		"100 on 10, a twentieth is 100": {100, 10, fewAre100, true},
-		"100 on 10, all equal":         {100, 10, func(*rand.Rand) float64 { return 1 }, false},
+		"100 on 10, all equal":          {100, 10, func(*rand.Rand) float64 { return 1 }, false},
 	} {
 		if seeds == 1 && !c.usual {
 			continue

@@ -1843,7 +1843,7 @@ type RotateSecretRequest struct {
 	Secret *string `json:"secret,omitempty"`
 }
 
-// Run One grant of a subscription, to one worker and with one fencing token. A failed preparation is a run too, whose token was never given out.
+// Run One grant of a subscription, to one worker and with one fencing token. A failed preparation is a run too, with the token 0.
 type Run struct {
 	// Detail The handler's error, or the cause of the move; at most 200 bytes.
 	Detail *string `json:"detail"`

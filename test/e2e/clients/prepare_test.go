@@ -50,7 +50,8 @@ var (
 		javac -cp .:` + jackson + ` Handover.java`}
 	goWorker = &preparation{script: `
 		go -C "$ROOT" build -buildvcs=false -o "$PWD/worker" ./test/e2e/clients/testdata/goworker
-		go -C "$ROOT" build -buildvcs=false -o "$PWD/stories" ./test/e2e/clients/testdata/stories/goworker`}
+		go -C "$ROOT" build -buildvcs=false -o "$PWD/stories" ./test/e2e/clients/testdata/stories/goworker
+		go -C "$ROOT" build -buildvcs=false -o "$PWD/projection" ./deploy/examples/projection`}
 )
 
 // prepared is the directory above those of the preparations.

@@ -7,11 +7,10 @@ import (
 	"encoding/json"
 	"io"
 	"log"
+	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"sync/atomic"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -34,11 +34,11 @@ import (
 type stagedWorker struct {
 	*fleet
 
-	orders  string
+	orders string
 	// sentLoad is true once a request has had the handler's load.
 	sentLoad atomic.Bool
-	mu      sync.Mutex
-	printed strings.Builder
+	mu       sync.Mutex
+	printed  strings.Builder
 }
 
 func (w *stagedWorker) Write(text []byte) (int, error) {
