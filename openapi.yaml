@@ -1278,8 +1278,8 @@ paths:
       x-coordsvc-binding: {covers: group, group: query.group, default: default}
       summary: Take a worker's subscriptions away, and leave it running
       description: |
-        The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
-        has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+        The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
+        can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
         A peer that chooses its own work gets 409 `not-placed`.
       requestBody:
         required: false
@@ -4172,7 +4172,7 @@ components:
       type: object
       required: [workers, places, used]
       properties:
-        workers: {type: integer, minimum: 0, description: 'The healthy workers that send `can_serve`.'}
+        workers: {type: integer, minimum: 0, description: 'The healthy workers that send `can_serve`, and are not cordoned.'}
         places: {type: integer, minimum: 0, description: 'The sum of their capacities. One without a limit has `--max-subscriptions`.'}
         used: {type: integer, minimum: 0, description: 'The subscriptions that have an owner, even a draining one.'}
     PauseRequest:

@@ -519,7 +519,7 @@ type Capacity struct {
 	// Used The subscriptions that have an owner, even a draining one.
 	Used int `json:"used"`
 
-	// Workers The healthy workers that send `can_serve`.
+	// Workers The healthy workers that send `can_serve`, and are not cordoned.
 	Workers int `json:"workers"`
 }
 
@@ -3407,8 +3407,8 @@ type ClientInterface interface {
 
 	// CordonPeerWithBody Take a worker's subscriptions away, and leave it running
 	//
-	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
-	// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
+	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
 	// A peer that chooses its own work gets 409 `not-placed`.
 	//
 	// Takes any type of body and a specified content type.
@@ -3418,8 +3418,8 @@ type ClientInterface interface {
 
 	// CordonPeer Take a worker's subscriptions away, and leave it running
 	//
-	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
-	// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
+	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
 	// A peer that chooses its own work gets 409 `not-placed`.
 	//
 	// Takes a body of the `application/json` content type.
@@ -4860,8 +4860,8 @@ func (c *Client) UncordonPeer(ctx context.Context, instanceID InstanceIDPath, pa
 
 // CordonPeerWithBody Take a worker's subscriptions away, and leave it running
 //
-// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
-// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
+// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
 // A peer that chooses its own work gets 409 `not-placed`.
 //
 // Takes any type of body and a specified content type.
@@ -4881,8 +4881,8 @@ func (c *Client) CordonPeerWithBody(ctx context.Context, instanceID InstanceIDPa
 
 // CordonPeer Take a worker's subscriptions away, and leave it running
 //
-// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
-// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
+// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
 // A peer that chooses its own work gets 409 `not-placed`.
 //
 // Takes a body of the `application/json` content type.
@@ -10819,8 +10819,8 @@ type ClientWithResponsesInterface interface {
 
 	// CordonPeerWithBodyWithResponse Take a worker's subscriptions away, and leave it running
 	//
-	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
-	// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
+	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
 	// A peer that chooses its own work gets 409 `not-placed`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -10830,8 +10830,8 @@ type ClientWithResponsesInterface interface {
 
 	// CordonPeerWithResponse Take a worker's subscriptions away, and leave it running
 	//
-	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
-	// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
+	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
 	// A peer that chooses its own work gets 409 `not-placed`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -21355,8 +21355,8 @@ func (c *ClientWithResponses) UncordonPeerWithResponse(ctx context.Context, inst
 
 // CordonPeerWithBodyWithResponse Take a worker's subscriptions away, and leave it running
 //
-// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
-// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
+// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
 // A peer that chooses its own work gets 409 `not-placed`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -21372,8 +21372,8 @@ func (c *ClientWithResponses) CordonPeerWithBodyWithResponse(ctx context.Context
 
 // CordonPeerWithResponse Take a worker's subscriptions away, and leave it running
 //
-// The worker gets nothing new, and hands over as in a drain. It keeps each subscription for which no other worker
-// has room. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
+// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
+// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
 // A peer that chooses its own work gets 409 `not-placed`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).

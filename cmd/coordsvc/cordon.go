@@ -45,8 +45,10 @@ func isEmptied(ctx context.Context, client *clientFlags, group, id string) error
 		return err
 	case p.Cordon == nil:
 		return errors.New("the cordon was withdrawn")
+	case p.Status == "stale":
+		return fmt.Errorf("%s is stale: its subscriptions move, but it may still run them", id)
 	case p.Cordon.Remaining > 0:
-		return pending("%s still has %d of its subscriptions", id, p.Cordon.Remaining)
+		return pending("%s still has %d of its subscriptions; `coordsvc workload show` lists them", id, p.Cordon.Remaining)
 	}
 	client.printf("%s has no subscriptions\n", id)
 	return nil

@@ -126,3 +126,10 @@ var (
 func Invalid(pointer, detail string) error {
 	return &InvalidError{Fields: []FieldError{{pointer, detail}}}
 }
+
+// UnmovableError says what prevents a move. It matches ErrUnmovable.
+type UnmovableError string
+
+func (e UnmovableError) Error() string { return string(e) }
+
+func (UnmovableError) Unwrap() error { return ErrUnmovable }

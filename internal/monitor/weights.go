@@ -51,7 +51,9 @@ func (a *average) add(now, since time.Time, load float64) {
 
 // groupLoads has the averages of one group, by subscription.
 type groupLoads struct {
-	since    time.Time
+	since time.Time
+	// version is that of the workers whose reports are in the averages.
+	version  string
 	averages map[string]*average
 }
 
@@ -86,10 +88,7 @@ func (s *scales) record(v *state.State, now time.Time, hb *model.Heartbeat) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if v.Peers.Mixed(hb.Group) { // the new version may have another unit
-		delete(s.groups, hb.Group)
-		return
-	}
+	version := hb.Labels[model.VersionLabel]
 	sender := state.Process{ID: hb.InstanceID, Incarnation: hb.Incarnation}
 	for sub, load := range hb.Loads {
 		x := v.Placements.Get(state.Name(hb.Group, sub))
@@ -97,6 +96,10 @@ func (s *scales) record(v *state.State, now time.Time, hb *model.Heartbeat) {
 			continue
 		}
 		g := s.loadsOf(hb.Group, now)
+		// Another version may have another unit. While two versions report, the averages never get old enough to count.
+		if g.version != version {
+			*g = groupLoads{since: now, version: version, averages: map[string]*average{}}
+		}
 		if g.averages[sub] == nil {
 			g.averages[sub] = &average{reportedAt: now}
 		}
@@ -135,8 +138,8 @@ type reading struct {
 	placement *state.Placement
 }
 
-// read returns the subscriptions that have an average. It forgets those that were deleted or report no longer, and
-// queues the removal of their weights.
+// read returns the subscriptions that have a recent average, and are not paused. It forgets those that were deleted,
+// or run without reports, and queues the removal of their weights.
 func (g *groupLoads) read(d *state.Draft, group string) (readings []reading) {
 	kept := make(map[string]*average, len(g.averages))
 	cutoff := d.Now.Add(-loadWindow)
@@ -148,7 +151,7 @@ func (g *groupLoads) read(d *state.Draft, group string) (readings []reading) {
 			d.QueueWeight(name, 0)
 		case !silent && a != nil:
 			kept[x.Subscription] = a
-			if a.covered > 0 {
+			if a.covered > 0 && x.Pause == nil && a.reportedAt.After(cutoff) {
 				readings = append(readings, reading{a, x})
 			}
 		}

@@ -204,7 +204,7 @@ func (s *Seat) weigh(v *state.State, group string) {
 	if total == 0 || !v.Placements.Weighed(group) {
 		return
 	}
-	mean := float64(total) / float64(max(1, v.Peers.Workers(group)))
+	mean := float64(total) / float64(v.Peers.Sharing(group))
 	for _, square := range s.Squares {
 		share := float64(cmp.Or(square.Weight, state.AverageWeight)) / mean
 		s.Load += share

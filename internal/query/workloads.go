@@ -21,17 +21,15 @@ type Workload struct {
 
 // Capacity is the room on a group's workers. A worker without a limit of its own has that of the service.
 type Capacity struct {
-	// Workers counts the healthy workers that send can_serve, and Places adds up their capacities.
+	// Workers counts the healthy workers that send can_serve and are not cordoned. Places adds up their capacities.
 	Workers, Places int
 	// Used counts the subscriptions that have an owner, even a draining one.
 	Used int
 }
 
 func capacityOf(v *state.State, group string) Capacity {
-	return Capacity{
-		Workers: v.Peers.CountIn(group, model.StatusHealthy) - v.Peers.Choosers(group), Places: v.Peers.Places(group),
-		Used: v.Placements.Owned(group),
-	}
+	workers := v.Peers.CountIn(group, model.StatusHealthy) - v.Peers.Choosers(group) - v.Peers.Cordoned(group)
+	return Capacity{Workers: workers, Places: v.Peers.Places(group), Used: v.Placements.Owned(group)}
 }
 
 // Counts counts a group's declared and offered subscriptions by condition. Missing includes Unserved, whose alarm has

@@ -42,12 +42,14 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 // a higher one leaves the busiest worker busier.
 const slackPercent = 26
 
-// slackIn returns how much lighter than the giver a receiver must be, even with the moved subscription.
-func slackIn(d *state.Draft, group string) int {
-	workers := max(1, d.Peers.Workers(group))
+// slackFor returns how much lighter than a giver with the given load a receiver must be, even with the moved
+// subscription.
+func slackFor(d *state.Draft, group string, load int) int {
+	workers := d.Peers.Sharing(group)
 	switch {
 	case d.Placements.Weighed(group):
-		return max(1, d.Placements.OwnedWeight(group)*slackPercent/100/workers)
+		// Beside one giant subscription, the mean is far above the loads of all other workers.
+		return max(1, min(load, d.Placements.OwnedWeight(group)/workers)*slackPercent/100)
 	case d.Fleets.Get(group).Relaxed:
 		return (3 + d.Placements.Owned(group)/workers/10) * state.AverageWeight
 	}
@@ -57,14 +59,14 @@ func slackIn(d *state.Draft, group string) int {
 // findMove returns a subscription to move and its new worker, or nil.
 func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
 	startedBy := d.Now.Add(-leastAge(d, group))
-	slack := slackIn(d, group)
 	least := d.LeastLoad(group)
-	for from := range d.LoadedAbove(group, least+slack) {
+	for from := range d.LoadedAbove(group, least+slackFor(d, group, least)) {
 		if immovable[from.Name()] {
 			continue
 		}
+		load := d.Placements.Load(group, from.ID)
 		// After a move, the receiver's load may be at most this.
-		ceiling := d.Placements.Load(group, from.ID) - slack
+		ceiling := load - slackFor(d, group, load)
 		owned := slices.DeleteFunc(d.Placements.OwnedBy(group, from.ID), func(x *state.Placement) bool {
 			return !movable(x) || x.PinnedTo != "" || least+x.Weight() > ceiling
 		})

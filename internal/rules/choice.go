@@ -80,10 +80,17 @@ const (
 
 // pick returns the best worker for a subscription, or nil if none can take it. It also returns nil for the first
 // seconds of a new group, while more workers are joining.
-func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer { return r.pickExcept(d, x, "") }
+func (r *Rules) pick(d *state.Draft, x *state.Placement) *state.Peer {
+	return r.pickAmong(d, x, func(*state.Peer) bool { return true })
+}
 
-// pickExcept is pick among the workers with another instance id.
-func (r *Rules) pickExcept(d *state.Draft, x *state.Placement, id string) *state.Peer {
+// pickOther is pick without the subscription's owner, and without the workers on which it hangs.
+func (r *Rules) pickOther(d *state.Draft, x *state.Placement) *state.Peer {
+	return r.pickAmong(d, x, func(p *state.Peer) bool { return p.ID != x.Owner.ID && !x.HangsOn(p) })
+}
+
+// pickAmong is pick among the allowed workers.
+func (r *Rules) pickAmong(d *state.Draft, x *state.Placement, allowed func(*state.Peer) bool) *state.Peer {
 	f := d.Fleets.Get(x.Group)
 	if f == nil || gathering(&d.State, x.Group) {
 		return nil
@@ -94,7 +101,7 @@ func (r *Rules) pickExcept(d *state.Draft, x *state.Placement, id string) *state
 	if x.Failing() {
 		candidates = failingCandidates
 	}
-	admits := func(p *state.Peer) bool { return p.ID != id && trialAdmits(d, p, x) }
+	admits := func(p *state.Peer) bool { return allowed(p) && trialAdmits(d, p, x) }
 	return r.bestWorker(&d.State, x, candidates, admits, func(p *state.Peer) rank {
 		own := rankByBadRuns(d, x, p)
 		own.hangs = x.HangsOn(p)
@@ -108,7 +115,7 @@ func (r *Rules) pickExcept(d *state.Draft, x *state.Placement, id string) *state
 
 // fairShareIn returns the mean load of a group's workers if all subscriptions run, rounded up to whole subscriptions.
 func fairShareIn(d *state.Draft, group string) int {
-	subscriptions := (d.Placements.Weight(group)-1)/state.AverageWeight/max(1, d.Peers.Workers(group)) + 1
+	subscriptions := (d.Placements.Weight(group)-1)/state.AverageWeight/d.Peers.Sharing(group) + 1
 	return subscriptions * state.AverageWeight
 }
 

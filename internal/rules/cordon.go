@@ -44,13 +44,16 @@ func Uncordon(d *state.Draft, k model.PeerKey) error {
 	return nil
 }
 
+const cordonCause = "its worker is cordoned"
+
 // leaveCordoned moves a subscription off its cordoned owner. Unlike a drain, a cordon has no deadline. So the owner
-// serves on for as long as no other worker can take over.
-func (o *ownership) leaveCordoned() {
-	switch to := o.r.pick(o.d, o.Placement); {
+// serves on for as long as no other worker can safely take over.
+func (o *ownership) leaveCordoned(owner *state.Peer) {
+	safe := func(p *state.Peer) bool { return safeMove(o.d, o.Placement, owner, p) }
+	switch to := o.r.pickAmong(o.d, o.Placement, safe); {
 	case to == nil:
 		o.Waiting = true
 	case o.PrepareAfter.IsZero():
-		o.moveTo(to, "its worker is cordoned")
+		o.moveTo(to, cordonCause)
 	}
 }

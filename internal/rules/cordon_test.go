@@ -102,3 +102,55 @@ func TestCordon_RefusesAPeerThatChoosesItsOwnWork(t *testing.T) {
 	c.declare(func(w *model.Workload) { w.WatchOnly = true }, "s")
 	require.ErrorIs(t, c.tryCordon("a"), model.ErrNotPlaced)
 }
+
+func TestLeaveCordoned_AvoidsAWorkerOnWhichTheSubscriptionHangs(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.edit(model.RemedyRestart, "s")
+	c.edit(model.RemedyForce, "s")
+	c.obey("b")
+	c.cordon("b")
+	require.ErrorIs(t, c.move("s", ""), model.ErrUnmovable)
+	assert.Equal(t, []string{"s"}, c.list("b"))
+	c.obey("a")
+	c.settle()
+	assert.Equal(t, []string{"s"}, c.list("a"), "the old handler has stopped")
+}
+
+func TestFillWorker_TakesWhatDoesNotRunBeforeWhatACordonedWorkerStillRuns(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	join := func(id string) {
+		c.beating[id] = &model.Heartbeat{
+			Group: model.DefaultGroup, InstanceID: id, Incarnation: "1", CanServe: []string{"s{1..4}"}, Capacity: 2,
+			HasPending: true, HasSubscriptions: true,
+		}
+		c.send(id, func(*model.Heartbeat) {})
+	}
+	join("a")
+	c.wait(gatherFor)
+	c.settle()
+	c.cordon("a")
+	join("b")
+	assert.Equal(t, []string{"s3", "s4"}, c.list("b"))
+	assert.Equal(t, []string{"s1", "s2"}, c.list("a"))
+}
+
+func TestUncordon_CancelsThePreparationsOfTheCordon(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.prepared("b")
+	c.cordon("a")
+	c.uncordon("a")
+	assert.Empty(t, c.prepares("b"))
+	assert.Equal(t, []string{"s"}, c.list("a"))
+}
+
+func TestHandOver_TheLastWorkerDoesNotWaitForACordonedOne(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.cordon("b")
+	c.leave("a")
+	c.wait(lastWorkerWait)
+	assert.Empty(t, c.list("a"))
+}

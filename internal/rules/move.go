@@ -20,7 +20,7 @@ func (r *Rules) Move(d *state.Draft, k model.SubscriptionKey, to string) (*state
 	o := ownership{Placement: new(*old), r: r, d: d}
 	target, obstacle := o.moveTarget(to)
 	if obstacle != "" {
-		return nil, fmt.Errorf("%w: %s", model.ErrUnmovable, obstacle)
+		return nil, model.UnmovableError(obstacle)
 	}
 	o.PinnedTo = target.ID
 	o.PrepareAfter = time.Time{}
@@ -53,7 +53,7 @@ func (o *ownership) moveTarget(id string) (to *state.Peer, obstacle string) {
 	case o.Next != "" && o.Next != o.Owner.ID && o.obstacleOn(o.Next) == "": // it is moving already
 		return o.peer(o.Next), ""
 	}
-	to = o.r.pickExcept(o.d, o.Placement, o.Owner.ID)
+	to = o.r.pickOther(o.d, o.Placement)
 	if to == nil {
 		return nil, "no other healthy worker offers it and has room"
 	}

@@ -126,3 +126,33 @@ func TestMove_NamesTheObstacle(t *testing.T) {
 	}
 	require.ErrorIs(t, serving2(t, nil).move("typo", "b"), model.ErrNotFound)
 }
+
+func TestMove_OutlastsTheLossOfTheOldOwner(t *testing.T) {
+	t.Parallel()
+	for _, stop := range []bool{false, true} {
+		c := serving2(t, func(w *model.Workload) {
+			w.ReturnWithin = time.Hour
+			w.StopWhenCutOff = stop
+		})
+		c.join("c", "s")
+		require.NoError(t, c.move("s", "c"))
+		delete(c.beating, "a")
+		c.wait(2 * timeout)
+		assert.Equal(t, []string{"s"}, c.list("c"))
+	}
+}
+
+func TestDisplace_TakesAPinnedSubscriptionLast(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s1", "s2", "rare")
+	c.send("a", func(hb *model.Heartbeat) { hb.Capacity = 2 })
+	c.pause("rare", time.Time{})
+	c.wait(gatherFor)
+	c.settle()
+	require.NoError(t, c.move("s1", "a"))
+	c.join("b", "s1", "s2")
+	c.edit(model.RemedyResume, "rare")
+	c.settle()
+	assert.Equal(t, []string{"rare", "s1"}, c.list("a"))
+}

@@ -196,7 +196,7 @@ func (o *ownership) checkOwner() {
 		case p.Gone():
 			o.handOver(p)
 		case p.Cordon != nil:
-			o.leaveCordoned()
+			o.leaveCordoned(p)
 		}
 		o.followReport(informed, reported)
 		o.checkProof(p)
@@ -259,7 +259,8 @@ func (o *ownership) handOver(owner *state.Peer) {
 	case to != nil && o.PrepareAfter.IsZero():
 		o.moveTo(to, "")
 	case to != nil: // it waits after a failed preparation
-	case o.d.AnyOffer(o.Group, o.Subscription), o.waitsUntil(owner.Since.Add(lastWorkerWait)):
+	case o.d.AnyOffer(o.Group, o.Subscription) && o.d.Peers.Places(o.Group) > 0,
+		o.waitsUntil(owner.Since.Add(lastWorkerWait)):
 		o.Waiting = true
 	default:
 		o.revoke("", model.RunDrained, "")
@@ -297,7 +298,7 @@ func (o *ownership) loseOwner(p *state.Peer) {
 			if !same {
 				wait += o.r.Timeout(o.Group)
 			}
-			o.revoke(o.Preparer(), o.Run.End, o.Run.Detail)
+			o.revoke(o.Next, o.Run.End, o.Run.Detail)
 			o.StoppedBy = o.d.Now.Add(wait).UTC()
 		}
 	}
@@ -310,9 +311,11 @@ func (o *ownership) loseOwner(p *state.Peer) {
 	o.makeFree()
 }
 
-// mayAwaitReturn is false for a failing subscription, because its last worker may be the cause.
+// mayAwaitReturn is false for a failing subscription, because its last worker may be the cause. It is also false if an
+// operator wants the subscription elsewhere.
 func (o *ownership) mayAwaitReturn() bool {
-	return o.workload.ReturnWithin > 0 && !o.Failing() && !o.peer(o.Last).Cordoned()
+	sentAway := o.peer(o.Last).Cordoned() || o.PinnedTo != "" && o.PinnedTo != o.Last
+	return o.workload.ReturnWithin > 0 && !o.Failing() && !sentAway
 }
 
 // awaitReturn keeps the subscription free for return_within, so that its departed owner can restart and get it back.

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"iter"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -82,9 +84,13 @@ func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bo
 	if !p.Eligible() || gathering(&d.State, p.Group) || unneeded[state.Name(p.Group, p.Worker.OfferID)] {
 		return true
 	}
+	isFull := func() bool { return d.Placements.Count(p.Group, p.ID) >= p.Worker.Capacity }
+	if isFull() {
+		return true
+	}
 	needed := false
-	for x := d.Placements.NextWaiting(p.Group, ""); x != nil; x = d.Placements.NextWaiting(p.Group, x.Name()) {
-		if d.Placements.Count(p.Group, p.ID) >= p.Worker.Capacity {
+	for x := range waitingIn(d, p.Group) {
+		if isFull() {
 			return true
 		}
 		if !d.Offered(p.Group, p.Worker.OfferID, x.Subscription) {
@@ -105,6 +111,19 @@ func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bo
 	}
 	unneeded[state.Name(p.Group, p.Worker.OfferID)] = !needed
 	return true
+}
+
+// waitingIn yields a group's waiting subscriptions. Those that still run, on a draining or cordoned owner, come last.
+func waitingIn(d *state.Draft, group string) iter.Seq[*state.Placement] {
+	return func(yield func(*state.Placement) bool) {
+		for _, owned := range []bool{false, true} {
+			for x := d.Placements.NextWaiting(group, ""); x != nil; x = d.Placements.NextWaiting(group, x.Name()) {
+				if x.Owned() == owned && !yield(x) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // Move is a handover of one subscription between two workers. From and To are their instance ids, or "" for none.

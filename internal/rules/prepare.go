@@ -20,6 +20,7 @@ import (
 //	the successor gets the grant                               ends
 //	the successor drains, or no longer offers it               is cancelled
 //	the subscription is paused, removed or gets a new config   is cancelled
+//	the cordon that began it is withdrawn                      is cancelled
 //	the successor refuses it, crashes or exceeds start_within  fails, and the next move waits
 
 // moveTo begins a planned move. cause is "" for a drain.
@@ -80,6 +81,8 @@ func (o *ownership) followPreparation(owner *state.Peer) {
 	}
 	prepared := slices.Contains(o.peer(o.Next).Worker.Prepared, o.Subscription)
 	switch {
+	case o.Preparation.Cause == cordonCause && owner.Eligible():
+		o.cancelPreparation()
 	case prepared, o.Phase != model.PhaseServing, o.mustLeave(owner):
 		o.revokeFor(o.Next, o.Preparation.Cause)
 	case !o.waitsUntil(later(o.Preparation.Since.Add(o.workload.StartWithin), o.d.QuietUntil)):

@@ -123,7 +123,7 @@ func (o *ownership) forgive() {
 // restart chooses the successor before the stop. Afterwards the owner would have the lowest load, and win again.
 func (o *ownership) restart() {
 	next := ""
-	if to := o.r.pickExcept(o.d, o.Placement, o.Owner.ID); to != nil {
+	if to := o.r.pickOther(o.d, o.Placement); to != nil {
 		next = to.ID
 	}
 	o.revoke(next, model.RunRestarted, "by "+cmp.Or(o.d.Actor, "an operator"))

@@ -88,8 +88,11 @@ func untried(x *state.Placement, p *state.Peer) bool {
 }
 
 // displace moves one of a full worker's subscriptions to a worker with room, and reports whether one could move.
+// It takes a pinned one last.
 func (r *Rules) displace(d *state.Draft, full *state.Peer) bool {
-	for _, x := range d.Placements.OwnedBy(full.Group, full.ID) {
+	owned := d.Placements.OwnedBy(full.Group, full.ID)
+	slices.SortStableFunc(owned, func(a, b *state.Placement) int { return falseFirst(a.PinnedTo != "", b.PinnedTo != "") })
+	for _, x := range owned {
 		if !movable(x) {
 			continue
 		}

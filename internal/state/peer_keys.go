@@ -189,6 +189,7 @@ const (
 	healthy  = "healthy"
 	places   = "places"
 	offering = "offer"
+	cordoned = "cordoned"
 	versions = "version"
 )
 
@@ -198,11 +199,14 @@ func (p *Peer) countWorkers(count func(n int, of ...string)) {
 	}
 	count(1, p.Group, living)
 	count(1, p.Group, versions, p.Version(), "")
-	if !p.Gone() {
-		count(1, p.Group, healthy)
-		count(1, p.Group, offering, p.Worker.OfferID)
+	if p.Gone() {
+		return
 	}
-	if !p.Gone() && p.Cordon == nil {
+	count(1, p.Group, healthy)
+	count(1, p.Group, offering, p.Worker.OfferID)
+	if p.Cordoned() {
+		count(1, p.Group, cordoned)
+	} else {
 		count(p.Worker.Capacity, p.Group, places)
 	}
 }

@@ -61,6 +61,12 @@ func (p *Peer) Version() string { return p.Labels[model.VersionLabel] }
 // Workers counts a group's peers that take their work from the service and may still be running.
 func (t *Peers) Workers(group string) int { return t.counted(t.workerCounts, group, living) }
 
+// Cordoned counts a group's healthy workers that are cordoned.
+func (t *Peers) Cordoned(group string) int { return t.counted(t.workerCounts, group, cordoned) }
+
+// Sharing returns how many workers share a group's load, for computing a mean. It is at least 1.
+func (t *Peers) Sharing(group string) int { return max(1, t.Workers(group)-t.Cordoned(group)) }
+
 // Places adds up the capacities of a group's healthy workers that are not cordoned.
 func (t *Peers) Places(group string) int { return t.counted(t.workerCounts, group, places) }
 

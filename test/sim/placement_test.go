@@ -37,7 +37,7 @@ func (f *fleet) operate(request func(context.Context, *replica) error) {
 
 func (f *fleet) remedy(kind model.RemedyKind, sub string) {
 	f.operate(func(ctx context.Context, r *replica) error {
-		_, err := r.Remedy(ctx, "g", []string{sub}, model.Remedy{Kind: kind})
+		_, err := r.Remedy(ctx, "g", []string{sub}, model.Remedy{Kind: kind, Reason: "a test"})
 		return err
 	})
 }

@@ -317,3 +317,21 @@ func TestScenarioWeightsEndWithTheReports(t *testing.T) {
 		assert.Equal(t, []int{6, 6}, m.loads())
 	})
 }
+
+func TestScenarioAPausedGiantLeavesTheOtherWeightsTheirScale(t *testing.T) {
+	withWeights(t, func(t *testing.T, m *market) {
+		m.remedy(model.RemedyPause, "s1")
+		m.live(2 * time.Minute)
+		assert.Equal(t, 100, m.weights()["s2"])
+	})
+}
+
+func TestScenarioAGiantDoesNotKeepTheOtherWorkersUneven(t *testing.T) {
+	withWeights(t, func(t *testing.T, m *market) {
+		m.cost["s1"] = 1000
+		m.live(time.Hour)
+		m.spawn("more", "old")
+		m.live(5 * time.Minute)
+		assert.Equal(t, []int{1, 5, 6}, m.loads())
+	})
+}

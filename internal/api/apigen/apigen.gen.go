@@ -519,7 +519,7 @@ type Capacity struct {
 	// Used The subscriptions that have an owner, even a draining one.
 	Used int `json:"used"`
 
-	// Workers The healthy workers that send `can_serve`.
+	// Workers The healthy workers that send `can_serve`, and are not cordoned.
 	Workers int `json:"workers"`
 }
 
