@@ -4210,6 +4210,7 @@ components:
       enum: [drain]
     MoveRequest:
       type: object
+      maxProperties: 1
       properties:
         to: {type: string, nullable: true, minLength: 1, maxLength: 255, description: 'The instance id of the next owner. Without it, the service chooses another worker.'}
     CordonRequest:

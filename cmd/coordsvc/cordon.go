@@ -18,7 +18,7 @@ func cordonCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "cordon ID", Short: "Take a worker's subscriptions away, and leave it running", Args: cobra.ExactArgs(1),
 		Long: `Take a worker's subscriptions away, and give it no others until you uncordon it.
-It keeps each subscription for which no other worker has room.`,
+It keeps each subscription that no other worker can safely take.`,
 		Example: "  coordsvc cordon orders-2 --group orders --reason 'heap dump' --wait",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id := args[0]

@@ -98,6 +98,7 @@ func TestPutWorkload_AndHeartbeatsNameWhatIsWrong(t *testing.T) {
 		{"POST", "/v1/heartbeats", `{"instance_id":"w","work":{"s":{"in_flight":-1}}}`, "/work/s/in_flight"},
 		{"POST", "/v1/heartbeats", `{"instance_id":"w","work":{"s":{"load":-1}}}`, "/work/s/load must be from 0"},
 		{"POST", "/v1/workloads/g/subscriptions/s/move", `{"to":""}`, "/to is empty"},
+		{"POST", "/v1/workloads/g/subscriptions/s/move", `{"target":"w"}`, "target"},
 	} {
 		assert.Contains(t, h.want(422, c.method, c.path, c.body).problem(t).Detail, c.detail)
 	}

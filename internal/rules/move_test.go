@@ -86,6 +86,7 @@ func TestMove_AStagedWorkerPreparesFirst(t *testing.T) {
 	c.prepared("c", "s")
 	c.settle()
 	assert.Equal(t, []string{"s"}, c.list("c"))
+	assert.Equal(t, "c", c.record("s").PinnedTo)
 }
 
 func TestMove_EndsTheWaitOfASubscriptionWithoutAnOwner(t *testing.T) {

@@ -352,6 +352,7 @@ func (o *ownership) grant(to *state.Peer) {
 	o.NotBefore = time.Time{}
 	o.AwaitsReturn = false
 	o.Next = ""
+	o.Preparation = nil
 	o.PrepareAfter = time.Time{}
 	o.Crashed = false
 }

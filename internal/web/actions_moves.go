@@ -70,10 +70,9 @@ func (f *form) askCordon() (*question, error) {
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; for other operators.", Max: "1024"}}
 	q.Effects = nodes(
 		"It hands its subscriptions over, gets no others, and keeps running.",
-		"It keeps each subscription for which no other worker has room.",
+		"It keeps each subscription that no other worker can safely take.",
 		"The cordon outlasts a restart under the same id.",
 	)
-	q.Facts = append(q.Facts, fact("Handover", f.successors(keyOf(&x))))
 	if x.Cordon != nil {
 		q.already = sayOf("%s is cordoned already", x.InstanceID)
 	}
