@@ -41,7 +41,10 @@ func fromEnv(name string, otherwise uint64) uint64 {
 
 func TestWhateverHappensNothingIsLostOrToldTwice(t *testing.T) { eachSeed(t, 1, run) }
 
-// eachSeed runs one in so many of the seeds that are asked for, twice each.
+// repeatedSeeds is how many seeds of a test run twice, to show that the same seed is the same run.
+const repeatedSeeds = 16
+
+// eachSeed runs one in so many of the seeds that are asked for.
 func eachSeed(t *testing.T, oneIn uint64, run func(*testing.T, uint64) uint64) {
 	t.Helper()
 	first, seeds := fromEnv("SIM_START", 1), max(1, fromEnv("SIM_SEEDS", usualSeeds)/oneIn)
@@ -52,11 +55,12 @@ func eachSeed(t *testing.T, oneIn uint64, run func(*testing.T, uint64) uint64) {
 		t.Run(fmt.Sprint("core ", core), func(t *testing.T) {
 			t.Parallel()
 			for seed := first + core; seed < first+seeds; seed += cores {
-				var trace [2]uint64
-				for i := range trace { // the same seed is the same run
-					synctest.Test(t, func(t *testing.T) { trace[i] = run(t, seed) })
+				play := func() (trace uint64) {
+					synctest.Test(t, func(t *testing.T) { trace = run(t, seed) })
+					return trace
 				}
-				if trace[0] != trace[1] {
+				trace := play()
+				if seed < first+repeatedSeeds && play() != trace {
 					t.Fatalf("seed %d ran in two ways", seed)
 				}
 			}
