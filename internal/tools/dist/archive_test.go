@@ -32,7 +32,7 @@ var contents = []string{
 	"coordsvc",
 	"deploy/examples/java/CoordsvcWorker.java", "deploy/examples/java/Processors.java",
 	"deploy/examples/kubernetes/worker-agent.yaml", "deploy/examples/kubernetes/worker-prestop.yaml",
-	"deploy/examples/projection/fence.go", "deploy/examples/projection/main.go",
+	"deploy/examples/projection/doc.go", "deploy/examples/projection/fence.go", "deploy/examples/projection/main.go",
 	"deploy/examples/projection/partition.go", "deploy/examples/projection/schema.sql",
 	"deploy/examples/python/election.py", "deploy/examples/python/poller.py",
 	"deploy/examples/python/rabbitmq_worker.py",
