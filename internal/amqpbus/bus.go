@@ -105,7 +105,7 @@ func (b *Bus) publish(ctx context.Context, topic string, body []byte) error {
 	return err
 }
 
-// Receiver takes what a bus delivers; the coordinator is one.
+// Receiver takes what a bus delivers; the coordinator is one. The messages of different peers arrive concurrently.
 type Receiver interface {
 	// ReceiveHeartbeat applies a heartbeat that a worker published.
 	ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error

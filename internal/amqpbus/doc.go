@@ -11,6 +11,7 @@
 // Invariants:
 //   - A heartbeat that waited in the queue longer than the heartbeat timeout is not delivered, by the queue's TTL. What
 //     was handed out before a pause of this process is judged by presence.
+//   - One peer's heartbeats are delivered in order. A backlog of heartbeats counts as an outage: see bus.Lanes.
 //   - A shutdown notification is acknowledged when the store has committed it, and held while the store is unavailable.
 //   - Nothing that comes in stops the consuming: what cannot be read or is refused goes to the dead-letter queue, and
 //     where that is impossible it is set aside, a bounded number, or counted.

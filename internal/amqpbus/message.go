@@ -111,6 +111,17 @@ type incoming struct {
 	assignment *model.Assignment
 }
 
+// instanceID returns the peer that the message is about.
+func (m incoming) instanceID() string {
+	switch {
+	case m.heartbeat != nil:
+		return m.heartbeat.InstanceID
+	case m.shutdown != nil:
+		return m.shutdown.InstanceID
+	}
+	return m.assignment.TargetInstanceID
+}
+
 // decode reads a message that came with a routing key; it belongs to group unless it names one.
 func decode(topic string, body []byte, group string) (incoming, error) {
 	var m incoming

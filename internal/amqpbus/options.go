@@ -31,6 +31,9 @@ type Options struct {
 	Identity string
 	// HeartbeatTimeout is how long a heartbeat may wait and still count (15 s).
 	HeartbeatTimeout time.Duration
+	// BacklogAfter is how long heartbeats may wait in this process before that counts as an outage (a third of
+	// HeartbeatTimeout).
+	BacklogAfter time.Duration
 	// MaxHeartbeats bounds the heartbeats that wait to be published (4,096), MaxWaiting the messages that wait in this
 	// replica's queue (1,000,000), MaxShutdowns those in the shared queue (100,000), MaxPoison those in the dead-letter
 	// queue (10,000).
@@ -52,6 +55,7 @@ func (o Options) withDefaults() (Options, error) {
 	orDefault(&o.Exchange, "__eventsource_coordination")
 	orDefault(&o.Cluster, "coordsvc")
 	orDefault(&o.HeartbeatTimeout, 15*time.Second)
+	orDefault(&o.BacklogAfter, o.HeartbeatTimeout/3)
 	orDefault(&o.MaxHeartbeats, 4096)
 	orDefault(&o.MaxWaiting, 1_000_000)
 	orDefault(&o.MaxShutdowns, 100_000)
@@ -141,6 +145,8 @@ func (o *Options) checkTimes() error {
 	switch {
 	case o.HeartbeatTimeout < time.Millisecond:
 		return fmt.Errorf("HeartbeatTimeout is %v, it must be at least 1ms", o.HeartbeatTimeout)
+	case o.BacklogAfter < 0:
+		return fmt.Errorf("BacklogAfter is %v, it must be positive", o.BacklogAfter)
 	case o.RetryMin < 0 || o.RetryMax < o.RetryMin:
 		return fmt.Errorf("RetryMin %v must not be negative nor above RetryMax %v", o.RetryMin, o.RetryMax)
 	case o.Silence < 3*time.Second:

@@ -7,7 +7,7 @@ import (
 
 // presence tells a receiver whether the bus is there: BusUp and BusDown in turn, on edges. It is there while messages
 // are consumed and the broker takes new ones: where it blocks publishers, workers cannot be heard, and that is no fault
-// of theirs, however well the rest is consumed.
+// of theirs, however well the rest is consumed. The same holds while their heartbeats wait in a backlog.
 type presence struct {
 	receiver Receiver
 
@@ -15,6 +15,7 @@ type presence struct {
 	// lost is why nothing is consumed, blocked why the broker takes nothing.
 	lost    error
 	blocked string
+	behind  bool
 	// tried: there is something to report. reported: the receiver has heard of a first state. up: what it heard last.
 	// ended: it hears no more.
 	tried, reported, up, ended bool
@@ -27,6 +28,7 @@ func (p *presence) consuming() {
 	p.change(func() {
 		p.tried = true
 		p.lost = nil
+		p.behind = false
 	})
 }
 
@@ -41,6 +43,11 @@ func (p *presence) gone(reason error) {
 // blocks is told why the broker takes nothing from publishers, "" when it does.
 func (p *presence) blocks(reason string) { p.change(func() { p.blocked = reason }) }
 
+// lags is told whether the messages wait too long to be handled.
+func (p *presence) lags(behind bool) { p.change(func() { p.behind = behind }) }
+
+var errBacklog = errors.New("heartbeats arrive faster than they are handled")
+
 // end: a stop is no loss.
 func (p *presence) end() { p.change(func() { p.ended = true }) }
 
@@ -54,6 +61,9 @@ func (p *presence) change(change func()) {
 	reason := p.lost
 	if reason == nil && p.blocked != "" {
 		reason = errors.New(blockedReason(p.blocked))
+	}
+	if reason == nil && p.behind {
+		reason = errBacklog
 	}
 	up := reason == nil
 	if p.reported && up == p.up {

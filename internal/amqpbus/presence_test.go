@@ -43,6 +43,13 @@ func TestPresence_TheReceiverHearsOfEdgesOnly(t *testing.T) {
 			func(p *presence) { p.consuming(); p.blocks("memory"); p.gone(gone); p.blocks(""); p.consuming() },
 			[]string{"up", "RabbitMQ blocks publishers: memory", "up"},
 		},
+		"a backlog comes and goes": {
+			func(p *presence) { p.consuming(); p.lags(true); p.lags(false) }, []string{"up", errBacklog.Error(), "up"},
+		},
+		"a backlog ends with its connection": {
+			func(p *presence) { p.consuming(); p.lags(true); p.gone(gone); p.consuming() },
+			[]string{"up", errBacklog.Error(), "up"},
+		},
 		"a stop is no loss": {
 			func(p *presence) { p.consuming(); p.blocks("memory"); p.end(); p.blocks(""); p.gone(gone) },
 			[]string{"up", "RabbitMQ blocks publishers: memory"},

@@ -6,15 +6,25 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"sync"
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// readOwn takes what every replica hears. A message is acknowledged with those before it.
+// readOwn takes the perishable messages. A message is acknowledged with those before it, once it is in its lane.
 func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery, deadLetters chan<- deadLetter) {
+	lanes := bus.NewLanes(bus.LaneOptions{
+		MaxAge: c.bus.options.HeartbeatTimeout, BacklogAfter: c.bus.options.BacklogAfter, OnBacklog: c.seen.lags,
+	})
+	ctx, stop := context.WithCancel(ctx)
+	var handling sync.WaitGroup
+	defer handling.Wait()
+	defer stop()
+	handling.Go(func() { lanes.Run(ctx) })
 	idle := time.NewTimer(ackIdle)
 	defer idle.Stop()
 	var last *amqp.Delivery
@@ -33,7 +43,7 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 			if !open || ctx.Err() != nil {
 				return
 			}
-			c.take(ctx, &d, deadLetters)
+			c.take(ctx, &d, lanes, deadLetters)
 			last = &d
 			waiting++
 			if waiting >= ackEvery {
@@ -50,47 +60,69 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 
 // take delivers a perishable message, once. Poison goes to the dead-letter queue beside the reading, which must not
 // wait for the broker.
-func (c *consumer) take(ctx context.Context, d *amqp.Delivery, deadLetters chan<- deadLetter) {
-	if c.stray(d, false) {
+func (c *consumer) take(ctx context.Context, d *amqp.Delivery, lanes *bus.Lanes, deadLetters chan<- deadLetter) {
+	if c.stray(d, false) || c.isEcho(d) {
 		return
 	}
-	err := c.deliver(ctx, d)
-	if !poison(err) {
+	keepPoison := func(err error) {
+		if !poison(err) {
+			return
+		}
+		select {
+		case deadLetters <- deadLetter{*d, err}:
+		default:
+			c.bus.losePoison(d, err, errTooMany)
+		}
+	}
+	m, err := c.read(d)
+	if err != nil {
+		keepPoison(err)
 		return
 	}
-	select {
-	case deadLetters <- deadLetter{*d, err}:
-	default:
-		c.bus.losePoison(d, err, errTooMany)
-	}
+	lanes.Push(ctx, m.instanceID(), len(d.Body), func() { keepPoison(c.hand(ctx, d, m)) })
 }
 
 // deliver decodes a message and hands it to the receiver.
 func (c *consumer) deliver(ctx context.Context, d *amqp.Delivery) error {
+	if c.isEcho(d) {
+		return nil
+	}
+	m, err := c.read(d)
+	if err != nil {
+		return err
+	}
+	return c.hand(ctx, d, m)
+}
+
+// isEcho recognises and counts this replica's own messages.
+func (c *consumer) isEcho(d *amqp.Delivery) bool {
 	replica, _ := d.Headers[headerReplica].(string)
 	if replica == c.bus.run {
 		c.bus.counts.own.Add(1)
-		return nil
 	}
+	return replica == c.bus.run
+}
+
+func (c *consumer) read(d *amqp.Delivery) (incoming, error) {
 	c.bus.counts.consumed.Add(1)
 	if len(d.Body) > maxBody {
-		return fmt.Errorf("%w: it has %d bytes, at most %d are read", errTooLarge, len(d.Body), maxBody)
+		return incoming{}, fmt.Errorf("%w: it has %d bytes, at most %d are read", errTooLarge, len(d.Body), maxBody)
 	}
 	body := d.Body
 	group := model.DefaultGroup
-	if replica == "" { // replicas say what they mean
+	if replica, _ := d.Headers[headerReplica].(string); replica == "" { // replicas say what they mean
 		body = unwrap(body)
 		if bound := c.bus.groups[d.Exchange]; bound != "" {
 			group = bound
 		}
 	}
-	m, err := decode(cmp.Or(topicOf(d), d.RoutingKey), body, group)
-	if err != nil {
-		return err
-	}
+	return decode(cmp.Or(topicOf(d), d.RoutingKey), body, group)
+}
+
+func (c *consumer) hand(ctx context.Context, d *amqp.Delivery, m incoming) error {
 	ctx, span := c.bus.processing(ctx, d)
 	defer span.End()
-	err = contain(func() error {
+	err := contain(func() error {
 		switch {
 		case m.heartbeat != nil:
 			return c.receiver.ReceiveHeartbeat(ctx, *m.heartbeat)

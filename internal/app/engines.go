@@ -72,7 +72,7 @@ func (e *engines) openRabbitMQ(o *Options, log *slog.Logger) error {
 	bus, err := amqpbus.New(amqpbus.Options{
 		URL: o.AMQP.URL, CAFile: o.AMQP.CAFile, CertFile: o.AMQP.CertFile, KeyFile: o.AMQP.KeyFile,
 		Exchange: o.AMQP.Exchange, Bindings: o.AMQP.Bindings, Cluster: o.Cluster, Identity: o.Identity,
-		HeartbeatTimeout: longest, Logger: log, Tracer: e.tracer,
+		HeartbeatTimeout: longest, BacklogAfter: shortest / 3, Logger: log, Tracer: e.tracer,
 		// A broker that has fallen silent must be noticed before the peers that it told of seem silent. 3 s is the
 		// least: AMQP's heartbeats count in seconds.
 		Silence: min(6*time.Second, max(3*time.Second, shortest/2)),

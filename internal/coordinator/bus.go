@@ -3,8 +3,10 @@ package coordinator
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // ReceiveHeartbeat handles a heartbeat from the bus.
@@ -18,15 +20,28 @@ func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) 
 }
 
 // ReceiveShutdown handles a shutdown notification from the bus. If it returns nil, the notification is stored and the
-// message may be acknowledged.
+// message may be acknowledged. After ErrUnavailable, the bus must offer it again.
 func (c *Coordinator) ReceiveShutdown(ctx context.Context, n model.Shutdown) error {
 	n.Group = cmp.Or(n.Group, model.DefaultGroup)
 	n.Subscriptions = model.FoldDuplicates(n.Subscriptions)
 	if err := c.opts.Limits.CheckShutdownFromBus(&n); err != nil {
 		return err
 	}
+	if c.isPremature(&n) {
+		return errPremature
+	}
 	_, err := c.announce(ctx, &n)
 	return err
+}
+
+var errPremature = fmt.Errorf("%w: its drain ended long ago, so it waits for a heartbeat of the peer", model.ErrUnavailable)
+
+// isPremature reports whether a notification that waited in the broker cannot be judged yet. Its worker may have
+// restarted under the same id since. The rules then ignore the notification, but only a heartbeat shows that.
+func (c *Coordinator) isPremature(n *model.Shutdown) bool {
+	timeout := c.rules.Timeout(n.Group)
+	old := !n.HasDrainTimeout && c.opts.Now().Sub(n.ExpectedCompletionAt) > timeout
+	return old && c.monitor.Presence.MayBeUnheard(state.Name(n.Group, n.InstanceID), timeout)
 }
 
 // ReceiveAssignment only logs an assignment from the bus. Workers may send assignments to each other, and the service
@@ -44,9 +59,9 @@ func (c *Coordinator) BusUp() {
 	c.opts.Logger.Info("bus consuming")
 }
 
-// BusDown reports that the message bus is disconnected. Workers that send their heartbeats over it do not turn stale
-// until it is back.
+// BusDown reports that the message bus is disconnected, or has a backlog. Workers that send their heartbeats over it do
+// not turn stale until it is back.
 func (c *Coordinator) BusDown(reason error) {
 	c.monitor.BusDown()
-	c.opts.Logger.Warn("message bus disconnected; stale detection paused for its peers", "error", reason)
+	c.opts.Logger.Warn("message bus unavailable; stale detection paused for its peers", "error", reason)
 }

@@ -15,6 +15,8 @@ type Clock struct {
 type Seen struct {
 	// Newest: no later heartbeat has arrived.
 	Newest bool
+	// SentAt estimates when it was sent, by the service's clock. It is zero if the sender's clock is unknown.
+	SentAt time.Time
 	// Worked: this process reported work or subscriptions.
 	Worked bool
 	// After the drain deadline, IdleSince is when it first reported no work, and BusyAt when it last reported work.

@@ -140,7 +140,11 @@ func (m *Monitor) Tick() {
 
 // BusUp records that the bus is delivering messages. After an outage, the peers on the bus get a full timeout.
 func (m *Monitor) BusUp() {
-	m.Presence.BusUp(m.opts.Now().Add(m.rules.Default.HeartbeatTimeout))
+	longest := m.rules.Default.HeartbeatTimeout
+	for group := range m.rules.Groups {
+		longest = max(longest, m.rules.Timeout(group))
+	}
+	m.Presence.BusUp(m.opts.Now().Add(m.rules.Default.HeartbeatTimeout), longest)
 	if m.busDown.Swap(false) {
 		m.beginGrace()
 	}

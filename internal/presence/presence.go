@@ -14,17 +14,14 @@ type Presence struct {
 	mu       sync.Mutex
 	peers    map[string]*sighting
 	timeouts *timers.Queue
-	// backlogUntil is a time shortly after the bus has reconnected. A heartbeat that arrives before it may have waited
-	// in the broker's queue.
-	backlogUntil time.Time
-	// busDown is true while the bus is disconnected. Peers that send their heartbeats over it do not time out then.
-	busDown bool
+	now      func() time.Time
+	bus      busState
 }
 
 // New returns a Presence without peers. now must be the clock whose readings Tick and Record receive.
 func New(now func() time.Time) *Presence {
-	p := &Presence{peers: map[string]*sighting{}, timeouts: timers.NewQueue(now)}
-	p.timeouts.Suspended = func(name string) bool { return p.busDown && p.peers[name].overBus }
+	p := &Presence{peers: map[string]*sighting{}, timeouts: timers.NewQueue(now), now: now}
+	p.timeouts.Suspended = func(name string) bool { return p.bus.down && p.peers[name].overBus }
 	return p
 }
 
@@ -33,6 +30,7 @@ func (p *Presence) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	clear(p.peers)
+	p.bus.listening = grace{}
 	p.timeouts.Reset()
 }
 
@@ -42,25 +40,6 @@ func (p *Presence) Tick(now time.Time) (pause time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.timeouts.Tick(now)
-}
-
-// BusDown suspends the timeouts of the peers whose heartbeats arrive over the bus.
-func (p *Presence) BusDown() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.busDown = true
-}
-
-// BusUp restarts the timeouts of the peers that send over the bus, after an outage. The parameter says until when the
-// broker may still deliver old heartbeats from its backlog.
-func (p *Presence) BusUp(backlogUntil time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.backlogUntil = backlogUntil
-	if p.busDown {
-		p.busDown = false
-		p.timeouts.RestartIf(func(name string) bool { return p.peers[name].overBus })
-	}
 }
 
 // RestartAfterPause gives peers their full heartbeat timeout again, after this process was frozen. A freeze of up to
@@ -138,10 +117,13 @@ func (p *Presence) Record(
 			Worked: s.work.everWorked, IdleSince: s.work.idleSince, BusyAt: s.work.busyAt, Connected: s.connected,
 		},
 		TimeoutRunning: s.timer.Running(),
-		TooOld:         now.Before(p.backlogUntil) && s.clock.late(now, hb.Timestamp, timeout),
+		TooOld:         now.Before(p.bus.backlogUntil) && s.clock.late(now, hb.Timestamp, timeout),
 	}
 	if a.TooOld {
 		return a
+	}
+	if offset, known := s.clock.smallest(); known && !hb.Timestamp.IsZero() {
+		a.SentAt = hb.Timestamp.Add(offset)
 	}
 	p.timeouts.Restart(&s.timer, now)
 	s.arrive(now, overBus)

@@ -24,7 +24,7 @@ func TestBusDown_SuspendsTimeoutsOfBusPeers(t *testing.T) {
 		}
 		p.BusDown()
 		assert.Equal(t, []string{"http"}, pass(p, 3*timeout))
-		p.BusUp(time.Now())
+		p.BusUp(time.Now(), timeout)
 		assert.Empty(t, pass(p, timeout))
 		assert.Equal(t, []string{"bus-1", "bus-2"}, pass(p, 200*time.Millisecond))
 	})
@@ -93,7 +93,7 @@ func TestRecord_IgnoresHeartbeatQueuedBeyondTimeout(t *testing.T) {
 	now := time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
 	p := New(time.Now)
 	beatAt(p, now, now, timeout)
-	p.BusUp(now.Add(time.Minute)) // what comes now may have waited
+	p.BusUp(now.Add(time.Minute), time.Minute) // what comes now may have waited
 	_, waited := beatAt(p, now.Add(30*time.Second), now.Add(30*time.Second-timeout-1), timeout)
 	assert.True(t, waited)
 	assert.Equal(t, now, p.LastSeen("a"))

@@ -24,10 +24,12 @@ type sighting struct {
 	// restartedForPause is true if this timeout was restarted because the service's process had been frozen. The peer's
 	// next heartbeat clears it.
 	restartedForPause bool
-	clock             clock
-	work              workHistory
-	intervals         intervals
-	answers           answers
+	// afterOutage begins at the end of the first outage of the bus since the last heartbeat.
+	afterOutage grace
+	clock       clock
+	work        workHistory
+	intervals   intervals
+	answers     answers
 }
 
 // Beat has the fields of a heartbeat that change too often to be stored.
@@ -51,6 +53,7 @@ func (s *sighting) arrive(now time.Time, overBus bool) {
 	s.lastSeen = now
 	s.overBus = overBus
 	s.restartedForPause = false
+	s.afterOutage = grace{}
 }
 
 // isNewest reports whether a heartbeat is newer than the peer's previous ones, by the sender's timestamps. If the

@@ -91,6 +91,9 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 		// order, whatever its timestamp says.
 		seen.Newest = false
 	}
+	if r.wasOvertaken(d, &p, hb, seen.SentAt) {
+		seen.Newest = false
+	}
 	r.applyReport(d, &p, hb, seen.Newest)
 	if seen.Newest {
 		endStuck(d, &p, hb)

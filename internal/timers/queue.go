@@ -116,6 +116,9 @@ func (q *Queue) Stop(t *Timer) {
 	}
 }
 
+// Awake reads the clock, which stands still while the process is paused.
+func (q *Queue) Awake() time.Duration { return q.clock.awake }
+
 // Elapsed returns the time from a timer's latest start to the last tick.
 func (q *Queue) Elapsed(t *Timer) time.Duration { return q.clock.awake - t.startedAt }
 

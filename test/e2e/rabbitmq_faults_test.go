@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -317,4 +318,63 @@ func TestABrokerThatFallsSilentMakesNobodyStale(t *testing.T) {
 	eventually(t, "the bus is up again", func() bool { return leader.reasons() == "[]" })
 	w.publish(topicHeartbeat, beatOf("over-rabbitmq", time.Now()))
 	assert.Empty(t, leader.events("peer.stale"))
+}
+
+// aloneOnRabbitMQ starts a service with the embedded store and a timeout of 6 s, and waits for its bus.
+func aloneOnRabbitMQ(t *testing.T, dir, broker, name string) *service {
+	t.Helper()
+	s := serve(t, dir, "--amqp-url", broker, "--amqp-exchange", name, "--cluster", name, "--heartbeat-timeout", "6s")
+	eventually(t, "the bus is up", func() bool { return s.reasons() == "[]" })
+	return s
+}
+
+func TestAShutdownThatWaitedInRabbitMQDoesNotEndTheWorkersNextProcess(t *testing.T) {
+	t.Parallel()
+	rabbit, dir, name := rabbitMQOf(t), t.TempDir(), rand.Text()
+	s := aloneOnRabbitMQ(t, dir, rabbit.URL(1), name)
+	s.kill()
+	w := newWorker(t, rabbit, name)
+	began := time.Now().Add(-2 * time.Minute)
+	for _, id := range []string{"restarted", "gone"} {
+		w.publish(topicShutdown, object{
+			"instance_id": id, "intent": "graceful", "initiated_at": isoformat(began),
+			"expected_completion_at": isoformat(began.Add(30 * time.Second)),
+		})
+	}
+	w.publish(topicShutdown, object{
+		"instance_id": "last", "intent": "graceful", "initiated_at": isoformat(time.Now()),
+		"expected_completion_at": isoformat(time.Now()),
+	})
+	s = aloneOnRabbitMQ(t, dir, rabbit.URL(1), name)
+	eventually(t, "all notifications are read", func() bool {
+		w.publish(topicHeartbeat, beatOf("restarted", time.Now()))
+		return s.get("/v1/peers?q=last")["total"] == 1.0
+	})
+	assert.Equal(t, "healthy", s.status("restarted"))
+	assert.Equal(t, "terminated", s.status("gone"))
+	assert.Len(t, s.events("peer.draining"), 2)
+}
+
+func TestAConnectionToRabbitMQThatKeepsBreakingHidesNoCrash(t *testing.T) {
+	t.Parallel()
+	rabbit, name := rabbitMQOf(t), rand.Text()
+	broker, err := url.Parse(rabbit.URL(1))
+	require.NoError(t, err)
+	proxy := engine.NewProxy(t, broker.Host)
+	broker.Host = proxy.Addr()
+	s := aloneOnRabbitMQ(t, t.TempDir(), broker.String(), name)
+	w := newWorker(t, rabbit, name)
+	w.publish(topicHeartbeat, beatOf("dead", time.Now()))
+	eventually(t, "it has joined", func() bool { return s.get("/v1/peers")["total"] == 1.0 })
+	breaks := time.Tick(3 * time.Second)
+	require.Eventually(t, func() bool {
+		select {
+		case <-breaks:
+			proxy.Reset()
+		default:
+		}
+		w.publish(topicHeartbeat, beatOf("live", time.Now()))
+		return s.status("dead") == "stale"
+	}, time.Minute, 200*time.Millisecond)
+	assert.Len(t, s.events("peer.stale"), 1)
 }

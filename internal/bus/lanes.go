@@ -1,0 +1,167 @@
+package bus
+
+import (
+	"context"
+	"hash/maphash"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+)
+
+const (
+	// laneCount is how many messages are handled at once. Those that need a write share one commit.
+	laneCount = 32
+	// roomBytes bounds the waiting messages. Each counts with its size and overhead.
+	roomBytes = 32 << 20
+	overhead  = 1 << 10
+	// checksPerLimit is how often the backlog is measured within BacklogAfter.
+	checksPerLimit = 5
+)
+
+// LaneOptions configures NewLanes. All are required.
+type LaneOptions struct {
+	// MaxAge is how long a message may wait before it is dropped.
+	MaxAge time.Duration
+	// BacklogAfter is how long messages may wait before OnBacklog is called with true. It is called with false once they
+	// hardly wait any more.
+	BacklogAfter time.Duration
+	OnBacklog    func(behind bool)
+}
+
+// Lanes handles perishable messages side by side, and those with one key in order. The messages wait here instead of
+// in the broker, so their wait is known. A receiver must not take that wait for the silence of their senders.
+type Lanes struct {
+	options LaneOptions
+	seed    maphash.Seed
+	lanes   [laneCount]lane
+	room    *semaphore.Weighted
+	// blocked is true while Push waits for room, and wasBlocked if it has since the last check.
+	blocked, wasBlocked atomic.Bool
+}
+
+type job struct {
+	handle   func()
+	bytes    int64
+	pushedAt time.Time
+}
+
+// lane is a queue. Its first job stays in it while that is handled.
+type lane struct {
+	mu     sync.Mutex
+	jobs   []job
+	pushed chan struct{}
+}
+
+func (l *lane) first() (j job, found bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.jobs) == 0 {
+		return j, false
+	}
+	return l.jobs[0], true
+}
+
+func (l *lane) dropFirst() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.jobs[0] = job{}
+	l.jobs = l.jobs[1:]
+}
+
+func (l *lane) add(j job) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.jobs = append(l.jobs, j)
+	select {
+	case l.pushed <- struct{}{}:
+	default:
+	}
+}
+
+// NewLanes returns lanes that handle nothing until Run.
+func NewLanes(o LaneOptions) *Lanes {
+	l := &Lanes{options: o, seed: maphash.MakeSeed(), room: semaphore.NewWeighted(roomBytes)}
+	for i := range l.lanes {
+		l.lanes[i].pushed = make(chan struct{}, 1)
+	}
+	return l
+}
+
+// Push queues the handling of a message of the given size. It waits while the lanes are full, until ctx ends. Only one
+// goroutine may call it.
+func (l *Lanes) Push(ctx context.Context, key string, size int, handle func()) {
+	j := job{handle: handle, bytes: min(int64(size)+overhead, roomBytes), pushedAt: time.Now()}
+	if !l.room.TryAcquire(j.bytes) {
+		l.wasBlocked.Store(true)
+		l.blocked.Store(true)
+		defer l.blocked.Store(false)
+		if l.room.Acquire(ctx, j.bytes) != nil {
+			return
+		}
+	}
+	l.lanes[maphash.String(l.seed, key)%laneCount].add(j)
+}
+
+// Run handles the messages until ctx ends. It drops those that still wait then.
+func (l *Lanes) Run(ctx context.Context) {
+	var working sync.WaitGroup
+	defer working.Wait()
+	for i := range l.lanes {
+		working.Go(func() { l.work(ctx, &l.lanes[i]) })
+	}
+	l.watch(ctx)
+}
+
+func (l *Lanes) work(ctx context.Context, own *lane) {
+	for ctx.Err() == nil {
+		j, found := own.first()
+		if !found {
+			select {
+			case <-own.pushed:
+			case <-ctx.Done():
+			}
+			continue
+		}
+		if time.Since(j.pushedAt) <= l.options.MaxAge {
+			j.handle()
+		}
+		own.dropFirst()
+		l.room.Release(j.bytes)
+	}
+}
+
+// watch reports when a backlog begins and ends. While the lanes are full, more messages wait unseen in the broker.
+func (l *Lanes) watch(ctx context.Context) {
+	every := max(l.options.BacklogAfter/checksPerLimit, time.Millisecond)
+	ticker := time.NewTicker(every)
+	defer ticker.Stop()
+	behind := false
+	var fullFor time.Duration
+	for {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+		fullFor += every
+		if !l.wasBlocked.Swap(false) && !l.blocked.Load() {
+			fullFor = 0
+		}
+		wait := max(fullFor, l.longestWait())
+		if !behind && wait >= l.options.BacklogAfter || behind && wait < every {
+			behind = !behind
+			l.options.OnBacklog(behind)
+		}
+	}
+}
+
+func (l *Lanes) longestWait() (longest time.Duration) {
+	for i := range l.lanes {
+		if j, found := l.lanes[i].first(); found {
+			longest = max(longest, time.Since(j.pushedAt))
+		}
+	}
+	return longest
+}

@@ -1,0 +1,113 @@
+package coordinator
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// onBus is a leader whose bus has just come up, and the worker "w".
+type onBus struct {
+	*Coordinator
+
+	t *testing.T
+}
+
+func leadOnBus(t *testing.T) onBus {
+	t.Helper()
+	c := New(Options{
+		Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
+		Limits: model.DefaultLimits(),
+	})
+	_, err := c.Begin(t.Context(), "term")
+	require.NoError(t, err)
+	lead(t, c)
+	c.BusUp()
+	return onBus{c, t}
+}
+
+func (c onBus) beat(sent time.Time) {
+	require.NoError(c.t, c.ReceiveHeartbeat(c.t.Context(), model.Heartbeat{
+		InstanceID: "w", Timestamp: sent, Subscriptions: []string{"s"}, HasSubscriptions: true, InFlightCount: 1,
+	}))
+}
+
+func (c onBus) announce(began time.Time, finished bool) error {
+	return c.ReceiveShutdown(c.t.Context(), model.Shutdown{
+		InstanceID: "w", Intent: model.IntentGraceful, InitiatedAt: began,
+		ExpectedCompletionAt: began.Add(30 * time.Second), Finished: finished,
+	})
+}
+
+func (c onBus) status() model.Status {
+	p, err := c.Reader().Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: "w"})
+	require.NoError(c.t, err)
+	return p.Status
+}
+
+func TestReceiveShutdown_AnOldNotificationDoesNotEndAWorkerThatHasRestarted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := leadOnBus(t)
+		began := time.Now().Add(-2 * time.Minute)
+		require.ErrorIs(t, c.announce(began, false), model.ErrUnavailable)
+		c.beat(time.Now())
+		require.NoError(t, c.announce(began, false))
+		assert.Equal(t, model.StatusHealthy, c.status())
+	})
+}
+
+func TestReceiveShutdown_AnOldNotificationCountsIfNoHeartbeatComes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := leadOnBus(t)
+		time.Sleep(11 * time.Second)
+		require.NoError(t, c.announce(time.Now().Add(-2*time.Minute), false))
+		assert.Equal(t, model.StatusTerminated, c.status())
+	})
+}
+
+func TestReceiveShutdown_AFreshNotificationDoesNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := leadOnBus(t)
+		require.NoError(t, c.announce(time.Now(), false))
+		assert.Equal(t, model.StatusDraining, c.status())
+	})
+}
+
+func TestReceiveHeartbeat_OneThatWasOvertakenRevivesNoWorker(t *testing.T) {
+	for name, c := range map[string]struct {
+		// The worker's drain begins at 0 s, and it finishes at 4 s. The heartbeat arrives at 10 s.
+		sentAt, skew time.Duration
+		heardBefore  bool
+		want         model.Status
+	}{
+		"before the drain":             {-time.Second, 0, true, model.StatusTerminated},
+		"the first of the term":        {-time.Second, 0, false, model.StatusTerminated},
+		"during the drain":             {3 * time.Second, 0, true, model.StatusTerminated},
+		"during it, by a slow clock":   {3 * time.Second, -time.Hour, true, model.StatusTerminated},
+		"a new process":                {10 * time.Second, 0, true, model.StatusHealthy},
+		"a new one, with a slow clock": {10 * time.Second, -time.Hour, true, model.StatusHealthy},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := leadOnBus(t)
+			if c.heardBefore {
+				b.beat(time.Now().Add(c.skew))
+			}
+			time.Sleep(2 * time.Second)
+			began := time.Now().Add(c.skew)
+			require.NoError(t, b.announce(began, false))
+			time.Sleep(4 * time.Second)
+			require.NoError(t, b.announce(began, true))
+			time.Sleep(6 * time.Second)
+			b.beat(began.Add(c.sentAt))
+			assert.Equal(t, c.want, b.status(), name)
+			assert.Equal(t, c.want == model.StatusTerminated, b.View().Peers.Get(state.Name(model.DefaultGroup, "w")).WorkFinished, name)
+		})
+	}
+}

@@ -1,0 +1,55 @@
+package presence
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+func TestBusUp_AConnectionThatKeepsBreakingHidesNoCrash(t *testing.T) {
+	const timeout, up = 6 * time.Second, 2500 * time.Millisecond
+	for _, down := range []time.Duration{0, time.Second, time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			p := New(time.Now)
+			pass(p, time.Second)
+			beat := func(name string) { p.Record(time.Now(), name, &model.Heartbeat{}, timeout, true) }
+			for _, name := range []string{"dead", "live"} {
+				p.Expect(name, timeout)
+				beat(name)
+			}
+			var stale [6][]string
+			for round := range stale {
+				p.BusDown()
+				assert.Empty(t, pass(p, down))
+				p.BusUp(time.Now(), timeout)
+				stale[round] = pass(p, up)
+				beat("live")
+			}
+			assert.Equal(t, [6][]string{3: {"dead"}}, stale, down)
+		})
+	}
+}
+
+func TestMayBeUnheard_EndsWithAHeartbeatOrAfterTwoThirdsOfConnectedTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const timeout = 6 * time.Second
+		p := New(time.Now)
+		pass(p, time.Second)
+		p.BusUp(time.Now(), timeout)
+		p.Record(time.Now(), "heard", &model.Heartbeat{}, timeout, true)
+		assert.False(t, p.MayBeUnheard("heard", timeout))
+		pass(p, 2*time.Second)
+		p.BusDown()
+		pass(p, time.Minute)
+		p.BusUp(time.Now(), timeout)
+		pass(p, 1900*time.Millisecond)
+		assert.True(t, p.MayBeUnheard("unknown", timeout))
+		assert.True(t, p.MayBeUnheard("heard", timeout), "that was before the outage")
+		pass(p, 100*time.Millisecond)
+		assert.False(t, p.MayBeUnheard("unknown", timeout))
+	})
+}
