@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Balancing moves a subscription only if load(to) + weight + slack <= load(from). Each such move lowers the sum of the
-// squared loads. So while the weights stay the same, balancing comes to an end.
+// Balancing moves a subscription only if its receiver then stays below the load that the giver had: see mostWeight.
+// Each such move lowers the sum of the squared loads. So while the weights stay the same, balancing comes to an end.
 
 // balance moves one subscription away from a group's most loaded worker that has one to give. It does nothing if
 // workers have recently joined or left. It also does nothing while a tenth of the subscriptions are starting, stopping
@@ -38,43 +38,48 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 	}
 }
 
-// slackPercent is the slack in a group with weights, as a part of the mean load. A lower one moves more on noise, and
-// a higher one leaves the busiest worker busier.
-const slackPercent = 26
+// slackPercent is the gap between two workers that a group with weights tolerates, as a part of the mean load. A lower
+// one moves more on noise, and a higher one leaves the busiest worker busier.
+const slackPercent = 28
 
-// slackFor returns how much lighter than a giver with the given load a receiver must be, even with the moved
-// subscription.
-func slackFor(d *state.Draft, group string, load int) int {
+// mostWeight returns the largest weight that may move between two workers with the given loads. It may be negative.
+func mostWeight(d *state.Draft, group string, from, to int) int {
+	gap := from - to
 	workers := d.Peers.Sharing(group)
 	switch {
 	case d.Placements.Weighed(group):
 		// Beside one giant subscription, the mean is far above the loads of all other workers.
-		return max(1, min(load, d.Placements.OwnedWeight(group)/workers)*slackPercent/100)
+		slack := max(2, min(from, d.Placements.OwnedWeight(group)/workers)*slackPercent/100)
+		// A heavy subscription needs only half of the slack. Otherwise a worker with a few of them could give none away.
+		return min(2*(gap-slack), gap-slack/2)
 	case d.Fleets.Get(group).Relaxed:
-		return (3 + d.Placements.Owned(group)/workers/10) * state.AverageWeight
+		return gap - (3+d.Placements.Owned(group)/workers/10)*state.AverageWeight
 	}
-	return state.AverageWeight
+	return gap - state.AverageWeight
 }
 
 // findMove returns a subscription to move and its new worker, or nil.
 func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
 	startedBy := d.Now.Add(-leastAge(d, group))
 	least := d.LeastLoad(group)
-	for from := range d.LoadedAbove(group, least+slackFor(d, group, least)) {
+	for from := range d.WorkersByLoad(group) {
+		load := d.Placements.Load(group, from.ID)
+		heaviest := mostWeight(d, group, load, least)
+		if heaviest <= 0 {
+			break
+		}
 		if immovable[from.Name()] {
 			continue
 		}
-		load := d.Placements.Load(group, from.ID)
-		// After a move, the receiver's load may be at most this.
-		ceiling := load - slackFor(d, group, load)
 		owned := slices.DeleteFunc(d.Placements.OwnedBy(group, from.ID), func(x *state.Placement) bool {
-			return !movable(x) || x.PinnedTo != "" || least+x.Weight() > ceiling
+			return !movable(x) || x.PinnedTo != "" || x.Weight() > heaviest
 		})
 		slices.SortStableFunc(owned, func(a, b *state.Placement) int { return cmp.Compare(a.Token, b.Token) })
 		for i, x := range owned {
 			admits := func(p *state.Peer) bool { return !p.StartedAt.After(startedBy) && safeMove(d, x, from, p) }
-			if to := r.leastLoaded(d, x, admits); to != nil && d.Placements.Load(group, to.ID)+x.Weight() <= ceiling {
-				return r.surplus(d, owned[i:], from, to, ceiling), to
+			to := r.leastLoaded(d, x, admits)
+			if to != nil && x.Weight() <= mostWeight(d, group, load, d.Placements.Load(group, to.ID)) {
+				return r.surplus(d, owned[i:], from, to), to
 			}
 		}
 		immovable[from.Name()] = true
@@ -93,9 +98,11 @@ func movable(x *state.Placement) bool {
 // equal. Among equal weights, it prefers the Kind in which the source worker's count most exceeds the target's. Kinds
 // differ in cost, so each kind should be spread evenly. In a tie, the first subscription wins. The caller must ensure
 // that owned[0] can move to the target.
-func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer, ceiling int) *state.Placement {
-	load := d.Placements.Load(to.Group, to.ID)
-	gap := d.Placements.Load(from.Group, from.ID) - load
+func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer) *state.Placement {
+	fromLoad := d.Placements.Load(from.Group, from.ID)
+	toLoad := d.Placements.Load(to.Group, to.ID)
+	heaviest := mostWeight(d, from.Group, fromLoad, toLoad)
+	gap := fromLoad - toLoad
 	gapAfter := func(x *state.Placement) int { return max(gap-2*x.Weight(), 2*x.Weight()-gap) }
 	leads := map[string]int{}
 	leadOf := func(x *state.Placement) int {
@@ -111,7 +118,7 @@ func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *stat
 	for _, x := range owned[1:] {
 		lead := leadOf(x)
 		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > mostLead
-		if better && load+x.Weight() <= ceiling && r.fits(&d.State, to, x) && safeMove(d, x, from, to) {
+		if better && x.Weight() <= heaviest && r.fits(&d.State, to, x) && safeMove(d, x, from, to) {
 			chosen = x
 			mostLead = lead
 		}

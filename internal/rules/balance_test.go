@@ -116,7 +116,8 @@ func TestPlace_BalancingMovesTheWeightNearestToHalfOfTheGap(t *testing.T) {
 	}{
 		"within the slack":     {150, 150, 100, []string{"s1", "s3", "s5"}},
 		"the best fit":         {50, 600, 250, []string{"s1", "s3"}},
-		"each is too heavy":    {170, 170, 170, []string{"s1", "s3", "s5"}},
+		"each is too heavy":    {160, 160, 160, []string{"s1", "s3", "s5"}},
+		"half of the slack":    {190, 190, 190, []string{"s3", "s5"}},
 		"one move, not two":    {50, 400, 150, []string{"s1", "s3"}},
 		"a giant stays, alone": {5000, 100, 100, []string{"s1"}},
 	} {

@@ -90,7 +90,7 @@ func (r *Rules) MoveTargets(d *state.Draft, k model.SubscriptionKey, most int) (
 	if o.Placement == nil {
 		return nil
 	}
-	for _, p := range slices.Backward(slices.Collect(d.LoadedAbove(k.Group, -1))) {
+	for _, p := range slices.Backward(slices.Collect(d.WorkersByLoad(k.Group))) {
 		if len(ids) < most && p.ID != o.Owner.ID && o.obstacleOn(p.ID) == "" {
 			ids = append(ids, p.ID)
 		}

@@ -215,13 +215,12 @@ func (s *State) LeastLoad(group string) int {
 	return s.Placements.Load(group, LastPart(lightest))
 }
 
-// LoadedAbove yields a group's eligible workers with a higher load than the given one. The most loaded worker is first.
-func (s *State) LoadedAbove(group string, load int) iter.Seq[*Peer] {
+// WorkersByLoad yields a group's eligible workers. The most loaded one is first.
+func (s *State) WorkersByLoad(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
 		all := span{keys: s.workersByLoad}.under(group, "")
-		least := all.prefix + padded(uint64(load+1), loadDigits)
 		s.workersByLoad.Descend(all.prefix+"~", func(key string) bool {
-			return key >= least && yield(s.workerAt(group, key))
+			return key >= all.prefix && yield(s.workerAt(group, key))
 		})
 	}
 }

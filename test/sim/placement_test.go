@@ -67,6 +67,22 @@ func (f *fleet) exchange() {
 	}
 }
 
+// finishHandovers exchanges heartbeats until nothing moves. No time passes.
+func (f *fleet) finishHandovers() {
+	f.exchange()
+	for round := 0; f.leaderView().Placements.InTransition("g") > 0; round++ {
+		if round == 1000 {
+			f.failf("the handovers do not end")
+		}
+		f.exchange()
+	}
+}
+
+func (f *fleet) leaderView() *state.State {
+	leads := func(r *replica) bool { return r.term.get() == f.store.leader.get() }
+	return f.replicas[slices.IndexFunc(f.replicas[:], leads)].View()
+}
+
 // step is one thing that happens to a process or on the network.
 func (f *fleet) step() {
 	f.collect()

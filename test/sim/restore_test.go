@@ -188,6 +188,7 @@ func TestWhateverIsRestoredNoStartUsesALowerToken(t *testing.T) {
 		f.pass(10 * time.Second)
 		f.failFencedHandlers()
 		f.pass(10 * time.Second)
+		f.finishHandovers() // balancing may just have begun
 		f.checkServed()
 		return f.end()
 	})

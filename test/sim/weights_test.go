@@ -90,13 +90,6 @@ func (m *market) live(length time.Duration) (mean, last float64) {
 	return mean, last
 }
 
-func (m *market) finishHandovers() {
-	m.exchange()
-	for m.store.ever.Placements.InTransition("g") > 0 {
-		m.exchange()
-	}
-}
-
 func (m *market) meanCost() (mean float64) {
 	for _, sub := range m.names {
 		mean += m.cost[sub] / float64(len(m.living()))
@@ -284,6 +277,7 @@ func TestScenarioAReleaseThatChangesTheUnitChangesNoWeight(t *testing.T) {
 			m.spawn(fmt.Sprint("n", i), "new")
 			m.pass(time.Second)
 			m.announce(old, false)
+			m.pass(3 * time.Second)
 			m.live(8 * time.Minute)
 		}
 		m.live(20 * time.Minute)
