@@ -24,8 +24,8 @@ const (
 type LaneOptions struct {
 	// MaxAge is how long a message may wait before it is dropped.
 	MaxAge time.Duration
-	// BacklogAfter is how long messages may wait before OnBacklog is called with true. It is called with false once they
-	// hardly wait any more.
+	// BacklogAfter is how long messages may wait before OnBacklog is called with true. It is called with false once
+	// they hardly wait any more.
 	BacklogAfter time.Duration
 	OnBacklog    func(behind bool)
 }

@@ -2,6 +2,7 @@ package bus
 
 import (
 	"fmt"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -34,7 +35,7 @@ func TestLanes_HandleKeysSideBySideAndEachInOrder(t *testing.T) {
 		handled := make([][]int, 1000)
 		for round := range 3 {
 			for key := range handled {
-				l.Push(t.Context(), fmt.Sprint(key), 100, func() {
+				l.Push(t.Context(), strconv.Itoa(key), 100, func() {
 					time.Sleep(10 * time.Millisecond)
 					handled[key] = append(handled[key], round)
 				})

@@ -107,7 +107,8 @@ func TestReceiveHeartbeat_OneThatWasOvertakenRevivesNoWorker(t *testing.T) {
 			time.Sleep(6 * time.Second)
 			b.beat(began.Add(c.sentAt))
 			assert.Equal(t, c.want, b.status(), name)
-			assert.Equal(t, c.want == model.StatusTerminated, b.View().Peers.Get(state.Name(model.DefaultGroup, "w")).WorkFinished, name)
+			stored := b.View().Peers.Get(state.Name(model.DefaultGroup, "w"))
+			assert.Equal(t, c.want == model.StatusTerminated, stored.WorkFinished, name)
 		})
 	}
 }

@@ -25,6 +25,8 @@ const (
 	leastWeight = state.AverageWeight / 20
 	// weightBand is the factor by which a measured weight must differ from the stored one to replace it.
 	weightBand = 1.25
+	// earlyBand applies until the reports cover loadWindow. The first weights are rough, and each minute improves them.
+	earlyBand = 1.1
 )
 
 // average is the mean of one subscription's loads: a plain one at first, then a moving one.
@@ -172,7 +174,11 @@ func weighReadings(d *state.Draft, readings []reading) {
 	for _, r := range readings {
 		weight := r.placement.Weight()
 		measured := max(r.mean/total*float64(len(readings))*state.AverageWeight, leastWeight)
-		if measured >= float64(weight)*weightBand || measured*weightBand <= float64(weight) {
+		band := weightBand
+		if r.covered < loadWindow {
+			band = earlyBand
+		}
+		if measured >= float64(weight)*band || measured*band <= float64(weight) {
 			weight = int(math.Round(measured))
 		}
 		if r.covered >= leastCovered && weight != r.placement.StoredWeight {

@@ -50,7 +50,7 @@ func mostWeight(d *state.Draft, group string, from, to int) int {
 	case d.Placements.Weighed(group):
 		// Beside one giant subscription, the mean is far above the loads of all other workers.
 		slack := max(2, min(from, d.Placements.OwnedWeight(group)/workers)*slackPercent/100)
-		// A heavy subscription needs only half of the slack. Otherwise a worker with a few of them could give none away.
+		// A heavy subscription needs only half of the slack. Otherwise a worker with a few could give none away.
 		return min(2*(gap-slack), gap-slack/2)
 	case d.Fleets.Get(group).Relaxed:
 		return gap - (3+d.Placements.Owned(group)/workers/10)*state.AverageWeight

@@ -91,7 +91,8 @@ func untried(x *state.Placement, p *state.Peer) bool {
 // It takes a pinned one last.
 func (r *Rules) displace(d *state.Draft, full *state.Peer) bool {
 	owned := d.Placements.OwnedBy(full.Group, full.ID)
-	slices.SortStableFunc(owned, func(a, b *state.Placement) int { return falseFirst(a.PinnedTo != "", b.PinnedTo != "") })
+	pinnedLast := func(a, b *state.Placement) int { return falseFirst(a.PinnedTo != "", b.PinnedTo != "") }
+	slices.SortStableFunc(owned, pinnedLast)
 	for _, x := range owned {
 		if !movable(x) {
 			continue

@@ -14,7 +14,7 @@ type Run struct {
 	Subscription string `json:"subscription"`
 	Process
 	Token uint64 `json:"token"`
-	// Preparation is true if the process failed before its grant. Token then only orders the run, and was given to none.
+	// Preparation is true if the process failed before its grant. Token then only orders the runs.
 	Preparation bool `json:"preparation,omitempty"`
 	RunState
 	// EndedAt is zero until the run has ended. After a crash, it is when the worker was last seen or connected.

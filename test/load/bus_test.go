@@ -41,8 +41,8 @@ func timeRounds(b *testing.B, ch *amqp.Channel, exchange string, rounds int, tak
 	for i := range rounds * busWorkers {
 		body := fmt.Appendf(nil, `{"instance_id":"w%d","timestamp":%q,"subscriptions":["s%[1]d"],"in_flight_count":1}`,
 			i%busWorkers, time.Now().Format(time.RFC3339Nano))
-		err := ch.PublishWithContext(b.Context(), exchange, model.TopicHeartbeat, false, false, amqp.Publishing{Body: body})
-		require.NoError(b, err)
+		message := amqp.Publishing{Body: body}
+		require.NoError(b, ch.PublishWithContext(b.Context(), exchange, model.TopicHeartbeat, false, false, message))
 	}
 	require.Eventually(b, func() bool { return taken() >= want }, 2*time.Minute, 50*time.Millisecond)
 	return time.Since(began)

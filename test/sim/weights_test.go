@@ -234,6 +234,7 @@ func withWeights(t *testing.T, play func(*testing.T, *market)) {
 		assert.Equal(t, 600, m.weights()["s1"])
 		assert.Equal(t, 55, m.weights()["s2"])
 		assert.Equal(t, []int{2, 10}, m.loads())
+		m.live(10 * time.Minute)
 		m.moves()
 		m.writes = 0
 		play(t, m)
