@@ -87,12 +87,13 @@ func TestRun_MessagesOfABoundExchangeBelongToItsGroup(t *testing.T) {
 	w.publish(events, model.TopicHeartbeat, beat("bare"))
 	w.publish(events, model.TopicHeartbeat, inEvent(beat("enveloped")))
 	w.publish(name, model.TopicHeartbeat, beat("on the main exchange"))
-	for _, want := range []struct{ id, group string }{
-		{"bare", "orders"}, {"enveloped", "orders"}, {"on the main exchange", model.DefaultGroup},
-	} {
-		if got := await(t, "a heartbeat", r.heartbeats); got.InstanceID != want.id || got.Group != want.group {
-			t.Errorf("heard %+v, want %+v", got, want)
+	want := map[string]string{"bare": "orders", "enveloped": "orders", "on the main exchange": model.DefaultGroup}
+	for range len(want) { // different peers have no order
+		got := await(t, "a heartbeat", r.heartbeats)
+		if got.Group != want[got.InstanceID] {
+			t.Errorf("heard %+v, want one of %v", got, want)
 		}
+		delete(want, got.InstanceID)
 	}
 	for _, form := range []func([]byte) []byte{func(b []byte) []byte { return b }, inEvent} {
 		w.publish(events, model.TopicShutdown, form(leaving("worker")))

@@ -87,8 +87,9 @@ func TestNoProcessOutlivesItsAgent(t *testing.T) {
 func TestNoProcessOutlivesAKilledKeeper(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ first, victims string }{
-		"alone":          {"setsid -f sleep 300", "$PPID"},
-		"with its agent": {"read -r _ _ _ agent _ < /proc/$PPID/stat", "$PPID $agent"},
+		"alone": {"setsid -f sleep 300", "$PPID"},
+		// The keeper is last, because the program dies with it.
+		"with its agent": {"read -r _ _ _ agent _ < /proc/$PPID/stat", "$agent $PPID"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -97,7 +97,7 @@ var placementMistakes = []mistake{
 	{"a heavy name needs the whole slack", balance, "min(2*(gap-slack), gap-slack/2)", "gap - slack"},
 	{"any weight is moved", balance, "gapAfter(x) < gapAfter(chosen) ||", ""},
 	{"capacity counts weights", choice, "count := s.Placements.Count(", "count := s.Placements.Load("},
-	{"a new weight leaves the worker's rank", "state/worker.go", "oldPart == newPart", "oldPart.count == newPart.count"},
+	{"a new weight keeps the old rank", "state/worker.go", "oldPart == newPart", "oldPart.count == newPart.count"},
 	{"balancing undoes a move", balance, ` || x.PinnedTo != ""`, ""},
 	{"a pin outlasts its owner", ownership, "	o.checkPin()\n", ""},
 	{"a move skips the preparation", "rules/move.go", "o.moveTo(target, ", "o.revokeFor(target.ID, "},
