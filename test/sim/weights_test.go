@@ -261,8 +261,8 @@ func TestScenarioANewLeaderContinuesFromTheStoredWeights(t *testing.T) {
 	withWeights(t, func(t *testing.T, m *market) {
 		m.elect()
 		m.cost["s2"] = 2
-		m.live(3 * time.Minute)
-		assert.Zero(t, m.writes, "three odd minutes change nothing")
+		m.live(4 * time.Minute)
+		assert.Zero(t, m.writes, "four odd minutes change nothing")
 		m.live(30 * time.Minute)
 		assert.InDelta(t, 100, m.weights()["s2"], 20)
 	})
