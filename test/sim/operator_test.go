@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"testing"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -104,4 +105,12 @@ func (f *fleet) checkOwners() {
 			f.failf("a router gets %v instead of %v", got, want)
 		}
 	}
+}
+
+func TestScenarioARouterLearnsThatASubscriptionHasStopped(t *testing.T) {
+	scenario(t, 2, 2, defaults, func(_ *testing.T, f *fleet) {
+		f.checkOwners()
+		f.remedy(model.RemedyPause, "s1")
+		f.checkOwners()
+	})
 }
