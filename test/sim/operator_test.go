@@ -110,7 +110,7 @@ func (f *fleet) checkOwners() {
 func TestScenarioARouterLearnsThatASubscriptionHasStopped(t *testing.T) {
 	scenario(t, 2, 2, defaults, func(_ *testing.T, f *fleet) {
 		f.checkOwners()
-		f.remedy(model.RemedyPause, "s1")
+		f.remedy(model.RemedyRestart, "s1")
 		f.checkOwners()
 	})
 }
