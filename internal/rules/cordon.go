@@ -22,7 +22,7 @@ func Cordon(d *state.Draft, k model.PeerKey, reason string) (*state.Peer, error)
 	p := *old
 	p.Cordon = &cordon
 	d.PutPeer(&p)
-	for x := d.Placements.NextWaiting(p.Group, ""); x != nil; x = d.Placements.NextWaiting(p.Group, x.Name()) {
+	for x := range d.Placements.Waiting(p.Group) {
 		if x.AwaitsReturn && x.Last == p.ID {
 			d.MarkPlacement(x.Name())
 		}

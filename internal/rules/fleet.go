@@ -98,7 +98,7 @@ func putFleet(d *state.Draft, f state.Fleet) {
 		} else {
 			f.GatherUntil = time.Time{}
 			f.GatheringSince = time.Time{}
-			for x := d.Placements.NextWaiting(f.Group, ""); x != nil; x = d.Placements.NextWaiting(f.Group, x.Name()) {
+			for x := range d.Placements.Waiting(f.Group) {
 				d.MarkPlacement(x.Name())
 			}
 		}

@@ -117,7 +117,7 @@ func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bo
 func waitingIn(d *state.Draft, group string) iter.Seq[*state.Placement] {
 	return func(yield func(*state.Placement) bool) {
 		for _, owned := range []bool{false, true} {
-			for x := d.Placements.NextWaiting(group, ""); x != nil; x = d.Placements.NextWaiting(group, x.Name()) {
+			for x := range d.Placements.Waiting(group) {
 				if x.Owned() == owned && !yield(x) {
 					return
 				}

@@ -53,7 +53,7 @@ func firstSuited(d *state.Draft, needy []*state.Placement, full *state.Peer) *st
 // needRoom returns a group's subscriptions for which room should be made.
 func (r *Rules) needRoom(d *state.Draft, group string) (needy []*state.Placement) {
 	if d.Peers.DifferentOffers(group) > 1 { // with one offer, a subscription waits only if all workers are full
-		for x := d.Placements.NextWaiting(group, ""); x != nil; x = d.Placements.NextWaiting(group, x.Name()) {
+		for x := range d.Placements.Waiting(group) {
 			if !x.Owned() && x.Next == "" && !x.AwaitsReturn && !x.OnTrial() {
 				needy = append(needy, x)
 			}

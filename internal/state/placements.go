@@ -1,6 +1,10 @@
 package state
 
-import "github.com/coordsvc/coordsvc/internal/model"
+import (
+	"iter"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
 
 // Placements is the table of the subscriptions that should run, keyed by group and subscription.
 type Placements struct {
@@ -159,11 +163,19 @@ func (t *Placements) ConfirmsChange(group, id string, from, to uint64) bool {
 	return found && key < EventName(to+1)
 }
 
-// NextWaiting iterates over a group's placements that wait for a worker. It returns the first one whose name sorts
-// after previous, or nil.
-func (t *Placements) NextWaiting(group, previous string) *Placement {
-	name, _ := t.span(t.waiting).inGroup(group).first(previous + sep)
-	return t.Get(name)
+// Waiting yields a group's placements that wait for a worker, sorted by name. The caller may change them meanwhile.
+func (t *Placements) Waiting(group string) iter.Seq[*Placement] {
+	after := func(previous string) *Placement {
+		name, _ := t.span(t.waiting).inGroup(group).first(previous + sep)
+		return t.Get(name)
+	}
+	return func(yield func(*Placement) bool) {
+		for x := after(""); x != nil; x = after(x.Name()) {
+			if !yield(x) {
+				return
+			}
+		}
+	}
 }
 
 // Select lists a group's placements in the given conditions, sorted by name. An empty group selects all groups. If no
