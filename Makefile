@@ -170,7 +170,7 @@ crash: test-deps ## kill -9 at 200 random instants under load, and of 100 leader
 .PHONY: chaos
 chaos: test-deps ## End to end in full, one test after the other: twenty stops, ten kills, a minute of outage; fails if a time misses its target
 	COORDSVC_FULL=1 $(GO) test -timeout 60m -count=1 -v -parallel 1 -tags e2e ./test/e2e
-	COORDSVC_FULL=1 $(GO) test -count=1 -run LossOfAQueuesNode -tags integration,chaos ./internal/amqpbus
+	COORDSVC_FULL=1 $(GO) test -count=1 -p 1 -run 'LossOfAQueuesNode|DeadFollower' -tags integration,chaos ./internal/amqpbus ./internal/kafkabus
 
 .PHONY: faults
 faults: test-deps ## All clients against three replicas under random faults, from 20 seeds, and planted defects; FAULTS_START=N FAULTS_SEEDS=1 for one again
@@ -207,7 +207,7 @@ lint-contract: $(BIN)/openapilint
 
 lint-python: test-python
 	cd clients/python && PATH=$(CURDIR)/$(BIN)/python/bin:$$PATH && ruff check -q . $(PYTHON_PROGRAMS) && ruff format -q --check && \
-	  if python -c 'import eventsource' 2>/dev/null; then mypy; else mypy --exclude 'eventsource|_feed|_fence'; fi
+	  if python -c 'import eventsource' 2>/dev/null; then mypy; else mypy --exclude 'eventsource|_bus|_feed|_fence'; fi
 
 lint-shell:
 	for script in .ci/run $$(find scripts -type f); do bash -n "$$script"; done
@@ -240,7 +240,7 @@ test-deps: test-packages test-deps-built ## Install what the tests need (a brows
 
 .PHONY: test-packages
 test-packages:
-	scripts/install-test-deps || failed=1; scripts/services install rabbitmq; exit $${failed:-0}
+	scripts/install-test-deps || failed=1; scripts/services install rabbitmq kafka; exit $${failed:-0}
 
 .PHONY: test-deps-built
 test-deps-built: test-consul test-python $(RELEASED) $(BIN)/oasdiff $(BIN)/apidiff

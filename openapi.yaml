@@ -5007,7 +5007,7 @@ components:
           nullable: true
           description: |
             After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
-            RabbitMQ, that holds for the peers that publish there. Otherwise null.
+            the bus, that holds for the peers that publish there. Otherwise null.
         leader: {$ref: '#/components/schemas/Leader'}
         parts:
           type: array

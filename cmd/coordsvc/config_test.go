@@ -224,11 +224,11 @@ func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 		},
 		"rabbitmq": {
 			environ: []string{"COORDSVC_AMQP_URL=http://u:secret@h"},
-			want:    []string{"COORDSVC_AMQP_URL: is not of the form amqp://user:password@host:5672/vhost"},
+			want:    []string{"COORDSVC_AMQP_URL: must begin with amqp://user:password@host:5672/vhost"},
 		},
 		"binding": {
 			environ: []string{"COORDSVC_AMQP_BIND=events=orders, =x"},
-			want:    []string{`COORDSVC_AMQP_BIND: "=x" is not EXCHANGE=GROUP`},
+			want:    []string{`COORDSVC_AMQP_BIND: "=x" is not SOURCE=GROUP`},
 		},
 		"consul": {
 			file: "consul_lock_delay: 1s",

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/amqpbus"
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
 	"github.com/coordsvc/coordsvc/internal/webhook"
@@ -63,7 +62,8 @@ const (
 	sectionLogs     = "Logs"
 	sectionPostgres = "PostgreSQL, for several replicas"
 	sectionConsul   = "Consul, for several replicas"
-	sectionRabbitMQ = "RabbitMQ"
+	sectionBus      = "Message bus: RabbitMQ, Redis or Kafka"
+	sectionRabbitMQ = "Other names of the bus's settings"
 )
 
 // settings is the one list that flags, environment, file, help and `config check` are made from.
@@ -151,55 +151,9 @@ func settings() []*setting {
 	)
 	in(sectionPostgres, postgresSettings()...)
 	in(sectionConsul, consulSettings()...)
+	in(sectionBus, busSettings()...)
 	in(sectionRabbitMQ, amqpSettings()...)
 	return all
-}
-
-func amqpSettings() []*setting {
-	return []*setting{
-		secretURL("amqp-url", "RabbitMQ's URL. Unset: workers use only HTTP.",
-			func(o *app.Options) *string { return &o.AMQP.URL }),
-		text("amqp-exchange", "<name>", "Topic exchange of the messages.",
-			func(o *app.Options) *string { return &o.AMQP.Exchange }),
-		{
-			name: "amqp-bind", kind: "<bindings>",
-			usage: "Further exchanges, as comma-separated EXCHANGE=GROUP. GROUP applies to messages that name none.",
-			set:   setBindings, get: bindings,
-		},
-		toggle("amqp-publish-heartbeats",
-			"Also publishes heartbeats that arrive over HTTP.",
-			func(o *app.Options) *bool { return &o.AMQP.PublishHeartbeats }),
-		text("amqp-ca-file", "<file>", "PEM CAs that verify RabbitMQ.",
-			func(o *app.Options) *string { return &o.AMQP.CAFile }),
-		text("amqp-cert-file", "<file>", "PEM client certificate.",
-			func(o *app.Options) *string { return &o.AMQP.CertFile }),
-		text("amqp-key-file", "<file>", "PEM key of that certificate.",
-			func(o *app.Options) *string { return &o.AMQP.KeyFile }),
-	}
-}
-
-func setBindings(o *app.Options, s string) error {
-	o.AMQP.Bindings = nil
-	for part := range strings.SplitSeq(s, ",") {
-		part = strings.TrimSpace(part)
-		if part == "" {
-			continue
-		}
-		b, err := amqpbus.ParseBinding(part)
-		if err != nil {
-			return err
-		}
-		o.AMQP.Bindings = append(o.AMQP.Bindings, b)
-	}
-	return nil
-}
-
-func bindings(o *app.Options) string {
-	parts := make([]string, len(o.AMQP.Bindings))
-	for i, b := range o.AMQP.Bindings {
-		parts[i] = b.String()
-	}
-	return strings.Join(parts, ",")
 }
 
 func postgresSettings() []*setting {

@@ -1,11 +1,13 @@
 package amqpbus
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -28,7 +30,7 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 	case err := <-answer:
 		return err
 	case <-blocking:
-		return fmt.Errorf("%w: %s", model.ErrUnavailable, blockedReason("the message may or may not have arrived"))
+		return fmt.Errorf("%w: %w", model.ErrUnavailable, blockedFor("the message may or may not have arrived"))
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -38,12 +40,8 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 func (b *Bus) usable() (*publishing, <-chan struct{}, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	reason := b.reason()
-	switch {
-	case b.publishing == nil && reason == "":
-		return nil, nil, fmt.Errorf("%w: %w", model.ErrUnavailable, errNotYet)
-	case b.publishing == nil || b.publishing.blocked != "":
-		return nil, nil, fmt.Errorf("%w: %s", model.ErrUnavailable, reason)
+	if b.publishing == nil || b.publishing.blocked != nil {
+		return nil, nil, fmt.Errorf("%w: %w", model.ErrUnavailable, cmp.Or(b.problem(), bus.ErrNotYet))
 	}
 	return b.publishing, b.publishing.blocking, nil
 }
@@ -53,16 +51,16 @@ func (b *Bus) confirmed(ctx context.Context, p *publishing, exchange, key string
 	if err != nil {
 		return fmt.Errorf("%w: %w", model.ErrUnavailable, err)
 	}
-	b.counts.published.Add(1)
+	b.Counts.Published.Add(1)
 	acked, err := confirm.WaitContext(ctx)
 	switch {
 	case err != nil:
 		return context.Cause(ctx)
 	case !acked:
-		b.counts.refused.Add(1)
+		b.Counts.Refused.Add(1)
 		return fmt.Errorf("%w: RabbitMQ did not accept the message: a queue is full, or the connection ended",
 			model.ErrUnavailable)
 	}
-	b.counts.confirmed.Add(1)
+	b.Counts.Confirmed.Add(1)
 	return nil
 }

@@ -16,12 +16,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/high-availability.md")
+	manual, err := os.ReadFile("../../docs/guides/buses.md")
 	require.NoError(t, err)
 	found := regexp.MustCompile(`set_permissions[^']+'([^']+)'[^']+'([^']+)'[^']+'([^']+)'`).
 		FindStringSubmatch(string(manual))
@@ -30,7 +31,7 @@ func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testi
 	ctl(t, broker, "add_user", name, "as-written")
 	ctl(t, broker, "set_permissions", name, found[1], found[2], found[3])
 	r := up(t, as(t, broker.URL(1), name, "as-written"), name, "replica-a", func(o *Options, _ *recorder) {
-		o.Exchange = model.TopicPrefix
+		o.Prefix = model.TopicPrefix
 	})
 	w := newWorker(t, broker.URL(1))
 	w.publish(model.TopicPrefix, model.TopicShutdown, []byte("{"))
@@ -47,7 +48,7 @@ func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testi
 
 // RabbitMQ 4 drops a message of a quorum queue after 20 deliveries, unless the queue has another limit.
 func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/high-availability.md")
+	manual, err := os.ReadFile("../../docs/guides/buses.md")
 	require.NoError(t, err)
 	found := regexp.MustCompile(`x-delivery-limit: (\d+)`).FindSubmatch(manual)
 	require.Len(t, found, 2)
@@ -132,14 +133,14 @@ func TestTopicOfRecognisesMessagesWithoutTheirRoutingKeys(t *testing.T) {
 			for _, body := range [][]byte{
 				beat("an application's event"), []byte("{"), leaving("w"),
 				bytes.Replace(beat("w"), []byte("{"), []byte(`{"subscriptions":[],`), 1),
-				EncodeAssignment(fullAssignment()),
+				bus.EncodeAssignment(fullAssignment()),
 			} {
 				w.publish(name, way.key, fmt.Appendf(nil, way.envelope, body))
 			}
 			await(t, "a heartbeat", r.heartbeats)
 			await(t, "a shutdown", r.shutdowns)
 			await(t, "an assignment", r.assignments)
-			assert.Equal(t, Stats{Consumed: 3, Unrecognised: 2}, r.Stats())
+			assert.Equal(t, bus.Stats{Consumed: 3, Unrecognised: 2}, r.Stats())
 			assert.Equal(t, 1, strings.Count(r.log.String(), "ignoring a message"))
 		})
 	}

@@ -9,6 +9,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
@@ -31,7 +32,7 @@ func TestDeclare_AnExchangeOfAnotherTypeIsUsedAsItIs(t *testing.T) {
 			}
 			w.publish(name, "orders.created", []byte("an event of the domain"))
 			w.publish(name, model.TopicHeartbeat, beat("worker"))
-			w.publish(name, model.TopicWorkAssignment, EncodeAssignment(fullAssignment()))
+			w.publish(name, model.TopicWorkAssignment, bus.EncodeAssignment(fullAssignment()))
 			w.publish(name, model.TopicShutdown, leaving("worker"))
 			for _, each := range []*replica{r, other} {
 				await(t, "the heartbeat", each.heartbeats)
@@ -64,7 +65,7 @@ func TestDeclare_AHeadersExchangeIsReportedUntilItIsDeleted(t *testing.T) {
 	}
 	r := runs(t, broker, name, "replica-a", nil)
 	reason := isDown(t, r)
-	for _, part := range []string{name, "headers", "--amqp-exchange"} {
+	for _, part := range []string{name, "headers", "--bus-prefix"} {
 		if !strings.Contains(reason, part) {
 			t.Errorf("the reason does not tell of %s: %s", part, reason)
 		}
@@ -87,7 +88,7 @@ func TestDeclare_AHeadersExchangeIsReportedUntilItIsDeleted(t *testing.T) {
 
 func TestDeclare_AQueueOfOtherPropertiesIsUsedAsItIs(t *testing.T) {
 	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
-	queues := &Bus{options: Options{Cluster: name}}
+	queues := &Bus{options: Options{Options: bus.Options{Cluster: name}}}
 	w := newWorker(t, broker)
 	if _, err := w.ch.QueueDeclare(queues.shutdownQueue(), true, false, false, false,
 		amqp.Table{"x-max-length": 5}); err != nil {

@@ -3,9 +3,7 @@
 package amqpbus
 
 import (
-	"context"
 	"fmt"
-	"log/slog"
 	"net/url"
 	"strings"
 	"sync/atomic"
@@ -13,10 +11,11 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/conformance"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -98,10 +97,6 @@ func (w *worker) publishConfirmed(exchange, topic string, body []byte) {
 	}
 }
 
-func logger(t *testing.T, identity string) *slog.Logger {
-	return slog.New(slog.NewTextHandler(t.Output(), nil)).With("replica", identity)
-}
-
 func TestBusConformance(t *testing.T) {
 	conformance.Bus(t, func(t *testing.T) conformance.BusBackend {
 		broker := engine.SharedRabbitMQ(t).URL(1)
@@ -110,25 +105,18 @@ func TestBusConformance(t *testing.T) {
 		exchange := name[strings.LastIndex(name, "/")+1:]
 		announcer := newWorker(t, broker)
 		return conformance.BusBackend{
-			New: func(t *testing.T, identity string) ports.Bus {
+			New: func(t *testing.T, identity string) bus.Adapter {
 				t.Helper()
-				b, err := New(Options{
-					URL: through(t, broker, proxy), Exchange: exchange, Cluster: exchange, Identity: identity,
-					RetryMin: time.Millisecond, RetryMax: 50 * time.Millisecond, Logger: logger(t, identity),
-				})
-				if err != nil {
-					t.Fatal(err)
-				}
+				options := conformance.BusOptions(t, through(t, broker, proxy), exchange, identity)
+				b, err := New(Options{Options: options})
+				require.NoError(t, err)
 				return b
-			},
-			Run: func(ctx context.Context, b ports.Bus, r *conformance.Receiver) error {
-				return b.(*Bus).Run(ctx, r)
 			},
 			Cut:     func(*testing.T) { proxy.Refuse() },
 			Restore: func(*testing.T) { proxy.Restore() },
 			Announce: func(t *testing.T, n model.Shutdown) {
 				t.Helper()
-				announcer.publish(exchange, model.TopicShutdown, EncodeShutdown(n))
+				announcer.publish(exchange, model.TopicShutdown, bus.EncodeShutdown(n))
 			},
 			Within: 10 * time.Second,
 		}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
 const (
@@ -23,8 +25,8 @@ const (
 // consumer is one Run's way in.
 type consumer struct {
 	bus      *Bus
-	receiver Receiver
-	seen     *presence
+	receiver bus.Receiver
+	outages  *bus.Outages
 }
 
 // once connects, declares everything and consumes until the connection ends.
@@ -32,7 +34,7 @@ func (c *consumer) once(ctx context.Context) (worked bool, err error) {
 	worked, err = c.consume(ctx)
 	if ctx.Err() == nil {
 		c.bus.setConsumes(err)
-		c.seen.gone(err)
+		c.outages.Gone(err)
 	}
 	return worked, err
 }
@@ -56,7 +58,7 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 	}
 	defer func() { _ = conn.CloseDeadline(time.Now().Add(closeLimit)) }()
 	c.bus.setConsumes(cmp.Or(t.away[c.bus.shutdownQueue()], t.away[c.bus.deadLetterQueue()]))
-	c.seen.consuming()
+	c.outages.Consuming()
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	go c.bus.keepBound(ctx, conn, t, ended) // ends with the connection

@@ -1,17 +1,18 @@
 package amqpbus
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"net"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
 // setupLimit bounds what lies between the dialling and a connection that is of use: the library waits for answers
@@ -58,9 +59,8 @@ func (b *Bus) open(
 }
 
 func (b *Bus) dial(config amqp.Config) (*amqp.Connection, error) {
-	uri := b.options.uri()
 	var err error
-	if config.TLSClientConfig, err = tlsConfig(&uri); err != nil {
+	if config.TLSClientConfig, err = b.options.tlsConfig(); err != nil {
 		return nil, err
 	}
 	conn, err := amqp.DialConfig(b.options.dialled(), config)
@@ -83,39 +83,18 @@ func (o *Options) dialled() string {
 	return u.String()
 }
 
-// uri is what the URL says, and the options over it.
-func (o *Options) uri() amqp.URI {
+// tlsConfig reads the files that the options name, or else the URL.
+func (o *Options) tlsConfig() (*tls.Config, error) {
 	uri, _ := amqp.ParseURI(o.URL) // checked by withDefaults
-	if o.CAFile != "" {
-		uri.CACertFile = o.CAFile
+	files := bus.TLSFiles{
+		CAFile:   cmp.Or(o.TLS.CAFile, uri.CACertFile),
+		CertFile: cmp.Or(o.TLS.CertFile, uri.CertFile), KeyFile: cmp.Or(o.TLS.KeyFile, uri.KeyFile),
 	}
-	if o.CertFile != "" {
-		uri.CertFile = o.CertFile
-		uri.KeyFile = o.KeyFile
+	config, err := files.Config()
+	if err != nil {
+		return nil, err
 	}
-	return uri
-}
-
-// tlsConfig reads the files anew for every connection, so that renewed certificates are used.
-func tlsConfig(uri *amqp.URI) (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: uri.ServerName}
-	if file := uri.CACertFile; file != "" {
-		pem, err := os.ReadFile(file)
-		if err != nil {
-			return nil, fmt.Errorf("read the CA's certificates: %w", err)
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("read the CA's certificates: %s holds none in PEM form", file)
-		}
-	}
-	if uri.CertFile != "" {
-		pair, err := tls.LoadX509KeyPair(uri.CertFile, uri.KeyFile)
-		if err != nil {
-			return nil, fmt.Errorf("read the client's certificate: %w", err)
-		}
-		config.Certificates = []tls.Certificate{pair}
-	}
+	config.ServerName = uri.ServerName
 	return config, nil
 }
 

@@ -3,27 +3,21 @@
 //
 //	                             ┌─ heartbeat, work_assignment ─▶ a queue of the consumer's own
 //	topic exchange (and others   │    (exclusive, TTL = heartbeat timeout, oldest dropped when full)
-//	that are bound by --amqp-bind)
+//	that are bound by --bus-bind)
 //	                             └─ shutdown ─▶ one durable queue a cluster ─▶ one consumer, which commits it
 //	                                  (no TTL, refuses when full)
 //	unreadable or refused messages ─▶ one bounded, durable dead-letter queue a cluster, with the reason in headers
 //
-// Invariants:
+// Invariants, besides those of package bus:
 //   - A heartbeat that waited in the queue longer than the heartbeat timeout is not delivered, by the queue's TTL. What
 //     was handed out before a pause of this process is judged by presence.
-//   - One peer's heartbeats are delivered in order. A backlog of heartbeats counts as an outage: see bus.Lanes.
 //   - A shutdown notification is acknowledged when the store has committed it, and held while the store is unavailable.
 //   - Nothing that comes in stops the consuming: what cannot be read or is refused goes to the dead-letter queue, and
 //     where that is impossible it is set aside, a bounded number, or counted.
-//   - A replica ignores its own messages: they carry an id of this run.
-//   - Publishing a heartbeat never waits: one that cannot be sent at once is dropped and counted, because the next one
-//     comes soon.
 //   - Consuming and publishing have a connection each, so that a broker that blocks publishers (memory, disk) goes on
 //     delivering. It counts as unavailable meanwhile, because workers cannot publish.
-//   - No log, error or state of health shows the URL's password.
 //
 // The bus recreates a closed connection or channel with all declarations, for ever, with backoff and jitter. It uses
 // an existing exchange or queue with other properties, and logs the conflict. Every few seconds it checks the
-// exchange, its bindings and the dead-letter queue, because their deletion is silent. It reports outages, and decides
-// nothing about peers.
+// exchange, its bindings and the dead-letter queue, because their deletion is silent.
 package amqpbus

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
@@ -77,7 +78,7 @@ func TestRun_MessagesOfABoundExchangeBelongToItsGroup(t *testing.T) {
 	if err := w.ch.ExchangeDeclare(events, "topic", true, false, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
-	r := up(t, broker, name, "replica-a", func(o *Options, _ *recorder) { o.Bindings = []Binding{{events, "orders"}} })
+	r := up(t, broker, name, "replica-a", func(o *Options, _ *recorder) { o.Bindings = []bus.Binding{{Source: events, Group: "orders"}} })
 	inEvent := func(body []byte) []byte {
 		return fmt.Appendf(nil,
 			`{"event_id":"6f2a","event_type":"heartbeat","aggregate_type":%q,"occurred_at":"2026-07-27T12:00:00Z","payload":%s}`,
@@ -100,7 +101,7 @@ func TestRun_MessagesOfABoundExchangeBelongToItsGroup(t *testing.T) {
 		if got := await(t, "a shutdown", r.shutdowns); got.InstanceID != "worker" || got.Group != "orders" {
 			t.Errorf("committed %+v", got)
 		}
-		w.publish(events, model.TopicWorkAssignment, form(EncodeAssignment(fullAssignment())))
+		w.publish(events, model.TopicWorkAssignment, form(bus.EncodeAssignment(fullAssignment())))
 		if got := await(t, "an assignment", r.assignments); got.TargetInstanceID != "worker-2" ||
 			got.Group != "orders" {
 			t.Errorf("heard %+v", got)

@@ -108,7 +108,7 @@ func TestRun_AStopDoesNotWaitForADeadPath(t *testing.T) {
 					}
 				})
 			if holding {
-				newWorker(t, broker).publish(r.options.Exchange, model.TopicShutdown, leaving("worker"))
+				newWorker(t, broker).publish(r.options.Prefix, model.TopicShutdown, leaving("worker"))
 				await(t, "the first offer", offered)
 			}
 			proxy.Cut()

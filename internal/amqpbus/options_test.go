@@ -9,83 +9,59 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func TestParseBinding_ABindingIsAnExchangeAndTheGroupOfItsMessages(t *testing.T) {
-	long := strings.Repeat("x", maxName)
-	for text, want := range map[string]Binding{
-		"events=orders":      {"events", "orders"},
-		"events":             {"events", model.DefaultGroup},
-		"a.b:c=g=h":          {"a.b:c", "g=h"},
-		long + "=" + long:    {long, long},
-		"ereignisse=größere": {"ereignisse", "größere"},
-	} {
-		got, err := ParseBinding(text)
-		if err != nil || got != want {
-			t.Errorf("%q is read as %+v, %v", text, got, err)
-		}
-		if again, err := ParseBinding(got.String()); err != nil || again != want {
-			t.Errorf("%q is written as %q, and read again as %+v, %v", text, got, again, err)
-		}
-	}
-	for _, text := range []string{
-		"", "=", "=orders", "events=", long + "x=g", "e=" + long + "x", "e=a\x00b", "e=a\xff", "\xff=g",
-	} {
-		if got, err := ParseBinding(text); err == nil || !strings.Contains(err.Error(), "EXCHANGE=GROUP") {
-			t.Errorf("%q is read as %+v, %v", text, got, err)
-		}
-	}
-}
-
 func TestWithDefaults_OptionsHaveDefaults(t *testing.T) {
-	o, err := Options{URL: "amqp://localhost", Identity: "a"}.withDefaults()
+	o, err := Options{Options: bus.Options{URL: "amqp://localhost", Identity: "a"}}.withDefaults()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.Exchange != model.TopicPrefix || o.Cluster != "coordsvc" || o.HeartbeatTimeout != 15*time.Second ||
+	if o.Prefix != model.TopicPrefix || o.Cluster != "coordsvc" || o.HeartbeatTimeout != 15*time.Second ||
 		o.Silence != 6*time.Second {
 		t.Errorf("the defaults are %+v", o)
 	}
-	for i, v := 0, reflect.ValueOf(o); i < v.NumField(); i++ {
-		switch name := v.Type().Field(i).Name; name {
-		case "CAFile", "CertFile", "KeyFile", "Bindings":
-		default:
-			if v.Field(i).IsZero() {
-				t.Errorf("%s has no default", name)
+	for _, v := range []reflect.Value{reflect.ValueOf(o), reflect.ValueOf(o.Options)} {
+		for field, value := range v.Fields() {
+			if value.IsZero() && field.Name != "TLS" && field.Name != "Bindings" {
+				t.Errorf("%s has no default", field.Name)
 			}
 		}
 	}
 }
 
 func TestNew_AWrongOptionIsNamed(t *testing.T) {
-	long := strings.Repeat("x", maxName)
+	long := strings.Repeat("x", bus.MaxName)
 	for name, test := range map[string]struct {
 		change func(*Options)
 		names  string
 	}{
-		"no URL":                 {func(o *Options) { o.URL = "" }, "URL"},
-		"another scheme":         {func(o *Options) { o.URL = "http://u:" + password + "@h/" }, "URL"},
-		"no host":                {func(o *Options) { o.URL = "amqp:///vhost" }, "URL"},
-		"white space":            {func(o *Options) { o.URL = "amqp://u:" + password + "@h/a b" }, "URL"},
-		"not a URL":              {func(o *Options) { o.URL = "amqp://u:" + password + "/x@h:port/" }, "URL"},
-		"a port beyond ports":    {func(o *Options) { o.URL = "amqp://u:" + password + "@h:99999999999/" }, "URL"},
-		"a heartbeat of no time": {func(o *Options) { o.URL = "amqp://h/?heartbeat=soon" }, "URL"},
+		"no URL":                 {func(o *Options) { o.URL = "" }, "the form"},
+		"another scheme":         {func(o *Options) { o.URL = "http://u:" + password + "@h/" }, "the form"},
+		"no host":                {func(o *Options) { o.URL = "amqp:///vhost" }, "the form"},
+		"white space":            {func(o *Options) { o.URL = "amqp://u:" + password + "@h/a b" }, "the form"},
+		"not a URL":              {func(o *Options) { o.URL = "amqp://u:" + password + "/x@h:port/" }, "the form"},
+		"a port beyond ports":    {func(o *Options) { o.URL = "amqp://u:" + password + "@h:99999999999/" }, "the form"},
+		"a heartbeat of no time": {func(o *Options) { o.URL = "amqp://h/?heartbeat=soon" }, "the form"},
 		"unknown mechanism": {
 			func(o *Options) { o.URL = "amqp://u:" + password + "@h/?auth_mechanism=scram" }, "scram",
 		},
-		"half a key pair in URL": {func(o *Options) { o.URL = "amqps://h/?certfile=a.pem" }, "CertFile"},
+		"half a key pair in URL": {func(o *Options) { o.URL = "amqps://h/?certfile=a.pem" }, "keyfile"},
 		"no identity":            {func(o *Options) { o.Identity = "" }, "Identity"},
-		"half a key pair":        {func(o *Options) { o.KeyFile = "key.pem" }, "CertFile"},
-		"a long exchange":        {func(o *Options) { o.Exchange = long + "x" }, "Exchange"},
+		"half a key pair":        {func(o *Options) { o.TLS.KeyFile = "key.pem" }, "CertFile"},
+		"a long exchange":        {func(o *Options) { o.Prefix = long + "x" }, "Prefix"},
 		"a long cluster":         {func(o *Options) { o.Cluster = long }, "Cluster"},
-		"an empty binding":       {func(o *Options) { o.Bindings = []Binding{{}} }, "EXCHANGE=GROUP"},
-		"a binding of no group":  {func(o *Options) { o.Bindings = []Binding{{Exchange: "events"}} }, "EXCHANGE=GROUP"},
+		"an empty binding":       {func(o *Options) { o.Bindings = []bus.Binding{{}} }, "SOURCE=GROUP"},
+		"a binding of no group":  {func(o *Options) { o.Bindings = []bus.Binding{{Source: "events"}} }, "SOURCE=GROUP"},
 		"the exchange bound": {
-			func(o *Options) { o.Exchange, o.Bindings = "events", []Binding{{"events", "orders"}} }, "events=orders",
+			func(o *Options) { o.Prefix, o.Bindings = "events", []bus.Binding{{Source: "events", Group: "orders"}} },
+			"events=orders",
 		},
 		"an exchange twice": {
-			func(o *Options) { o.Bindings = []Binding{{"events", "a"}, {"events", "b"}} }, "events=b",
+			func(o *Options) {
+				o.Bindings = []bus.Binding{{Source: "events", Group: "a"}, {Source: "events", Group: "b"}}
+			}, "events=b",
 		},
 		"no room to wait":       {func(o *Options) { o.MaxHeartbeats = -1 }, "MaxHeartbeats"},
 		"no room in the queue":  {func(o *Options) { o.MaxWaiting = -1 }, "MaxWaiting"},
@@ -98,7 +74,7 @@ func TestNew_AWrongOptionIsNamed(t *testing.T) {
 		"no confirmation":       {func(o *Options) { o.ConfirmTimeout = -1 }, "ConfirmTimeout"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := Options{URL: "amqp://u:" + password + "@h/", Identity: "a"}
+			o := Options{Options: bus.Options{URL: "amqp://u:" + password + "@h/", Identity: "a"}}
 			test.change(&o)
 			_, err := New(o)
 			if err == nil || !strings.Contains(err.Error(), test.names) {
@@ -135,7 +111,7 @@ func TestDial_SilenceRulesWhateverTheURLSays(t *testing.T) {
 		"amqp://" + login + "h:1/v?heartbeat=0":                "amqp://" + login + "h:1/v",
 		"amqp://" + login + "h/%2F?heartbeat=60&channel_max=9": "amqp://" + login + "h/%2F?channel_max=9",
 	} {
-		if got := (&Options{URL: url}).dialled(); got != want {
+		if got := (&Options{Options: bus.Options{URL: url}}).dialled(); got != want {
 			t.Errorf("%s is dialled as %s, want %s", url, got, want)
 		}
 	}
@@ -177,5 +153,26 @@ func TestRun_NoLogNorErrorShowsThePassword(t *testing.T) {
 				t.Errorf("health is %+v", health)
 			}
 		})
+	}
+}
+
+func TestRun_ABusRunsOnceAtATime(t *testing.T) {
+	b := offline(t, func(o *Options) { o.URL = "amqp://127.0.0.1:1" })
+	for range 2 {
+		ctx, cancel := context.WithCancel(t.Context())
+		r := newRecorder()
+		done := make(chan error, 1)
+		go func() { done <- b.Run(ctx, r) }()
+		reason := <-r.down
+		if err := b.Run(ctx, r); err == nil {
+			t.Error("it runs twice")
+		}
+		cancel()
+		if err := <-done; err != nil {
+			t.Errorf("run, without a broker (%v): %v", reason, err)
+		}
+		if h := b.Health(); h.Ready || h.Reason != "stopped" || h.Name != "bus" || h.Kind != "rabbitmq" {
+			t.Errorf("health is %+v", h)
+		}
 	}
 }

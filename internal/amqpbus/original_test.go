@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
@@ -56,11 +57,11 @@ func TestDecode_TheOriginalsMessagesAreUnderstood(t *testing.T) {
 		var body []byte
 		switch sent.Type {
 		case "heartbeat":
-			body = EncodeHeartbeat(await(t, "a heartbeat", r.heartbeats))
+			body = bus.EncodeHeartbeat(await(t, "a heartbeat", r.heartbeats))
 		case "shutdown":
-			body = EncodeShutdown(await(t, "a shutdown", r.shutdowns))
+			body = bus.EncodeShutdown(await(t, "a shutdown", r.shutdowns))
 		default:
-			body = EncodeAssignment(await(t, "an assignment", r.assignments))
+			body = bus.EncodeAssignment(await(t, "an assignment", r.assignments))
 		}
 		var got map[string]any
 		if err := json.Unmarshal(body, &got); err != nil {
@@ -146,19 +147,19 @@ func TestEncode_TheOriginalReadsWhatReplicasPublish(t *testing.T) {
 	var want []typed
 	for _, hb := range heartbeats {
 		r.PublishHeartbeat(t.Context(), hb)
-		want = append(want, parsed(t, "heartbeat", EncodeHeartbeat(hb)))
+		want = append(want, parsed(t, "heartbeat", bus.EncodeHeartbeat(hb)))
 	}
 	for _, n := range shutdowns {
 		if err := r.PublishShutdown(t.Context(), n); err != nil {
 			t.Fatal(err)
 		}
-		want = append(want, parsed(t, "shutdown", EncodeShutdown(n)))
+		want = append(want, parsed(t, "shutdown", bus.EncodeShutdown(n)))
 	}
 	for _, a := range assignments {
 		if err := r.PublishAssignment(t.Context(), a); err != nil {
 			t.Fatal(err)
 		}
-		want = append(want, parsed(t, "work_assignment", EncodeAssignment(a)))
+		want = append(want, parsed(t, "work_assignment", bus.EncodeAssignment(a)))
 	}
 	for range want {
 		got := await(t, "what the original read", answers)

@@ -11,33 +11,31 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
 const (
-	// maxBody is the largest message that is read, as over HTTP. What is larger is cut in the dead-letter queue.
-	maxBody = 1 << 20
 	// maxReason keeps a header readable; a panic's stack is in the log.
 	maxReason = 500
 	// maxDeadLetters bounds the perishable messages that wait for the dead-letter queue.
 	maxDeadLetters = 64
 )
 
-var (
-	errTooLarge = errors.New("the message is too large")
-	errTooMany  = errors.New("too many messages are waiting for the dead-letter queue")
+// The headers that a message gets in the dead-letter queue.
+const (
+	headerReason     = "coordsvc-reason"
+	headerExchange   = "coordsvc-exchange"
+	headerRoutingKey = "coordsvc-routing-key"
+	headerDropped    = "coordsvc-headers-dropped"
+	headerRefusedAt  = "coordsvc-refused-at"
 )
+
+var errTooMany = errors.New("too many messages are waiting for the dead-letter queue")
 
 // deadLetter is a message for the dead-letter queue, with the reason.
 type deadLetter struct {
 	delivery amqp.Delivery
 	reason   error
-}
-
-// poison would be refused again. A limit that is reached, or a store that is away, is not the message's fault.
-func poison(err error) bool {
-	return errors.Is(err, model.ErrInvalid) || errors.Is(err, errUnknownTopic) || errors.Is(err, errPanicked) ||
-		errors.Is(err, errTooLarge)
 }
 
 // publishDeadLetters publishes what comes until ctx ends.
@@ -66,12 +64,12 @@ func (b *Bus) publishDeadLetter(ctx context.Context, letter deadLetter) error {
 	err := b.send(ctx, "", b.deadLetterQueue(), amqp.Publishing{
 		DeliveryMode: amqp.Persistent, ContentType: d.ContentType, ContentEncoding: d.ContentEncoding,
 		MessageId: d.MessageId, CorrelationId: d.CorrelationId, Timestamp: d.Timestamp, Type: d.Type, AppId: d.AppId,
-		Headers: headers, Body: d.Body[:min(len(d.Body), maxBody)],
+		Headers: headers, Body: d.Body[:min(len(d.Body), bus.MaxBody)],
 	})
 	if err != nil {
 		return err
 	}
-	b.counts.poison.Add(1)
+	b.Counts.Poison.Add(1)
 	b.options.Logger.Warn("a message went to the dead-letter queue", "queue", b.deadLetterQueue(),
 		"exchange", d.Exchange, "routing_key", d.RoutingKey, "reason", reason)
 	return nil
@@ -99,7 +97,7 @@ func keptHeaders(all amqp.Table) amqp.Table {
 
 // losePoison counts a message that could neither be taken nor put into the dead-letter queue.
 func (b *Bus) losePoison(d *amqp.Delivery, reason, why error) {
-	b.counts.poisonLost.Add(1)
+	b.Counts.PoisonLost.Add(1)
 	b.options.Logger.Warn("an unreadable message is lost: the dead-letter queue refused it", "exchange", d.Exchange, "routing_key", d.RoutingKey,
 		"reason", reason, "not_kept_because", why)
 }

@@ -10,6 +10,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
@@ -45,7 +46,7 @@ func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
 			[]byte(`{"instance_id":"w","initiated_at":"2026-07-27T12:00:00Z","expected_completion_at":"2026-07-27T12:00:00Z"}`),
 		},
 		"an empty shutdown":            {model.TopicShutdown, "the body is empty", nil},
-		"a shutdown that is too large": {model.TopicShutdown, "too large", bytes.Repeat([]byte(" "), maxBody+5)},
+		"a shutdown that is too large": {model.TopicShutdown, "too large", bytes.Repeat([]byte(" "), bus.MaxBody+5)},
 		"a receiver's bug":             {model.TopicHeartbeat, "panicked: a bug", beat("panic")},
 		"what the receiver refuses":    {model.TopicShutdown, "invalid", leaving("invalid")},
 		"a shutdown beyond a limit":    {model.TopicShutdown, "limit reached", leaving("limit")},
@@ -90,7 +91,7 @@ func TestPoisonGoesToTheDeadLetterQueueAndStopsNothing(t *testing.T) {
 			if refused, err := time.Parse(time.RFC3339Nano, at); err != nil || time.Since(refused) > time.Minute {
 				t.Errorf("refused at %q", at)
 			}
-			if !bytes.Equal(d.Body, test.body[:min(len(test.body), maxBody)]) || d.MessageId != "message-1" ||
+			if !bytes.Equal(d.Body, test.body[:min(len(test.body), bus.MaxBody)]) || d.MessageId != "message-1" ||
 				d.CorrelationId != "correlation-1" ||
 				d.AppId != "worker" || d.Type != "t" || d.DeliveryMode != amqp.Persistent || d.Expiration != "" {
 				t.Errorf("kept %q of %q with the properties %+v", d.Body, test.body, d)

@@ -9,7 +9,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
 // closeLimit bounds the closing of a connection whose broker does not answer; a stop closes two, one after the other.
@@ -22,18 +22,18 @@ type publishing struct {
 	beats, messages *amqp.Channel
 	// probes is a queue of this connection, which discards what it gets.
 	probes string
-	// blocked is why the broker takes nothing, "" while it does; blocking is closed when it begins to. Under Bus.mu.
-	blocked  string
+	// blocked is why the broker takes nothing, nil while it does; blocking is closed when it begins to. Under Bus.mu.
+	blocked  error
 	blocking chan struct{}
 }
 
 // publishOnce connects and publishes until the connection ends.
-func (b *Bus) publishOnce(ctx context.Context, seen *presence) (worked bool, err error) {
+func (b *Bus) publishOnce(ctx context.Context, outages *bus.Outages) (worked bool, err error) {
 	p, err := b.openPublishing(ctx)
 	if err != nil {
 		return false, err
 	}
-	ended := p.watch(b, seen)
+	ended := p.watch(b, outages)
 	stop := context.AfterFunc(ctx, p.close) // a write to a broker that does not read would last for ever
 	defer func() {
 		b.setPublishing(nil)
@@ -49,7 +49,7 @@ func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
 	p := &publishing{blocking: make(chan struct{})}
 	var err error
 	p.conn, err = b.open(ctx, "publish", func(conn *amqp.Connection) error {
-		err := b.declareExchange(conn, b.options.Exchange)
+		err := b.declareExchange(conn, b.options.Prefix)
 		if err == nil {
 			p.beats, err = conn.Channel()
 		}
@@ -97,13 +97,13 @@ func (p *publishing) close() { _ = p.conn.CloseDeadline(time.Now().Add(closeLimi
 
 func (b *Bus) setPublishing(p *publishing) { b.note(func() { b.publishing = p }) }
 
-// setBlocked is told why the broker takes nothing, "" when it does again.
-func (b *Bus) setBlocked(p *publishing, reason string) {
+// setBlocked is told why the broker takes nothing, nil when it does again.
+func (b *Bus) setBlocked(p *publishing, reason error) {
 	b.note(func() {
 		switch {
-		case p.blocked == "" && reason != "":
+		case p.blocked == nil && reason != nil:
 			close(p.blocking)
-		case p.blocked != "" && reason == "":
+		case p.blocked != nil && reason == nil:
 			p.blocking = make(chan struct{})
 		}
 		p.blocked = reason
@@ -113,12 +113,14 @@ func (b *Bus) setBlocked(p *publishing, reason string) {
 func (b *Bus) blocks(p *publishing) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return p.blocked != ""
+	return p.blocked != nil
 }
+
+func blockedFor(reason string) error { return errors.New("RabbitMQ blocks publishers: " + reason) }
 
 // watch reports when the connection or a channel ends, and keeps whether the broker blocks publishers. Its goroutines
 // end with the connection; nothing that the library tells may wait for the sending, which waits for the library.
-func (p *publishing) watch(b *Bus, seen *presence) <-chan error {
+func (p *publishing) watch(b *Bus, outages *bus.Outages) <-chan error {
 	ended := make(chan error, 3)
 	for _, closed := range []chan *amqp.Error{
 		p.conn.NotifyClose(make(chan *amqp.Error, 1)), p.beats.NotifyClose(make(chan *amqp.Error, 1)),
@@ -129,14 +131,14 @@ func (p *publishing) watch(b *Bus, seen *presence) <-chan error {
 	blocked := p.conn.NotifyBlocked(make(chan amqp.Blocking, 1))
 	go func() {
 		for state := range blocked {
-			reason := ""
+			var reason error
 			if state.Active {
-				reason = cmp.Or(state.Reason, "no reason given")
+				reason = blockedFor(cmp.Or(state.Reason, "no reason given"))
 			}
 			b.setBlocked(p, reason)
-			seen.blocks(reason)
+			outages.Blocked(reason)
 		}
-		seen.blocks("") // this connection's word is worth nothing any more
+		outages.Blocked(nil) // this connection's word is worth nothing any more
 	}()
 	return ended
 }
@@ -154,20 +156,20 @@ func (b *Bus) publishUntil(ctx context.Context, p *publishing, ended <-chan erro
 			return reason
 		case <-probes.C:
 			err = b.probe(p)
-		case m := <-b.beats:
-			err = b.publishBeat(ctx, p, *m)
+		case m := <-b.Heartbeats():
+			err = b.publishBeat(ctx, p, m)
 		}
 	}
 	return why(err, ended)
 }
 
-func (b *Bus) publishBeat(ctx context.Context, p *publishing, m amqp.Publishing) error {
+func (b *Bus) publishBeat(ctx context.Context, p *publishing, m *bus.Message) error {
 	if b.blocks(p) {
-		b.counts.dropped.Add(1)
+		b.Counts.Dropped.Add(1)
 		return nil
 	}
-	b.counts.published.Add(1)
-	return p.beats.PublishWithContext(ctx, b.options.Exchange, model.TopicHeartbeat, false, false, m)
+	b.Counts.Published.Add(1)
+	return p.beats.PublishWithContext(ctx, m.Source, m.RoutingKey, false, false, b.toPublishing(m))
 }
 
 // why a publisher fails: the library tells it that the connection is closed, and the listeners the reason.

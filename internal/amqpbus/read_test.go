@@ -11,7 +11,9 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+	"github.com/stretchr/testify/assert"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -43,12 +45,12 @@ func onMain(topic, body string) amqp.Delivery {
 	return amqp.Delivery{Exchange: model.TopicPrefix, RoutingKey: topic, Body: []byte(body)}
 }
 
-func consumerOf(b *Bus, r Receiver) *consumer {
-	return &consumer{bus: b, receiver: r, seen: newPresence(r)}
+func consumerOf(b *Bus, r bus.Receiver) *consumer {
+	return &consumer{bus: b, receiver: r, outages: bus.NewOutages(r)}
 }
 
 func TestReadOwn_WhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) {
-	b := offline(t, func(o *Options) { o.Bindings = []Binding{{"events", "orders"}} })
+	b := offline(t, func(o *Options) { o.Bindings = []bus.Binding{{Source: "events", Group: "orders"}} })
 	c := consumerOf(b, newRecorder())
 	for name, test := range map[string]struct {
 		exchange, topic string
@@ -72,7 +74,7 @@ func TestReadOwn_WhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) 
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := amqp.Delivery{Exchange: test.exchange, RoutingKey: test.topic}
-			if own, shared := c.stray(&d, false), c.stray(&d, true); own != test.own ||
+			if own, shared := c.stray(open(&d), false), c.stray(open(&d), true); own != test.own ||
 				shared != test.shared {
 				t.Errorf("a stray in the own queue: %v, in the shared one: %v", own, shared)
 			}
@@ -80,67 +82,6 @@ func TestReadOwn_WhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) 
 	}
 	if s := b.Stats(); s.Unrecognised != 2 || s.Consumed != 0 || s.Poison != 0 {
 		t.Errorf("counted %+v", s)
-	}
-}
-
-func TestReadOwn_OwnMessagesArePassedOver(t *testing.T) {
-	b := offline(t, nil)
-	r := newRecorder()
-	d := onMain(model.TopicHeartbeat, "not even readable")
-	d.Headers = amqp.Table{headerReplica: b.run}
-	if err := consumerOf(b, r).deliver(t.Context(), &d); err != nil || len(r.heartbeats) != 0 {
-		t.Errorf("an own message is delivered: %v", err)
-	}
-	if s := b.Stats(); s.Own != 1 || s.Consumed != 0 {
-		t.Errorf("counted %+v", s)
-	}
-}
-
-// A replica's messages name their group where it is not the default one, whatever the exchange says.
-func TestReadOwn_TheGroupOfAMessageFollowsItsSender(t *testing.T) {
-	b := offline(t, func(o *Options) { o.Bindings = []Binding{{"events", "orders"}} })
-	r := newRecorder()
-	c := consumerOf(b, r)
-	for _, test := range []struct {
-		exchange, replica, want string
-	}{
-		{model.TopicPrefix, "", model.DefaultGroup},
-		{"events", "", "orders"},
-		{"", "", model.DefaultGroup},
-		{"events", "replica-2 RUN", model.DefaultGroup},
-	} {
-		d := amqp.Delivery{
-			Exchange: test.exchange, RoutingKey: model.TopicHeartbeat, Body: []byte(bareHeartbeat),
-		}
-		if test.replica != "" {
-			d.Headers = amqp.Table{headerReplica: test.replica}
-		}
-		if err := c.deliver(t.Context(), &d); err != nil {
-			t.Fatal(err)
-		}
-		if got := <-r.heartbeats; got.Group != test.want {
-			t.Errorf("%+v: the group is %q", test, got.Group)
-		}
-	}
-}
-
-func TestReadOwn_OnlyAWorkersMessageIsTakenOutOfAnEnvelope(t *testing.T) {
-	c := consumerOf(offline(t, nil), newRecorder())
-	d := onMain(model.TopicHeartbeat, `{"payload":`+bareHeartbeat+`}`)
-	if err := c.deliver(t.Context(), &d); err != nil {
-		t.Errorf("a worker's envelope is refused: %v", err)
-	}
-	d.Headers = amqp.Table{headerReplica: "replica-2 RUN"}
-	if err := c.deliver(t.Context(), &d); !errors.Is(err, model.ErrInvalid) {
-		t.Errorf("a replica's envelope: %v", err)
-	}
-}
-
-func TestReadOwn_AMessageBeyondTheLimitIsPoison(t *testing.T) {
-	c := consumerOf(offline(t, nil), newRecorder())
-	d := onMain(model.TopicHeartbeat, with(bareHeartbeat, `"pad":"`+string(make([]byte, maxBody))+`"`))
-	if err := c.deliver(t.Context(), &d); !errors.Is(err, errTooLarge) || !poison(err) {
-		t.Errorf("the error is %v", err)
 	}
 }
 
@@ -162,7 +103,7 @@ func TestReadOwn_PerishablePoisonNeverHoldsTheReading(t *testing.T) {
 		readers.Go(func() { c.readOwn(ctx, deliveries, deadLetters) })
 		acked := &acks{}
 		for i, body := range []string{
-			"{", with(bareHeartbeat, `"x":1`)[:20], `{"instance_id":"panic","timestamp":"2026-07-27T12:00:00Z"}`,
+			"{", bareHeartbeat[:20], `{"instance_id":"panic","timestamp":"2026-07-27T12:00:00Z"}`,
 			bareHeartbeat,
 		} {
 			d := onMain(model.TopicHeartbeat, body)
@@ -309,16 +250,27 @@ func TestReadShared_PoisonousShutdownsNeverHoldTheOthers(t *testing.T) {
 	})
 }
 
-func TestTopicOfTakesTheNameOfAnExchangeForEachTopic(t *testing.T) {
-	if got := topicOf(&amqp.Delivery{Exchange: model.TopicShutdown}); got != model.TopicShutdown {
+func TestOpenTakesTheNameOfAnExchangeForEachTopic(t *testing.T) {
+	if got := open(&amqp.Delivery{Exchange: model.TopicShutdown}).Topic; got != model.TopicShutdown {
 		t.Errorf("the topic is %q", got)
 	}
 }
 
-func TestAboutNamesTheDestinationByExchangeAndRoutingKey(t *testing.T) {
+func TestDescribeNamesTheDestinationByExchangeAndRoutingKey(t *testing.T) {
 	for key, want := range map[string]string{"beat": "events:beat", "": "events"} {
-		if got := about("events", key)[1].Value.AsString(); got != want {
+		if got := describe(&bus.Message{Source: "events", RoutingKey: key})[1].Value.AsString(); got != want {
 			t.Errorf("the destination is %q, not %q", got, want)
 		}
+	}
+}
+
+func TestStray_ExactlyOneQueueTakesAShutdown(t *testing.T) {
+	c := consumerOf(offline(t, nil), newRecorder())
+	for key, wantShared := range map[string]bool{
+		model.TopicShutdown: true, "": true, "Coordination.Message": true, model.TopicPrefix + ".ShutdownSent": false,
+	} {
+		d := onMain(key, `{"payload":{"instance_id":"w","intent":"graceful"}}`)
+		assert.Equal(t, wantShared, !c.stray(open(&d), true), key)
+		assert.Equal(t, wantShared, c.stray(open(&d), false), key)
 	}
 }

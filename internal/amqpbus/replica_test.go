@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
@@ -50,11 +51,11 @@ func (j *journal) String() string {
 func runs(t *testing.T, broker, name, identity string, change func(*Options, *recorder)) *replica {
 	t.Helper()
 	r := &replica{recorder: newRecorder(), log: &journal{}}
-	options := Options{
-		URL: broker, Exchange: name, Cluster: name, Identity: identity, RetryMin: time.Millisecond,
-		RetryMax: 200 * time.Millisecond, Silence: 3 * time.Second,
-		Logger: slog.New(slog.NewTextHandler(r.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
-	}
+	options := Options{Silence: 3 * time.Second, Options: bus.Options{
+		URL: broker, Prefix: name, Cluster: name, Identity: identity, RetryMin: time.Millisecond,
+		RetryMax: 200 * time.Millisecond,
+		Logger:   slog.New(slog.NewTextHandler(r.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+	}}
 	if change != nil {
 		change(&options, r.recorder)
 	}
@@ -164,7 +165,7 @@ func beat(id string) []byte {
 // leaving is a worker's shutdown notification.
 func leaving(id string) []byte {
 	now := time.Now()
-	return EncodeShutdown(model.Shutdown{
+	return bus.EncodeShutdown(model.Shutdown{
 		Group: model.DefaultGroup, InstanceID: id, Intent: model.IntentGraceful, InitiatedAt: now,
 		ExpectedCompletionAt: now.Add(30 * time.Second),
 	})

@@ -4,8 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	amqp "github.com/rabbitmq/amqp091-go"
-
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -23,45 +22,20 @@ func isTopic(name string) bool {
 		name == model.TopicWorkAssignment
 }
 
-// topicOf says which of the three messages a delivery is; "" for none. Publishers to a fanout exchange set no routing
-// key, so the exchange's name or the content decides then.
-func topicOf(d *amqp.Delivery) string {
-	switch {
-	case isTopic(d.RoutingKey):
-		return d.RoutingKey
-	case d.RoutingKey != "" && !strings.HasPrefix(d.RoutingKey, model.TopicPrefix+"."):
-		return ""
-	case isTopic(d.Exchange):
-		return d.Exchange
-	}
-	var m object
-	switch {
-	case len(d.Body) > maxBody || !m.read(unwrap(d.Body)):
-	case m.has("target_instance_id") && m.has("subscriptions"):
-		return model.TopicWorkAssignment
-	case m.has("instance_id") && m.has("intent"):
-		return model.TopicShutdown
-	case m.has("instance_id") && m.has("timestamp") && m.has("subscriptions"):
-		return model.TopicHeartbeat
-	}
-	return ""
-}
+func hasPrefix(key string) bool { return strings.HasPrefix(key, model.TopicPrefix+".") }
 
-// stray reports whether a queue skips a delivery. A fanout exchange routes everything to both queues, and only one may
+// stray reports whether a queue skips a message. A fanout exchange routes everything to both queues, and only one may
 // take it: a heartbeat in the shared queue can be of any age.
-func (c *consumer) stray(d *amqp.Delivery, shared bool) bool {
-	if topic := topicOf(d); topic != "" {
-		return shared != (topic == model.TopicShutdown && slices.Contains(sharedKeys(), d.RoutingKey))
+func (c *consumer) stray(m *bus.Message, shared bool) bool {
+	if m.Topic != "" {
+		onlyInOwn := hasPrefix(m.RoutingKey) && m.RoutingKey != model.TopicShutdown
+		return shared != (m.Topic == model.TopicShutdown && !onlyInOwn)
 	}
-	if _, bound := c.bus.groups[d.Exchange]; !bound {
-		return false // somebody sent it here: it is poison
+	if !slices.Contains(c.bus.options.exchanges(), m.Source) {
+		return false // it was sent to the queue itself, so it is poison
 	}
-	if !shared { // an exchange may carry a whole application's events, so these are no poison
-		n := c.bus.counts.unrecognised.Add(1)
-		c.bus.eachMinute.Do(func() {
-			c.bus.options.Logger.Warn("ignoring a message that is not a heartbeat, shutdown notification or assignment",
-				"exchange", d.Exchange, "routing_key", d.RoutingKey, "ignored_total", n)
-		})
+	if !shared {
+		c.bus.Ignore(m)
 	}
 	return true
 }

@@ -2,12 +2,9 @@ package amqpbus
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
-
-	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // readShared takes shutdown notifications. Each is acknowledged once it is committed, or in the dead-letter queue.
@@ -38,29 +35,11 @@ func (c *consumer) readShared(ctx context.Context, deliveries <-chan amqp.Delive
 
 // offer offers a message until it is committed or refused, or ctx ends.
 func (c *consumer) offer(ctx context.Context, d *amqp.Delivery) error {
-	if c.stray(d, true) {
+	m := open(d)
+	if c.stray(m, true) {
 		return nil
 	}
-	retry := c.bus.retries()
-	for retrying := false; ; retrying = true {
-		err := c.deliver(ctx, d)
-		if !passing(err) {
-			return err
-		}
-		if !retrying {
-			c.bus.options.Logger.Warn("a shutdown notification is held until it can be committed", "error", err)
-		}
-		pause(ctx, jittered(retry.NextBackOff()))
-		if ctx.Err() != nil {
-			return err
-		}
-	}
-}
-
-// passing is not the message's fault, and gone after a while.
-func passing(err error) bool {
-	return errors.Is(err, model.ErrUnavailable) ||
-		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+	return c.bus.Offer(ctx, c.receiver, m)
 }
 
 // mostAside leaves room for others in what may be unacknowledged.

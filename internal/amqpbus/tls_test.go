@@ -208,7 +208,7 @@ func TestTLSChecksTheBrokerAndShowsTheClientsCertificate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			exchange := strings.NewReplacer("/", ".", " ", "-").Replace(unique(t))
 			r := runs(t, test.url, exchange, "replica-a", func(o *Options, _ *recorder) {
-				o.CAFile, o.CertFile, o.KeyFile = test.files[0], test.files[1], test.files[2]
+				o.TLS.CAFile, o.TLS.CertFile, o.TLS.KeyFile = test.files[0], test.files[1], test.files[2]
 			})
 			if test.refused != "" {
 				if reason := isDown(t, r); !strings.Contains(reason, test.refused) {

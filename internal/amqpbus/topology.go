@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
 // maxPoisonBytes bounds the dead-letter queue, whose messages are as large as whoever sent them liked.
@@ -37,7 +39,7 @@ func (b *Bus) sharedQueues() map[string]amqp.Table {
 // declare makes what must be there. Heartbeats do not need the shared queues.
 func (b *Bus) declare(conn *amqp.Connection) (topology, error) {
 	t := topology{away: map[string]error{}}
-	for exchange := range b.groups {
+	for _, exchange := range b.options.exchanges() {
 		if err := b.declareExchange(conn, exchange); err != nil {
 			return t, err
 		}
@@ -71,7 +73,7 @@ func (b *Bus) bind(ch *amqp.Channel, t topology) error {
 	if t.away[b.shutdownQueue()] == nil {
 		queues[b.shutdownQueue()] = sharedKeys()
 	}
-	for exchange := range b.groups {
+	for _, exchange := range b.options.exchanges() {
 		for queue, keys := range queues {
 			for _, key := range keys {
 				if err := ch.QueueBind(queue, key, exchange, false, nil); err != nil {
@@ -87,11 +89,7 @@ func (b *Bus) bind(ch *amqp.Channel, t topology) error {
 // others have made it anew, its queues would stay silent for ever; while it is missing, the error has everything
 // declared anew. So it is with the dead-letter queue, which nobody consumes.
 func (b *Bus) keepBound(ctx context.Context, conn *amqp.Connection, t topology, ended chan<- error) {
-	for {
-		pause(ctx, jittered(b.options.Silence))
-		if ctx.Err() != nil {
-			return
-		}
+	for bus.Pause(ctx, b.options.Silence) {
 		if err := b.bindAgain(conn, t); err != nil {
 			ended <- err
 			return
@@ -129,7 +127,7 @@ func (b *Bus) declareExchange(conn *amqp.Connection, name string) error {
 	case conflict == "":
 		return nil
 	case strings.Contains(conflict, "'type'") && strings.Contains(conflict, "'headers'"):
-		return fmt.Errorf("exchange %q exists as a headers exchange, which cannot route by topic: delete it, or choose another with --amqp-exchange (%s)",
+		return fmt.Errorf("exchange %q exists as a headers exchange, which cannot route by topic: delete it, or choose another with --bus-prefix (%s)",
 			name, conflict)
 	}
 	b.options.Logger.Warn("cannot declare the exchange; using the existing one", "exchange", name, "conflict", conflict)

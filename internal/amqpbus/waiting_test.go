@@ -3,7 +3,7 @@
 package amqpbus
 
 import (
-	"errors"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -31,7 +31,7 @@ func TestRun_HeartbeatsThatWaitedLongerThanTheTimeoutAreNotDelivered(t *testing.
 	for range dead {
 		w.publish(name, model.TopicHeartbeat, beat("dead"))
 	}
-	if reason := await(t, "the backlog", r.down); !errors.Is(reason, errBacklog) {
+	if reason := await(t, "the backlog", r.down); !strings.Contains(reason.Error(), "faster than they are handled") {
 		t.Fatalf("the bus is down because of %v", reason)
 	}
 	eventually(t, "all are read", func() bool { return r.Stats().Consumed == dead })

@@ -11,7 +11,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/coordsvc/coordsvc/internal/amqpbus"
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/consulelector"
 	"github.com/coordsvc/coordsvc/internal/ledger"
@@ -25,8 +25,8 @@ type engines struct {
 	ledger  ledger.Store
 	elector ports.Elector
 	bus     ports.Bus
-	// broker is the bus if RabbitMQ is configured, else nil.
-	broker *amqpbus.Bus
+	// broker is the bus if one is configured, else nil.
+	broker bus.Adapter
 	// tracer is nil while tracing is off.
 	tracer trace.Tracer
 
@@ -48,11 +48,16 @@ func openEngines(
 	if err := e.openStore(ctx, o, listen, log); err != nil {
 		return e, err
 	}
-	if o.AMQP.URL == "" {
-		e.bus = ports.NoBus{Since: time.Now()}
-	} else if err := e.openRabbitMQ(o, log); err != nil {
+	e.bus = ports.NoBus{Since: time.Now()}
+	if o.bus().URL == "" {
+		return e, nil
+	}
+	broker, err := newBus(o, tracer, log)
+	if err != nil {
 		return e, fmt.Errorf("build the bus: %w", err)
 	}
+	e.bus = broker
+	e.broker = broker
 	return e, nil
 }
 
@@ -65,39 +70,6 @@ func (e *engines) openStore(ctx context.Context, o *Options, listen net.Addr, lo
 		return e.openPostgres(ctx, o, listen, log)
 	}
 	return e.openEmbedded(ctx, o, listen, log)
-}
-
-func (e *engines) openRabbitMQ(o *Options, log *slog.Logger) error {
-	shortest, longest := timeouts(o)
-	bus, err := amqpbus.New(amqpbus.Options{
-		URL: o.AMQP.URL, CAFile: o.AMQP.CAFile, CertFile: o.AMQP.CertFile, KeyFile: o.AMQP.KeyFile,
-		Exchange: o.AMQP.Exchange, Bindings: o.AMQP.Bindings, Cluster: o.Cluster, Identity: o.Identity,
-		HeartbeatTimeout: longest, BacklogAfter: shortest / 3, Logger: log, Tracer: e.tracer,
-		// A broker that has fallen silent must be noticed before the peers that it told of seem silent. 3 s is the
-		// least: AMQP's heartbeats count in seconds.
-		Silence: min(6*time.Second, max(3*time.Second, shortest/2)),
-		// All replicas must be back well within the timeout of grace that each gives once it is back itself.
-		RetryMax: min(5*time.Second, max(100*time.Millisecond, shortest/4)),
-	})
-	if err != nil {
-		return err
-	}
-	e.bus = bus
-	e.broker = bus
-	return nil
-}
-
-// timeouts are the shortest and the longest of all groups. Peers are judged by their own group's.
-func timeouts(o *Options) (shortest, longest time.Duration) {
-	shortest = o.HeartbeatTimeout
-	longest = o.HeartbeatTimeout
-	for _, g := range o.Groups {
-		if g.HeartbeatTimeout > 0 {
-			shortest = min(shortest, g.HeartbeatTimeout)
-			longest = max(longest, g.HeartbeatTimeout)
-		}
-	}
-	return shortest, longest
 }
 
 // epoch is the electors' EpochSource. The coordinator is built after them.

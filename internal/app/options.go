@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/amqpbus"
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/webhook"
@@ -69,9 +69,10 @@ type Options struct {
 	LogLevel  slog.Level
 	LogFormat string
 
-	AMQP     AMQPOptions
-	Consul   ConsulOptions
-	Postgres PostgresOptions
+	// AMQP has the settings --amqp-*. They count where Bus has its defaults.
+	Bus, AMQP BusOptions
+	Consul    ConsulOptions
+	Postgres  PostgresOptions
 
 	// The rest is not configuration: it is what the caller brings along.
 
@@ -91,17 +92,15 @@ type Options struct {
 	OnListening func(net.Addr)
 }
 
-// AMQPOptions are for the bus on RabbitMQ.
-type AMQPOptions struct {
-	// URL is amqp:// or amqps://; "" for a bus inside the process.
+// BusOptions are for the message bus. See bus.Options.
+type BusOptions struct {
+	// URL chooses the broker by its scheme; "" for none.
 	URL      string
-	Exchange string
-	// Bindings are further exchanges to listen to.
-	Bindings []amqpbus.Binding
-	// PublishHeartbeats that came in over HTTP, for whoever listens to them on RabbitMQ.
+	Prefix   string
+	Bindings []bus.Binding
+	// PublishHeartbeats that came in over HTTP, for those who listen on the bus.
 	PublishHeartbeats bool
-	// CAFile, CertFile and KeyFile are PEM, for an amqps:// URL.
-	CAFile, CertFile, KeyFile string
+	TLS               bus.TLSFiles
 }
 
 // ConsulOptions are for store and elector on Consul.
@@ -232,7 +231,8 @@ func Defaults() Options {
 		},
 		LogLevel:  slog.LevelInfo,
 		LogFormat: telemetry.LogFormatText,
-		AMQP:      AMQPOptions{Exchange: model.TopicPrefix},
+		Bus:       BusOptions{Prefix: model.TopicPrefix},
+		AMQP:      BusOptions{Prefix: model.TopicPrefix},
 		Postgres:  PostgresOptions{Schema: "coordsvc", Lease: 2 * time.Second},
 		Consul: ConsulOptions{
 			SessionTTL: 10 * time.Second, RenewInterval: 250 * time.Millisecond, TrustWindow: time.Second,

@@ -166,7 +166,7 @@ func (p *parts) buildAccess(context.Context) (err error) {
 func (p *parts) buildCoordinator() {
 	c := coordinator.Options{
 		Store: p.ledger, StoreKind: p.storeKind, Elector: p.elector, Bus: p.bus,
-		PublishHeartbeats: p.options.AMQP.PublishHeartbeats,
+		PublishHeartbeats: p.options.bus().PublishHeartbeats,
 		Rules: rules.Rules{
 			Config: coreConfig(&p.options), DirectiveTTL: p.options.DirectiveTTL, Sending: p.webhookOptions().Sending(),
 		},

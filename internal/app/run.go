@@ -184,7 +184,7 @@ func (r *running) start(ctx context.Context) error {
 	return nil
 }
 
-// consume connects to RabbitMQ for one term, because only the leader uses it.
+// consume connects to the bus for one term, because only the leader uses it.
 func (r *running) consume(ctx context.Context) (stop func()) {
 	var consuming *task
 	if r.broker != nil {

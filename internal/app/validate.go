@@ -290,24 +290,7 @@ func (v *validator) logs(o *Options) {
 }
 
 func (v *validator) engines(o *Options) {
-	if o.AMQP.URL != "" {
-		u, err := url.Parse(o.AMQP.URL)
-		if err != nil || u.Host == "" || u.Scheme != "amqp" && u.Scheme != "amqps" {
-			v.fault("amqp-url", "is not of the form amqp://user:password@host:5672/vhost, or amqps:// for TLS")
-		}
-	}
-	if o.AMQP.Exchange == "" || len(o.AMQP.Exchange) > 127 {
-		v.fault("amqp-exchange", "must be 1 to 127 bytes")
-	}
-	for _, b := range o.AMQP.Bindings {
-		if b.Exchange == o.AMQP.Exchange || !validName(b.Exchange) || !validName(b.Group) {
-			v.fault("amqp-bind",
-				"%q must name another exchange than amqp-exchange, and a group, both without control characters", b)
-		}
-	}
-	if (o.AMQP.CertFile == "") != (o.AMQP.KeyFile == "") {
-		v.fault("amqp-cert-file", "a client certificate needs both amqp-cert-file and amqp-key-file")
-	}
+	v.bus(o)
 	v.consul(&o.Consul)
 	v.postgres(o)
 }

@@ -22,8 +22,9 @@ const (
 
 // LaneOptions configures NewLanes. All are required.
 type LaneOptions struct {
-	// MaxAge is how long a message may wait before it is dropped.
+	// MaxAge is how long a message may wait before it is dropped, and OnDrop is called.
 	MaxAge time.Duration
+	OnDrop func()
 	// BacklogAfter is how long messages may wait before OnBacklog is called with true. It is called with false once
 	// they hardly wait any more.
 	BacklogAfter time.Duration
@@ -37,8 +38,9 @@ type Lanes struct {
 	seed    maphash.Seed
 	lanes   [laneCount]lane
 	room    *semaphore.Weighted
-	// blocked is true while Push waits for room, and wasBlocked if it has since the last check.
-	blocked, wasBlocked atomic.Bool
+	// blocked counts the calls of Push that wait for room. wasBlocked is true if one has since the last check.
+	blocked    atomic.Int32
+	wasBlocked atomic.Bool
 }
 
 type job struct {
@@ -89,14 +91,13 @@ func NewLanes(o LaneOptions) *Lanes {
 	return l
 }
 
-// Push queues the handling of a message of the given size. It waits while the lanes are full, until ctx ends. Only one
-// goroutine may call it.
+// Push queues the handling of a message of the given size. It waits while the lanes are full, until ctx ends.
 func (l *Lanes) Push(ctx context.Context, key string, size int, handle func()) {
 	j := job{handle: handle, bytes: min(int64(size)+overhead, roomBytes), pushedAt: time.Now()}
 	if !l.room.TryAcquire(j.bytes) {
 		l.wasBlocked.Store(true)
-		l.blocked.Store(true)
-		defer l.blocked.Store(false)
+		l.blocked.Add(1)
+		defer l.blocked.Add(-1)
 		if l.room.Acquire(ctx, j.bytes) != nil {
 			return
 		}
@@ -126,6 +127,8 @@ func (l *Lanes) work(ctx context.Context, own *lane) {
 		}
 		if time.Since(j.pushedAt) <= l.options.MaxAge {
 			j.handle()
+		} else {
+			l.options.OnDrop()
 		}
 		own.dropFirst()
 		l.room.Release(j.bytes)
@@ -146,7 +149,7 @@ func (l *Lanes) watch(ctx context.Context) {
 			return
 		}
 		fullFor += every
-		if !l.wasBlocked.Swap(false) && !l.blocked.Load() {
+		if !l.wasBlocked.Swap(false) && l.blocked.Load() == 0 {
 			fullFor = 0
 		}
 		wait := max(fullFor, l.longestWait())

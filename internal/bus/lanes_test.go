@@ -16,9 +16,12 @@ func startLanes(t *testing.T) (l *Lanes, reports func() []string) {
 	t.Helper()
 	began := time.Now()
 	calls := make(chan string, 100)
-	l = NewLanes(LaneOptions{MaxAge: 15 * time.Second, BacklogAfter: 5 * time.Second, OnBacklog: func(behind bool) {
-		calls <- fmt.Sprint(time.Since(began), " ", behind)
-	}})
+	l = NewLanes(LaneOptions{
+		MaxAge: 15 * time.Second, OnDrop: func() {}, BacklogAfter: 5 * time.Second,
+		OnBacklog: func(behind bool) {
+			calls <- fmt.Sprint(time.Since(began), " ", behind)
+		},
+	})
 	go l.Run(t.Context())
 	return l, func() (all []string) {
 		synctest.Wait()

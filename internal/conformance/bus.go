@@ -6,20 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
 // BusBackend is one exchange under test.
 type BusBackend struct {
 	// New returns a replica's bus on the exchange.
-	New func(t *testing.T, identity string) ports.Bus
-	// Run consumes into r until ctx ends.
-	Run func(ctx context.Context, bus ports.Bus, r *Receiver) error
+	New func(t *testing.T, identity string) bus.Adapter
 	// Cut takes the engine away, Restore brings it back.
 	Cut     func(t *testing.T)
 	Restore func(t *testing.T)
@@ -49,6 +46,7 @@ func Bus(t *testing.T, factory BusFactory) {
 		{"a refused message does not stop the consuming", aRefusedMessageDoesNotStopTheConsuming},
 		{"a panicking receiver does not stop the consuming", aPanickingReceiverDoesNotStopTheConsuming},
 		{"a shutdown is offered until it is committed", aShutdownIsOfferedUntilItIsCommitted},
+		{"a shutdown waits for the next leader, and a heartbeat does not", onlyShutdownsWaitForTheNextLeader},
 		{"a slow receiver does not block publishing", aSlowReceiverDoesNotBlockPublishing},
 		{"losing the bus is told and survived", losingTheBusIsToldAndSurvived},
 		{"a cancelled context publishes nothing", aCancelledContextPublishesNothing},
@@ -173,22 +171,6 @@ func heartbeatsEndWithTheNewest(t *testing.T, b BusBackend) {
 	}
 }
 
-func shutdownsKeepTheirOrder(t *testing.T, b BusBackend) {
-	const count = 50
-	sender := consume(t, b, "replica-a", nil)
-	other := consume(t, b, "replica-b", nil)
-	sender.stop()
-	for n := range int64(count) {
-		b.Announce(t, shutdown("worker", n))
-	}
-	for n := range int64(count) {
-		if call := receive(t, b.Within, "a shutdown", other.calls); call.shutdown == nil ||
-			call.shutdown.InFlightCount != n {
-			t.Fatalf("message %d is %+v", n, call)
-		}
-	}
-}
-
 func aRefusedMessageDoesNotStopTheConsuming(t *testing.T, b BusBackend) {
 	refuse := func(call received) error {
 		if (call.heartbeat != nil && call.heartbeat.InstanceID == "bad") ||
@@ -245,35 +227,6 @@ func goodComesThrough(t *testing.T, b BusBackend, refuse func(received) error) {
 	if heartbeats != 1 || shutdowns != 1 || assignments != 1 {
 		t.Errorf("%d heartbeats, %d shutdowns and %d assignments came through, want one each", heartbeats, shutdowns,
 			assignments)
-	}
-}
-
-func aShutdownIsOfferedUntilItIsCommitted(t *testing.T, b BusBackend) {
-	var mu sync.Mutex
-	offered := 0
-	sender := consume(t, b, "replica-a", nil)
-	other := consume(t, b, "replica-b", func(call received) error {
-		if call.shutdown == nil {
-			return nil
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		offered++
-		if offered < 3 {
-			return fmt.Errorf("commit: %w", model.ErrUnavailable)
-		}
-		return nil
-	})
-	sender.stop()
-	b.Announce(t, shutdown("worker", 1))
-	if call := receive(t, b.Within, "the shutdown at its third offer", other.calls); call.shutdown == nil ||
-		call.shutdown.InstanceID != "worker" {
-		t.Errorf("received %+v", call)
-	}
-	mu.Lock()
-	defer mu.Unlock()
-	if offered != 3 {
-		t.Errorf("offered %d times, want 3", offered)
 	}
 }
 

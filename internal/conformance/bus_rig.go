@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 )
@@ -64,7 +65,7 @@ func (r *Receiver) BusDown(reason error) { r.states <- reason }
 
 // replica is a bus that consumes.
 type replica struct {
-	ports.Bus
+	bus.Adapter
 	*Receiver
 	stop func()
 }
@@ -72,10 +73,10 @@ type replica struct {
 // consume starts a replica and waits until it hears.
 func consume(t *testing.T, b BusBackend, identity string, refuse func(received) error) replica {
 	t.Helper()
-	r := replica{Bus: b.New(t, identity), Receiver: newReceiver()}
+	r := replica{Adapter: b.New(t, identity), Receiver: newReceiver()}
 	r.refuse = refuse
 	r.stop = background(t, func(ctx context.Context) {
-		if err := b.Run(ctx, r.Bus, r.Receiver); err != nil {
+		if err := r.Run(ctx, r.Receiver); err != nil {
 			t.Errorf("%s: run: %v", identity, err)
 		}
 	})
@@ -110,16 +111,16 @@ func assignment(target string) model.Assignment {
 	}
 }
 
-func publishShutdown(t *testing.T, bus ports.Bus, n model.Shutdown) {
+func publishShutdown(t *testing.T, to ports.Bus, n model.Shutdown) {
 	t.Helper()
-	if err := bus.PublishShutdown(t.Context(), n); err != nil {
+	if err := to.PublishShutdown(t.Context(), n); err != nil {
 		t.Fatalf("publish shutdown: %v", err)
 	}
 }
 
-func publishAssignment(t *testing.T, bus ports.Bus, a model.Assignment) {
+func publishAssignment(t *testing.T, to ports.Bus, a model.Assignment) {
 	t.Helper()
-	if err := bus.PublishAssignment(t.Context(), a); err != nil {
+	if err := to.PublishAssignment(t.Context(), a); err != nil {
 		t.Fatalf("publish assignment: %v", err)
 	}
 }

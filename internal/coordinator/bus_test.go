@@ -1,6 +1,9 @@
 package coordinator
 
 import (
+	"context"
+	"errors"
+	"maps"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -22,8 +26,13 @@ type onBus struct {
 
 func leadOnBus(t *testing.T) onBus {
 	t.Helper()
+	return leadOnBusWith(t, &memory{})
+}
+
+func leadOnBusWith(t *testing.T, store ledger.Store) onBus {
+	t.Helper()
 	c := New(Options{
-		Store: &memory{}, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
+		Store: store, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
 		Limits: model.DefaultLimits(),
 	})
 	_, err := c.Begin(t.Context(), "term")
@@ -111,4 +120,40 @@ func TestReceiveHeartbeat_OneThatWasOvertakenRevivesNoWorker(t *testing.T) {
 			assert.Equal(t, c.want == model.StatusTerminated, stored.WorkFinished, name)
 		})
 	}
+}
+
+// lasting is a memory that keeps the records.
+type lasting struct {
+	memory
+
+	records map[string][]byte
+}
+
+func (l *lasting) Load(ctx context.Context, session string) (map[string][]byte, uint64, error) {
+	_, newest, err := l.memory.Load(ctx, session)
+	return maps.Clone(l.records), newest, err
+}
+
+func (l *lasting) Append(ctx context.Context, session string, e ledger.Entry) error {
+	maps.Copy(l.records, e.Writes)
+	return l.memory.Append(ctx, session, e)
+}
+
+func TestBusDown_ANewLeaderKnowsWhichPeersUseTheBus(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := &lasting{records: map[string][]byte{}}
+		first := leadOnBusWith(t, store)
+		first.beat(time.Now())
+		_, err := first.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "over-http"})
+		require.NoError(t, err)
+
+		next := leadOnBusWith(t, &lasting{memory: store.memory, records: maps.Clone(store.records)})
+		next.BusDown(errors.New("gone"))
+		time.Sleep(time.Minute)
+		assert.Equal(t, model.StatusHealthy, next.status())
+		assert.Equal(t, model.StatusStale, next.View().Peers.Get(state.Name(model.DefaultGroup, "over-http")).Status)
+		next.BusUp()
+		time.Sleep(16 * time.Second)
+		assert.Equal(t, model.StatusStale, next.status())
+	})
 }

@@ -74,6 +74,7 @@ func (c *Coordinator) receive(
 	ctx context.Context, hb model.Heartbeat, from model.Entrance,
 ) (reply HeartbeatReply, err error) {
 	hb.Group = groupOf(&hb)
+	hb.OverBus = from == model.EntranceBus
 	hb.Subscriptions = model.FoldDuplicates(hb.Subscriptions)
 	if err := c.opts.Limits.CheckHeartbeat(&hb); err != nil {
 		c.opts.Metrics.Heartbeat(model.OutcomeRejected, from)
@@ -97,11 +98,11 @@ func (c *Coordinator) receive(
 		// peers would use memory, and a replaced process would keep its successor looking alive.
 		err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, &reply)
 		if err == nil && reply.Outcome != model.OutcomeIgnoredStale {
-			c.monitor.Record(c.View(), now, name, &hb, from)
+			c.monitor.Record(c.View(), now, name, &hb)
 		}
 		p = c.monitor.Peer(name)
 	} else {
-		arrival := c.monitor.Record(c.View(), now, name, &hb, from)
+		arrival := c.monitor.Record(c.View(), now, name, &hb)
 		reply.Status = p.Status
 		switch {
 		case arrival.TooOld:

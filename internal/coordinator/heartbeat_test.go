@@ -133,7 +133,7 @@ func TestTurn_HeartbeatCancelsAQueuedTimeout(t *testing.T) {
 	require.Less(t, stale, peers, "there is no room for all")
 	for i := range peers {
 		hb := beat(i)
-		c.monitor.Record(c.View(), *now, state.Name(hb.Group, hb.InstanceID), &hb, model.EntranceHTTP)
+		c.monitor.Record(c.View(), *now, state.Name(hb.Group, hb.InstanceID), &hb)
 	}
 	for range 20 {
 		require.NoError(t, c.Turn(t.Context()))

@@ -52,3 +52,21 @@ const (
 	// one.
 	MaxFlappingDelay = 8
 )
+
+// ShortestTimeout returns the shortest heartbeat timeout of all groups.
+func (c *Config) ShortestTimeout() time.Duration {
+	shortest := c.Default.HeartbeatTimeout
+	for _, g := range c.Groups {
+		shortest = min(shortest, g.HeartbeatTimeout)
+	}
+	return shortest
+}
+
+// LongestTimeout returns the longest heartbeat timeout of all groups.
+func (c *Config) LongestTimeout() time.Duration {
+	longest := c.Default.HeartbeatTimeout
+	for _, g := range c.Groups {
+		longest = max(longest, g.HeartbeatTimeout)
+	}
+	return longest
+}

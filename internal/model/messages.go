@@ -92,6 +92,8 @@ type Heartbeat struct {
 	Work              map[string]Work
 	// Loads has what each subscription costs, in the worker's own unit.
 	Loads map[string]float64
+	// OverBus is set by the service, if the heartbeat arrived on the message bus.
+	OverBus bool
 }
 
 // Key is the peer the heartbeat belongs to.

@@ -140,11 +140,7 @@ func (m *Monitor) Tick() {
 
 // BusUp records that the bus is delivering messages. After an outage, the peers on the bus get a full timeout.
 func (m *Monitor) BusUp() {
-	longest := m.rules.Default.HeartbeatTimeout
-	for group := range m.rules.Groups {
-		longest = max(longest, m.rules.Timeout(group))
-	}
-	m.Presence.BusUp(m.opts.Now().Add(m.rules.Default.HeartbeatTimeout), longest)
+	m.Presence.BusUp(m.opts.Now().Add(m.rules.Default.HeartbeatTimeout), m.rules.LongestTimeout())
 	if m.busDown.Swap(false) {
 		m.beginGrace()
 	}
@@ -161,11 +157,7 @@ func (m *Monitor) IsBusDown() bool { return m.busDown.Load() }
 
 // beginGrace records that heartbeat timeouts have just restarted. The grace period lasts for the shortest of them.
 func (m *Monitor) beginGrace() {
-	timeout := m.rules.Default.HeartbeatTimeout
-	for group := range m.rules.Groups {
-		timeout = min(timeout, m.rules.Timeout(group))
-	}
-	m.graceUntil.Store(m.opts.Now().Add(timeout).UnixNano())
+	m.graceUntil.Store(m.opts.Now().Add(m.rules.ShortestTimeout()).UnixNano())
 }
 
 // GraceUntil returns the end of the grace period after a failover, a pause or an outage of the bus. The affected peers

@@ -47,13 +47,14 @@ func (m *Monitor) track(name string, p *state.Peer) {
 	if p.HasTimeout() {
 		m.Presence.Expect(name, m.rules.Timeout(p.Group))
 	}
+	if p.HasTimeout() && p.OverBus {
+		m.Presence.ExpectOverBus(name)
+	}
 }
 
 // Record notes a heartbeat in memory, and restarts the timeouts that it affects. v is the newest stored state.
-func (m *Monitor) Record(
-	v *state.State, now time.Time, name string, hb *model.Heartbeat, from model.Entrance,
-) presence.Arrival {
-	a := m.Presence.Record(now, name, hb, m.rules.Timeout(hb.Group), from == model.EntranceBus)
+func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.Heartbeat) presence.Arrival {
+	a := m.Presence.Record(now, name, hb, m.rules.Timeout(hb.Group), hb.OverBus)
 	if a.Newest {
 		m.timeProgress(name, hb, a.Progressed)
 		m.recordWork(v, now, hb)

@@ -29,6 +29,15 @@ func (p *Presence) connectedTime() time.Duration {
 	return p.bus.connected + p.timeouts.Awake() - p.bus.upAt
 }
 
+// ExpectOverBus notes that a peer is heard over the bus, unless one of its heartbeats has arrived already.
+func (p *Presence) ExpectOverBus(name string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s := p.ensure(name); s.lastSeen.IsZero() {
+		s.overBus = true
+	}
+}
+
 // BusDown suspends the timeouts of the peers whose heartbeats arrive over the bus.
 func (p *Presence) BusDown() {
 	p.mu.Lock()

@@ -12,7 +12,7 @@ import (
 // Unchanged reports whether a heartbeat would change nothing in the peer's record. The coordinator then answers it from
 // memory.
 func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
-	if p == nil || p.Stuck != nil {
+	if p == nil || p.Stuck != nil || hb.OverBus && !p.OverBus {
 		return false
 	}
 	keepsDraining := p.Status == model.StatusDraining && busy(hb) && !isAnother(p.Drain, hb)
@@ -126,6 +126,7 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 // its subscriptions and labels are ignored.
 func (r *Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, newest bool) {
 	p.LastSeen = d.Now.UTC()
+	p.OverBus = hb.OverBus
 	if p.Incarnation == "" && hb.Incarnation != "" {
 		p.Incarnation = hb.Incarnation
 		p.StartedAt = p.LastSeen

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/amqpbus"
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -151,14 +151,14 @@ func (w *world) step(self, op, id string, message json.RawMessage) (removed bool
 	w.t.Helper()
 	switch op {
 	case "heartbeat":
-		hb, err := amqpbus.DecodeHeartbeat(message)
+		hb, err := bus.DecodeHeartbeat(message)
 		require.NoError(w.t, err)
 		if hb.InstanceID != self {
 			w.beat(&hb)
 			return false
 		}
 	case "shutdown":
-		n, err := amqpbus.DecodeShutdown(message)
+		n, err := bus.DecodeShutdown(message)
 		require.NoError(w.t, err)
 		if n.InstanceID != self {
 			w.tick() // the deadlines that passed before this input

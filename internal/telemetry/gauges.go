@@ -198,6 +198,16 @@ func readings() []reading {
 				}
 			},
 		},
+		{
+			"coordsvc_bus_info", "Always 1. Its label kind is rabbitmq, redis, kafka or in-process.",
+			func(s *State, show series) {
+				for _, p := range s.Parts {
+					if p.Name == "bus" {
+						show(1, attribute.String("kind", p.Kind))
+					}
+				}
+			},
+		},
 		{"coordsvc_leader", "1 while this replica leads.", one(func(s *State) int { return truth(s.Leader.IsLeader) })},
 		{
 			"coordsvc_epoch", "The epoch of the current leadership term.",
@@ -209,7 +219,7 @@ func readings() []reading {
 		},
 		{
 			"coordsvc_crash_detection_suspended",
-			"1 while RabbitMQ is unavailable, so its peers cannot turn stale.",
+			"1 while the bus is unavailable, so its peers cannot turn stale.",
 			one(func(s *State) int { return truth(s.CrashDetectionSuspended) }),
 		},
 		{
@@ -240,7 +250,7 @@ type gauges struct {
 func (g *gauges) instrument(meter metric.Meter) error {
 	// What became of messages is counted by the bus.
 	messages, err := meter.Int64ObservableCounter("coordsvc_bus_messages_total",
-		metric.WithDescription("Messages on RabbitMQ, by result."))
+		metric.WithDescription("Messages on the bus, by result."))
 	faults := []error{err}
 	badRuns, err := meter.Int64ObservableCounter("coordsvc_bad_runs_total",
 		metric.WithDescription("Runs of subscriptions that failed or crashed, by group and end."))

@@ -123,7 +123,8 @@ func (p *screen) banners() (list []node) {
 	}
 	for _, part := range p.sum.Parts {
 		if !part.Ready {
-			add(part.Name, say("{} unavailable", capital(part.Name)), all(whileDown(part.Name), dim(name(part.Reason))))
+			title := capital(part.Name) + pick(part.Name == "bus", " ("+part.Kind+")", "")
+			add(part.Name, say("{} unavailable", title), all(whileDown(part.Name), dim(name(part.Reason))))
 		}
 	}
 	for _, g := range p.groups() {

@@ -27,13 +27,6 @@ func (c *Consul) Addr(n int) string { return c.list("SERVICES_CONSUL_NODES", n) 
 // Token is the management token. Without a token everything is allowed; with it tests make tokens that are not.
 func (c *Consul) Token() string { return c.env["SERVICES_CONSUL_MANAGEMENT_TOKEN"] }
 
-// Kill ends node n as a crash would (SIGKILL) and returns when it is gone. What it holds on disk stays.
-func (c *Consul) Kill(n int) { c.node("kill", n) }
-
-// Start starts node n again, under its address and with what it had on disk, and returns when its HTTP answers; Wait
-// waits until it serves.
-func (c *Consul) Start(n int) { c.node("start", n) }
-
 // Leader is the number of the node that leads the others; it fails when there is none.
 func (c *Consul) Leader() int {
 	out, err := c.services("call", c.name, "leader")
@@ -46,10 +39,6 @@ func (c *Consul) Leader() int {
 	}
 	return n
 }
-
-// Wait returns when every node that was not killed answers a consistent read: a leader holds a
-// majority. It fails after a minute.
-func (c *Consul) Wait() { c.wait() }
 
 // BackUp saves a snapshot. The returned function restores it in place.
 func (c *Consul) BackUp(tb testing.TB) (restore func()) {

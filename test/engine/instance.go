@@ -128,7 +128,20 @@ func (i *instance) node(do string, n int) {
 	}
 }
 
-func (i *instance) wait() {
+// Kill ends node n as a crash would (SIGKILL), and returns when it is gone. What it holds on disk stays.
+func (i *instance) Kill(n int) { i.node("kill", n) }
+
+// Start starts node n again, under its address and with what it had on disk. It may serve only later: see Wait.
+func (i *instance) Start(n int) { i.node("start", n) }
+
+// Pause freezes node n (SIGSTOP). PostgreSQL's driver cannot.
+func (i *instance) Pause(n int) { i.node("pause", n) }
+
+// Resume lets node n continue.
+func (i *instance) Resume(n int) { i.node("resume", n) }
+
+// Wait returns when every node serves that was not killed or paused. It fails after a minute or two.
+func (i *instance) Wait() {
 	if _, err := i.services("wait", i.name); err != nil {
 		i.fail("%v", err)
 	}

@@ -69,14 +69,8 @@ func (p *Postgres) SQL(n int, statements string) (value string) {
 	return ""
 }
 
-// Kill ends all processes of node n with SIGKILL.
-func (p *Postgres) Kill(n int) { p.node("kill", n) }
-
 // Stop shuts node n down in the mode "fast".
 func (p *Postgres) Stop(n int) { p.node("stop", n) }
-
-// Start starts node n again, and returns when it serves.
-func (p *Postgres) Start(n int) { p.node("start", n) }
 
 // Promote asks the standby n to become a primary.
 func (p *Postgres) Promote(n int) { p.node("promote", n) }

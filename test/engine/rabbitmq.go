@@ -15,15 +15,6 @@ func StartRabbitMQ(tb testing.TB, nodes int) *RabbitMQ {
 // URL is the amqp:// URL of node n, with the credentials of an administrator.
 func (r *RabbitMQ) URL(n int) string { return r.list("COORDSVC_AMQP_URL", n) }
 
-// Kill ends node n as a crash would (SIGKILL) and returns when it is gone. What it holds on disk stays.
-func (r *RabbitMQ) Kill(n int) { r.node("kill", n) }
-
-// Start starts node n again, under its address and with what it had on disk. It serves some seconds later: see Wait.
-func (r *RabbitMQ) Start(n int) { r.node("start", n) }
-
-// Wait returns when every node that was not killed accepts clients. It fails after a minute and a half.
-func (r *RabbitMQ) Wait() { r.wait() }
-
 // Ctl runs rabbitmqctl on the first node that runs and answers what it printed; a call takes about a second.
 func (r *RabbitMQ) Ctl(args ...string) (string, error) {
 	return r.services(append([]string{"call", r.name, "ctl"}, args...)...)

@@ -15,7 +15,7 @@ type sharing struct {
 }
 
 //nolint:gochecknoglobals // one of each for a process is what is meant
-var sharedConsul, sharedPostgres, sharedRabbitMQ sharing
+var sharedConsul, sharedPostgres, sharedRabbitMQ, sharedRedis, sharedKafka sharing
 
 func (s *sharing) get(tb testing.TB, name string) *instance {
 	tb.Helper()
@@ -42,13 +42,25 @@ func SharedRabbitMQ(tb testing.TB) *RabbitMQ {
 	return &RabbitMQ{sharedRabbitMQ.get(tb, "rabbitmq")}
 }
 
+// SharedRedis returns the process's one Redis. TestMain must use Main.
+func SharedRedis(tb testing.TB) *Redis {
+	tb.Helper()
+	return &Redis{sharedRedis.get(tb, "redis")}
+}
+
+// SharedKafka returns the process's one Kafka. TestMain must use Main.
+func SharedKafka(tb testing.TB) *Kafka {
+	tb.Helper()
+	return &Kafka{sharedKafka.get(tb, "kafka")}
+}
+
 // Main runs a package's tests, and then removes the shared engines. goleak.VerifyTestMain accepts it.
 type Main struct{ *testing.M }
 
 // Run returns the exit code.
 func (m Main) Run() int {
 	code := m.M.Run()
-	for _, s := range []*sharing{&sharedConsul, &sharedPostgres, &sharedRabbitMQ} {
+	for _, s := range []*sharing{&sharedConsul, &sharedPostgres, &sharedRabbitMQ, &sharedRedis, &sharedKafka} {
 		if s.engine == nil {
 			continue
 		}

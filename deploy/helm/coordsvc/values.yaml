@@ -37,7 +37,7 @@ consul:
   tokenSecret: ""
 
 rabbitmq:
-  # The Secret whose key amqp-url is amqp://user:password@host:5672/vhost, or amqps:// for TLS. Without RabbitMQ, leave that key empty.
+  # The Secret whose key amqp-url is amqp://user:password@host:5672/vhost, or the URL of another bus. Without a bus, leave that key empty.
   existingSecret: coordsvc-engines
 
 # Any further setting of `coordsvc serve --help`, by the name of its variable. A change rolls the replicas.

@@ -110,7 +110,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The bus of {{ $labels.instance }} cannot be used.
-          description: The leader {{ $labels.instance }} receives nothing from RabbitMQ.
+          description: >-
+            The leader {{ $labels.instance }} misses messages from
+            {{ with printf "coordsvc_bus_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "kind" }}{{ else }}the bus{{ end }}.
           runbook_url: docs/runbooks.md#coordsvcbusnotready
 
       - alert: CoordsvcElectorNotReady
@@ -138,8 +140,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: coordsvc notices no crashes of workers on RabbitMQ.
-          description: "{{ $labels.job }} does not reach RabbitMQ, so its workers do not turn stale. Crashes are detected after RabbitMQ is back."
+          summary: coordsvc notices no crashes of workers on the bus.
+          description: >-
+            {{ $labels.job }} does not reach
+            {{ with printf "coordsvc_bus_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "kind" }}{{ else }}the bus{{ end }},
+            so its workers do not turn stale until it is back.
           runbook_url: docs/runbooks.md#coordsvccrashdetectionsuspended
 
       # A worker's mistake, or foreign messages.
@@ -147,7 +152,7 @@ groups:
         expr: sum by (job, namespace, result) (increase(coordsvc_bus_messages_total{result=~"poison|poison_lost"}[10m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: coordsvc could not read messages on RabbitMQ.
+          summary: coordsvc could not read messages on the bus.
           description: "{{ printf \"%.0f\" $value }} messages within ten minutes were refused ({{ $labels.result }}) by {{ $labels.job }}."
           runbook_url: docs/runbooks.md#coordsvcpoison
 

@@ -387,7 +387,7 @@ tests:
           - { labels: '{alertname="CoordsvcTokenFileNotReady"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
-  - name: The leader does not hear RabbitMQ.
+  - name: The leader does not hear the bus.
     interval: 15s
     input_series:
       - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
@@ -395,6 +395,16 @@ tests:
       - { series: 'up{job="coordsvc", instance="coordsvc-3:8080"}', values: '1x320' }
       - { series: 'coordsvc_crash_detection_suspended{job="coordsvc", instance="coordsvc-1:8080"}', values: '0x80 1x120 0x120' }
       - { series: 'coordsvc_crash_detection_suspended{job="coordsvc", instance="coordsvc-2:8080"}', values: '0x80 0x120 0x120' }
+      - { series: 'coordsvc_bus_info{job="coordsvc", instance="coordsvc-1:8080", kind="kafka"}', values: '1x320' }
+    alert_rule_test:
+      - alertname: CoordsvcCrashDetectionSuspended
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { job: coordsvc, severity: critical }
+            exp_annotations:
+              summary: coordsvc notices no crashes of workers on the bus.
+              description: coordsvc does not reach kafka, so its workers do not turn stale until it is back.
+              runbook_url: docs/runbooks.md#coordsvccrashdetectionsuspended
     promql_expr_test:
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 20m45s, exp_samples: [] }
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'

@@ -2035,7 +2035,7 @@ type Summary struct {
 	CrashDetectionSuspended bool `json:"crash_detection_suspended"`
 
 	// GraceUntil After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
-	// RabbitMQ, that holds for the peers that publish there. Otherwise null.
+	// the bus, that holds for the peers that publish there. Otherwise null.
 	GraceUntil *time.Time `json:"grace_until"`
 
 	// Groups Ordered by name.

@@ -63,8 +63,8 @@ func stages() []stage {
 		{
 			name: "integration", race: true, repeat: true, tag: "integration", flags: []string{"-p", "4"},
 			packages: []string{
-				"./internal/amqpbus", "./internal/ledger/postgres", "./internal/consulelector", "./test/observability",
-				"./internal/ledger/consul", "./test/engine",
+				"./internal/amqpbus", "./internal/ledger/postgres", "./internal/consulelector", "./internal/kafkabus",
+				"./test/observability", "./internal/ledger/consul", "./internal/redisbus", "./test/engine",
 			},
 		},
 		{

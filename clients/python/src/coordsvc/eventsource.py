@@ -1,4 +1,4 @@
-"""Run each projection of eventsource-py in exactly one of your processes. It needs `coordsvc[eventsource]`."""
+"""For eventsource-py: run each projection in exactly one process, or join its bus. It needs `coordsvc[eventsource]`."""
 
 import asyncio
 import contextlib
@@ -18,6 +18,7 @@ from eventsource.ports.store import GlobalEventFeed
 from sqlalchemy.ext.asyncio import AsyncConnection, AsyncEngine
 
 from . import _fence
+from ._bus import BusWorker, HeartbeatEvent, ShutdownEvent, WorkAssignmentEvent, join_bus
 from ._errors import Lost
 from ._feed import Feed, feed_of
 from ._member import log
@@ -25,7 +26,15 @@ from ._run import serve
 from ._share import Share
 from ._threads import outlast_cancellation
 
-__all__ = ["run_projections", "transaction"]
+__all__ = [
+    "BusWorker",
+    "HeartbeatEvent",
+    "ShutdownEvent",
+    "WorkAssignmentEvent",
+    "join_bus",
+    "run_projections",
+    "transaction",
+]
 
 _current: contextvars.ContextVar["_Projection"] = contextvars.ContextVar("coordsvc_projection")
 

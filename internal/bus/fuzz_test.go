@@ -1,4 +1,4 @@
-package amqpbus
+package bus
 
 import (
 	"errors"
@@ -29,13 +29,13 @@ func FuzzDecode(f *testing.F) {
 		model.TopicHeartbeat, model.TopicShutdown, model.TopicWorkAssignment, "another",
 	}
 	f.Fuzz(func(t *testing.T, topic byte, body []byte, group string) {
-		if (Binding{"events", group}).check() != nil {
+		if (Binding{Source: "events", Group: group}).check() != nil {
 			return // options refuse it
 		}
 		name := topics[int(topic)%len(topics)]
 		m, err := decode(name, unwrap(body), group)
 		if err != nil {
-			if !poison(err) {
+			if !isPoison(err) {
 				t.Errorf("%q is refused with %v, which does not make it poison", body, err)
 			}
 			return

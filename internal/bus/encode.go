@@ -1,4 +1,4 @@
-package amqpbus
+package bus
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package amqpbus
+package bus
 
 import (
 	"context"
@@ -14,18 +14,18 @@ var errLost = errors.New("lost")
 func tries(t *testing.T, worked bool, lasting ...time.Duration) (began []time.Duration) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		b := offline(t, func(o *Options) { o.RetryMin, o.RetryMax = 100*time.Millisecond, 5*time.Second })
+		b, _ := newTestCore(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		start := time.Now()
-		b.reconnect(ctx, func(context.Context) (bool, error) {
+		b.Reconnect(ctx, func(context.Context) (bool, error) {
 			began = append(began, time.Since(start))
 			time.Sleep(lasting[len(began)-1])
 			if len(began) == len(lasting) {
 				cancel()
 			}
 			return worked, errLost
-		}, b.setConsumes)
-		if b.Health().Reason != errStopped.Error() {
+		}, b.SetProblem)
+		if b.Health().Reason != ErrStopped.Error() {
 			t.Errorf("health is %+v", b.Health())
 		}
 	})
@@ -51,26 +51,5 @@ func TestReconnect_ThePauseShrinksAfterAConnectionThatLasted(t *testing.T) {
 	began := tries(t, true, 0, 0, 0, 0, 0, long, 0, 0)
 	if pause := began[6] - began[5] - long; pause > 100*time.Millisecond {
 		t.Errorf("the pause after a minute is %v", pause)
-	}
-}
-
-func TestRun_ABusRunsOnceAtATime(t *testing.T) {
-	b := offline(t, func(o *Options) { o.URL = "amqp://127.0.0.1:1" })
-	for range 2 {
-		ctx, cancel := context.WithCancel(t.Context())
-		r := newRecorder()
-		done := make(chan error, 1)
-		go func() { done <- b.Run(ctx, r) }()
-		reason := <-r.down
-		if err := b.Run(ctx, r); err == nil {
-			t.Error("it runs twice")
-		}
-		cancel()
-		if err := <-done; err != nil {
-			t.Errorf("run, without a broker (%v): %v", reason, err)
-		}
-		if h := b.Health(); h.Ready || h.Reason != "stopped" || h.Name != "bus" || h.Kind != "rabbitmq" {
-			t.Errorf("health is %+v", h)
-		}
 	}
 }

@@ -1,0 +1,99 @@
+package app
+
+import (
+	"cmp"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/coordsvc/coordsvc/internal/amqpbus"
+	"github.com/coordsvc/coordsvc/internal/bus"
+	"github.com/coordsvc/coordsvc/internal/kafkabus"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/redisbus"
+)
+
+// bus merges the settings --bus-* and --amqp-*.
+func (o *Options) bus() BusOptions {
+	merged := BusOptions{
+		URL: cmp.Or(o.Bus.URL, o.AMQP.URL), Prefix: o.Bus.Prefix,
+		Bindings:          slices.Concat(o.Bus.Bindings, o.AMQP.Bindings),
+		PublishHeartbeats: o.Bus.PublishHeartbeats || o.AMQP.PublishHeartbeats,
+		TLS: bus.TLSFiles{
+			CAFile:   cmp.Or(o.Bus.TLS.CAFile, o.AMQP.TLS.CAFile),
+			CertFile: cmp.Or(o.Bus.TLS.CertFile, o.AMQP.TLS.CertFile),
+			KeyFile:  cmp.Or(o.Bus.TLS.KeyFile, o.AMQP.TLS.KeyFile),
+		},
+	}
+	if merged.Prefix == model.TopicPrefix {
+		merged.Prefix = o.AMQP.Prefix
+	}
+	return merged
+}
+
+// newBus chooses the adapter by the URL's scheme. It does not connect.
+func newBus(o *Options, tracer trace.Tracer, log *slog.Logger) (bus.Adapter, error) {
+	settings := o.bus()
+	config := coreConfig(o)
+	shortest := config.ShortestTimeout()
+	options := bus.Options{
+		URL: strings.TrimSpace(settings.URL), TLS: settings.TLS, Prefix: settings.Prefix, Bindings: settings.Bindings,
+		Cluster: o.Cluster, Identity: o.Identity, Logger: log, Tracer: tracer,
+		HeartbeatTimeout: config.LongestTimeout(), BacklogAfter: shortest / 3,
+		// All replicas must be back well within the timeout of grace that each gives once it is back itself.
+		RetryMax: min(5*time.Second, max(100*time.Millisecond, shortest/4)),
+	}
+	scheme, _, _ := strings.Cut(strings.ToLower(options.URL), "://")
+	switch broker, _, _ := strings.Cut(scheme, "+"); broker {
+	case "amqp", "amqps":
+		// A broker that has fallen silent must be noticed before its peers seem silent. 3 s is the least, because
+		// AMQP's heartbeats count in seconds.
+		silence := min(6*time.Second, max(3*time.Second, shortest/2))
+		return amqpbus.New(amqpbus.Options{Options: options, Silence: silence})
+	case "redis", "rediss", "valkey", "valkeys":
+		return redisbus.New(options)
+	case "kafka", "kafkas":
+		return kafkabus.New(options)
+	}
+	return nil, errors.New("must begin with amqp://, redis:// or kafka://, or with amqps://, rediss:// or kafkas:// for TLS")
+}
+
+func (v *validator) bus(o *Options) {
+	before := len(v.faults)
+	if o.Bus.URL != "" && o.AMQP.URL != "" && o.Bus.URL != o.AMQP.URL {
+		v.fault("bus-url", "and amqp-url are both set, but the service uses one bus")
+	}
+	v.busSettings(&o.Bus, o.bus().Prefix, "bus", "bus-prefix")
+	v.busSettings(&o.AMQP, o.bus().Prefix, "amqp", "amqp-exchange")
+	if o.bus().URL == "" || len(v.faults) > before {
+		return
+	}
+	// Other settings have messages of their own, so their defaults stand in.
+	others := Defaults()
+	others.Bus = o.Bus
+	others.AMQP = o.AMQP
+	setting := "bus-url"
+	if o.Bus.URL == "" {
+		setting = "amqp-url"
+	}
+	if _, err := newBus(&others, nil, nil); err != nil {
+		v.fault(setting, "%v", err)
+	}
+}
+
+// busSettings checks the settings whose names begin with family. prefix is the one that counts.
+func (v *validator) busSettings(o *BusOptions, prefix, family, prefixSetting string) {
+	if o.Prefix == "" || len(o.Prefix) > 127 {
+		v.fault(prefixSetting, "must be 1 to 127 bytes")
+	}
+	if err := bus.CheckBindings(o.Bindings, prefix); err != nil {
+		v.fault(family+"-bind", "%v", err)
+	}
+	if (o.TLS.CertFile == "") != (o.TLS.KeyFile == "") {
+		v.fault(family+"-cert-file", "a client certificate needs both %s-cert-file and %[1]s-key-file", family)
+	}
+}

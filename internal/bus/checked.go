@@ -1,0 +1,210 @@
+package bus
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
+	"golang.org/x/time/rate"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+const (
+	dialLimit = 5 * time.Second
+	// maxBatch bounds the heartbeats that are published together.
+	maxBatch = 512
+)
+
+// Checked is the Adapter for a broker that does not report its troubles. It calls Conn.Check again and again. A failed
+// check is an outage, so an outage is known within half of the shortest heartbeat timeout.
+type Checked struct {
+	*Core
+
+	dial Dial
+	// kept are the sources that may have shutdown notifications.
+	kept []string
+	// eachSecond limits the warnings about poison.
+	eachSecond rate.Sometimes
+
+	mu sync.Mutex
+	// conn is nil during an outage, and lost is its cause.
+	conn Conn
+	lost error
+	// unread has the reason for each kept source that cannot be read.
+	unread map[string]error
+}
+
+// NewChecked needs options that have their defaults. kind is also the messaging system of its spans.
+func NewChecked(o Options, kind string, broker *URL, dial Dial) (*Checked, error) {
+	for _, b := range o.Bindings {
+		if o.Topics()[b.Source] != "" {
+			return nil, fmt.Errorf("%q names a reserved topic, which needs no binding", b.String())
+		}
+	}
+	b := &Checked{
+		dial: dial, kept: append(o.BoundSources(), o.Name(model.TopicShutdown)), lost: ErrNotYet,
+		eachSecond: rate.Sometimes{First: 10, Interval: time.Second}, unread: map[string]error{},
+	}
+	b.Core = NewCore(o, Broker{
+		Kind: kind, Address: broker.String(), SourceOf: o.Name, CanSend: b.canSend, Send: b.send,
+		Describe: func(m *Message) []attribute.KeyValue {
+			return []attribute.KeyValue{
+				semconv.MessagingSystemKey.String(kind), semconv.MessagingDestinationName(m.Source),
+			}
+		},
+	})
+	return b, nil
+}
+
+// Run implements Adapter.
+func (b *Checked) Run(ctx context.Context, r Receiver) error {
+	return b.RunOnce(r, func(outages *Outages) {
+		lose := func(reason error) {
+			if ctx.Err() != nil {
+				reason = ErrStopped
+				outages.End()
+			}
+			b.setConn(nil, reason)
+			outages.Gone(reason)
+		}
+		b.Reconnect(ctx, func(ctx context.Context) (bool, error) { return b.consume(ctx, r, outages, lose) }, lose)
+	})
+}
+
+// consume lasts as long as one connection. It calls lose before it closes that, which may take long.
+func (b *Checked) consume(ctx context.Context, r Receiver, outages *Outages, lose func(error)) (bool, error) {
+	conn, err := b.connect(ctx)
+	if err != nil {
+		return false, err
+	}
+	ctx, fail := context.WithCancelCause(ctx)
+	var tasks sync.WaitGroup
+	live := b.NewLive(r, outages)
+	tasks.Go(func() { live.Run(ctx) })
+	tasks.Go(func() { fail(conn.Live(ctx, func(m *Message, kept bool) { b.take(ctx, live, m, kept) })) })
+	err = b.check(ctx, conn)
+	worked := err == nil
+	if worked {
+		outages.Consuming()
+		b.setConn(conn, nil)
+		tasks.Go(func() { b.publishHeartbeats(ctx, conn) })
+		for _, source := range b.kept {
+			tasks.Go(func() { b.readKept(ctx, r, conn, source) })
+		}
+	}
+	for err == nil {
+		Pause(ctx, b.options.BacklogAfter/2)
+		err = b.check(ctx, conn)
+	}
+	fail(err)
+	lose(err)
+	conn.Close()
+	tasks.Wait()
+	return worked, err
+}
+
+func (b *Checked) connect(ctx context.Context) (Conn, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, dialLimit, fmt.Errorf("no answer within %v", dialLimit))
+	defer cancel()
+	conn, err := b.dial(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("connect to %s: %w", b.broker.Address, cmp.Or(context.Cause(ctx), err))
+	}
+	return conn, nil
+}
+
+func (b *Checked) check(ctx context.Context, conn Conn) error {
+	limit := b.options.BacklogAfter
+	ctx, cancel := context.WithTimeoutCause(ctx, limit,
+		fmt.Errorf("%s did not answer, or its messages were not read, within %v", b.broker.Address, limit))
+	defer cancel()
+	return Await(ctx, func() error { return conn.Check(ctx) })
+}
+
+func (b *Checked) take(ctx context.Context, live *Live, m *Message, kept bool) {
+	m.Open()
+	switch {
+	case m.Topic == "":
+		b.Ignore(m)
+	case m.Topic != model.TopicShutdown || !kept:
+		live.Take(ctx, m, func(reason error) { b.refuse(m, reason) })
+	}
+}
+
+// refuse needs no dead-letter queue: a log keeps the message at its position.
+func (b *Checked) refuse(m *Message, reason error) {
+	if m.Position == "" {
+		b.Counts.PoisonLost.Add(1)
+	} else {
+		b.Counts.Poison.Add(1)
+	}
+	b.eachSecond.Do(func() {
+		b.options.Logger.Warn("a message was refused", "source", m.Source, "position", m.Position, "reason", reason)
+	})
+}
+
+func (b *Checked) setConn(conn Conn, lost error) {
+	b.update(func() {
+		b.conn = conn
+		b.lost = lost
+	})
+}
+
+func (b *Checked) update(change func()) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	change()
+	problem := b.lost
+	for _, source := range b.kept {
+		problem = cmp.Or(problem, b.unread[source])
+	}
+	b.SetProblem(problem)
+}
+
+func (b *Checked) canSend() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.conn != nil
+}
+
+func (b *Checked) send(ctx context.Context, m *Message) error {
+	b.mu.Lock()
+	conn, lost := b.conn, b.lost
+	b.mu.Unlock()
+	if conn == nil {
+		return fmt.Errorf("%w: %w", model.ErrUnavailable, lost)
+	}
+	b.Counts.Published.Add(1)
+	return Await(ctx, func() error {
+		if err := conn.Publish(ctx, m); err != nil {
+			b.Counts.Refused.Add(1)
+			return fmt.Errorf("%w: %s: %w", model.ErrUnavailable, m.Source, err)
+		}
+		b.Counts.Confirmed.Add(1)
+		return nil
+	})
+}
+
+func (b *Checked) publishHeartbeats(ctx context.Context, conn Conn) {
+	for {
+		select {
+		case m := <-b.heartbeats:
+			batch := []*Message{m}
+			for len(batch) < maxBatch && len(b.heartbeats) > 0 {
+				batch = append(batch, <-b.heartbeats)
+			}
+			count := &b.Counts.Published
+			if conn.Publish(ctx, batch...) != nil {
+				count = &b.Counts.Dropped
+			}
+			count.Add(uint64(len(batch)))
+		case <-ctx.Done():
+			return
+		}
+	}
+}

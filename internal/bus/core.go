@@ -1,0 +1,138 @@
+package bus
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	"golang.org/x/time/rate"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ports"
+)
+
+// Adapter is the bus on one kind of broker.
+type Adapter interface {
+	ports.Bus
+	// Run connects, and reconnects, until ctx ends.
+	Run(ctx context.Context, r Receiver) error
+	Stats() Stats
+}
+
+// Receiver takes what a bus delivers; the coordinator is one. The messages of different peers arrive concurrently.
+type Receiver interface {
+	// ReceiveHeartbeat applies a heartbeat that a worker published.
+	ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error
+	// ReceiveShutdown commits a shutdown notification; the message may be acknowledged only after nil.
+	ReceiveShutdown(ctx context.Context, n model.Shutdown) error
+	// ReceiveAssignment receives an assignment that a worker published on the reserved topic.
+	ReceiveAssignment(ctx context.Context, a model.Assignment) error
+	// BusUp and BusDown report that consuming (re)started or stopped.
+	BusUp()
+	BusDown(reason error)
+}
+
+// Broker is what Core needs of an adapter.
+type Broker struct {
+	// Kind is shown in health and metrics. Address is the URL without secrets.
+	Kind, Address string
+	// SourceOf returns where the messages of a reserved topic are published.
+	SourceOf func(topic string) string
+	// Describe returns the attributes of a message's span.
+	Describe func(m *Message) []attribute.KeyValue
+	// CanSend is false while a message would certainly fail.
+	CanSend func() bool
+	// Send returns nil when the broker has the message.
+	Send func(ctx context.Context, m *Message) error
+}
+
+// The problems of a bus before and after Run.
+var (
+	ErrNotYet  = errors.New("not connected yet")
+	ErrStopped = errors.New("stopped")
+)
+
+// Core is the part that all adapters share. It implements ports.Bus.
+type Core struct {
+	// Counts are the adapter's to raise too.
+	Counts Counts
+
+	options Options
+	broker  Broker
+	// run names this process's run.
+	run string
+	// groups has the group of each bound source.
+	groups map[string]string
+	// heartbeats wait to be published.
+	heartbeats chan *Message
+	running    atomic.Bool
+	// eachMinute limits a warning that every message could cause.
+	eachMinute rate.Sometimes
+
+	mu     sync.Mutex
+	health model.PartHealth
+}
+
+// NewCore needs options that have their defaults.
+func NewCore(o Options, b Broker) *Core {
+	c := &Core{
+		options: o, broker: b, run: o.Identity + " " + rand.Text(), groups: map[string]string{},
+		heartbeats: make(chan *Message, o.MaxHeartbeats), eachMinute: rate.Sometimes{Interval: time.Minute},
+		health: model.PartHealth{Name: "bus", Kind: b.Kind, Reason: ErrNotYet.Error(), Since: o.Now()},
+	}
+	for _, binding := range o.Bindings {
+		c.groups[binding.Source] = binding.Group
+	}
+	return c
+}
+
+// RunOnce calls run with the outages that it must report, unless another call is still running.
+func (c *Core) RunOnce(r Receiver, run func(*Outages)) error {
+	if !c.running.CompareAndSwap(false, true) {
+		return errors.New("the bus is running already")
+	}
+	defer c.running.Store(false)
+	outages := NewOutages(r)
+	// A broker that hangs lets the first attempt fail only after seconds. Its peers must not time out meanwhile.
+	slow := time.AfterFunc(c.options.BacklogAfter, outages.overdue)
+	defer slow.Stop()
+	defer outages.End()
+	run(outages)
+	return nil
+}
+
+// Health implements ports.Bus.
+func (c *Core) Health() model.PartHealth {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.health
+}
+
+// SetProblem sets why the bus is not ready, or nil. It logs when the bus comes or goes.
+func (c *Core) SetProblem(problem error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ready := problem == nil
+	unexplained := c.health.Reason == ErrNotYet.Error()
+	c.health.Reason = ""
+	if !ready {
+		c.health.Reason = problem.Error()
+	}
+	if ready != c.health.Ready {
+		c.health.Since = c.options.Now()
+	}
+	switch {
+	case ready == c.health.Ready && (!unexplained || errors.Is(problem, ErrNotYet)):
+	case ready:
+		c.options.Logger.Info("bus up", "broker", c.broker.Address)
+	case errors.Is(problem, ErrStopped):
+		c.options.Logger.Info("bus stopped")
+	default:
+		c.options.Logger.Warn("bus down", "broker", c.broker.Address, "reason", problem)
+	}
+	c.health.Ready = ready
+}

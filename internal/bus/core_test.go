@@ -1,0 +1,138 @@
+package bus
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"go.opentelemetry.io/otel/attribute"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+
+// newTestCore binds the source "events" to the group "orders". sent has what it publishes.
+func newTestCore(t *testing.T) (c *Core, sent chan *Message) {
+	t.Helper()
+	o, err := Options{Identity: "replica-1", Bindings: []Binding{
+		{Source: "events", Group: "orders", Replies: true}, {Source: "heard", Group: "orders"},
+	}}.WithDefaults()
+	require.NoError(t, err)
+	sent = make(chan *Message, 10)
+	return NewCore(o, Broker{
+		SourceOf: o.Name, CanSend: func() bool { return true },
+		Describe: func(*Message) []attribute.KeyValue { return nil },
+		Send: func(_ context.Context, m *Message) error {
+			sent <- m
+			return nil
+		},
+	}), sent
+}
+
+// receiver calls its functions.
+type receiver struct {
+	Receiver
+
+	heartbeat func(context.Context, model.Heartbeat) error
+	shutdown  func(model.Shutdown) error
+}
+
+func (r receiver) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error {
+	return r.heartbeat(ctx, hb)
+}
+
+func (r receiver) ReceiveShutdown(_ context.Context, n model.Shutdown) error { return r.shutdown(n) }
+
+func heartbeatFrom(source string, headers map[string]string) *Message {
+	return &Message{Topic: model.TopicHeartbeat, Source: source, Headers: headers, Body: []byte(bareHeartbeat)}
+}
+
+func TestOffer_SkipsOwnMessages(t *testing.T) {
+	c, _ := newTestCore(t)
+	require.NoError(t, c.Offer(t.Context(), receiver{}, heartbeatFrom("", map[string]string{HeaderReplica: c.run})))
+	assert.Equal(t, Stats{Own: 1}, c.Stats())
+}
+
+func TestRead_OnlyAWorkersMessageGetsTheGroupOfItsSource(t *testing.T) {
+	c, _ := newTestCore(t)
+	for _, test := range []struct{ source, replica, want string }{
+		{model.TopicPrefix, "", model.DefaultGroup},
+		{"events", "", "orders"},
+		{"", "", model.DefaultGroup},
+		{"events", "replica-2 RUN", model.DefaultGroup},
+	} {
+		in, err := c.read(heartbeatFrom(test.source, map[string]string{HeaderReplica: test.replica}))
+		require.NoError(t, err)
+		assert.Equal(t, test.want, in.group(), test)
+	}
+}
+
+func TestRead_AMessageBeyondTheLimitIsPoison(t *testing.T) {
+	c, _ := newTestCore(t)
+	_, err := c.read(&Message{Topic: model.TopicHeartbeat, Body: make([]byte, MaxBody+1)})
+	require.ErrorIs(t, err, errTooLarge)
+	assert.True(t, isPoison(err))
+}
+
+func TestPublishAssignment_RepliesWithAnEventOnTheGroupsSource(t *testing.T) {
+	c, sent := newTestCore(t)
+	a := model.Assignment{Group: "orders", TargetInstanceID: "worker-1", Subscriptions: []string{"a"}}
+	require.NoError(t, c.PublishAssignment(t.Context(), a))
+	require.Len(t, sent, 2)
+	bare, wrapped := <-sent, <-sent
+	assert.Equal(t, model.TopicWorkAssignment, bare.Source)
+	assert.Equal(t, "events", wrapped.Source)
+	assert.Equal(t, "work_assignment", wrapped.Headers["event_type"])
+	assert.Equal(t, "9c2aa6a5-790e-55b8-8cce-51c27d80bf20", wrapped.Key, "uuid5(NAMESPACE_OID, 'worker-1') in Python")
+	assert.Equal(t, bare.Body, unwrap(wrapped.Body))
+
+	a.Group = "billing"
+	require.NoError(t, c.PublishAssignment(t.Context(), a))
+	assert.Len(t, sent, 1)
+}
+
+func TestProcessing_CarriesOnOnlyAReadableTrace(t *testing.T) {
+	c, sent := newTestCore(t)
+	reply := receiver{heartbeat: func(ctx context.Context, _ model.Heartbeat) error {
+		return c.PublishAssignment(ctx, model.Assignment{})
+	}}
+	for parent, want := range map[string][2]string{traceparent: {traceparent, "a=1"}, "": {}, "00-zz": {}} {
+		m := heartbeatFrom("", map[string]string{"traceparent": parent, "tracestate": "a=1"})
+		require.NoError(t, c.Offer(t.Context(), reply, m))
+		headers := (<-sent).Headers
+		assert.Equal(t, want, [2]string{headers["traceparent"], headers["tracestate"]})
+	}
+}
+
+func TestLive_HoldsAShutdownWithoutHoldingItsWorkersHeartbeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := newTestCore(t)
+		var heard, committed atomic.Bool
+		r := receiver{
+			heartbeat: func(context.Context, model.Heartbeat) error {
+				heard.Store(true)
+				return nil
+			},
+			shutdown: func(model.Shutdown) error {
+				if !heard.Load() {
+					return model.ErrUnavailable
+				}
+				committed.Store(true)
+				return nil
+			},
+		}
+		live := c.NewLive(r, NewOutages(r))
+		go live.Run(t.Context())
+		refuse := func(reason error) { t.Error(reason) }
+		live.Take(t.Context(), &Message{Topic: model.TopicShutdown, Body: []byte(bareShutdown)}, refuse)
+		time.Sleep(8 * time.Second)
+		live.Take(t.Context(), heartbeatFrom("", nil), refuse)
+		time.Sleep(c.options.RetryMax)
+		assert.True(t, committed.Load())
+	})
+}

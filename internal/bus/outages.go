@@ -1,0 +1,79 @@
+package bus
+
+import (
+	"cmp"
+	"errors"
+	"sync"
+)
+
+// Outages calls a receiver's BusUp and BusDown in turn. The bus is up while messages are consumed, workers can publish,
+// and their heartbeats are in no backlog.
+type Outages struct {
+	receiver Receiver
+
+	mu sync.Mutex
+	// lost is why nothing is consumed, blocked why workers cannot publish, and behind why their heartbeats wait.
+	lost, blocked, behind error
+	// tried: there is something to report. reported: the receiver knows a first state. up: the state that it knows.
+	// ended: it is told no more.
+	tried, reported, up, ended bool
+}
+
+// NewOutages reports nothing until the first attempt to connect has ended.
+func NewOutages(r Receiver) *Outages { return &Outages{receiver: r, lost: ErrNotYet} }
+
+// Consuming reports that a connection works.
+func (o *Outages) Consuming() {
+	o.change(func() {
+		o.tried = true
+		o.lost = nil
+		o.behind = nil
+	})
+}
+
+// Gone reports that a connection has ended, or an attempt has failed.
+func (o *Outages) Gone(reason error) {
+	o.change(func() {
+		o.tried = true
+		o.lost = reason
+	})
+}
+
+// Blocked reports why the broker takes nothing from publishers, or nil when it does again.
+func (o *Outages) Blocked(reason error) { o.change(func() { o.blocked = reason }) }
+
+// End stops the reports, because a stop is no outage.
+func (o *Outages) End() { o.change(func() { o.ended = true }) }
+
+// overdue counts a first attempt that still lasts as an outage.
+func (o *Outages) overdue() { o.change(func() { o.tried = true }) }
+
+var errBacklog = errors.New("heartbeats arrive faster than they are handled")
+
+// lags reports whether the messages wait too long to be handled.
+func (o *Outages) lags(behind bool) {
+	o.change(func() {
+		o.behind = nil
+		if behind {
+			o.behind = errBacklog
+		}
+	})
+}
+
+func (o *Outages) change(change func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	change()
+	reason := cmp.Or(o.lost, o.blocked, o.behind)
+	up := reason == nil
+	if !o.tried || o.ended || o.reported && up == o.up {
+		return
+	}
+	o.reported = true
+	o.up = up
+	if up {
+		o.receiver.BusUp()
+	} else {
+		o.receiver.BusDown(reason)
+	}
+}

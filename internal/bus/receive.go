@@ -1,0 +1,159 @@
+package bus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+var (
+	errUnknownTopic = errors.New("it is no heartbeat, shutdown notification or assignment")
+	errTooLarge     = errors.New("the message is too large")
+	errPanicked     = errors.New("the receiver panicked")
+)
+
+// isPoison reports whether a message would be refused again. A full group or an absent store is not its fault.
+func isPoison(err error) bool {
+	return errors.Is(err, model.ErrInvalid) || errors.Is(err, errUnknownTopic) || errors.Is(err, errPanicked) ||
+		errors.Is(err, errTooLarge)
+}
+
+// isPassing reports whether a failure ends after a while.
+func isPassing(err error) bool {
+	return errors.Is(err, model.ErrUnavailable) ||
+		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+}
+
+// incoming is one decoded message; exactly one field is set.
+type incoming struct {
+	heartbeat  *model.Heartbeat
+	shutdown   *model.Shutdown
+	assignment *model.Assignment
+}
+
+// instanceID returns the peer that the message is about.
+func (m incoming) instanceID() string {
+	switch {
+	case m.heartbeat != nil:
+		return m.heartbeat.InstanceID
+	case m.shutdown != nil:
+		return m.shutdown.InstanceID
+	}
+	return m.assignment.TargetInstanceID
+}
+
+// decode reads a bare message. It belongs to group, unless it names one.
+func decode(topic string, body []byte, group string) (incoming, error) {
+	var m incoming
+	var named *string
+	var err error
+	switch topic {
+	case model.TopicHeartbeat:
+		var hb model.Heartbeat
+		hb, err = DecodeHeartbeat(body)
+		m.heartbeat = &hb
+		named = &hb.Group
+	case model.TopicShutdown:
+		var n model.Shutdown
+		n, err = DecodeShutdown(body)
+		m.shutdown = &n
+		named = &n.Group
+	case model.TopicWorkAssignment:
+		var a model.Assignment
+		a, err = DecodeAssignment(body)
+		m.assignment = &a
+		named = &a.Group
+	default:
+		err = errUnknownTopic
+	}
+	if err != nil {
+		return incoming{}, err
+	}
+	if group != model.DefaultGroup && !namesGroup(body) {
+		*named = group
+	}
+	return m, nil
+}
+
+// Ignore counts a message that is none of the three. A source may carry all of an application's events, so it is no
+// poison.
+func (c *Core) Ignore(m *Message) {
+	total := c.Counts.Unrecognised.Add(1)
+	c.eachMinute.Do(func() {
+		c.options.Logger.Warn("ignoring a message that is not a heartbeat, shutdown notification or assignment",
+			"source", m.Source, "routing_key", m.RoutingKey, "ignored_total", total)
+	})
+}
+
+// isEcho recognises and counts this replica's own messages.
+func (c *Core) isEcho(m *Message) bool {
+	own := m.Headers[HeaderReplica] == c.run
+	if own {
+		c.Counts.Own.Add(1)
+	}
+	return own
+}
+
+// read decodes a message that was opened.
+func (c *Core) read(m *Message) (incoming, error) {
+	c.Counts.Consumed.Add(1)
+	if len(m.Body) > MaxBody {
+		return incoming{}, fmt.Errorf("%w: it has %d bytes, at most %d are read", errTooLarge, len(m.Body), MaxBody)
+	}
+	group, bound := c.groups[m.Source]
+	if !bound || m.Headers[HeaderReplica] != "" { // a replica names every group but the default one
+		group = model.DefaultGroup
+	}
+	return decode(m.Topic, m.Body, group)
+}
+
+// hand calls the receiver. It makes an error of a panic, because one message must not end the consuming of all.
+func (c *Core) hand(ctx context.Context, r Receiver, m *Message, in incoming) (err error) {
+	ctx, span := c.processing(ctx, m)
+	defer span.End()
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%w: %v\n%s", errPanicked, p, debug.Stack())
+		}
+		setError(span, err)
+	}()
+	switch {
+	case in.heartbeat != nil:
+		return r.ReceiveHeartbeat(ctx, *in.heartbeat)
+	case in.shutdown != nil:
+		return r.ReceiveShutdown(ctx, *in.shutdown)
+	default:
+		return r.ReceiveAssignment(ctx, *in.assignment)
+	}
+}
+
+// Offer hands an opened message to the receiver until it is committed or refused, or ctx ends.
+func (c *Core) Offer(ctx context.Context, r Receiver, m *Message) error {
+	if c.isEcho(m) {
+		return nil
+	}
+	in, err := c.read(m)
+	if err != nil {
+		return err
+	}
+	return c.offer(ctx, r, m, in)
+}
+
+func (c *Core) offer(ctx context.Context, r Receiver, m *Message, in incoming) error {
+	retry := c.retries()
+	for retrying := false; ; retrying = true {
+		err := c.hand(ctx, r, m, in)
+		if !isPassing(err) {
+			return err
+		}
+		if !retrying {
+			c.options.Logger.Warn("a shutdown notification is held until it can be committed", "error", err)
+		}
+		if !Pause(ctx, retry.NextBackOff()) {
+			return err
+		}
+	}
+}

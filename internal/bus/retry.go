@@ -1,0 +1,66 @@
+package bus
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+)
+
+// Pause waits for half to the whole of d, so that replicas do not all come at once. It returns false if ctx has ended.
+func Pause(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d/2 + rand.N(d/2+1)) //nolint:gosec // a pause, no secret
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// retries returns waits that double from RetryMin to RetryMax.
+func (c *Core) retries() *backoff.ExponentialBackOff {
+	return &backoff.ExponentialBackOff{
+		InitialInterval: c.options.RetryMin, MaxInterval: c.options.RetryMax, Multiplier: 2,
+	}
+}
+
+// Reconnect calls connect until ctx ends. Each call lasts as long as its connection, and ended gets its error. The
+// pauses between grow, and are short again after a connection that lasted.
+func (c *Core) Reconnect(
+	ctx context.Context, connect func(context.Context) (worked bool, err error), ended func(error),
+) {
+	retry := c.retries()
+	for ctx.Err() == nil {
+		began := time.Now()
+		worked, err := connect(ctx)
+		if ctx.Err() != nil {
+			break
+		}
+		if worked {
+			c.Counts.ConnectionsLost.Add(1)
+		}
+		if worked && time.Since(began) > c.options.RetryMax {
+			retry.Reset()
+		}
+		ended(err)
+		Pause(ctx, retry.NextBackOff())
+	}
+	ended(ErrStopped)
+}
+
+// Await returns the result of a call, or the cause of ctx's end. Clients of brokers do not always heed their context,
+// so the call may go on until its connection is closed.
+func Await(ctx context.Context, call func() error) error {
+	answer := make(chan error, 1)
+	go func() { answer <- call() }()
+	select {
+	case err := <-answer:
+		if err == nil || ctx.Err() == nil {
+			return err
+		}
+	case <-ctx.Done():
+	}
+	return context.Cause(ctx)
+}

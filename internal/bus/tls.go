@@ -1,0 +1,57 @@
+package bus
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+)
+
+// TLSFiles are PEM files: the CAs that verify the broker, and the client's own certificate. All are optional.
+type TLSFiles struct{ CAFile, CertFile, KeyFile string }
+
+// Config reads the files. Call it for every connection, so that renewed certificates are used.
+func (f TLSFiles) Config() (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if f.CAFile != "" {
+		pem, err := os.ReadFile(f.CAFile)
+		if err != nil {
+			return nil, fmt.Errorf("read the CA's certificates: %w", err)
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("read the CA's certificates: %s holds none in PEM form", f.CAFile)
+		}
+	}
+	if f.CertFile != "" {
+		pair, err := tls.LoadX509KeyPair(f.CertFile, f.KeyFile)
+		if err != nil {
+			return nil, fmt.Errorf("read the client's certificate: %w", err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
+// Dialer opens one network connection to a broker.
+type Dialer = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// Dialer returns a dialer with or without TLS. Without TLS it refuses any file, because the user expects encryption.
+func (f TLSFiles) Dialer(encrypt bool) (Dialer, error) {
+	if !encrypt && f != (TLSFiles{}) {
+		return nil, errors.New("has a scheme without TLS, although a CA or a certificate is set")
+	}
+	if !encrypt {
+		return new(net.Dialer).DialContext, nil
+	}
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		config, err := f.Config()
+		if err != nil {
+			return nil, err
+		}
+		return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)
+	}, nil
+}

@@ -1,0 +1,48 @@
+package bus
+
+import (
+	"context"
+
+	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/propagation"
+	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
+	"go.opentelemetry.io/otel/trace"
+)
+
+// Spans follow OpenTelemetry's conventions for messaging. Only a message that is part of a trace gets one, so a
+// worker's heartbeat begins no trace.
+
+const headerTraceParent = "traceparent"
+
+// sending begins the span of a message that is published in ctx, and writes it into the message's headers.
+func (c *Core) sending(ctx context.Context, m *Message) (context.Context, trace.Span) {
+	if !trace.SpanContextFromContext(ctx).IsValid() {
+		return ctx, trace.SpanFromContext(ctx)
+	}
+	ctx, span := c.options.Tracer.Start(ctx, "send "+m.Source, trace.WithSpanKind(trace.SpanKindProducer),
+		trace.WithAttributes(c.broker.Describe(m)...),
+		trace.WithAttributes(semconv.MessagingOperationName("send"), semconv.MessagingOperationTypeSend))
+	propagation.TraceContext{}.Inject(ctx, propagation.MapCarrier(m.Headers))
+	return ctx, span
+}
+
+// processing begins the span of an incoming message, as a part of its sender's trace and with a link to it.
+func (c *Core) processing(ctx context.Context, m *Message) (context.Context, trace.Span) {
+	if m.Headers[headerTraceParent] == "" {
+		return ctx, trace.SpanFromContext(ctx)
+	}
+	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier(m.Headers))
+	sender := trace.SpanContextFromContext(ctx)
+	if !sender.IsValid() {
+		return ctx, trace.SpanFromContext(ctx)
+	}
+	return c.options.Tracer.Start(ctx, "process "+m.Source, trace.WithSpanKind(trace.SpanKindConsumer),
+		trace.WithLinks(trace.Link{SpanContext: sender}), trace.WithAttributes(c.broker.Describe(m)...),
+		trace.WithAttributes(semconv.MessagingOperationName("process"), semconv.MessagingOperationTypeProcess))
+}
+
+func setError(span trace.Span, err error) {
+	if err != nil {
+		span.SetStatus(codes.Error, err.Error())
+	}
+}

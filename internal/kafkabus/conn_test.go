@@ -1,0 +1,214 @@
+//go:build integration
+
+package kafkabus
+
+import (
+	"context"
+	"crypto/rand"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
+	"github.com/coordsvc/coordsvc/internal/conformance"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/test/engine"
+)
+
+func newClient(t *testing.T, broker *engine.Kafka, more ...kgo.Opt) *kgo.Client {
+	t.Helper()
+	client, err := kgo.NewClient(append(more, kgo.SeedBrokers(broker.Addrs()...), kgo.ProducerLinger(0),
+		kgo.MetadataMinAge(50*time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
+	require.NoError(t, err)
+	t.Cleanup(client.Close)
+	return client
+}
+
+func produce(t *testing.T, client *kgo.Client, r kgo.Record) {
+	t.Helper()
+	require.NoError(t, client.ProduceSync(t.Context(), &r).FirstErr())
+}
+
+// listen binds the topic NAME.stream to the group "orders".
+func listen(t *testing.T, o bus.Options) (*bus.Checked, *conformance.Listener) {
+	t.Helper()
+	o.Bindings = []bus.Binding{{Source: o.Prefix + ".stream", Group: "orders", Replies: true}}
+	o.BacklogAfter = 3 * time.Second
+	b, err := New(o)
+	require.NoError(t, err)
+	return b, conformance.Listen(t, b)
+}
+
+func TestBusConformance(t *testing.T) {
+	t.Parallel()
+	conformance.Bus(t, func(t *testing.T) conformance.BusBackend {
+		t.Helper()
+		broker, name := engine.SharedKafka(t), rand.Text()
+		proxy := engine.NewProxy(t, broker.Addrs()[0])
+		client := newClient(t, broker)
+		return conformance.BusBackend{
+			New: func(t *testing.T, identity string) bus.Adapter {
+				t.Helper()
+				k, err := newCluster(conformance.BusOptions(t, broker.URL(), name, identity))
+				require.NoError(t, err)
+				// A client dials the address that the broker advertises, so the URL cannot lead to the proxy.
+				k.dialer = func(ctx context.Context, network, _ string) (net.Conn, error) {
+					return new(net.Dialer).DialContext(ctx, network, proxy.Addr())
+				}
+				b, err := bus.NewChecked(k.options, "kafka", k.url, k.dial)
+				require.NoError(t, err)
+				return b
+			},
+			Cut:     func(*testing.T) { proxy.Refuse() },
+			Restore: func(*testing.T) { proxy.Restore() },
+			Announce: func(t *testing.T, n model.Shutdown) {
+				t.Helper()
+				produce(t, client, kgo.Record{Topic: name + ".shutdown", Value: bus.EncodeShutdown(n)})
+			},
+			Within: 30 * time.Second,
+		}
+	})
+}
+
+func TestOpen_StartsOneTimeoutBackAndThenAtThePosition(t *testing.T) {
+	t.Parallel()
+	broker, name := engine.SharedKafka(t), rand.Text()
+	client := newClient(t, broker)
+	admin := kadm.NewClient(client)
+	topic := name + ".stream"
+	_, err := admin.CreateTopic(t.Context(), 1, 1, nil, topic)
+	require.NoError(t, err)
+	longAgo := time.Now().Add(-time.Hour)
+	produce(t, client, kgo.Record{Topic: topic, Value: conformance.ShutdownOf("old"), Timestamp: longAgo})
+	produce(t, client, kgo.Record{Topic: topic, Value: conformance.HeartbeatOf("before")})
+	produce(t, client, kgo.Record{Topic: topic, Value: conformance.ShutdownOf("recent")})
+	o := conformance.BusOptions(t, broker.URL(), name, "a")
+	o.HeartbeatTimeout = 10 * time.Minute
+	_, l := listen(t, o)
+	assert.Equal(t, "shutdown orders/recent", l.Next())
+	require.Eventually(t, func() bool {
+		stored, _ := admin.FetchOffsets(t.Context(), "coordsvc."+name)
+		return stored[topic][0].At == 3
+	}, time.Minute, 20*time.Millisecond)
+	l.Stop()
+
+	_, err = admin.CreatePartitions(t.Context(), 1, topic)
+	require.NoError(t, err)
+	require.Eventually(t, func() bool {
+		r := &kgo.Record{Topic: topic, Partition: 1, Value: conformance.ShutdownOf("added"), Timestamp: longAgo}
+		return newClient(t, broker).ProduceSync(t.Context(), r).FirstErr() == nil
+	}, time.Minute, 100*time.Millisecond)
+	produce(t, client, kgo.Record{Topic: topic, Value: conformance.ShutdownOf("gap"), Timestamp: longAgo})
+	_, l = listen(t, o)
+	assert.ElementsMatch(t, []string{"shutdown orders/added", "shutdown orders/gap"}, []string{l.Next(), l.Next()})
+}
+
+func TestCheck_ReconnectsForANewPartition(t *testing.T) {
+	t.Parallel()
+	broker, name := engine.SharedKafka(t), rand.Text()
+	_, l := listen(t, conformance.BusOptions(t, broker.URL(), name, "a"))
+	l.AwaitReady()
+	_, err := kadm.NewClient(newClient(t, broker)).CreatePartitions(t.Context(), 1, name+".heartbeat")
+	require.NoError(t, err)
+	for !strings.Contains(l.AwaitOutage().Error(), "partition") {
+		t.Log("an earlier outage")
+	}
+	l.AwaitReady()
+	beat := kgo.Record{Topic: name + ".heartbeat", Partition: 1, Value: conformance.HeartbeatOf("w")}
+	produce(t, newClient(t, broker), beat)
+	assert.Equal(t, "heartbeat default/w", l.Next())
+}
+
+func TestCheck_ReachesTheEndOfATransaction(t *testing.T) {
+	t.Parallel()
+	broker, name := engine.SharedKafka(t), rand.Text()
+	k, err := newCluster(conformance.BusOptions(t, broker.URL(), name, "a"))
+	require.NoError(t, err)
+	var c bus.Conn
+	require.Eventually(t, func() bool {
+		c, err = k.dial(t.Context())
+		return err == nil
+	}, time.Minute, 100*time.Millisecond)
+	var live sync.WaitGroup
+	defer live.Wait()
+	defer c.Close()
+	var taken atomic.Int32
+	live.Go(func() { _ = c.Live(t.Context(), func(*bus.Message, bool) { taken.Add(1) }) })
+
+	client := newClient(t, broker, kgo.TransactionalID(name))
+	require.NoError(t, client.BeginTransaction())
+	produce(t, client, kgo.Record{Topic: name + ".heartbeat", Value: conformance.HeartbeatOf("w")})
+	require.NoError(t, client.EndTransaction(t.Context(), kgo.TryCommit))
+	require.Eventually(t, func() bool {
+		ends, _ := kadm.NewClient(client).ListEndOffsets(t.Context(), name+".heartbeat")
+		return ends[name+".heartbeat"][0].Offset == 2
+	}, time.Minute, 20*time.Millisecond)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	require.NoError(t, c.Check(ctx))
+	assert.EqualValues(t, 1, taken.Load())
+}
+
+// allow gives a user operations on everything whose name begins with a prefix.
+func allow(t *testing.T, admin *kadm.Client, user string, on *kadm.ACLBuilder, operations ...kadm.ACLOperation) {
+	t.Helper()
+	on.Allow("User:" + user).Operations(operations...).ResourcePatternType(kadm.ACLPatternPrefixed)
+	results, err := admin.CreateACLs(t.Context(), on)
+	require.NoError(t, err)
+	require.NoError(t, results[0].Err)
+}
+
+func TestNew_WorksOverTLSAndSASLWithTheDocumentedPrivileges(t *testing.T) {
+	t.Parallel()
+	broker := engine.SharedKafka(t)
+	address, ca, password := broker.Secure()
+	for mechanism, scram := range map[string]kadm.ScramMechanism{
+		"plain": 0, "scram-sha-256": kadm.ScramSha256, "scram-sha-512": kadm.ScramSha512,
+	} {
+		t.Run(mechanism, func(t *testing.T) {
+			t.Parallel()
+			client, user, name := newClient(t, broker), mechanism, rand.Text()
+			admin := kadm.NewClient(client)
+			if scram != 0 {
+				_, err := admin.AlterUserSCRAMs(t.Context(), nil,
+					[]kadm.UpsertSCRAM{{User: user, Mechanism: scram, Iterations: 4096, Password: password}})
+				require.NoError(t, err)
+			}
+			start := func(password string) (*bus.Checked, *conformance.Listener) {
+				o := conformance.BusOptions(t, "kafkas://"+user+":"+password+"@"+address+"?sasl="+mechanism, name, "a")
+				o.TLS.CAFile = ca
+				o.RetryMin, o.RetryMax = 500*time.Millisecond, 500*time.Millisecond
+				return listen(t, o)
+			}
+			_, l := start("wrong")
+			l.AwaitProblem("SASL_AUTHENTICATION_FAILED")
+			l.Stop()
+
+			b, l := start(password)
+			l.AwaitProblem("TOPIC_AUTHORIZATION_FAILED")
+			allow(t, admin, user, kadm.NewACLs().Topics(name), kadm.OpRead, kadm.OpWrite)
+			l.AwaitProblem("is missing, and cannot be created")
+			_, err := admin.CreateTopics(t.Context(), 1, 1, nil,
+				name+".heartbeat", name+".shutdown", name+".work_assignment", name+".stream")
+			require.NoError(t, err)
+
+			l.AwaitProblem("GROUP_AUTHORIZATION_FAILED")
+			produce(t, client, kgo.Record{Topic: name + ".stream", Value: conformance.HeartbeatOf("w")})
+			assert.Equal(t, "heartbeat orders/w", l.Next(), "a missing group ACL is no outage")
+
+			allow(t, admin, user, kadm.NewACLs().Groups("coordsvc."+name), kadm.OpRead)
+			l.AwaitReady()
+			produce(t, client, kgo.Record{Topic: name + ".shutdown", Value: conformance.ShutdownOf("w")})
+			assert.Equal(t, "shutdown default/w", l.Next())
+			require.NoError(t, b.PublishAssignment(t.Context(), model.Assignment{Group: "orders"}))
+		})
+	}
+}

@@ -1,0 +1,112 @@
+package kafkabus
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
+)
+
+const (
+	readWait = 2 * time.Second
+	// noEpoch goes with every offset, because kadm.Offsets keeps an older offset that has a higher leader epoch.
+	noEpoch = -1
+)
+
+// cursor implements bus.Cursor.
+type cursor struct {
+	conn   *conn
+	reader *kgo.Client
+	at     kadm.Offsets
+}
+
+// Open implements bus.Conn.
+func (c *conn) Open(ctx context.Context, topic string) (bus.Cursor, error) {
+	at, err := c.position(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+	reader, err := c.newClient(kgo.ConsumePartitions(at.KOffsets()))
+	if err != nil {
+		return nil, err
+	}
+	return &cursor{conn: c, reader: reader, at: at}, nil
+}
+
+// position returns where to continue in each partition of a topic.
+func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error) {
+	stored, err := c.storedOffsets(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("read the offsets of group %s: %w", c.options.ConsumerGroup(), err)
+	}
+	if len(stored[topic]) == 0 {
+		recent, err := c.admin.ListOffsetsAfterMilli(ctx, time.Now().Add(-c.options.HeartbeatTimeout).UnixMilli(), topic)
+		var at kadm.Offsets
+		recent.Each(func(o kadm.ListedOffset) { at.AddOffset(topic, o.Partition, o.Offset, noEpoch) })
+		return at, cmp.Or(err, recent.Error())
+	}
+	starts, err := c.admin.ListStartOffsets(ctx, topic)
+	if err := cmp.Or(err, starts.Error()); err != nil {
+		return nil, err
+	}
+	ends, err := c.admin.ListEndOffsets(ctx, topic)
+	if err := cmp.Or(err, ends.Error()); err != nil {
+		return nil, err
+	}
+	// A partition that was added, or has lost the stored offset's record, is read from its start.
+	var at kadm.Offsets
+	for number, start := range starts[topic] {
+		offset := start.Offset
+		if s, found := stored[topic][number]; found && s.At <= ends[topic][number].Offset {
+			offset = max(offset, s.At)
+		}
+		at.AddOffset(topic, number, offset, noEpoch)
+	}
+	return at, nil
+}
+
+// storedOffsets waits for the group's coordinator. A broker needs a moment for it after a start, or at its first use.
+func (c *conn) storedOffsets(ctx context.Context) (kadm.OffsetResponses, error) {
+	for tries := 20; ; tries-- {
+		stored, err := c.admin.FetchOffsets(ctx, c.options.ConsumerGroup())
+		if errors.Is(err, kerr.GroupIDNotFound) {
+			return kadm.OffsetResponses{}, nil
+		}
+		err = cmp.Or(err, stored.Error())
+		if !kerr.IsRetriable(err) || tries == 0 || !bus.Pause(ctx, 200*time.Millisecond) {
+			return stored, err
+		}
+	}
+}
+
+// Next implements bus.Cursor.
+func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) {
+	waiting, cancel := context.WithTimeout(ctx, readWait)
+	defer cancel()
+	fetches := c.reader.PollFetches(waiting)
+	if err := fetches.Err(); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		return nil, err
+	}
+	for r := range fetches.RecordsAll() {
+		if !r.Attrs.IsControl() {
+			messages = append(messages, c.conn.message(r))
+		}
+		c.at.AddOffset(r.Topic, r.Partition, r.Offset+1, noEpoch)
+	}
+	return messages, nil
+}
+
+// Store implements bus.Cursor.
+func (c *cursor) Store(ctx context.Context) error {
+	return c.conn.admin.CommitAllOffsets(ctx, c.conn.options.ConsumerGroup(), c.at)
+}
+
+// Close implements bus.Cursor.
+func (c *cursor) Close() { c.reader.Close() }

@@ -1,0 +1,114 @@
+package kafkabus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// cluster says how to reach Kafka.
+type cluster struct {
+	options bus.Options
+	url     *bus.URL
+	dialer  bus.Dialer
+	// login is nil without SASL.
+	login sasl.Mechanism
+}
+
+// New returns a bus that is not connected yet. The URL's scheme is kafka, or kafkas for TLS. With a user, its parameter
+// sasl names the mechanism.
+func New(o bus.Options) (*bus.Checked, error) {
+	k, err := newCluster(o)
+	if err != nil {
+		return nil, err
+	}
+	return bus.NewChecked(k.options, "kafka", k.url, k.dial)
+}
+
+func newCluster(o bus.Options) (k *cluster, err error) {
+	k = &cluster{}
+	if k.options, err = o.WithDefaults(); err != nil {
+		return nil, err
+	}
+	if k.url, err = bus.ParseURL(o.URL); err != nil {
+		return nil, err
+	}
+	if k.url.Scheme != "kafka" && k.url.Scheme != "kafkas" || k.url.Path != "" {
+		return nil, errors.New("is not of the form kafka://host:9092,host:9092, or kafkas:// for TLS")
+	}
+	if k.dialer, err = o.TLS.Dialer(k.url.Scheme == "kafkas"); err != nil {
+		return nil, err
+	}
+	if k.login, err = mechanism(k.url); err != nil {
+		return nil, err
+	}
+	for _, topic := range append(k.options.BoundSources(), k.options.Name(model.TopicWorkAssignment)) {
+		if !topicName.MatchString(topic) {
+			return nil, fmt.Errorf("is Kafka's, whose topics have up to 249 letters, digits and . _ -, unlike %q", topic)
+		}
+	}
+	return k, k.url.CheckParameters("sasl")
+}
+
+var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+
+// mechanism has no default, because PLAIN would send the password, and a broker says little about a wrong mechanism.
+func mechanism(u *bus.URL) (login sasl.Mechanism, err error) {
+	user := u.User.Username()
+	password, _ := u.User.Password()
+	switch name := strings.ToLower(u.Query.Get("sasl")); {
+	case name == "" && u.User == nil:
+	case user == "" || password == "":
+		err = errors.New("needs both a user and a password for SASL")
+	case name == "plain":
+		login = plain.Auth{User: user, Pass: password}.AsMechanism()
+	case name == "scram-sha-256":
+		login = scram.Auth{User: user, Pass: password}.AsSha256Mechanism()
+	case name == "scram-sha-512":
+		login = scram.Auth{User: user, Pass: password}.AsSha512Mechanism()
+	default:
+		err = errors.New("has a user, so it needs ?sasl=plain, ?sasl=scram-sha-256 or ?sasl=scram-sha-512")
+	}
+	return login, err
+}
+
+// newClient hardly retries, because every failure must show as an outage.
+func (k *cluster) newClient(more ...kgo.Opt) (*kgo.Client, error) {
+	options := []kgo.Opt{
+		kgo.SeedBrokers(k.url.Addresses("9092")...), kgo.Dialer(k.dialer), kgo.ClientID("coordsvc"),
+		kgo.RequestRetries(1), kgo.MetadataMinAge(100 * time.Millisecond), kgo.DisableClientMetrics(),
+		// Without control records, a reader would never reach the end of a partition that ends with a transaction.
+		kgo.KeepControlRecords(), kgo.FetchMaxWait(500 * time.Millisecond), kgo.DisableFetchSessions(),
+		kgo.FetchMaxBytes(4 << 20), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DisableIdempotentWrite(),
+	}
+	if k.login != nil {
+		options = append(options, kgo.SASL(k.login))
+	}
+	return kgo.NewClient(append(options, more...)...)
+}
+
+func (k *cluster) dial(ctx context.Context) (bus.Conn, error) {
+	client, err := k.newClient()
+	if err != nil {
+		return nil, err
+	}
+	c := &conn{cluster: k, client: client, admin: kadm.NewClient(client), topics: k.options.Topics()}
+	if err := bus.Await(ctx, func() error { return c.begin(ctx) }); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}

@@ -1,0 +1,167 @@
+package redisbus
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// maxShutdowns is about how many entries the reserved stream keeps.
+const maxShutdowns = 100_000
+
+// conn implements bus.Conn.
+type conn struct {
+	options bus.Options
+	// topics has the reserved topics by their names here.
+	topics   map[string]string
+	client   redis.UniversalClient
+	channels *redis.PubSub
+	// starts has each bound stream's last id at the time of connecting.
+	starts map[string]string
+	// read has the last id that Live has handed over of each bound stream. probes has the probes that it has seen.
+	read   bus.Progress[string, string]
+	probes bus.Progress[string, string]
+	// id tells this connection's probes from those of other clusters.
+	id string
+}
+
+// probeChannel has a colon, so that a listener to the pattern "PREFIX.*" gets no probes.
+func (c *conn) probeChannel() string { return c.options.Prefix + ":probe" }
+
+// begin subscribes, and finds the ends of the bound streams.
+func (c *conn) begin(ctx context.Context) error {
+	c.id = rand.Text()
+	names := append(slices.Sorted(maps.Keys(c.topics)), c.probeChannel())
+	err := c.channels.Subscribe(ctx, names...)
+	for range names {
+		if err == nil {
+			_, err = c.channels.Receive(ctx)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("subscribe to the channels %s*: %w", c.options.Prefix, err)
+	}
+	for _, stream := range c.options.BoundSources() {
+		if c.starts[stream], err = c.lastID(ctx, stream); err != nil {
+			return err
+		}
+		c.read.Set(stream, c.starts[stream])
+	}
+	return nil
+}
+
+// Close implements bus.Conn.
+func (c *conn) Close() {
+	_ = c.client.Close() // nothing is left to do with a connection that fails to close
+	_ = c.channels.Close()
+}
+
+// Live implements bus.Conn. It reads each stream by itself, because in a Cluster they lie in different slots.
+func (c *conn) Live(ctx context.Context, take func(m *bus.Message, kept bool)) error {
+	readers, ctx := errgroup.WithContext(ctx)
+	stop := context.AfterFunc(ctx, c.Close) // a blocked read ignores its context
+	defer stop()
+	readers.Go(func() error { return c.readChannels(ctx, take) })
+	for stream, id := range c.starts {
+		readers.Go(func() error {
+			reader := &cursor{conn: c, stream: stream, id: id}
+			for {
+				messages, err := reader.Next(ctx)
+				if err != nil {
+					return fmt.Errorf("read stream %s: %w", stream, err)
+				}
+				for _, m := range messages {
+					take(m, true)
+				}
+				c.read.Set(stream, reader.id)
+			}
+		})
+	}
+	return readers.Wait()
+}
+
+// readChannels does not use PubSub.Channel, which reconnects in silence, and drops messages when it is full.
+func (c *conn) readChannels(ctx context.Context, take func(m *bus.Message, kept bool)) error {
+	for {
+		got, err := c.channels.ReceiveMessage(ctx)
+		if err != nil {
+			return fmt.Errorf("read the channels: %w", err)
+		}
+		if got.Channel == c.probeChannel() {
+			if strings.HasPrefix(got.Payload, c.id) {
+				c.probes.Set(c.id, got.Payload)
+			}
+			continue
+		}
+		m := &bus.Message{Topic: c.topics[got.Channel], Source: got.Channel, Body: []byte(got.Payload)}
+		if run, found := markOf(got.Payload); found {
+			m.Headers = map[string]string{bus.HeaderReplica: run}
+		}
+		take(m, m.Headers != nil) // a replica adds its shutdown notifications to the stream too
+	}
+}
+
+// Publish implements bus.Conn.
+func (c *conn) Publish(ctx context.Context, messages ...*bus.Message) error {
+	pipe := c.client.Pipeline()
+	for _, m := range messages {
+		entry := &redis.XAddArgs{Stream: m.Source, Values: fieldsOf(m)}
+		if c.topics[m.Source] == "" { // an application's stream is not ours to trim
+			pipe.XAdd(ctx, entry)
+			continue
+		}
+		if m.Topic == model.TopicShutdown {
+			entry.MaxLen = maxShutdowns
+			entry.Approx = true
+			pipe.XAdd(ctx, entry)
+		}
+		pipe.Publish(ctx, m.Source, marked(m))
+	}
+	_, err := pipe.Exec(ctx)
+	return err
+}
+
+// Check implements bus.Conn. It does not probe the reserved stream: a full Redis still carries heartbeats on channels.
+func (c *conn) Check(ctx context.Context) error {
+	if cluster, is := c.client.(*redis.ClusterClient); is { // a worker may publish through any of them
+		err := cluster.ForEachMaster(ctx, func(ctx context.Context, node *redis.Client) error {
+			return node.Ping(ctx).Err()
+		})
+		if err != nil {
+			return fmt.Errorf("a master of the Cluster does not answer: %w", err)
+		}
+	}
+	for stream := range c.starts {
+		if err := c.checkStream(ctx, stream); err != nil {
+			return err
+		}
+	}
+	probe := c.id + rand.Text() // it queues behind all earlier messages
+	if err := c.client.Publish(ctx, c.probeChannel(), probe).Err(); err != nil {
+		return fmt.Errorf("publish on channel %s: %w", c.probeChannel(), err)
+	}
+	return c.probes.Await(ctx, c.id, func(seen string) bool { return seen == probe })
+}
+
+func (c *conn) checkStream(ctx context.Context, stream string) error {
+	// This writes nothing, but is refused like a worker's XADD: OOM, READONLY, MISCONF, NOREPLICAS or CLUSTERDOWN.
+	probe := &redis.XAddArgs{Stream: "{" + stream + "}.probe", NoMkStream: true, Values: []string{"probe", ""}}
+	if err := c.client.XAdd(ctx, probe).Err(); err != nil && !errors.Is(err, redis.Nil) {
+		return fmt.Errorf("stream %s takes no writes: %w", stream, err)
+	}
+	last, err := c.lastID(ctx, stream)
+	if err != nil {
+		return err
+	}
+	return c.read.Await(ctx, stream, func(id string) bool { return compareIDs(id, last) >= 0 })
+}

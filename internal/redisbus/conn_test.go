@@ -1,0 +1,239 @@
+//go:build integration
+
+package redisbus
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
+	"github.com/coordsvc/coordsvc/internal/conformance"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/test/engine"
+)
+
+func newClient(t *testing.T, url string) redis.UniversalClient {
+	t.Helper()
+	s := &server{options: bus.Options{URL: url}}
+	require.NoError(t, s.parseURL())
+	client := s.client()
+	t.Cleanup(func() { _ = client.Close() })
+	return client
+}
+
+func add(t *testing.T, client redis.UniversalClient, stream string, body []byte) {
+	t.Helper()
+	require.NoError(t, client.XAdd(t.Context(), &redis.XAddArgs{Stream: stream, Values: []any{"payload", body}}).Err())
+}
+
+// listen binds the stream NAME:stream to the group "orders".
+func listen(t *testing.T, o bus.Options) (*bus.Checked, *conformance.Listener) {
+	t.Helper()
+	o.Bindings = []bus.Binding{{Source: o.Prefix + ":stream", Group: "orders", Replies: true}}
+	o.BacklogAfter = 2 * time.Second
+	b, err := New(o)
+	require.NoError(t, err)
+	return b, conformance.Listen(t, b)
+}
+
+// checkAllWays sends a worker's messages by each way that Redis offers.
+func checkAllWays(t *testing.T, client redis.UniversalClient, name string, l *conformance.Listener) {
+	t.Helper()
+	l.AwaitReady()
+	id := rand.Text()
+	for _, way := range []struct {
+		channel, stream string
+		body            []byte
+		want            string
+	}{
+		{name + ".heartbeat", "", conformance.HeartbeatOf(id), "heartbeat default/"},
+		{name + ".shutdown", "", conformance.ShutdownOf(id), "shutdown default/"},
+		{"", name + ".shutdown", conformance.ShutdownOf(id), "shutdown default/"},
+		{"", name + ":stream", conformance.HeartbeatOf(id), "heartbeat orders/"},
+		{"", name + ":stream", fmt.Appendf(nil, `{"payload":%s}`, conformance.ShutdownOf(id)), "shutdown orders/"},
+	} {
+		if way.channel != "" {
+			require.NoError(t, client.Publish(t.Context(), way.channel, way.body).Err())
+		} else {
+			add(t, client, way.stream, way.body)
+		}
+		got := l.Next()
+		for !strings.HasSuffix(got, id) { // an earlier shutdown comes again if its position was lost
+			got = l.Next()
+		}
+		assert.Equal(t, way.want+id, got)
+	}
+}
+
+func TestBusConformance(t *testing.T) {
+	t.Parallel()
+	conformance.Bus(t, func(t *testing.T) conformance.BusBackend {
+		t.Helper()
+		url, name := engine.SharedRedis(t).URL(), rand.Text()
+		login, address, _ := strings.Cut(url, "@")
+		proxy := engine.NewProxy(t, address)
+		client := newClient(t, url)
+		return conformance.BusBackend{
+			New: func(t *testing.T, identity string) bus.Adapter {
+				t.Helper()
+				b, err := New(conformance.BusOptions(t, login+"@"+proxy.Addr(), name, identity))
+				require.NoError(t, err)
+				return b
+			},
+			Cut:     func(*testing.T) { proxy.Refuse() },
+			Restore: func(*testing.T) { proxy.Restore() },
+			Announce: func(t *testing.T, n model.Shutdown) {
+				t.Helper()
+				add(t, client, name+".shutdown", bus.EncodeShutdown(n))
+			},
+			Within: 20 * time.Second,
+		}
+	})
+}
+
+func TestOpen_StartsOneTimeoutBackAndThenAtThePosition(t *testing.T) {
+	t.Parallel()
+	url, name := engine.SharedRedis(t).URL(), rand.Text()
+	client := newClient(t, url)
+	stream := name + ":stream"
+	old := &redis.XAddArgs{Stream: stream, ID: "1-1", Values: []any{"payload", conformance.ShutdownOf("old")}}
+	require.NoError(t, client.XAdd(t.Context(), old).Err())
+	add(t, client, stream, conformance.HeartbeatOf("before"))
+	add(t, client, stream, conformance.ShutdownOf("recent"))
+	b, l := listen(t, conformance.BusOptions(t, url, name, "a"))
+	assert.Equal(t, "shutdown orders/recent", l.Next())
+
+	add(t, client, stream, []byte(`{"event_type":"OrderPlaced"}`))
+	add(t, client, stream, []byte(`{"instance_id":"w","intent":"none"}`))
+	require.NoError(t, client.Publish(t.Context(), name+".heartbeat", "{").Err())
+	require.Eventually(t, func() bool {
+		groups := client.XInfoGroups(t.Context(), stream).Val()
+		last := client.XRevRangeN(t.Context(), stream, "+", "-", 1).Val()
+		stats := b.Stats()
+		return groups[0].LastDeliveredID == last[0].ID &&
+			stats.Unrecognised == 1 && stats.Poison == 1 && stats.PoisonLost == 1
+	}, time.Minute, 10*time.Millisecond)
+	l.Stop()
+
+	add(t, client, stream, conformance.ShutdownOf("in the gap"))
+	o := conformance.BusOptions(t, url, name, "b")
+	o.HeartbeatTimeout = time.Millisecond
+	_, l = listen(t, o)
+	assert.Equal(t, "shutdown orders/in the gap", l.Next())
+}
+
+// documentedACL is the guide's, for one prefix that also begins the bound stream's name.
+func documentedACL(t *testing.T, name string) (rules []any) {
+	t.Helper()
+	guide, err := os.ReadFile("../../docs/guides/buses.md")
+	require.NoError(t, err)
+	command := regexp.MustCompile("(?s)ACL SETUSER coordsvc (.*?)```").FindSubmatch(guide)
+	require.NotNil(t, command)
+	renamed := strings.NewReplacer(model.TopicPrefix, name, "events", name).Replace(string(command[1]))
+	for rule := range strings.FieldsSeq(renamed) {
+		rules = append(rules, rule)
+	}
+	return rules
+}
+
+func TestNew_WorksOverTLSWithTheDocumentedPrivileges(t *testing.T) {
+	t.Parallel()
+	server, name := engine.SharedRedis(t), rand.Text()
+	admin := newClient(t, server.URL())
+	allow := func(rules ...any) {
+		require.NoError(t, admin.Do(t.Context(), append([]any{"ACL", "SETUSER", name}, rules...)...).Err())
+	}
+	allow(documentedACL(t, name)...)
+	address, cert, key := server.TLS()
+	options := func(password string, files bus.TLSFiles) bus.Options {
+		o := conformance.BusOptions(t, "rediss://"+name+":"+password+"@"+address, name, "a")
+		o.TLS = files
+		return o
+	}
+	files := bus.TLSFiles{CAFile: cert, CertFile: cert, KeyFile: key}
+	for problem, o := range map[string]bus.Options{
+		"unknown authority": options("PASSWORD", bus.TLSFiles{}), "WRONGPASS": options("wrong", files),
+	} {
+		_, l := listen(t, o)
+		l.AwaitProblem(problem)
+		l.Stop()
+	}
+
+	b, l := listen(t, options("PASSWORD", files))
+	checkAllWays(t, admin, name, l)
+	require.NoError(t, b.PublishShutdown(t.Context(), model.Shutdown{Group: "orders", InstanceID: "w"}))
+
+	allow("-xgroup")
+	l.AwaitProblem("shutdown notifications in " + name)
+	add(t, admin, name+":stream", conformance.HeartbeatOf("still"))
+	assert.Equal(t, "heartbeat orders/still", l.Next())
+	assert.Zero(t, b.Stats().ConnectionsLost)
+	allow("+xgroup")
+	l.AwaitReady()
+}
+
+func TestCheck_AFullRedisIsAnOutageOnlyWithABoundStream(t *testing.T) {
+	t.Parallel()
+	url := engine.StartRedis(t, 1).URL()
+	admin := newClient(t, url)
+	_, bound := listen(t, conformance.BusOptions(t, url, "bound", "a"))
+	bound.AwaitReady()
+	require.NoError(t, admin.ConfigSet(t.Context(), "maxmemory", "1").Err())
+	bound.AwaitProblem("OOM")
+
+	o, err := conformance.BusOptions(t, url, "channels", "a").WithDefaults()
+	require.NoError(t, err)
+	s := &server{options: o}
+	require.NoError(t, s.parseURL())
+	c, err := s.dial(t.Context())
+	require.NoError(t, err)
+	var live sync.WaitGroup
+	defer live.Wait()
+	defer c.Close()
+	live.Go(func() { _ = c.Live(t.Context(), func(*bus.Message, bool) {}) })
+	require.NoError(t, c.Check(t.Context()))
+}
+
+func TestNew_FollowsASentinelFailover(t *testing.T) {
+	t.Parallel()
+	server := engine.StartRedis(t, 1)
+	url := server.Sentinel()
+	_, l := listen(t, conformance.BusOptions(t, url, "sentinel", "a"))
+	checkAllWays(t, newClient(t, url), "sentinel", l)
+	server.Kill(1)
+	require.Error(t, l.AwaitOutage())
+	l.AwaitReady()
+	checkAllWays(t, newClient(t, url), "sentinel", l)
+}
+
+func TestCheck_AnyFrozenMasterOfAClusterIsAnOutage(t *testing.T) {
+	t.Parallel()
+	cluster := engine.StartRedis(t, 3)
+	client := newClient(t, cluster.URL())
+	rules := append(documentedACL(t, "cluster"), "+cluster|slots", "+command")
+	allow := func(ctx context.Context, node *redis.Client) error {
+		return node.Do(ctx, append([]any{"ACL", "SETUSER", "coordsvc"}, rules...)...).Err()
+	}
+	require.NoError(t, client.(*redis.ClusterClient).ForEachMaster(t.Context(), allow))
+	_, nodes, _ := strings.Cut(cluster.URL(), "@")
+	_, l := listen(t, conformance.BusOptions(t, "redis+cluster://coordsvc:PASSWORD@"+nodes, "cluster", "a"))
+	checkAllWays(t, client, "cluster", l)
+	for node := 1; node <= 3; node++ {
+		cluster.Pause(node)
+		l.AwaitProblem("answer")
+		cluster.Resume(node)
+		l.AwaitReady()
+	}
+	checkAllWays(t, client, "cluster", l)
+}

@@ -1,0 +1,108 @@
+package redisbus
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/logging"
+	"github.com/redis/go-redis/v9/maintnotifications"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
+)
+
+// The modes of a URL's scheme, after its plus sign.
+const (
+	modeSentinel = "sentinel"
+	modeCluster  = "cluster"
+)
+
+// server says how to reach Redis.
+type server struct {
+	options bus.Options
+	url     *bus.URL
+	mode    string
+	db      int
+	dialer  bus.Dialer
+}
+
+// New returns a bus that is not connected yet. The URL's scheme is redis or valkey. It ends with "s" for TLS, and then
+// with "+sentinel" or "+cluster" for those.
+func New(o bus.Options) (*bus.Checked, error) {
+	o, err := o.WithDefaults()
+	if err != nil {
+		return nil, err
+	}
+	s := &server{options: o}
+	if err := s.parseURL(); err != nil {
+		return nil, err
+	}
+	logging.Disable() // the client would write to standard error, in a format of its own
+	return bus.NewChecked(o, "redis", s.url, s.dial)
+}
+
+func (s *server) parseURL() (err error) {
+	if s.url, err = bus.ParseURL(s.options.URL); err != nil {
+		return err
+	}
+	scheme, mode, _ := strings.Cut(s.url.Scheme, "+")
+	s.mode = mode
+	if s.dialer, err = s.options.TLS.Dialer(scheme == "rediss" || scheme == "valkeys"); err != nil {
+		return err
+	}
+	if s.db, err = strconv.Atoi(cmp.Or(s.url.Path, "0")); err != nil || s.db < 0 {
+		return errors.New("has a path that is no database number")
+	}
+	switch {
+	case mode == modeSentinel && s.url.Query.Get("master") == "":
+		return errors.New("needs the master's name, as in redis+sentinel://host1,host2?master=mymaster")
+	case mode == modeSentinel:
+		return s.url.CheckParameters("master", "sentinel_username", "sentinel_password")
+	case mode == modeCluster && s.db != 0:
+		return errors.New("has a database number, but a Cluster has only database 0")
+	case mode == "" && len(s.url.Hosts) > 1:
+		return errors.New("has several hosts, which needs redis+sentinel:// or redis+cluster://")
+	case mode != "" && mode != modeCluster:
+		return fmt.Errorf("has +%s in its scheme, where +sentinel or +cluster may stand", mode)
+	}
+	return s.url.CheckParameters()
+}
+
+// client retries nothing, because every failure must show as an outage.
+func (s *server) client() redis.UniversalClient {
+	o := &redis.UniversalOptions{
+		Addrs: s.url.Addresses("6379"), Dialer: s.dialer, DB: s.db, Username: s.url.User.Username(),
+		Protocol: 2, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true, DisableIdentity: true,
+		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
+	}
+	password, has := s.url.User.Password()
+	o.Password = password
+	if !has { // a name alone is the password, as for redis-cli
+		o.Username, o.Password = "", o.Username
+	}
+	switch s.mode {
+	case modeCluster:
+		return redis.NewClusterClient(o.Cluster())
+	case modeSentinel:
+		o.Addrs = s.url.Addresses("26379")
+		o.MasterName = s.url.Query.Get("master")
+		o.SentinelUsername = s.url.Query.Get("sentinel_username")
+		o.SentinelPassword = s.url.Query.Get("sentinel_password")
+		return redis.NewFailoverClient(o.Failover())
+	}
+	return redis.NewClient(o.Simple())
+}
+
+func (s *server) dial(ctx context.Context) (bus.Conn, error) {
+	c := &conn{options: s.options, topics: s.options.Topics(), client: s.client(), starts: map[string]string{}}
+	c.channels = c.client.Subscribe(ctx)
+	if err := bus.Await(ctx, func() error { return c.begin(ctx) }); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}

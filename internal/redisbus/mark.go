@@ -1,0 +1,32 @@
+package redisbus
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
+)
+
+// A channel has no headers. So a replica's messages name its run in the first key of their body.
+const mark = `{"coordsvc_replica":`
+
+// marked returns the body of an outgoing message, which is a JSON object with at least one key.
+func marked(m *bus.Message) []byte {
+	body, _ := jsontext.AppendQuote([]byte(mark), m.Headers[bus.HeaderReplica]) // an identity is valid UTF-8
+	body = append(body, ',')
+	return append(body, m.Body[1:]...)
+}
+
+func markOf(body string) (run string, found bool) {
+	rest, found := strings.CutPrefix(body, mark)
+	if !found {
+		return "", false
+	}
+	quoted, err := strconv.QuotedPrefix(rest)
+	if err == nil {
+		run, err = strconv.Unquote(quoted)
+	}
+	return run, err == nil
+}
