@@ -224,7 +224,7 @@ func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 		},
 		"rabbitmq": {
 			environ: []string{"COORDSVC_AMQP_URL=http://u:secret@h"},
-			want:    []string{"COORDSVC_AMQP_URL: must begin with amqp://user:password@host:5672/vhost"},
+			want:    []string{"COORDSVC_AMQP_URL: must begin with amqp://, redis://"},
 		},
 		"binding": {
 			environ: []string{"COORDSVC_AMQP_BIND=events=orders, =x"},

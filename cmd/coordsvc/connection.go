@@ -25,6 +25,8 @@ type connection struct {
 	http    *http.Client
 	token   string
 	servers []string
+	// mayHaveChanged is true after a failed attempt at a change that a replica may have received.
+	mayHaveChanged bool
 }
 
 // request is one call. Without accept, it asks for JSON.
@@ -82,6 +84,9 @@ func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) 
 		backoff.WithMaxTries(uint(max(c.flags.retries, 0))+1),
 		backoff.WithMaxElapsedTime(0),
 	)
+	if _, refused := errors.AsType[*refusal](err); err != nil && !refused && c.mayHaveChanged {
+		err = fmt.Errorf("%w; the request was sent, and may still take effect", err)
+	}
 	return classify(c.servers, err)
 }
 
@@ -92,8 +97,15 @@ func (c *connection) inTurn(ctx context.Context, r request, read func(io.Reader)
 		if _, final := errors.AsType[*backoff.PermanentError](err); err == nil || final {
 			return err
 		}
-		if r.once && mayHaveArrived(err) {
+		refused, is := errors.AsType[*refusal](err)
+		switch {
+		case !mayHaveArrived(err):
+		case r.once && is && refused.kind != "": // the service's own answer says whether it did anything
+			return backoff.Permanent(refused)
+		case r.once:
 			return backoff.Permanent(fmt.Errorf("%w: %w", errUnknownOutcome, err))
+		case r.method != http.MethodGet:
+			c.mayHaveChanged = true
 		}
 		c.flags.current++
 		if ctx.Err() != nil {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -22,24 +24,29 @@ It keeps each subscription that no other worker can safely take.`,
 		Example: "  coordsvc cordon orders-2 --group orders --reason 'heap dump' --wait",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id := args[0]
-			_, err := client.call(cmd.Context(), http.MethodPut, peerPath(group, id, "/cordon"),
-				rest.CordonRequest{Reason: &reason})
+			before, err := get[rest.Peer](cmd.Context(), client, peerPath(group, id, ""))
+			if err == nil {
+				_, err = client.call(cmd.Context(), http.MethodPut, peerPath(group, id, "/cordon"),
+					rest.CordonRequest{Reason: &reason})
+			}
 			if err != nil {
 				return hintAtPeers(err)
 			}
 			client.printf("%s is cordoned\n", id)
-			return wait.await(cmd, client, func(ctx context.Context) error { return isEmptied(ctx, client, group, id) })
+			return wait.await(cmd, client, func(ctx context.Context) error { return isEmptied(ctx, client, &before) })
 		},
 	}
 	cmd.Flags().StringVar(&group, "group", "", `the worker's group (default "default")`)
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for other operators")
-	wait.register(cmd, "the worker has stopped all its subscriptions")
+	wait.register(cmd, "other workers serve all its subscriptions")
 	client.register(cmd)
 	return cmd
 }
 
-func isEmptied(ctx context.Context, client *clientFlags, group, id string) error {
-	p, err := get[rest.Peer](ctx, client, peerPath(group, id, ""))
+// isEmptied also waits for the successors, because a script goes on to the next worker. before is the peer before the cordon.
+func isEmptied(ctx context.Context, client *clientFlags, before *rest.Peer) error {
+	id := before.InstanceID
+	p, err := get[rest.Peer](ctx, client, peerPath(before.Group, id, ""))
 	switch {
 	case err != nil:
 		return err
@@ -48,7 +55,18 @@ func isEmptied(ctx context.Context, client *clientFlags, group, id string) error
 	case p.Status == "stale":
 		return fmt.Errorf("%s is stale: its subscriptions move, but it may still run them", id)
 	case p.Cordon.Remaining > 0:
-		return pending("%s still has %d of its subscriptions; `coordsvc workload show` lists them", id, p.Cordon.Remaining)
+		return pending("%s still has %d of its subscriptions", id, p.Cordon.Remaining)
+	}
+	missing, err := getAll[rest.Placement](ctx, client, workloadPath(p.Group)+"/subscriptions",
+		url.Values{"condition": {"missing"}})
+	if err != nil && !notFound(err) {
+		return err
+	}
+	for _, item := range missing {
+		x := item.value
+		if x.Phase != "serving" && slices.Contains(before.Subscriptions, x.Subscription) {
+			return pending("%s has stopped %s, but no other worker serves it yet", id, x.Subscription)
+		}
 	}
 	client.printf("%s has no subscriptions\n", id)
 	return nil

@@ -56,7 +56,8 @@ func hasMoved(p *rest.Placement, target string) error {
 	case p.Phase == "serving" && textOr(p.Owner, "") == target:
 		return nil
 	case textOr(p.PinnedTo, "") != target:
-		return fmt.Errorf("the move to %s has failed or was superseded; see `coordsvc workload history`", target)
+		return fmt.Errorf("the move to %s was cancelled or has failed, and the owner is %s; see `coordsvc workload show`",
+			target, textOr(p.Owner, "none"))
 	}
 	return pending("%s does not serve %s yet", target, p.Subscription)
 }

@@ -23,29 +23,47 @@ func (c *crew) settle() {
 	}
 }
 
+// kindSpread lets workers join a fleet at rest. It returns the largest difference in one kind between two workers.
+func kindSpread(t *testing.T, ranges map[string]string, before, more int) (spread int) {
+	t.Helper()
+	c := newCrew(t)
+	for i := range before + more {
+		c.join(fmt.Sprint("w", i), slices.Sorted(maps.Values(ranges))...)
+		if i+1 == before {
+			c.wait(settleAfter) // many names take several entries
+			c.settle()
+		}
+	}
+	c.wait(settleAfter)
+	c.settle()
+	for kind := range ranges {
+		var loads []int
+		for id := range c.beating {
+			loads = append(loads, c.draft.Placements.CountOfKind(model.DefaultGroup, id, kind))
+		}
+		require.Positive(t, slices.Max(loads), kind)
+		spread = max(spread, slices.Max(loads)-slices.Min(loads))
+	}
+	return spread
+}
+
 func TestPlace_BalancingKeepsKindsMixed(t *testing.T) {
 	t.Parallel()
-	kinds := map[string]string{
+	uneven := map[string]string{
 		"index-#": "index-{0..11}", "mail-#.eu": "mail-{00..35}.eu", "v2-sync-#": "v2-sync-{1..7}",
 	}
-	for _, fleet := range []struct{ before, after int }{{1, 2}, {1, 5}, {2, 4}, {3, 4}, {4, 9}} {
-		c := newCrew(t)
-		for i := range fleet.after {
-			c.join(fmt.Sprint("w", i), slices.Sorted(maps.Values(kinds))...)
-			if i+1 == fleet.before {
-				c.wait(gatherFor)
-				c.settle()
+	assert.LessOrEqual(t, kindSpread(t, uneven, 4, 5), 2)
+	for _, kinds := range []string{"ab", "abc", "abcde"} {
+		for _, size := range []int{8, 12, 16, 64} {
+			ranges := map[string]string{}
+			for _, kind := range kinds {
+				ranges[string(kind)+"-#"] = fmt.Sprintf("%c-{1..%d}", kind, size)
 			}
-		}
-		c.wait(settleAfter)
-		c.settle()
-		for kind := range kinds {
-			var loads []int
-			for id := range c.beating {
-				loads = append(loads, c.draft.Placements.CountOfKind(model.DefaultGroup, id, kind))
+			for _, before := range []int{1, 2, 3, 5} {
+				for _, more := range []int{1, 2, 4} {
+					assert.LessOrEqual(t, kindSpread(t, ranges, before, more), 2, "%v on %d+%d", ranges, before, more)
+				}
 			}
-			require.Positive(t, slices.Max(loads), kind)
-			assert.LessOrEqual(t, slices.Max(loads)-slices.Min(loads), 2, "%+v: %s has %v", fleet, kind, loads)
 		}
 	}
 }

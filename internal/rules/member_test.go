@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -64,6 +65,8 @@ func TestOffered_AnOpenRangeCoversOnlyDeclaredNamesWithItsPrefix(t *testing.T) {
 	c.join("b", "{..}")
 	assert.Equal(t, []string{"t", "u-1"}, c.list("b"))
 
+	c.declare(nil, "u-1")
+	assert.Equal(t, []string{"t-1"}, c.list("a"), "a shorter list keeps the members")
 	require.NoError(t, c.entry(func(d *state.Draft) error { return Undeclare(d, model.DefaultGroup) }))
 	assert.Equal(t, []string{"t-1"}, c.list("a"), "deleting the workload keeps the members")
 }
@@ -236,4 +239,22 @@ func TestMarkUnsettled_ANewerRevisionAloneConfirmsTheStopOfAnUnseenMember(t *tes
 	require.Equal(t, model.PhaseStopping, c.record("t-2").Phase)
 	c.obey("a")
 	assert.Nil(t, c.record("t-2"))
+}
+
+func TestEditMembers_QueuesOnlyTheEditedName(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	c.put("t-2", "1")
+	c.obey("a")
+	for _, e := range []model.MemberEdit{
+		{Put: []model.Member{{Subscription: "t-3"}}},
+		{Put: []model.Member{{Subscription: "t-3", Config: "2"}}},
+		{Remove: []string{"t-3"}},
+	} {
+		require.NoError(t, c.entry(func(d *state.Draft) error {
+			_, err := EditMembers(d, model.DefaultGroup, e, &model.MemberCounts{})
+			assert.Equal(t, []string{state.Name(model.DefaultGroup, "t-3")}, slices.Collect(d.DirtyPlacements()))
+			return err
+		}))
+	}
 }

@@ -157,3 +157,22 @@ func TestDisplace_TakesAPinnedSubscriptionLast(t *testing.T) {
 	c.settle()
 	assert.Equal(t, []string{"rare", "s1"}, c.list("a"))
 }
+
+func TestMove_TheRunOfAnOwnerThatNeverStoppedEndsAtItsLastHeartbeat(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.wait(time.Minute)
+	c.obey("a")
+	frozenAt := c.now
+	delete(c.beating, "a")
+	c.wait(time.Second)
+	require.NoError(t, c.entry(func(d *state.Draft) error {
+		_, err := c.rules.Move(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "s"}, "b")
+		return err
+	}))
+	c.wait(timeout)
+	require.Equal(t, []string{"s"}, c.list("b"))
+	run := c.draft.Runs.Of(model.DefaultGroup, "s")[0]
+	assert.Equal(t, "by an operator; its worker did not confirm the stop", run.Detail)
+	assert.WithinDuration(t, frozenAt, run.EndedAt, 0)
+}

@@ -195,3 +195,27 @@ func TestFollowPreparation_WaitsForAReportAfterAnOutageOfTheService(t *testing.T
 	c.wait(time.Minute - 1)
 	assert.Equal(t, []string{"s"}, c.prepares("b"))
 }
+
+func TestCancelPreparation_ByARemoval(t *testing.T) {
+	t.Parallel()
+	c := servingMember(t)
+	c.join("b", "t-{..}")
+	c.prepared("b")
+	c.leave("a")
+	require.Equal(t, []string{"t-1"}, c.prepares("b"))
+	c.drop("t-1")
+	assert.Empty(t, c.prepares("b"))
+	assert.Empty(t, c.list("a"))
+}
+
+func TestFollowPreparation_ALeftoverInPreparedMakesNoSecondOwner(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.prepared("b", "s")
+	assert.Equal(t, []string{"s"}, c.list("a"), "it moves nothing")
+	c.leave("a")
+	assert.Empty(t, c.list("a"))
+	assert.Empty(t, c.list("b"), "it still waits for the stop")
+	c.obey("a")
+	assert.Equal(t, []string{"s"}, c.list("b"))
+}

@@ -43,7 +43,12 @@ func (o *ownership) recordRun(endedAt time.Time) state.Run {
 
 // closeRun ends the current run, after its owner has stopped or the rules have given up waiting for it.
 func (o *ownership) closeRun() {
-	if !o.Run.End.Bad() {
+	switch p := o.peer(o.Owner.ID); {
+	case o.Run.End.Bad(): // it is recorded already
+	case p != nil && p.Status == model.StatusStale:
+		o.Run.Detail = clipDetail(strings.TrimPrefix(o.Run.Detail+"; its worker did not confirm the stop", "; "))
+		o.recordRun(later(p.LastSeen, p.DisconnectedAt))
+	default:
 		o.recordRun(o.d.Now)
 	}
 	o.Run = state.RunState{}

@@ -39,7 +39,7 @@ func (f *form) askMove() (*question, error) {
 	)
 	target := views.Field{Name: paramTarget, Label: "To", Hint: "The least loaded worker is first."}
 	for _, id := range f.Reader.MoveTargets(key, targetsOffered) {
-		target.Choices = append(target.Choices, views.Choice{Value: id, Label: id})
+		target.Choices = append(target.Choices, views.Choice{Value: id, Label: lastOf(id, 36)})
 	}
 	if target.Choices == nil {
 		q.Blocked = "No other healthy worker offers it and has room."

@@ -132,6 +132,15 @@ func podName(id string) node {
 	return views.Cut(id[:head], id[head:len(id)-tail], id[len(id)-tail:])
 }
 
+// lastOf returns the end of a long name, for places that would cut that off.
+func lastOf(id string, most int) string {
+	letters := []rune(id)
+	if len(letters) <= most {
+		return id
+	}
+	return "…" + string(letters[len(letters)-most+1:])
+}
+
 func each[T, R any](list []T, convert func(T) R) (out []R) {
 	for _, item := range list {
 		out = append(out, convert(item))

@@ -51,7 +51,7 @@ func (m moment) peerFacts(x *query.Peer) []views.Fact {
 		list = append(
 			list,
 			fact("In flight", hb.InFlightCount),
-			fact("Load", loadText(x)),
+			fact("Load factor", loadText(x)),
 			fact("Progress", given(hb.Progress)),
 		)
 	}

@@ -18,6 +18,7 @@ const (
 	leastGap = time.Second
 	// leastPercent keeps a short gap visible, and labelPercent is the room that a label needs.
 	leastPercent, labelPercent = 0.4, 8
+	labelLetters               = 18
 	axisTicks                  = 4
 )
 
@@ -64,7 +65,7 @@ func drawTrack(t *query.Timeline, track *query.Track) (drawn views.Track) {
 		}[s.Kind]
 		stretch := views.Stretch{
 			Kind: string(s.Kind), X: text(min(percent(s.From.Sub(t.From)), 100-width)), Width: text(width),
-			Label: pick(width >= labelPercent, label, ""),
+			Label: pick(width >= labelPercent, lastOf(label, labelLetters), ""),
 			Title: fmt.Sprintf("%s for %s", strings.TrimSpace(label+" "+versionOf(&s)), length(s.To.Sub(s.From))),
 		}
 		words = append(words, stretch.Title)
@@ -107,8 +108,8 @@ func trackTotals(track *query.Track) node {
 // runEnd says how a run ended, and where.
 func (p *screen) runEnd(run *state.Run) node {
 	where := all(podName(run.ID), when(run.Version != "", say("({})", run.Version)))
-	return cmp.Or(say("{} on {}: {}", nodeOf(spaced(run.End)), where, run.Detail),
-		say("{} on {}", nodeOf(spaced(run.End)), where))
+	how := nodeOf(spaced(run.End) + pick(run.End == model.RunMoved, " from", " on"))
+	return cmp.Or(say("{} {}: {}", how, where, run.Detail), say("{} {}", how, where))
 }
 
 // runs lists the runs of a subscription, the newest first.

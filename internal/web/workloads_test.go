@@ -136,6 +136,26 @@ func TestSuccessors_ThePageOfAWorkerSaysWhoWouldTakeOver(t *testing.T) {
 	})
 }
 
+func TestSeats_ShowAPreparation(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		beat := func(id string, follows uint64, subs ...string) uint64 {
+			reply, err := f.Heartbeat(t.Context(), model.Heartbeat{
+				InstanceID: id, Incarnation: "1", CanServe: []string{"shard"}, Subscriptions: subs,
+				Follows: int64(follows), Prepared: []string{},
+			})
+			f.must(reply, err)
+			return reply.List.Revision
+		}
+		beat("a", 0)
+		<-time.After(6 * time.Second)
+		beat("a", beat("a", 0), "shard")
+		beat("b", 0)
+		f.must(f.Move(t.Context(), model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "shard"}, "b"))
+		f.shows("/groups/default", "prepares shard")
+		f.shows("/subscriptions/shard", "Runs on a", "Prepared by b")
+	})
+}
+
 func TestSeats_ShowWeightsCordonsAndPins(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		runs := map[string][]string{"a": {"big"}, "b": {"s1", "s2"}, "c": nil}

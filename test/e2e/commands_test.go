@@ -10,8 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -160,6 +162,25 @@ func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
 		s.prints("workload", "pause", "a", "p-{1..2}", "--reason", "x", "--for", "1d"))
 	assert.Contains(t, s.prints("workload", "resume", "a", "--all"), "p-2 missing")
 	assert.Contains(t, operate(t, s.url, "workload", "retry", "a", "--all").err, "nothing was done")
+}
+
+func TestCordonWaitsForASuccessorThatDoesNotStart(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", "1h")
+	beat := func(id string, fields object) object {
+		return s.beat(id, with(object{"incarnation": "1", "can_serve": []string{"s"}}, fields))
+	}
+	eventually(t, "a gets it", func() bool { return len(asList(beat("a", nil)["serve"])) == 1 })
+	beat("a", object{"subscriptions": []string{"s"}, "follows": beat("a", nil)["revision"]})
+	beat("frozen", nil)
+	var stopping sync.WaitGroup
+	defer stopping.Wait()
+	stopping.Go(func() {
+		assert.Eventually(t, func() bool { return s.get("/v1/peers/a")["cordon"] != nil }, patience, 20*time.Millisecond)
+		beat("a", object{"follows": beat("a", object{"subscriptions": []string{"s"}})["revision"]})
+	})
+	waited := operate(t, s.url, "cordon", "a", "--wait-timeout", "5s")
+	assert.Contains(t, waited.err, "a has stopped s, but no other worker serves it yet")
 }
 
 func TestMoveAndCordonWaitForTheirEffect(t *testing.T) {

@@ -220,3 +220,27 @@ func TestCompatTheOldestReleaseLeadsOnAStoreWithPlacementsAndKeepsThem(t *testin
 	assert.Equal(t, list, beat(s)["serve"])
 	assert.Equal(t, []any{"s", "u"}, s.get("/v1/workloads/default")["subscriptions"])
 }
+
+func TestCompatTheReleaseTakesAnOpenRangeForNoNameAndKeepsMembers(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	beat := func(s *service) object {
+		return s.beat("w", object{"incarnation": "1", "can_serve": []string{"s", "t-{..}"}})
+	}
+	s := serve(t, dir, timeless...)
+	s.call(http.StatusOK, http.MethodPatch, "/v1/workloads/default/subscriptions",
+		object{"put": []object{{"subscription": "t-1", "config": "kept"}}})
+	eventually(t, "it gets both", func() bool { return len(asList(beat(s)["serve"])) == 2 })
+	s.terminate()
+
+	s, err := tryServeWith(t, program.Baseline.Coordsvc(t), nil, dir, timeless...)
+	require.NoError(t, err)
+	s.beat("other", object{"incarnation": "1", "can_serve": []string{"s"}})
+	for _, x := range items(t, s.get("/v1/workloads/default/subscriptions")) {
+		assert.Contains(t, []any{"s", "t-1"}, x["subscription"])
+	}
+	s.terminate()
+
+	s = serve(t, dir, timeless...)
+	assert.Equal(t, "kept", s.get("/v1/workloads/default/subscriptions/t-1")["config"])
+}

@@ -128,6 +128,8 @@ func BenchmarkMembers(b *testing.B) {
 			require.Equal(b, int64(len(took)/3*2), t.starts.Load()-starts, "no other handler restarts")
 			await(b, t.service.address, "/v1/workloads/g/subscriptions?limit=1", c.names)
 			await(b, t.service.address, "/v1/orphans?group=g", 0)
+			await(b, t.service.address, "/v1/workloads/g/subscriptions?limit=1&condition=missing", 0)
+			require.Zero(b, t.service.metric(b, `coordsvc_events_total\{.*"subscription\.(unserved|stalled)"`))
 			require.Less(b, p99, time.Second)
 			require.Less(b, cpu, c.cpu.Seconds())
 		})

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -112,5 +114,17 @@ func TestScenarioARouterLearnsThatASubscriptionHasStopped(t *testing.T) {
 		f.checkOwners()
 		f.remedy(model.RemedyRestart, "s1")
 		f.checkOwners()
+	})
+}
+
+func TestScenarioTheOwnersVersionGrowsAcrossLeaders(t *testing.T) {
+	scenario(t, 2, 2, defaults, func(t *testing.T, f *fleet) {
+		before := f.leader().Reader().Owners("g").Version
+		f.elect()
+		f.recover()
+		f.kill(f.living()[0])
+		f.pass(45 * time.Second)
+		f.checkOwners()
+		assert.Greater(t, f.leader().Reader().Owners("g").Version, before)
 	})
 }

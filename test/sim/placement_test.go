@@ -78,9 +78,11 @@ func (f *fleet) finishHandovers() {
 	}
 }
 
-func (f *fleet) leaderView() *state.State {
+func (f *fleet) leaderView() *state.State { return f.leader().View() }
+
+func (f *fleet) leader() *replica {
 	leads := func(r *replica) bool { return r.term.get() == f.store.leader.get() }
-	return f.replicas[slices.IndexFunc(f.replicas[:], leads)].View()
+	return f.replicas[slices.IndexFunc(f.replicas[:], leads)]
 }
 
 // step is one thing that happens to a process or on the network.

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // preparation is a handler that has no token yet.
@@ -118,4 +120,47 @@ func TestScenarioAStagedScaleOutPreparesATenthAtATime(t *testing.T) {
 	})
 	assert.Equal(t, 12, moves)
 	assert.LessOrEqual(t, d.atOnce, 2)
+}
+
+func TestScenarioACrashAtAnyStepOfAStagedMoveLeavesOneOwner(t *testing.T) {
+	steps := map[string]func(x *state.Placement, successor *process) bool{
+		"chosen": func(x *state.Placement, _ *process) bool { return x.Preparer() == "new" },
+		"loaded": func(x *state.Placement, p *process) bool {
+			return p.loading[x.Subscription] != nil && p.loading[x.Subscription].loaded
+		},
+		"revoked": func(x *state.Placement, _ *process) bool { return x.Phase == model.PhaseStopping },
+		"granted": func(x *state.Placement, _ *process) bool { return x.Owner.ID == "new" },
+	}
+	for step, reached := range steps {
+		for _, victim := range []string{"owner", "successor", "leader"} {
+			t.Run(step+"/"+victim, func(t *testing.T) {
+				t.Parallel()
+				scenario(t, 1, 1, defaults, func(t *testing.T, f *fleet) {
+					f.staged = 100
+					f.loadTime = time.Second
+					owner, successor := f.living()[0], f.spawn("new", "old")
+					f.pass(time.Millisecond)
+					f.announce(owner, false)
+					f.turn()
+					name := state.Name("g", "s1")
+					for rounds := 0; !reached(f.leaderView().Placements.Get(name), successor); rounds++ {
+						require.Less(t, rounds, 20)
+						f.pass(time.Millisecond)
+					}
+					switch victim {
+					case "owner":
+						f.kill(owner)
+					case "successor":
+						f.kill(successor)
+					default:
+						f.elect()
+					}
+					f.spawn("spare", "old")
+					f.recover()
+					f.pass(45 * time.Second)
+					f.checkServed()
+				})
+			})
+		}
+	}
 }

@@ -1,5 +1,6 @@
 import asyncio
 import json
+import queue
 
 import pytest
 from conftest import PACKAGE
@@ -28,3 +29,20 @@ def test_owners_wait_during_a_handover_and_outlast_an_outage(python, service):
         assert owners.of_blocking("s") == "two"
     with pytest.raises(coordsvc.Error, match="closed"):
         owners.of_blocking("s")
+
+
+def test_owners_ignore_the_map_of_a_deposed_leader(monkeypatch):
+    answers = queue.Queue()
+
+    def wait_at_two(*_):
+        version, address = answers.get()
+        answers.task_done()
+        return {"version": version, "owners": [{"instance_id": "w", "address": address, "subscriptions": ["s"]}]}
+
+    monkeypatch.setattr("coordsvc._service.Service.wait_at_two", wait_at_two)
+    with coordsvc.watch_owners(url="http://127.0.0.1:1") as owners:
+        for answer in (5, "one"), (4, "older"), (3, "oldest"):
+            answers.put(answer)
+        answers.join()
+        assert owners.of_blocking("s") == "one"
+    answers.put((0, "the end"))

@@ -42,6 +42,14 @@ func TestWorkerCheckPassesAWorkerOfWhichOnlyOneCopyCanRun(t *testing.T) {
 	passesWorkerCheck(t, "flock", "--nonblock", "--no-fork", lock, goWorker.path(t, "stories"), "reporting")
 }
 
+func TestWorkerCheckNamesAPreparationInPending(t *testing.T) {
+	t.Parallel()
+	report, code := workerCheck(t, []string{"--strict", "--story", "prepare"},
+		[]string{program.SystemPython(t), "testdata/careless.py", "placed", "eager"})
+	assert.Equal(t, 1, code)
+	assert.Contains(t, report, `it reported "s" before it had a token`)
+}
+
 func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 	t.Parallel()
 	for mistakes, want := range map[string][]string{

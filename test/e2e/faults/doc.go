@@ -7,5 +7,5 @@
 // The world records a history, and the checks are pure functions of that history. The seed chooses the store, TLS,
 // each worker's route and the faults. Time is real, so a seed repeats the faults, but not the history.
 //
-// It needs Linux, for /proc. It does not cover RabbitMQ, clocks that differ, or an engine with several nodes.
+// It needs Linux, for /proc. It does not cover the buses, clocks that differ, or an engine with several nodes.
 package faults

@@ -40,6 +40,32 @@ func (w *world) unrest() (all []finding) {
 	}
 	for _, group := range placedGroups {
 		all = append(all, w.comparePeers(group)...)
+		all = append(all, w.compareRoutes(group)...)
+	}
+	return all
+}
+
+// compareRoutes demands that a router finds each subscription where it runs.
+func (w *world) compareRoutes(group string) (all []finding) {
+	var routes struct {
+		Owners []struct {
+			ID            string `json:"instance_id"`
+			Subscriptions []string
+		}
+	}
+	if err := w.call("GET", "/v1/workloads/"+group+"/owners", nil, &routes); err != nil {
+		return []finding{found("recovery", "%v", err)}
+	}
+	routed := map[string]string{}
+	for _, owner := range routes.Owners {
+		for _, name := range owner.Subscriptions {
+			routed[name] = owner.ID
+		}
+	}
+	for _, each := range worksOf(group) {
+		if running := w.running(each); len(running) == 1 && routed[each.name] != running[0].owner.id {
+			all = append(all, found("api", "%s runs, but a router finds %q", running[0], routed[each.name]))
+		}
 	}
 	return all
 }

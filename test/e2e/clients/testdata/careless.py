@@ -13,6 +13,8 @@ me = {"instance_id": "" if "refused" in wrong else "careless"}
 if "no-incarnation" not in wrong:
     me["incarnation"] = "1" if "same-incarnation" in wrong else uuid.uuid4().hex
 state = {"subscriptions": [], "can_serve": ["s"], "follows": 0} if "placed" in wrong else {"subscriptions": ["s"]}
+if "eager" in wrong:
+    state["prepared"] = []
 
 
 def post(path, body):
@@ -43,4 +45,6 @@ while True:
         state["subscriptions"] = []
     if "serve" in reply and (reply["revision"] >= state["follows"] or "old-list" in wrong):
         state |= {"subscriptions": [grant["subscription"] for grant in reply["serve"]], "follows": reply["revision"]}
+    if "eager" in wrong:
+        state["pending"] = state["prepared"] = [grant["subscription"] for grant in reply.get("prepare", [])]
     time.sleep(0.3)

@@ -20,6 +20,7 @@ async function staged(share) {
   await sleep(100);
   await share.own();
   share.ready();
+  share.load(1);
   await work(share);
 }
 

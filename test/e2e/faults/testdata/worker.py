@@ -31,6 +31,7 @@ async def staged(share: coordsvc.Share) -> None:
     await asyncio.sleep(0.1)
     await share.own()
     share.ready()
+    share.load(1)
     await work(share)
 
 
