@@ -14,8 +14,8 @@ import (
 
 const (
 	// prefetch bounds the messages that were received and not acknowledged: of the replica's own queue, which are
-	// acknowledged together, and of the shared one, which others shall have their share of.
-	prefetch, sharedPrefetch = 512, 16
+	// acknowledged together, and of the shared one, of which many may be held at once.
+	prefetch, sharedPrefetch = 512, 4096
 	// ackEvery is after how many messages they are acknowledged at the latest.
 	ackEvery = 128
 	// ackIdle acknowledges the rest when nothing comes any more.

@@ -27,37 +27,23 @@ func TestReadShared_AShutdownThatNobodyHeardWaitsForTheFirstReplica(t *testing.T
 	}
 }
 
-// A replica whose store is away holds what it got, and its stop hands it to another one, in order.
+// A replica whose store is away holds what it got, and its stop hands it to another one.
 func TestReadShared_AShutdownThatCannotBeCommittedGoesToAnotherReplica(t *testing.T) {
-	const count = 2 * sharedPrefetch
+	const count = 32
 	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
-	offered := make(chan string, 1000)
 	holder := up(t, broker, name, "replica-a", func(_ *Options, r *recorder) {
-		r.refuse = func(id string) error {
-			offered <- id
-			return fmt.Errorf("commit: %w", model.ErrUnavailable)
-		}
+		r.refuse = func(string) error { return fmt.Errorf("commit: %w", model.ErrUnavailable) }
 	})
 	w := newWorker(t, broker)
 	for n := range count {
 		w.publish(name, model.TopicShutdown, leaving(strconv.Itoa(n)))
 	}
-	for range 3 {
-		if id := await(t, "an offer", offered); id != "0" {
-			t.Errorf("offered %s before the first was committed", id)
-		}
-	}
+	eventually(t, "all are held", func() bool { return holder.Stats().Consumed == count })
 	other := up(t, broker, name, "replica-b", nil)
-	for n := sharedPrefetch; n < count; n++ {
-		if got := await(t, "what the holder has no room for", other.shutdowns); got.InstanceID != strconv.Itoa(n) {
-			t.Fatalf("committed %s, want %d", got.InstanceID, n)
-		}
-	}
 	holder.stop()
-	for n := range sharedPrefetch {
-		if got := await(t, "what was held", other.shutdowns); got.InstanceID != strconv.Itoa(n) {
-			t.Fatalf("committed %s, want %d", got.InstanceID, n)
-		}
+	committed := map[string]bool{}
+	for len(committed) < count {
+		committed[await(t, "what was held", other.shutdowns).InstanceID] = true
 	}
 	other.stop()
 	q, err := w.ch.QueueDeclarePassive(other.shutdownQueue(), true, false, false, false, nil)

@@ -5,11 +5,18 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
 // readShared takes shutdown notifications. Each is acknowledged once it is committed, or in the dead-letter queue.
 func (c *consumer) readShared(ctx context.Context, deliveries <-chan amqp.Delivery) {
+	ctx, cancel := context.WithCancel(ctx)
+	commits := c.bus.NewCommits(c.receiver)
+	defer commits.Wait()
+	defer cancel()
 	var aside setAside
+	refused := make(chan deadLetter, sharedPrefetch) // no more are unacknowledged
 	again := time.NewTicker(c.bus.options.RetryMax)
 	defer again.Stop()
 	for {
@@ -18,13 +25,9 @@ func (c *consumer) readShared(ctx context.Context, deliveries <-chan amqp.Delive
 			if !open || ctx.Err() != nil {
 				return
 			}
-			err := c.offer(ctx, &d)
-			switch {
-			case err == nil:
-				_ = d.Ack(false) // fails with the connection: then it comes again, and is known already
-			case ctx.Err() == nil:
-				aside.add(ctx, c.bus, deadLetter{d, err})
-			}
+			c.offer(ctx, commits, &d, refused)
+		case letter := <-refused:
+			aside.add(ctx, c.bus, letter)
 		case <-again.C:
 			aside.publish(ctx, c.bus)
 		case <-ctx.Done():
@@ -33,17 +36,23 @@ func (c *consumer) readShared(ctx context.Context, deliveries <-chan amqp.Delive
 	}
 }
 
-// offer offers a message until it is committed or refused, or ctx ends.
-func (c *consumer) offer(ctx context.Context, d *amqp.Delivery) error {
-	m := open(d)
-	if c.stray(m, true) {
-		return nil
+func (c *consumer) offer(ctx context.Context, commits *bus.Commits, d *amqp.Delivery, refused chan<- deadLetter) {
+	done := func(refusal error) {
+		if refusal != nil {
+			refused <- deadLetter{*d, refusal}
+			return
+		}
+		_ = d.Ack(false) // fails with the connection: then it comes again, and is known already
 	}
-	return c.bus.Offer(ctx, c.receiver, m)
+	if m := open(d); c.stray(m, true) {
+		done(nil)
+	} else {
+		commits.Take(ctx, m, done)
+	}
 }
 
 // mostAside leaves room for others in what may be unacknowledged.
-const mostAside = sharedPrefetch / 2
+const mostAside = 8
 
 // setAside are poisonous notifications that the dead-letter queue did not take yet. They are not acknowledged, and what
 // comes after them does not wait for them.

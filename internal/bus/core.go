@@ -70,8 +70,8 @@ type Core struct {
 	// heartbeats wait to be published.
 	heartbeats chan *Message
 	running    atomic.Bool
-	// eachMinute limits a warning that every message could cause.
-	eachMinute rate.Sometimes
+	// These limit warnings that every message could cause.
+	ignoredWarnings, heldWarnings rate.Sometimes
 
 	mu     sync.Mutex
 	health model.PartHealth
@@ -81,7 +81,8 @@ type Core struct {
 func NewCore(o Options, b Broker) *Core {
 	c := &Core{
 		options: o, broker: b, run: o.Identity + " " + rand.Text(), groups: map[string]string{},
-		heartbeats: make(chan *Message, o.MaxHeartbeats), eachMinute: rate.Sometimes{Interval: time.Minute},
+		heartbeats:      make(chan *Message, o.MaxHeartbeats),
+		ignoredWarnings: rate.Sometimes{Interval: time.Minute}, heldWarnings: rate.Sometimes{Interval: time.Minute},
 		health: model.PartHealth{Name: "bus", Kind: b.Kind, Reason: ErrNotYet.Error(), Since: o.Now()},
 	}
 	for _, binding := range o.Bindings {

@@ -2,6 +2,7 @@ package bus
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -52,9 +53,43 @@ func heartbeatFrom(source string, headers map[string]string) *Message {
 	return &Message{Topic: model.TopicHeartbeat, Source: source, Headers: headers, Body: []byte(bareHeartbeat)}
 }
 
-func TestOffer_SkipsOwnMessages(t *testing.T) {
+// commit returns the outcome of one message.
+func commit(t *testing.T, c *Core, r Receiver, m *Message) error {
+	t.Helper()
+	outcome := make(chan error, 1)
+	c.NewCommits(r).Take(t.Context(), m, func(refusal error) { outcome <- refusal })
+	return <-outcome
+}
+
+func TestCommits_AHeldNotificationHoldsUpOnlyItsOwnPeer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := newTestCore(t)
+		began, committed := time.Now(), make(chan string, 3)
+		commits := c.NewCommits(receiver{shutdown: func(n model.Shutdown) error {
+			if n.Incarnation == "held" && time.Since(began) < time.Minute {
+				return model.ErrUnavailable
+			}
+			committed <- n.Incarnation
+			return nil
+		}})
+		for _, body := range []string{
+			with(bareShutdown, `"incarnation":"held"`), with(bareShutdown, `"incarnation":"behind it"`),
+			strings.Replace(with(bareShutdown, `"incarnation":"other"`), `"w"`, `"v"`, 1),
+		} {
+			m := &Message{Topic: model.TopicShutdown, Body: []byte(body)}
+			commits.Take(t.Context(), m, func(refusal error) { assert.NoError(t, refusal) })
+		}
+		assert.False(t, commits.EndWithin(t.Context(), time.Second))
+		assert.Len(t, committed, 1)
+		commits.Wait()
+		assert.Equal(t, []string{"other", "held", "behind it"}, []string{<-committed, <-committed, <-committed})
+		assert.Empty(t, commits.last)
+	})
+}
+
+func TestCommits_SkipsOwnMessages(t *testing.T) {
 	c, _ := newTestCore(t)
-	require.NoError(t, c.Offer(t.Context(), receiver{}, heartbeatFrom("", map[string]string{HeaderReplica: c.run})))
+	require.NoError(t, commit(t, c, receiver{}, heartbeatFrom("", map[string]string{HeaderReplica: c.run})))
 	assert.Equal(t, Stats{Own: 1}, c.Stats())
 }
 
@@ -103,7 +138,7 @@ func TestProcessing_CarriesOnOnlyAReadableTrace(t *testing.T) {
 	}}
 	for parent, want := range map[string][2]string{traceparent: {traceparent, "a=1"}, "": {}, "00-zz": {}} {
 		m := heartbeatFrom("", map[string]string{"traceparent": parent, "tracestate": "a=1"})
-		require.NoError(t, c.Offer(t.Context(), reply, m))
+		require.NoError(t, commit(t, c, reply, m))
 		headers := (<-sent).Headers
 		assert.Equal(t, want, [2]string{headers["traceparent"], headers["tracestate"]})
 	}

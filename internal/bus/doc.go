@@ -6,7 +6,7 @@
 //
 // Invariants:
 //   - Heartbeats are never replayed. One peer's heartbeats are delivered in order, and a backlog counts as an outage.
-//   - A shutdown notification is offered until the receiver has committed or refused it.
+//   - A shutdown notification is offered until the receiver has committed or refused it. One peer's keep their order.
 //   - No message stops the consuming, whether it is too large, unreadable, or makes the receiver panic.
 //   - A replica ignores its own messages.
 //   - Publishing a heartbeat never waits.

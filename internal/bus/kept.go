@@ -8,58 +8,74 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// storeEvery is how often a position is stored without a shutdown notification. A broker may expire or lose it.
-const storeEvery = 10 * time.Second
+const (
+	// storeEvery is how often a position is stored without a shutdown notification. A broker may expire or lose it.
+	storeEvery = 10 * time.Second
+	// commitWait is how long reading pauses for open commits. The position is stored only while there are none.
+	commitWait = 100 * time.Millisecond
+)
 
 // readKept commits a source's shutdown notifications until ctx ends. Its failure makes the bus unready, but is no
 // outage: heartbeats still arrive, so crashes can be detected.
 func (b *Checked) readKept(ctx context.Context, r Receiver, conn Conn, source string) {
 	retry := b.retries()
-	for ctx.Err() == nil {
-		err := b.follow(ctx, r, conn, source, retry.Reset)
+	report := func(problem error) {
 		if ctx.Err() == nil {
-			problem := fmt.Errorf("shutdown notifications in %s are not read: %w", source, err)
 			b.update(func() { b.unread[source] = problem })
 		}
+	}
+	for ctx.Err() == nil {
+		cursor, err := conn.Open(ctx, source)
+		if err == nil {
+			err = b.follow(ctx, b.NewCommits(r), cursor, func(unstored error) {
+				retry.Reset()
+				report(unstored)
+			})
+		}
+		report(fmt.Errorf("shutdown notifications in %s are not read: %w", source, err))
 		Pause(ctx, retry.NextBackOff())
 	}
 }
 
-// follow reads until an error. It calls worked after each successful read.
-func (b *Checked) follow(ctx context.Context, r Receiver, conn Conn, source string, worked func()) error {
-	cursor, err := conn.Open(ctx, source)
-	if err != nil {
-		return err
-	}
+// follow reads until that fails. After each read it calls worked, with the reason if the position cannot be stored.
+func (b *Checked) follow(ctx context.Context, commits *Commits, cursor Cursor, worked func(unstored error)) error {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cursor.Close()
+	defer commits.Wait()
+	defer cancel()
 	var storeAt time.Time
+	var unstored error
 	for {
-		if !time.Now().Before(storeAt) {
-			if err := cursor.Store(ctx); err != nil {
-				return fmt.Errorf("store the position of %s: %w", b.options.ConsumerGroup(), err)
-			}
+		// An offer also ends with ctx, and is then not committed.
+		if !time.Now().Before(storeAt) && commits.EndWithin(ctx, commitWait) && ctx.Err() == nil {
+			unstored = b.store(ctx, cursor)
 			storeAt = time.Now().Add(storeEvery)
 		}
 		messages, err := cursor.Next(ctx)
 		if err != nil {
 			return err
 		}
-		worked()
-		b.update(func() { delete(b.unread, source) })
+		worked(unstored)
 		for _, m := range messages {
 			if !isShutdown(m) {
 				continue
 			}
-			err := b.Offer(ctx, r, m)
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
-			if err != nil {
-				b.refuse(m, err)
-			}
 			storeAt = time.Time{}
+			commits.Take(ctx, m, func(refusal error) {
+				if refusal != nil {
+					b.refuse(m, refusal)
+				}
+			})
 		}
 	}
+}
+
+func (b *Checked) store(ctx context.Context, cursor Cursor) error {
+	if err := cursor.Store(ctx); err != nil {
+		return fmt.Errorf("the position of group %s is not stored, so shutdown notifications may be read twice: %w",
+			b.options.ConsumerGroup(), err)
+	}
+	return nil
 }
 
 // isShutdown opens a message only if it can be one. Conn.Live has parsed the others already.

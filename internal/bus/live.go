@@ -2,39 +2,43 @@ package bus
 
 import (
 	"context"
-	"sync"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Live delivers the messages of one connection that the broker will not send again.
 type Live struct {
 	core     *Core
 	receiver Receiver
-	// lanes has heartbeats and assignments. shutdowns is apart, because a notification may be held for seconds.
-	lanes, shutdowns *Lanes
+	lanes    *Lanes
+	commits  *Commits
 }
 
-// NewLive returns a Live that delivers nothing until Run. It reports backlogs to outages.
+// NewLive returns a Live that delivers no heartbeat until Run. It reports backlogs to outages.
 func (c *Core) NewLive(r Receiver, outages *Outages) *Live {
-	options := LaneOptions{
+	return &Live{core: c, receiver: r, commits: c.NewCommits(r), lanes: NewLanes(LaneOptions{
 		MaxAge: c.options.HeartbeatTimeout, BacklogAfter: c.options.BacklogAfter, OnBacklog: outages.lags,
 		OnDrop: func() { c.Counts.Dropped.Add(1) },
-	}
-	l := &Live{core: c, receiver: r, lanes: NewLanes(options)}
-	options.OnBacklog = func(bool) {}
-	l.shutdowns = NewLanes(options)
-	return l
+	})}
 }
 
 // Run delivers until ctx ends.
 func (l *Live) Run(ctx context.Context) {
-	var other sync.WaitGroup
-	defer other.Wait()
-	other.Go(func() { l.shutdowns.Run(ctx) })
 	l.lanes.Run(ctx)
+	l.commits.Wait()
 }
 
 // Take queues an opened message. If that is poison, refuse is called, now or later. It must not wait.
 func (l *Live) Take(ctx context.Context, m *Message, refuse func(reason error)) {
+	done := func(err error) {
+		if isPoison(err) {
+			refuse(err)
+		}
+	}
+	if m.Topic == model.TopicShutdown {
+		l.commits.Take(ctx, m, done)
+		return
+	}
 	if l.core.isEcho(m) {
 		return
 	}
@@ -43,13 +47,5 @@ func (l *Live) Take(ctx context.Context, m *Message, refuse func(reason error)) 
 		refuse(err)
 		return
 	}
-	lanes, deliver := l.lanes, l.core.hand
-	if in.shutdown != nil {
-		lanes, deliver = l.shutdowns, l.core.offer
-	}
-	lanes.Push(ctx, in.instanceID(), len(m.Body), func() {
-		if err := deliver(ctx, l.receiver, m, in); isPoison(err) {
-			refuse(err)
-		}
-	})
+	l.lanes.Push(ctx, in.instanceID(), len(m.Body), func() { done(l.core.hand(ctx, l.receiver, m, in)) })
 }

@@ -82,7 +82,7 @@ func decode(topic string, body []byte, group string) (incoming, error) {
 // poison.
 func (c *Core) Ignore(m *Message) {
 	total := c.Counts.Unrecognised.Add(1)
-	c.eachMinute.Do(func() {
+	c.ignoredWarnings.Do(func() {
 		c.options.Logger.Warn("ignoring a message that is not a heartbeat, shutdown notification or assignment",
 			"source", m.Source, "routing_key", m.RoutingKey, "ignored_total", total)
 	})
@@ -127,33 +127,5 @@ func (c *Core) hand(ctx context.Context, r Receiver, m *Message, in incoming) (e
 		return r.ReceiveShutdown(ctx, *in.shutdown)
 	default:
 		return r.ReceiveAssignment(ctx, *in.assignment)
-	}
-}
-
-// Offer hands an opened message to the receiver until it is committed or refused, or ctx ends.
-func (c *Core) Offer(ctx context.Context, r Receiver, m *Message) error {
-	if c.isEcho(m) {
-		return nil
-	}
-	in, err := c.read(m)
-	if err != nil {
-		return err
-	}
-	return c.offer(ctx, r, m, in)
-}
-
-func (c *Core) offer(ctx context.Context, r Receiver, m *Message, in incoming) error {
-	retry := c.retries()
-	for retrying := false; ; retrying = true {
-		err := c.hand(ctx, r, m, in)
-		if !isPassing(err) {
-			return err
-		}
-		if !retrying {
-			c.options.Logger.Warn("a shutdown notification is held until it can be committed", "error", err)
-		}
-		if !Pause(ctx, retry.NextBackOff()) {
-			return err
-		}
 	}
 }

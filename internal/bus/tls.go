@@ -52,6 +52,12 @@ func (f TLSFiles) Dialer(encrypt bool) (Dialer, error) {
 		if err != nil {
 			return nil, err
 		}
-		return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)
+		// A port without TLS may never answer. This limit ends before the caller's, so the error names TLS.
+		dialer := tls.Dialer{Config: config, NetDialer: &net.Dialer{Timeout: dialLimit * 3 / 4}}
+		conn, err := dialer.DialContext(ctx, network, address)
+		if err != nil {
+			return nil, fmt.Errorf("connect with TLS: %w", err)
+		}
+		return conn, nil
 	}, nil
 }

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,38 +24,54 @@ type URL struct {
 }
 
 var errURL = errors.New("is not of the form scheme://user:password@host:port,host:port; " +
-	"in a password, write / ? # @ % as %2F %3F %23 %40 %25")
+	"in a password, write / ? # @ % & as %2F %3F %23 %40 %25 %26")
+
+var (
+	urlForm  = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9+]*)://(?:([^/?#]*)@)?([^/?#@]+)(?:/([^?#@]*))?(?:\?([^#@]*))?$`)
+	hostForm = regexp.MustCompile(`^(?:[\w.-]+|\[[\w:.%]+\])(?::(\d+))?$`)
+)
 
 // ParseURL reads a URL. Its error quotes nothing of it, because any part could be a misplaced password.
 func ParseURL(raw string) (*URL, error) {
-	scheme, rest, _ := strings.Cut(strings.TrimSpace(raw), "://")
-	end := strings.IndexAny(rest+"/", "/?#")
-	start := strings.LastIndex(rest[:end], "@") + 1
-	parsed, err := url.Parse(scheme + "://" + rest[:start] + "host" + rest[end:])
-	if err != nil || parsed.Host != "host" || strings.ContainsAny(rest[end:], "@#") {
+	parts := urlForm.FindStringSubmatch(strings.TrimSpace(raw))
+	if parts == nil {
 		return nil, errURL
 	}
-	u := &URL{Scheme: parsed.Scheme, User: parsed.User, Path: strings.Trim(parsed.Path, "/")}
-	if u.Query, err = url.ParseQuery(parsed.RawQuery); err != nil {
-		return nil, errURL
+	scheme, login, hosts, path, query := parts[1], parts[2], parts[3], parts[4], parts[5]
+	u := &URL{Scheme: strings.ToLower(scheme), Path: strings.Trim(path, "/")}
+	var loginErr, queryErr error
+	u.User, loginErr = parseLogin(login)
+	// These two are a password's own characters, and no syntax of a form.
+	u.Query, queryErr = url.ParseQuery(strings.NewReplacer("+", "%2B", ";", "%3B").Replace(query))
+	for host := range strings.SplitSeq(hosts, ",") {
+		u.Hosts = append(u.Hosts, strings.TrimSpace(host))
 	}
-	for host := range strings.SplitSeq(rest[start:end], ",") {
-		host = strings.TrimSpace(host)
-		if !isHost(host) {
-			return nil, errURL
-		}
-		u.Hosts = append(u.Hosts, host)
+	if loginErr != nil || queryErr != nil || slices.ContainsFunc(u.Hosts, isNoHost) {
+		return nil, errURL
 	}
 	return u, nil
 }
 
-func isHost(text string) bool {
-	u, err := url.Parse("http://" + text)
-	if err != nil || u.Hostname() == "" {
-		return false
+func parseLogin(login string) (user *url.Userinfo, err error) {
+	name, password, hasPassword := strings.Cut(login, ":")
+	name, nameErr := url.PathUnescape(name)
+	password, passwordErr := url.PathUnescape(password)
+	switch {
+	case hasPassword:
+		user = url.UserPassword(name, password)
+	case login != "":
+		user = url.User(name)
 	}
-	_, err = strconv.ParseUint(cmp.Or(u.Port(), "0"), 10, 16)
-	return err == nil
+	return user, cmp.Or(nameErr, passwordErr)
+}
+
+func isNoHost(text string) bool {
+	parts := hostForm.FindStringSubmatch(text)
+	if parts == nil {
+		return true
+	}
+	_, err := strconv.ParseUint(cmp.Or(parts[1], "0"), 10, 16)
+	return err != nil
 }
 
 // String omits the credentials and the parameters.
@@ -68,7 +85,7 @@ func (u *URL) Redacted() string {
 	text := u.String()
 	if u.User != nil {
 		user := url.User(hidden) // for Redis, a name alone is the password
-		if _, has := u.User.Password(); has {
+		if password, _ := u.User.Password(); password != "" {
 			user = url.UserPassword(u.User.Username(), hidden)
 		}
 		text = strings.Replace(text, "://", "://"+user.String()+"@", 1)
@@ -84,9 +101,9 @@ func (u *URL) Redacted() string {
 
 // CheckParameters refuses a parameter that is not known.
 func (u *URL) CheckParameters(known ...string) error {
-	for _, name := range slices.Sorted(maps.Keys(u.Query)) {
-		if !slices.Contains(known, name) {
-			return fmt.Errorf("has the parameter %q, but %s:// takes %s", name, u.Scheme,
+	for name := range u.Query {
+		if !slices.Contains(known, name) { // the name could be the rest of a password with an ampersand
+			return fmt.Errorf("has an unknown parameter; %s:// takes %s", u.Scheme,
 				cmp.Or(strings.Join(known, ", "), "none"))
 		}
 	}

@@ -1,6 +1,7 @@
 package bus
 
 import (
+	"net/url"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -11,6 +12,7 @@ func TestParseURL_ShowsNoSecret(t *testing.T) {
 	for _, test := range []struct{ raw, address, redacted string }{
 		{"redis://h", "redis://h", "redis://h"},
 		{" REDIS://:secret@h:6379/0\n", "redis://h:6379/0", "redis://:xxxxx@h:6379/0"},
+		{"redis://secret:@h", "redis://h", "redis://xxxxx@h"},
 		{"redis://secret@h", "redis://h", "redis://xxxxx@h"},
 		{"k://u:secret@secret@a:1, [::1]:2/?sasl=plain", "k://a:1,[::1]:2", "k://u:xxxxx@a:1,[::1]:2?sasl=plain"},
 		{"r+s://a,b?sentinel_password=secret", "r+s://a,b", "r+s://a,b?sentinel_password=xxxxx"},
@@ -26,10 +28,18 @@ func TestParseURL_RefusesWithoutQuoting(t *testing.T) {
 	for _, raw := range []string{
 		"", "h:6379", "redis://", "redis://a,", "redis://h:99999", "redis://h:1:2", "redis://u:12/secret@h",
 		"redis://u:12#secret@h", "redis://u:12?secret@h", "redis://u:secret%zz@h", "redis://u:secret", "redis://h?a=%zz",
+		"redis://h:1,password=secret",
 	} {
 		_, err := ParseURL(raw)
 		assert.Equal(t, errURL, err, raw)
 	}
+}
+
+func TestParseURL_TakesAPasswordAsItIsTyped(t *testing.T) {
+	u, err := ParseURL("redis://u:a+b; ^[]:%2F@h?p=a+b;%26")
+	require.NoError(t, err)
+	assert.Equal(t, url.UserPassword("u", "a+b; ^[]:/"), u.User)
+	assert.Equal(t, "a+b;&", u.Query.Get("p"))
 }
 
 func TestAddresses_HaveAPort(t *testing.T) {

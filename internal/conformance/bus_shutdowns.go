@@ -61,9 +61,12 @@ func onlyShutdownsWaitForTheNextLeader(t *testing.T, b BusBackend) {
 	first.stop()
 	b.Announce(t, shutdown("in the gap", 1))
 	next := consume(t, b, "replica-b", nil)
-	for _, want := range []string{"offered", "in the gap"} {
-		if call := receive(t, b.Within, want, next.calls); call.shutdown == nil || call.shutdown.InstanceID != want {
-			t.Fatalf("received %+v, want the shutdown of %q", call, want)
+	missing := map[string]bool{"offered": true, "in the gap": true}
+	for len(missing) > 0 {
+		call := receive(t, b.Within, fmt.Sprint("the shutdowns ", missing), next.calls)
+		if call.shutdown == nil {
+			t.Fatalf("received %+v", call)
 		}
+		delete(missing, call.shutdown.InstanceID)
 	}
 }

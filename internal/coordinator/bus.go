@@ -34,14 +34,16 @@ func (c *Coordinator) ReceiveShutdown(ctx context.Context, n model.Shutdown) err
 	return err
 }
 
-var errPremature = fmt.Errorf("%w: its drain ended long ago, so it waits for a heartbeat of the peer", model.ErrUnavailable)
+var errPremature = fmt.Errorf("%w: it is old, so it waits for a heartbeat of the peer", model.ErrUnavailable)
 
 // isPremature reports whether a notification that waited in the broker cannot be judged yet. Its worker may have
-// restarted under the same id since. The rules then ignore the notification, but only a heartbeat shows that.
+// restarted under the same id since. The rules then ignore the notification, but only a heartbeat shows that. A
+// placed worker's next process runs nothing unasked, so its notification need not wait.
 func (c *Coordinator) isPremature(n *model.Shutdown) bool {
 	timeout := c.rules.Timeout(n.Group)
-	old := !n.HasDrainTimeout && c.opts.Now().Sub(n.ExpectedCompletionAt) > timeout
-	return old && c.monitor.Presence.MayBeUnheard(state.Name(n.Group, n.InstanceID), timeout)
+	name := state.Name(n.Group, n.InstanceID)
+	old := c.opts.Now().Sub(n.InitiatedAt) > timeout/3
+	return old && !c.monitor.Peer(name).Placed() && c.monitor.Presence.MayBeUnheard(name, timeout)
 }
 
 // ReceiveAssignment only logs an assignment from the bus. Workers may send assignments to each other, and the service

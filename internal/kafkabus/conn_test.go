@@ -3,8 +3,10 @@
 package kafkabus
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
+	"fmt"
 	"net"
 	"strings"
 	"sync"
@@ -155,6 +157,21 @@ func TestCheck_ReachesTheEndOfATransaction(t *testing.T) {
 	defer cancel()
 	require.NoError(t, c.Check(ctx))
 	assert.EqualValues(t, 1, taken.Load())
+}
+
+func TestOpen_SkipsAnAbortedShutdown(t *testing.T) {
+	t.Parallel()
+	broker, name := engine.SharedKafka(t), rand.Text()
+	_, l := listen(t, conformance.BusOptions(t, broker.URL(), name, "a"))
+	l.AwaitReady()
+	client := newClient(t, broker, kgo.TransactionalID(name))
+	for _, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
+		require.NoError(t, client.BeginTransaction())
+		n := bytes.Replace(conformance.ShutdownOf("w"), []byte("{"), fmt.Appendf(nil, `{"group":"%t",`, end), 1)
+		produce(t, client, kgo.Record{Topic: name + ".stream", Value: n})
+		require.NoError(t, client.EndTransaction(t.Context(), end))
+	}
+	assert.Equal(t, "shutdown true/w", l.Next())
 }
 
 // allow gives a user operations on everything whose name begins with a prefix.

@@ -33,7 +33,7 @@ func (c *conn) Open(ctx context.Context, topic string) (bus.Cursor, error) {
 	if err != nil {
 		return nil, err
 	}
-	reader, err := c.newClient(kgo.ConsumePartitions(at.KOffsets()))
+	reader, err := c.newClient(kgo.ConsumePartitions(at.KOffsets()), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	if err != nil {
 		return nil, err
 	}

@@ -131,8 +131,12 @@ func (c *conn) Publish(ctx context.Context, messages ...*bus.Message) error {
 	return err
 }
 
-// Check implements bus.Conn. It does not probe the reserved stream: a full Redis still carries heartbeats on channels.
+// Check implements bus.Conn.
 func (c *conn) Check(ctx context.Context) error {
+	// A full Redis still carries heartbeats on channels. A replica does too, but not those that its master misses.
+	if err := c.probeWrite(ctx, c.options.Prefix+".probe"); redis.IsReadOnlyError(err) {
+		return fmt.Errorf("this Redis is a replica, and no master: %w", err)
+	}
 	if cluster, is := c.client.(*redis.ClusterClient); is { // a worker may publish through any of them
 		err := cluster.ForEachMaster(ctx, func(ctx context.Context, node *redis.Client) error {
 			return node.Ping(ctx).Err()
@@ -153,10 +157,17 @@ func (c *conn) Check(ctx context.Context) error {
 	return c.probes.Await(ctx, c.id, func(seen string) bool { return seen == probe })
 }
 
+// probeWrite writes nothing, but is refused like a worker's XADD: OOM, READONLY, MISCONF, NOREPLICAS or CLUSTERDOWN.
+func (c *conn) probeWrite(ctx context.Context, key string) error {
+	err := c.client.XAdd(ctx, &redis.XAddArgs{Stream: key, NoMkStream: true, Values: []string{"probe", ""}}).Err()
+	if errors.Is(err, redis.Nil) {
+		return nil
+	}
+	return err
+}
+
 func (c *conn) checkStream(ctx context.Context, stream string) error {
-	// This writes nothing, but is refused like a worker's XADD: OOM, READONLY, MISCONF, NOREPLICAS or CLUSTERDOWN.
-	probe := &redis.XAddArgs{Stream: "{" + stream + "}.probe", NoMkStream: true, Values: []string{"probe", ""}}
-	if err := c.client.XAdd(ctx, probe).Err(); err != nil && !errors.Is(err, redis.Nil) {
+	if err := c.probeWrite(ctx, "{"+stream+"}.probe"); err != nil {
 		return fmt.Errorf("stream %s takes no writes: %w", stream, err)
 	}
 	last, err := c.lastID(ctx, stream)

@@ -164,6 +164,7 @@ func TestNew_WorksOverTLSWithTheDocumentedPrivileges(t *testing.T) {
 	files := bus.TLSFiles{CAFile: cert, CertFile: cert, KeyFile: key}
 	for problem, o := range map[string]bus.Options{
 		"unknown authority": options("PASSWORD", bus.TLSFiles{}), "WRONGPASS": options("wrong", files),
+		"needs rediss://": conformance.BusOptions(t, "redis://"+address, name, "a"),
 	} {
 		_, l := listen(t, o)
 		l.AwaitProblem(problem)
@@ -175,11 +176,16 @@ func TestNew_WorksOverTLSWithTheDocumentedPrivileges(t *testing.T) {
 	require.NoError(t, b.PublishShutdown(t.Context(), model.Shutdown{Group: "orders", InstanceID: "w"}))
 
 	allow("-xgroup")
-	l.AwaitProblem("shutdown notifications in " + name)
+	add(t, admin, name+".shutdown", conformance.ShutdownOf("first"))
+	assert.Equal(t, "shutdown default/first", l.Next())
+	l.AwaitProblem("is not stored")
+	add(t, admin, name+".shutdown", conformance.ShutdownOf("still"))
+	assert.Equal(t, "shutdown default/still", l.Next())
 	add(t, admin, name+":stream", conformance.HeartbeatOf("still"))
 	assert.Equal(t, "heartbeat orders/still", l.Next())
 	assert.Zero(t, b.Stats().ConnectionsLost)
 	allow("+xgroup")
+	add(t, admin, name+".shutdown", conformance.ShutdownOf("last"))
 	l.AwaitReady()
 }
 
@@ -203,12 +209,39 @@ func TestCheck_AFullRedisIsAnOutageOnlyWithABoundStream(t *testing.T) {
 	defer c.Close()
 	live.Go(func() { _ = c.Live(t.Context(), func(*bus.Message, bool) {}) })
 	require.NoError(t, c.Check(t.Context()))
+
+	require.NoError(t, admin.Do(t.Context(), "REPLICAOF", "127.0.0.1", 1).Err())
+	require.ErrorContains(t, c.Check(t.Context()), "is a replica")
+}
+
+func TestNext_ComesBackFromAPositionInTheFuture(t *testing.T) {
+	t.Parallel()
+	url, name := engine.SharedRedis(t).URL(), rand.Text()
+	client := newClient(t, url)
+	_, l := listen(t, conformance.BusOptions(t, url, name, "a"))
+	l.AwaitReady()
+	stream, inAnHour := name+":stream", fmt.Sprint(time.Now().Add(time.Hour).UnixMilli())
+	entry := &redis.XAddArgs{Stream: stream, ID: inAnHour, Values: []any{"payload", conformance.ShutdownOf("fast")}}
+	require.NoError(t, client.XAdd(t.Context(), entry).Err())
+	assert.Equal(t, "shutdown orders/fast", l.Next())
+	require.NoError(t, client.Del(t.Context(), stream).Err())
+	add(t, client, stream, conformance.HeartbeatOf("w"))
+	add(t, client, stream, conformance.ShutdownOf("w"))
+	assert.ElementsMatch(t, []string{"heartbeat orders/w", "shutdown orders/w"}, []string{l.Next(), l.Next()})
 }
 
 func TestNew_FollowsASentinelFailover(t *testing.T) {
 	t.Parallel()
 	server := engine.StartRedis(t, 1)
 	url := server.Sentinel()
+	for problem, wrong := range map[string]string{
+		`knows the master "typo"`:     strings.Replace(url, "=main", "=typo", 1),
+		"parameter sentinel_password": strings.Split(url, "&")[0],
+	} {
+		_, l := listen(t, conformance.BusOptions(t, wrong, "sentinel", "a"))
+		l.AwaitProblem(problem)
+		l.Stop()
+	}
 	_, l := listen(t, conformance.BusOptions(t, url, "sentinel", "a"))
 	checkAllWays(t, newClient(t, url), "sentinel", l)
 	server.Kill(1)

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
@@ -76,6 +78,7 @@ func (s *server) parseURL() (err error) {
 func (s *server) client() redis.UniversalClient {
 	o := &redis.UniversalOptions{
 		Addrs: s.url.Addresses("6379"), Dialer: s.dialer, DB: s.db, Username: s.url.User.Username(),
+		PoolSize: 20 + 2*len(s.options.Bindings), // each bound stream has two reads that block
 		Protocol: 2, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true, DisableIdentity: true,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	}
@@ -102,7 +105,29 @@ func (s *server) dial(ctx context.Context) (bus.Conn, error) {
 	c.channels = c.client.Subscribe(ctx)
 	if err := bus.Await(ctx, func() error { return c.begin(ctx) }); err != nil {
 		c.Close()
-		return nil, err
+		return nil, s.explain(err)
 	}
 	return c, nil
+}
+
+// explain adds the likely cause to an error of connecting.
+func (s *server) explain(err error) error {
+	text := err.Error()
+	switch {
+	case s.mode == modeSentinel && strings.Contains(text, redis.Nil.Error()):
+		return fmt.Errorf("no Sentinel knows the master %q", s.url.Query.Get("master"))
+	case s.mode == modeSentinel && strings.Contains(text, "sentinels") && redis.IsAuthError(err):
+		return fmt.Errorf("%w; check the parameter sentinel_password", err)
+	case errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.EOF):
+		return fmt.Errorf("%w; a server with TLS needs rediss://, and maybe a client certificate", err)
+	}
+	return err
+}
+
+// explainMoved adds the cause to the answer of a Cluster's node to a client that knows no Cluster.
+func explainMoved(err error) error {
+	if _, moved := redis.IsMovedError(err); moved {
+		return fmt.Errorf("%w; a Cluster needs redis+cluster://", err)
+	}
+	return err
 }

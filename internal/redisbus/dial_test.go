@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
@@ -35,6 +36,14 @@ func TestNew_ExplainsAWrongURL(t *testing.T) {
 	require.ErrorContains(t, err, "without TLS")
 	_, err = New(bus.Options{URL: "redis://h", Identity: "a", Bindings: []bus.Binding{{Source: model.TopicShutdown, Group: "g"}}})
 	require.ErrorContains(t, err, "reserved topic")
+}
+
+func TestClient_HasAConnectionForEachReadThatBlocks(t *testing.T) {
+	s := &server{options: bus.Options{URL: "redis://127.0.0.1:1", Bindings: make([]bus.Binding, 50)}}
+	require.NoError(t, s.parseURL())
+	client := s.client()
+	assert.Greater(t, client.(*redis.Client).Options().PoolSize, 101)
+	require.NoError(t, client.Close())
 }
 
 func TestCompareIDs_ComparesNumbers(t *testing.T) {

@@ -31,7 +31,7 @@ func fieldsOf(m *bus.Message) []any {
 func (c *conn) lastID(ctx context.Context, stream string) (string, error) {
 	last, err := c.client.XRevRangeN(ctx, stream, "+", "-", 1).Result()
 	if err != nil {
-		return "", fmt.Errorf("find the end of stream %s: %w", stream, err)
+		return "", fmt.Errorf("find the end of stream %s: %w", stream, explainMoved(err))
 	}
 	if len(last) == 0 {
 		return "0-0", nil
@@ -51,19 +51,22 @@ func compareIDs(a, b string) int {
 func (c *conn) Open(ctx context.Context, stream string) (bus.Cursor, error) {
 	groups, err := c.client.XInfoGroups(ctx, stream).Result()
 	if err != nil && !redis.HasErrorPrefix(err, "no such key") {
-		return nil, err
+		return nil, explainMoved(err)
 	}
 	for _, group := range groups {
 		if group.Name == c.options.ConsumerGroup() {
 			return &cursor{conn: c, stream: stream, id: group.LastDeliveredID}, nil
 		}
 	}
+	_, recent, err := c.idsOfNow(ctx)
+	return &cursor{conn: c, stream: stream, id: recent}, err
+}
+
+// idsOfNow returns the ids of the server's next second, and of one heartbeat timeout ago.
+func (c *conn) idsOfNow(ctx context.Context) (future, recent string, err error) {
 	now, err := c.client.Time(ctx).Result()
-	if err != nil {
-		return nil, err
-	}
-	id := fmt.Sprintf("%d-0", now.Add(-c.options.HeartbeatTimeout).UnixMilli())
-	return &cursor{conn: c, stream: stream, id: id}, nil
+	idAt := func(d time.Duration) string { return fmt.Sprintf("%d-0", now.Add(d).UnixMilli()) }
+	return idAt(time.Second), idAt(-c.options.HeartbeatTimeout), err
 }
 
 // cursor implements bus.Cursor. It reads with XREAD, because XREADGROUP would let a deposed leader take entries away.
@@ -76,7 +79,10 @@ type cursor struct {
 func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) {
 	read := &redis.XReadArgs{Streams: []string{c.stream, c.id}, Count: readCount, Block: readWait}
 	streams, err := c.conn.client.XRead(ctx, read).Result()
-	if err != nil && !errors.Is(err, redis.Nil) {
+	if errors.Is(err, redis.Nil) {
+		return nil, c.leaveFuture(ctx)
+	}
+	if err != nil {
 		return nil, err
 	}
 	for _, stream := range streams {
@@ -94,6 +100,20 @@ func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) 
 		}
 	}
 	return messages, nil
+}
+
+// leaveFuture moves back a position that new entries will not reach. That happens if a stream is lost, and its
+// successor's clock is behind.
+func (c *cursor) leaveFuture(ctx context.Context) error {
+	future, recent, err := c.conn.idsOfNow(ctx)
+	if err != nil || compareIDs(c.id, future) < 0 {
+		return err
+	}
+	last, err := c.conn.lastID(ctx, c.stream)
+	if err == nil && compareIDs(c.id, last) > 0 {
+		c.id = recent
+	}
+	return err
 }
 
 // Store implements bus.Cursor.

@@ -103,7 +103,7 @@ func openDrops(d *state.Draft) {
 		p := *old
 		subs := forgetDrops(&p, func(drop state.Drop) bool { return !drop.Due.IsZero() && !d.Now.Before(drop.Due) })
 		subs = slices.DeleteFunc(subs, func(sub string) bool {
-			return d.Peers.Served(p.Group, sub, "") || withdrawal(d, p.Group, sub) != "" ||
+			return d.Peers.Served(p.Group, sub, "") || withdrawal(d, &p, sub) != "" ||
 				unresolvedOwner(d, model.SubscriptionKey{Group: p.Group, Subscription: sub}) != nil
 		})
 		if len(subs) > 0 {

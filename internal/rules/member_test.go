@@ -258,3 +258,25 @@ func TestEditMembers_QueuesOnlyTheEditedName(t *testing.T) {
 		}))
 	}
 }
+
+func TestWithdrawal_AWorkerThatReportsARemovedMemberLateLeavesNoOrphan(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*crew){
+		"stops it": func(c *crew) { c.obey("a") },
+		"crashes":  func(c *crew) { delete(c.beating, "a") },
+		"finishes": func(c *crew) { c.finish("a") },
+	} {
+		c := servingMember(t)
+		c.join("b", "t-{..}")
+		frozen := c.beating["a"]
+		delete(c.beating, "a")
+		c.drop("t-1")
+		c.wait(2 * timeout)
+		require.Nil(t, c.record("t-1"))
+		c.beating["a"] = frozen
+		c.send("a", func(*model.Heartbeat) {})
+		end(c)
+		c.wait(3 * timeout)
+		assert.Zero(t, c.draft.Peers.Orphaned(model.DefaultGroup), name)
+	}
+}

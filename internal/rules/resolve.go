@@ -81,7 +81,7 @@ func reconcileOrphans(d *state.Draft) {
 		if old := d.Peers.Get(name); old != nil {
 			p := *old
 			served := forgetDrops(&p, func(drop state.Drop) bool {
-				return d.Peers.Served(p.Group, drop.Subscription, "") || withdrawal(d, p.Group, drop.Subscription) != ""
+				return d.Peers.Served(p.Group, drop.Subscription, "") || withdrawal(d, &p, drop.Subscription) != ""
 			})
 			taken := takeOver(d, &p, dirty)
 			withdrawn := resolveWithdrawn(d, &p, dirty)

@@ -71,8 +71,10 @@ func claimObstacle(s *state.State, k model.SubscriptionKey) error {
 
 // withdrawal returns why a subscription should not run: it is paused, or no longer needed. It returns "" if it should
 // run.
-func withdrawal(d *state.Draft, group, sub string) model.Resolution {
-	switch x := d.Placements.Get(state.Name(group, sub)); {
+func withdrawal(d *state.Draft, former *state.Peer, sub string) model.Resolution {
+	switch x := d.Placements.Get(state.Name(former.Group, sub)); {
+	case x == nil && former.Worker != nil && wasMember(&d.State, former.Group, sub):
+		return model.ResolvedRetired // a worker that was frozen or cut off reports it after its removal
 	case x == nil || x.Owned():
 	case x.Pause != nil:
 		return model.ResolvedPaused
@@ -82,14 +84,20 @@ func withdrawal(d *state.Draft, group, sub string) model.Resolution {
 	return ""
 }
 
+// wasMember reports whether a name without a placement was removed. A member that a restore has lost has no runs, and
+// its orphan tells the operator of that loss.
+func wasMember(s *state.State, group, sub string) bool {
+	return s.InOpenRange(group, sub) && len(s.Runs.Of(group, sub)) > 0
+}
+
 // resolveWithdrawn resolves a peer's orphans whose subscriptions are paused or no longer needed.
 func resolveWithdrawn(d *state.Draft, p *state.Peer, dirty func(string) bool) (changed bool) {
-	if p.Episode == nil || d.Placements.In(p.Group, "") == 0 {
+	if p.Episode == nil || p.Worker == nil && d.Placements.In(p.Group, "") == 0 {
 		return false
 	}
 	for _, how := range []model.Resolution{model.ResolvedPaused, model.ResolvedRetired} {
 		withdrawn := func(o *state.Orphan) bool {
-			return dirty(o.Subscription) && withdrawal(d, p.Group, o.Subscription) == how
+			return dirty(o.Subscription) && withdrawal(d, p, o.Subscription) == how
 		}
 		if resolve(d, p, how, "", withdrawn) {
 			changed = true

@@ -57,13 +57,28 @@ func newOffers() Offers {
 // covering returns the sets of offers that include a subscription. Each key of a span is an offer's id.
 func (s *State) covering(group, sub string) []span {
 	sets := []span{s.Offers.span(s.Offers.bySubscription, group, sub, group)}
+	if open := s.withPrefixOf(group, sub); open != nil && s.Declared(group, sub) {
+		sets = append(sets, open...)
+	}
+	return sets
+}
+
+// withPrefixOf returns the sets of offers that have an open range with a prefix of the name.
+func (s *State) withPrefixOf(group, sub string) (sets []span) {
 	for length, prefixes := range s.Offers.span(s.Offers.byPrefix, group).branches() {
-		n, _ := strconv.Atoi(length) // the index has written it
-		if n <= len(sub) && s.Declared(group, sub) {
+		if n, _ := strconv.Atoi(length); n <= len(sub) { // the index has written it
 			sets = append(sets, prefixes.under(sub[:n], group))
 		}
 	}
 	return sets
+}
+
+// InOpenRange reports whether an offer would include a name, if that were declared.
+func (s *State) InOpenRange(group, sub string) bool {
+	return slices.ContainsFunc(s.withPrefixOf(group, sub), func(set span) bool {
+		_, found := set.first("")
+		return found
+	})
 }
 
 // Offered reports whether the offer with this id includes a subscription.

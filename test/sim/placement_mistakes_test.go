@@ -6,6 +6,7 @@ const members, prepare, weights = "rules/member.go", "rules/prepare.go", "monito
 
 // placementMistakes must be caught by the simulation of placement, its scenarios, or the tables of its rules.
 var placementMistakes = []mistake{
+	{"a late report of a removed member leaves an orphan", "rules/workload.go", "sub)) > 0", "sub)) < 0"},
 	{"who lacks it has stopped, whatever list it follows", ownership, "informed && !p.Runs(", "!p.Runs("},
 	{
 		"a heartbeat after the revocation proves the stop", ownership, "informed && !p.Runs(",

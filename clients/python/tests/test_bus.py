@@ -77,3 +77,15 @@ async def test_join_bus_reports_its_end_unless_the_block_fails():
         pass
     last = sent.get_nowait().payload
     assert (last["finished"], last["subscriptions"]) == (True, ["a"])
+
+
+async def test_announce_lets_the_drain_go_on_without_a_bus(monkeypatch, caplog):
+    async def hang(*_):
+        await asyncio.Event().wait()
+
+    bus = InMemoryEventBus()
+    monkeypatch.setattr(bus, "publish", hang)
+    monkeypatch.setattr("coordsvc._bus.NOTIFY_WITHIN", 0.01)
+    async with join_bus(WorkRedistributionCoordinator("me"), bus, []) as worker:
+        await worker.announce()
+    assert caplog.text.count("shutdown notification not published") == 2

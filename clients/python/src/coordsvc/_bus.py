@@ -21,6 +21,8 @@ from eventsource.ports.bus import EventBus
 
 from ._member import log
 
+NOTIFY_WITHIN = 3.0
+
 
 class _Event(DomainEvent):
     """On RabbitMQ, `aggregate_type.event_type` is the routing key. These are the reserved ones."""
@@ -67,8 +69,11 @@ class BusWorker:
         self._heard_itself = False
 
     async def announce(self, intent: ShutdownIntent = ShutdownIntent.GRACEFUL, drain_timeout: float = 30.0) -> None:
-        """Tell the service and the other workers that this process drains, for at most drain_timeout seconds."""
-        await self._publish(ShutdownEvent, self._notification(intent, drain_timeout).to_dict())
+        """Tell the service and the other workers that this process drains, for at most drain_timeout seconds.
+
+        If the bus is unavailable for 3 s, it logs that and returns, so that the drain goes on.
+        """
+        await self._notify(self._notification(intent, drain_timeout).to_dict())
 
     def _notification(self, intent: ShutdownIntent, drain_timeout: float) -> ShutdownNotification:
         return self._coordinator.create_shutdown_notification(
@@ -79,7 +84,20 @@ class BusWorker:
         announced = self._coordinator.shutdown_notification or self._notification(ShutdownIntent.GRACEFUL, 0)
         # The library ignores "finished". A deadline in the past tells it the same.
         ended = dataclasses.replace(announced, expected_completion_at=announced.initiated_at, in_flight_count=0)
-        await self._publish(ShutdownEvent, {**ended.to_dict(), "finished": True})
+        await self._notify({**ended.to_dict(), "finished": True})
+
+    async def _notify(self, notification: dict[str, Any]) -> None:
+        failure: Exception = TimeoutError()
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(NOTIFY_WITHIN):
+                while True:
+                    try:
+                        return await self._publish(ShutdownEvent, notification)
+                    except Exception as error:
+                        failure = error
+                    await asyncio.sleep(0.2)
+        log.warning("shutdown notification not published: %r", failure)
+        return None
 
     async def _publish(self, kind: type[_Event], message: dict[str, Any]) -> None:
         # The service derives the same id. So on Kafka, this worker's heartbeats and assignments keep their order.

@@ -1,0 +1,108 @@
+package bus
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+)
+
+// maxCommits bounds the shutdown notifications of one reader that are not committed yet.
+const maxCommits = 10_000
+
+// Commits offers shutdown notifications until the receiver has committed or refused them. One peer's keep their order.
+// A notification may be held for seconds, so it never holds up another peer's.
+type Commits struct {
+	core     *Core
+	receiver Receiver
+	room     *semaphore.Weighted
+
+	mu sync.Mutex
+	// last has a channel for each peer with open offers. It is closed when the peer's last one has ended.
+	last map[string]chan struct{}
+}
+
+// NewCommits returns a Commits without open offers.
+func (c *Core) NewCommits(r Receiver) *Commits {
+	return &Commits{core: c, receiver: r, room: semaphore.NewWeighted(maxCommits), last: map[string]chan struct{}{}}
+}
+
+// Take begins to offer an opened message. done gets nil, or why the message is refused. It is not called after ctx
+// has ended.
+func (c *Commits) Take(ctx context.Context, m *Message, done func(refusal error)) {
+	if c.core.isEcho(m) {
+		done(nil)
+		return
+	}
+	in, err := c.core.read(m)
+	if err != nil {
+		done(err)
+		return
+	}
+	if c.room.Acquire(ctx, 1) != nil {
+		return
+	}
+	awaitTurn, endTurn := c.queue(in.instanceID())
+	go func() {
+		defer c.room.Release(1)
+		defer endTurn()
+		awaitTurn()
+		if err := c.offer(ctx, m, in); ctx.Err() == nil {
+			done(err)
+		}
+	}()
+}
+
+func (c *Commits) queue(peer string) (awaitTurn, endTurn func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	previous, own := c.last[peer], make(chan struct{})
+	c.last[peer] = own
+	awaitTurn = func() {
+		if previous != nil {
+			<-previous
+		}
+	}
+	endTurn = func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		close(own)
+		if c.last[peer] == own {
+			delete(c.last, peer)
+		}
+	}
+	return awaitTurn, endTurn
+}
+
+func (c *Commits) offer(ctx context.Context, m *Message, in incoming) error {
+	for retry := c.core.retries(); ctx.Err() == nil; Pause(ctx, retry.NextBackOff()) {
+		err := c.core.hand(ctx, c.receiver, m, in)
+		if !isPassing(err) {
+			return err
+		}
+		c.core.heldWarnings.Do(func() {
+			c.core.options.Logger.Warn("a shutdown notification is held until it can be committed",
+				"instance_id", in.instanceID(), "error", err)
+		})
+	}
+	return context.Cause(ctx)
+}
+
+// EndWithin reports whether all offers end within a time.
+func (c *Commits) EndWithin(ctx context.Context, d time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, d)
+	defer cancel()
+	return c.await(ctx) == nil
+}
+
+// Wait returns when all offers have ended. End their context first.
+func (c *Commits) Wait() { _ = c.await(context.Background()) }
+
+func (c *Commits) await(ctx context.Context) error {
+	err := c.room.Acquire(ctx, maxCommits)
+	if err == nil {
+		c.room.Release(maxCommits)
+	}
+	return err
+}
