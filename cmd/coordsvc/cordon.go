@@ -43,7 +43,7 @@ It keeps each subscription that no other worker can safely take.`,
 	return cmd
 }
 
-// isEmptied also waits for the successors, because a script goes on to the next worker. before is the peer before the cordon.
+// isEmptied also waits for the successors, because a script goes on to the next worker.
 func isEmptied(ctx context.Context, client *clientFlags, before *rest.Peer) error {
 	id := before.InstanceID
 	p, err := get[rest.Peer](ctx, client, peerPath(before.Group, id, ""))

@@ -27,8 +27,8 @@ func TestParseURL_ShowsNoSecret(t *testing.T) {
 func TestParseURL_RefusesWithoutQuoting(t *testing.T) {
 	for _, raw := range []string{
 		"", "h:6379", "redis://", "redis://a,", "redis://h:99999", "redis://h:1:2", "redis://u:12/secret@h",
-		"redis://u:12#secret@h", "redis://u:12?secret@h", "redis://u:secret%zz@h", "redis://u:secret", "redis://h?a=%zz",
-		"redis://h:1,password=secret",
+		"redis://u:12#secret@h", "redis://u:12?secret@h", "redis://u:secret%zz@h", "redis://u:secret",
+		"redis://h?a=%zz", "redis://h:1,password=secret",
 	} {
 		_, err := ParseURL(raw)
 		assert.Equal(t, errURL, err, raw)

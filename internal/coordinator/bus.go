@@ -34,7 +34,7 @@ func (c *Coordinator) ReceiveShutdown(ctx context.Context, n model.Shutdown) err
 	return err
 }
 
-var errPremature = fmt.Errorf("%w: it is old, so it waits for a heartbeat of the peer", model.ErrUnavailable)
+var errPremature = fmt.Errorf("%w: it is older than the connection, so it waits for a heartbeat of the peer", model.ErrUnavailable)
 
 // isPremature reports whether a notification that waited in the broker cannot be judged yet. Its worker may have
 // restarted under the same id since. The rules then ignore the notification, but only a heartbeat shows that. A
@@ -42,8 +42,7 @@ var errPremature = fmt.Errorf("%w: it is old, so it waits for a heartbeat of the
 func (c *Coordinator) isPremature(n *model.Shutdown) bool {
 	timeout := c.rules.Timeout(n.Group)
 	name := state.Name(n.Group, n.InstanceID)
-	old := c.opts.Now().Sub(n.InitiatedAt) > timeout/3
-	return old && !c.monitor.Peer(name).Placed() && c.monitor.Presence.MayBeUnheard(name, timeout)
+	return !c.monitor.Peer(name).Placed() && c.monitor.Presence.MayBeUnheard(name, timeout, n.InitiatedAt)
 }
 
 // ReceiveAssignment only logs an assignment from the bus. Workers may send assignments to each other, and the service

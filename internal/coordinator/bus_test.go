@@ -65,7 +65,7 @@ func TestReceiveShutdown_AnOldNotificationDoesNotEndAWorkerThatHasRestarted(t *t
 	synctest.Test(t, func(t *testing.T) {
 		c := leadOnBus(t)
 		began := time.Now().Add(-2 * time.Minute)
-		require.ErrorIs(t, c.announce(time.Now().Add(-6*time.Second), true), model.ErrUnavailable)
+		require.ErrorIs(t, c.announce(time.Now().Add(-time.Second), true), model.ErrUnavailable)
 		require.ErrorIs(t, c.announce(began, false), model.ErrUnavailable)
 		c.beat(time.Now())
 		require.NoError(t, c.announce(began, false))

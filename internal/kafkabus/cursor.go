@@ -47,7 +47,8 @@ func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error)
 		return nil, fmt.Errorf("read the offsets of group %s: %w", c.options.ConsumerGroup(), err)
 	}
 	if len(stored[topic]) == 0 {
-		recent, err := c.admin.ListOffsetsAfterMilli(ctx, time.Now().Add(-c.options.HeartbeatTimeout).UnixMilli(), topic)
+		since := time.Now().Add(-c.options.HeartbeatTimeout)
+		recent, err := c.admin.ListOffsetsAfterMilli(ctx, since.UnixMilli(), topic)
 		var at kadm.Offsets
 		recent.Each(func(o kadm.ListedOffset) { at.AddOffset(topic, o.Partition, o.Offset, noEpoch) })
 		return at, cmp.Or(err, recent.Error())

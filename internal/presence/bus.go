@@ -79,12 +79,14 @@ func (p *Presence) BusUp(backlogUntil time.Time, longest time.Duration) {
 	}
 }
 
-// MayBeUnheard reports whether a peer could be alive, and only have had no chance to say so since the bus came up.
-func (p *Presence) MayBeUnheard(name string, timeout time.Duration) bool {
+// MayBeUnheard reports whether a peer may have sent a heartbeat since a time, before this replica listened to the bus.
+// It is false once the peer is heard, or has had time to be.
+func (p *Presence) MayBeUnheard(name string, timeout time.Duration, since time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s := p.peers[name]; s != nil && !s.lastSeen.IsZero() && p.now().Sub(s.lastSeen) < timeout {
 		return false
 	}
-	return p.bus.listening.begun && p.connectedTime()-p.bus.listening.from < timeout*2/3
+	listened := p.connectedTime() - p.bus.listening.from
+	return p.bus.listening.begun && listened < min(timeout*2/3, p.now().Sub(since))
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -220,7 +221,7 @@ func TestNext_ComesBackFromAPositionInTheFuture(t *testing.T) {
 	client := newClient(t, url)
 	_, l := listen(t, conformance.BusOptions(t, url, name, "a"))
 	l.AwaitReady()
-	stream, inAnHour := name+":stream", fmt.Sprint(time.Now().Add(time.Hour).UnixMilli())
+	stream, inAnHour := name+":stream", strconv.FormatInt(time.Now().Add(time.Hour).UnixMilli(), 10)
 	entry := &redis.XAddArgs{Stream: stream, ID: inAnHour, Values: []any{"payload", conformance.ShutdownOf("fast")}}
 	require.NoError(t, client.XAdd(t.Context(), entry).Err())
 	assert.Equal(t, "shutdown orders/fast", l.Next())

@@ -22,8 +22,8 @@ type Peer struct {
 	// LastSeen is when the peer's last heartbeat arrived, or zero if it has never sent one. It is refreshed only when
 	// something else in the record changes. Package presence has the current value.
 	LastSeen time.Time `json:"heard,omitzero"`
-	// OverBus tells the next leader that the peer cannot be heard while the bus is down. A heartbeat over HTTP clears it
-	// only when something else in the record changes.
+	// OverBus tells the next leader that the peer cannot be heard while the bus is down. A heartbeat over HTTP clears
+	// it only when something else in the record changes.
 	OverBus bool `json:"over_bus,omitempty"`
 	// DisconnectedAt is when the connection of its held heartbeat closed, before it last timed out. It may be zero.
 	DisconnectedAt time.Time `json:"disconnected_at,omitzero"`
