@@ -1,14 +1,11 @@
 package app
 
 import (
-	"container/list"
 	"context"
-	"crypto/tls"
 	"errors"
 	"math"
 	"net"
 	"net/http"
-	"sync"
 	"syscall"
 	"time"
 
@@ -51,26 +48,15 @@ type admission struct {
 	// refused is called when a caller, which may be a worker, could not get in.
 	refused func()
 
-	mu sync.Mutex
-	// open has each connection's element in waiting, or nil while it handles a request.
-	open map[net.Conn]*list.Element
-	// waiting has a waitingConn for each connection without a request, the oldest first.
-	waiting list.List
-}
-
-type waitingConn struct {
-	net.Conn
-
-	since time.Time
+	open connections
 }
 
 type surplusKey struct{}
 
 // admit makes a server apply the limit, and returns the listener that it must use.
 func admit(server *http.Server, listener net.Listener, a *admission) net.Listener {
-	a.open = map[net.Conn]*list.Element{}
 	server.ConnContext = a.accepted
-	server.ConnState = a.changed
+	server.ConnState = a.open.changed
 	server.Handler = a.refuseSurplus(server.Handler)
 	return &watchedListener{listener, a.outOfFiles}
 }
@@ -78,66 +64,19 @@ func admit(server *http.Server, listener net.Listener, a *admission) net.Listene
 // accepted makes room for a new connection, or marks it as surplus.
 func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
 	limit := a.limit()
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.closeIdle(limit)
-	surplus := len(a.open) >= limit
-	a.open[c] = a.waiting.PushBack(waitingConn{c, time.Now()})
-	if len(a.open) > limit+maxSurplus {
-		a.close(a.oldest().Conn)
+	a.open.closeWaiting(limit, idleAfter)
+	open := a.open.add(c)
+	if open > limit+maxSurplus {
+		a.open.closeWaiting(open, 0)
 		a.refused()
 	}
-	return context.WithValue(ctx, surplusKey{}, surplus)
+	return context.WithValue(ctx, surplusKey{}, open > limit)
 }
 
 // outOfFiles handles a connection that could not be accepted, as after the limit was lowered.
 func (a *admission) outOfFiles() {
 	a.refused()
-	limit := a.limit()
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.closeIdle(limit)
-}
-
-// closeIdle closes idle connections, the oldest first, until there is room for a new one.
-func (a *admission) closeIdle(limit int) {
-	for len(a.open) >= limit && a.waiting.Len() > 0 && time.Since(a.oldest().since) >= idleAfter {
-		a.close(a.oldest().Conn)
-	}
-}
-
-func (a *admission) oldest() waitingConn {
-	oldest, _ := a.waiting.Front().Value.(waitingConn)
-	return oldest
-}
-
-func (a *admission) close(c net.Conn) {
-	a.waiting.Remove(a.open[c])
-	delete(a.open, c)
-	if secure, is := c.(*tls.Conn); is { // its own Close would write, and could wait
-		c = secure.NetConn()
-	}
-	_ = c.Close() // its server goroutine notices, and ends
-}
-
-func (a *admission) changed(c net.Conn, state http.ConnState) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	element, open := a.open[c]
-	if !open || state == http.StateNew {
-		return
-	}
-	if element != nil {
-		a.waiting.Remove(element)
-	}
-	switch state { //nolint:exhaustive // the others end the connection
-	case http.StateActive:
-		a.open[c] = nil
-	case http.StateIdle:
-		a.open[c] = a.waiting.PushBack(waitingConn{c, time.Now()})
-	default:
-		delete(a.open, c)
-	}
+	a.open.closeWaiting(a.limit(), idleAfter)
 }
 
 func (a *admission) refuseSurplus(next http.Handler) http.Handler {

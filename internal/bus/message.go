@@ -77,6 +77,9 @@ func mayHave(body []byte, key string) bool { return bytes.Contains(body, []byte(
 // and the message under one of them.
 func unwrap(body []byte) []byte {
 	keys := [...]string{"payload", "data", "event_data", "message", "notification"}
+	if bytes.HasPrefix(body, []byte(`{"instance_id":"`)) || bytes.HasPrefix(body, []byte(`{"instance_id": "`)) {
+		return body // most messages
+	}
 	if !slices.ContainsFunc(keys[:], func(key string) bool { return mayHave(body, key) }) {
 		return body
 	}

@@ -1,0 +1,114 @@
+package app
+
+import (
+	"crypto/tls"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/tidwall/btree"
+)
+
+// connections knows which of a server's connections has waited longest for a request. A request takes no lock: it only
+// notes the time, and the order is corrected when it is needed. The zero value is ready for use.
+type connections struct {
+	// byConn maps a net.Conn to its *connection.
+	byConn sync.Map
+
+	mu    sync.Mutex
+	count int
+	// queue has every waiting connection, under the time that it had when it was queued. It may have active ones.
+	queue btree.Map[int64, *connection]
+}
+
+type connection struct {
+	net.Conn
+
+	// waitingSince is a reading of uptime, or 0 while it handles a request.
+	waitingSince atomic.Int64
+	// key is its key in the queue, or 0. It is written under the lock.
+	key atomic.Int64
+}
+
+var processStart = time.Now() //nolint:gochecknoglobals // the zero of a monotonic clock
+
+func uptime() int64 { return int64(time.Since(processStart)) + 1 }
+
+// add returns how many connections are open with the new one.
+func (s *connections) add(conn net.Conn) (open int) {
+	c := &connection{Conn: conn}
+	c.waitingSince.Store(uptime())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.byConn.Store(conn, c)
+	s.count++
+	s.enqueue(c)
+	return s.count
+}
+
+// changed is the server's ConnState.
+func (s *connections) changed(conn net.Conn, state http.ConnState) {
+	value, _ := s.byConn.Load(conn)
+	c, open := value.(*connection)
+	switch {
+	case !open, state == http.StateNew:
+	case state == http.StateActive:
+		c.waitingSince.Store(0)
+	case state == http.StateIdle:
+		c.waitingSince.Store(uptime())
+		if c.key.Load() == 0 {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.enqueue(c)
+		}
+	default:
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.remove(c)
+	}
+}
+
+// closeWaiting closes connections that have waited at least so long, the oldest first, until fewer than limit are open.
+func (s *connections) closeWaiting(limit int, least time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for s.count >= limit {
+		key, c, found := s.queue.Min()
+		if !found || least > 0 && time.Duration(uptime()-key) < least {
+			return
+		}
+		if since := c.waitingSince.Load(); since == 0 || since > key {
+			s.queue.Delete(c.key.Swap(0))
+			s.enqueue(c)
+			continue
+		}
+		s.remove(c)
+		conn := c.Conn
+		if secure, is := conn.(*tls.Conn); is { // its own Close would write, and could wait
+			conn = secure.NetConn()
+		}
+		_ = conn.Close() // its server goroutine notices, and ends
+	}
+}
+
+// enqueue queues an open connection that waits, unless it is queued already.
+func (s *connections) enqueue(c *connection) {
+	key := c.waitingSince.Load()
+	if _, open := s.byConn.Load(c.Conn); !open || key == 0 || c.key.Load() != 0 {
+		return
+	}
+	for _, taken := s.queue.Get(key); taken; _, taken = s.queue.Get(key) {
+		key++
+	}
+	c.key.Store(key)
+	s.queue.Set(key, c)
+}
+
+func (s *connections) remove(c *connection) {
+	if _, open := s.byConn.LoadAndDelete(c.Conn); open {
+		s.count--
+		s.queue.Delete(c.key.Swap(0))
+	}
+}

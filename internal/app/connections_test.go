@@ -1,0 +1,47 @@
+package app
+
+import (
+	"net"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+type closable struct {
+	net.Conn
+
+	name   string
+	closed *[]string
+}
+
+func (c *closable) Close() error {
+	*c.closed = append(*c.closed, c.name)
+	return nil
+}
+
+func TestCloseWaiting_ClosesTheLongestWaitingFirstAndNoActiveOne(t *testing.T) {
+	var s connections
+	var closed []string
+	conns := map[string]net.Conn{}
+	for _, name := range []string{"used again", "active", "gone", "unused"} {
+		conns[name] = &closable{name: name, closed: &closed}
+		s.add(conns[name])
+	}
+	s.changed(conns["used again"], http.StateActive)
+	s.changed(conns["used again"], http.StateIdle)
+	s.changed(conns["active"], http.StateActive)
+	s.changed(conns["gone"], http.StateClosed)
+	s.closeWaiting(1, time.Hour)
+	assert.Empty(t, closed)
+	s.closeWaiting(1, 0)
+	assert.Equal(t, []string{"unused", "used again"}, closed)
+
+	s.changed(conns["unused"], http.StateClosed)
+	s.changed(conns["active"], http.StateIdle)
+	s.closeWaiting(1, 0)
+	assert.Equal(t, []string{"unused", "used again", "active"}, closed)
+	assert.Zero(t, s.count)
+	assert.Zero(t, s.queue.Len())
+}
