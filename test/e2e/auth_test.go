@@ -68,7 +68,7 @@ func TestTokensAreAskedForBoundAndRevoked(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	worker := newToken(t, file, "worker", "--group", "orders", "--instance", "orders-*")
-	s := serve(t, t.TempDir(), "--auth-file", file)
+	s := serve(t, t.TempDir(), "--auth-file", file, "--heartbeat-timeout", "1h")
 	viewer := newToken(t, file, "viewer") // while it runs
 	eventually(t, "the new token is in force", func() bool {
 		status, _, err := s.with(viewer).try(http.MethodGet, "/v1/summary", nil)

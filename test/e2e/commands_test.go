@@ -176,7 +176,8 @@ func TestCordonWaitsForASuccessorThatDoesNotStart(t *testing.T) {
 	var stopping sync.WaitGroup
 	defer stopping.Wait()
 	stopping.Go(func() {
-		assert.Eventually(t, func() bool { return s.get("/v1/peers/a")["cordon"] != nil }, patience, 20*time.Millisecond)
+		cordoned := func() bool { return s.get("/v1/peers/a")["cordon"] != nil }
+		assert.Eventually(t, cordoned, patience, 20*time.Millisecond)
 		beat("a", object{"follows": beat("a", object{"subscriptions": []string{"s"}})["revision"]})
 	})
 	waited := operate(t, s.url, "cordon", "a", "--wait-timeout", "5s")

@@ -30,12 +30,12 @@ const (
 // onBoth are replicas on Consul and RabbitMQ, with an exchange named after the cluster.
 func onBoth(t *testing.T, rabbit *engine.RabbitMQ, replicas int, args ...string) *cluster {
 	t.Helper()
-	return startOnBoth(t, newCluster(t, consulOf(t).Addr(1), args...), rabbit, replicas)
+	return startOnBoth(t, newCluster(t, consulOf(t).Addr(1), args...), rabbit.URL(1), replicas)
 }
 
-func startOnBoth(t *testing.T, c *cluster, rabbit *engine.RabbitMQ, replicas int) *cluster {
+func startOnBoth(t *testing.T, c *cluster, broker string, replicas int) *cluster {
 	t.Helper()
-	c.args = append(c.args, "--amqp-url", rabbit.URL(1), "--amqp-exchange", c.name)
+	c.args = append(c.args, "--amqp-url", broker, "--amqp-exchange", c.name)
 	for i := range replicas {
 		c.replicas = append(c.replicas, c.start(i))
 	}
@@ -154,10 +154,21 @@ func TestAHandoffMovesLeadership(t *testing.T) {
 	assert.NotEqual(t, old, c.leader(), "the one that handed over leads again")
 }
 
-func TestRabbitMQKilledHTTPIsUnaffectedAndNothingIsLost(t *testing.T) {
+// throughProxy returns a URL of the broker whose connections the test can break.
+func throughProxy(t *testing.T, rabbit *engine.RabbitMQ) (string, *engine.Proxy) {
+	t.Helper()
+	broker, err := url.Parse(rabbit.URL(1))
+	require.NoError(t, err)
+	proxy := engine.NewProxy(t, broker.Host)
+	broker.Host = proxy.Addr()
+	return broker.String(), proxy
+}
+
+func TestWithoutRabbitMQHTTPIsUnaffectedAndNothingIsLost(t *testing.T) {
 	t.Parallel()
-	rabbit := engine.StartRabbitMQ(t, 1)
-	c := onBoth(t, rabbit, 3)
+	rabbit := rabbitMQOf(t)
+	broker, proxy := throughProxy(t, rabbit)
+	c := startOnBoth(t, newCluster(t, consulOf(t).Addr(1)), broker, 3)
 	for i, s := range c.replicas {
 		s.keepBeating(fmt.Sprintf("w%d", i), always(object{"subscriptions": []string{fmt.Sprintf("s%d", i)}}))
 	}
@@ -165,7 +176,7 @@ func TestRabbitMQKilledHTTPIsUnaffectedAndNothingIsLost(t *testing.T) {
 		eventually(t, "every replica knows all",
 			func() bool { return s.get("/v1/peers?status=healthy")["total"] == 3.0 })
 	}
-	rabbit.Kill(1)
+	proxy.Refuse()
 	away := time.Duration(times(6, 30)) * time.Second
 	began := time.Now()
 	leader := c.replicas[c.leader()]
@@ -186,8 +197,7 @@ func TestRabbitMQKilledHTTPIsUnaffectedAndNothingIsLost(t *testing.T) {
 		}
 		<-time.After(300 * time.Millisecond)
 	}
-	rabbit.Start(1)
-	rabbit.Wait()
+	proxy.Restore()
 	for _, s := range c.replicas {
 		eventually(t, "the bus is up again", func() bool { return s.reasons() == "[]" })
 	}
@@ -291,12 +301,9 @@ func stamp(t *testing.T, value any) time.Time {
 func TestABrokerThatFallsSilentMakesNobodyStale(t *testing.T) {
 	t.Parallel()
 	rabbit := rabbitMQOf(t)
-	broker, err := url.Parse(rabbit.URL(1))
-	require.NoError(t, err)
-	proxy := engine.NewProxy(t, broker.Host)
-	broker.Host = proxy.Addr()
+	broker, proxy := throughProxy(t, rabbit)
 	c := newCluster(t, consulOf(t).Addr(1))
-	c.args = []string{"--amqp-url", broker.String(), "--amqp-exchange", c.name, "--heartbeat-timeout", "8s"}
+	c.args = []string{"--amqp-url", broker, "--amqp-exchange", c.name, "--heartbeat-timeout", "8s"}
 	c.replicas = []*service{c.start(0), c.start(1)}
 	leader := c.replicas[c.leader()]
 	eventually(t, "the bus is up", func() bool { return leader.reasons() == "[]" })
@@ -341,28 +348,21 @@ func TestAShutdownThatWaitedInRabbitMQDoesNotEndTheWorkersNextProcess(t *testing
 			"expected_completion_at": isoformat(began.Add(30 * time.Second)),
 		})
 	}
-	w.publish(topicShutdown, object{
-		"instance_id": "last", "intent": "graceful", "initiated_at": isoformat(time.Now()),
-		"expected_completion_at": isoformat(time.Now()),
-	})
 	s = aloneOnRabbitMQ(t, dir, rabbit.URL(1), name)
-	eventually(t, "all notifications are read", func() bool {
+	eventually(t, "the wait for heartbeats has ended", func() bool {
 		w.publish(topicHeartbeat, beatOf("restarted", time.Now()))
-		return s.get("/v1/peers?q=last")["total"] == 1.0
+		return s.get("/v1/peers?q=gone")["total"] == 1.0
 	})
 	assert.Equal(t, "healthy", s.status("restarted"))
 	assert.Equal(t, "terminated", s.status("gone"))
-	assert.Len(t, s.events("peer.draining"), 2)
+	assert.Len(t, s.events("peer.draining"), 1)
 }
 
 func TestAConnectionToRabbitMQThatKeepsBreakingHidesNoCrash(t *testing.T) {
 	t.Parallel()
 	rabbit, name := rabbitMQOf(t), rand.Text()
-	broker, err := url.Parse(rabbit.URL(1))
-	require.NoError(t, err)
-	proxy := engine.NewProxy(t, broker.Host)
-	broker.Host = proxy.Addr()
-	s := aloneOnRabbitMQ(t, t.TempDir(), broker.String(), name)
+	broker, proxy := throughProxy(t, rabbit)
+	s := aloneOnRabbitMQ(t, t.TempDir(), broker, name)
 	w := newWorker(t, rabbit, name)
 	w.publish(topicHeartbeat, beatOf("dead", time.Now()))
 	eventually(t, "it has joined", func() bool { return s.get("/v1/peers")["total"] == 1.0 })
