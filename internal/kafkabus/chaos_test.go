@@ -21,10 +21,12 @@ func TestCheck_ADeadFollowerIsAnOutageBeforeItIsFenced(t *testing.T) {
 	cluster, name := engine.StartKafka(t, 3), rand.Text()
 	client := newClient(t, cluster)
 	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = []kmsg.CreateTopicsRequestTopic{{
-		Topic: name + ".heartbeat", NumPartitions: -1, ReplicationFactor: -1,
-		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{1, 2, 3}}},
-	}}
+	for _, topic := range []string{".heartbeat", ".shutdown", ".work_assignment", ".stream"} { // node 3 leads none
+		request.Topics = append(request.Topics, kmsg.CreateTopicsRequestTopic{
+			Topic: name + topic, NumPartitions: -1, ReplicationFactor: -1,
+			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{1, 2, 3}}},
+		})
+	}
 	_, err := request.RequestWith(t.Context(), client)
 	require.NoError(t, err)
 	_, l := listen(t, conformance.BusOptions(t, cluster.URL(), name, "a"))
