@@ -42,6 +42,8 @@ func (o *Options) checkBroker() error {
 	switch {
 	case err != nil || redacted(o.URL) == unnamed:
 		return errors.New("is not of the form amqp://user:password@host:5672/vhost, or amqps:// for TLS")
+	case strings.Contains(uri.Host, ","):
+		return errors.New("lists several hosts, but takes one: put a load balancer before a RabbitMQ cluster")
 	case (uri.CertFile == "") != (uri.KeyFile == ""):
 		return errors.New("needs both certfile and keyfile")
 	}

@@ -40,6 +40,8 @@ func TestNew_AWrongOptionIsNamed(t *testing.T) {
 		"no URL":                 {func(o *Options) { o.URL = "" }, "the form"},
 		"another scheme":         {func(o *Options) { o.URL = "http://u:" + password + "@h/" }, "the form"},
 		"no host":                {func(o *Options) { o.URL = "amqp:///vhost" }, "the form"},
+		"several hosts":          {func(o *Options) { o.URL = "amqp://u:" + password + "@a,b:5672/" }, "several hosts"},
+		"several ports":          {func(o *Options) { o.URL = "amqp://a:5672,b:5672/" }, "several hosts"},
 		"white space":            {func(o *Options) { o.URL = "amqp://u:" + password + "@h/a b" }, "the form"},
 		"not a URL":              {func(o *Options) { o.URL = "amqp://u:" + password + "/x@h:port/" }, "the form"},
 		"a port beyond ports":    {func(o *Options) { o.URL = "amqp://u:" + password + "@h:99999999999/" }, "the form"},

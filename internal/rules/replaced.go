@@ -15,6 +15,7 @@ import (
 //	from       to         when
 //	---------  ---------  ------------------------------------------------------------------
 //	(none)     notified   a new process takes the id of a connected owner
+//	(none)     stopping   a process that counts as cut off sends a heartbeat, while it still owns a subscription
 //	notified   stopping   the old process sends a heartbeat
 //	any        stopped    the old process has seen its empty list and runs nothing, or has finished
 //
@@ -28,10 +29,14 @@ func awaitReplaced(d *state.Draft, old, p *state.Peer) {
 	if owned, _ := d.Placements.ListSize(old.Group, old.ID); owned == 0 || !old.Placed() {
 		return
 	}
+	addReplaced(d, p, old.Incarnation)
+}
+
+func addReplaced(d *state.Draft, p *state.Peer, incarnation string) {
 	all := slices.DeleteFunc(slices.Clone(p.Replaced),
 		func(r state.Replaced) bool { return d.Now.After(deadlineOf(d, &r)) })
 	all = append(all, state.Replaced{
-		Incarnation: old.Incarnation, Revision: d.Number, Deadline: d.Now.Add(answerWithin).UTC(),
+		Incarnation: incarnation, Revision: d.Number, Deadline: d.Now.Add(answerWithin).UTC(),
 	})
 	// If the list is too long, keep the oldest processes. A subscription that waits for one of them cannot have been
 	// granted to a later one.
@@ -54,12 +59,30 @@ func (r *Rules) NoteReplacedBreak(d *state.Draft, who model.PeerKey, incarnation
 
 // noteReplacedHeartbeat records whether a replaced process has stopped its subscriptions, and extends its deadline.
 func (r *Rules) noteReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
+	awaitIfNotCutOff(d, hb)
 	editReplaced(d, hb.Key(), hb.Incarnation, func(replaced *state.Replaced) {
 		informed := uint64(hb.Follows) >= replaced.Revision
 		replaced.Stopping = true
 		replaced.Stopped = informed && len(hb.Subscriptions)+len(hb.Pending) == 0
 		replaced.Deadline = d.Now.Add(r.Timeout(hb.Group)).UTC()
 	})
+}
+
+// awaitIfNotCutOff begins to wait for a replaced process that was expected to stop by itself. Its heartbeats get
+// answers, so it is not cut off, and may take longer than StoppedBy.
+func awaitIfNotCutOff(d *state.Draft, hb *model.Heartbeat) {
+	current := d.Peers.Get(state.PeerName(hb.Key()))
+	if current.FindReplaced(hb.Incarnation) != nil {
+		return
+	}
+	expectedToStop := func(x *state.Placement) bool {
+		return x.Owner.Incarnation == hb.Incarnation && !x.StoppedBy.IsZero()
+	}
+	if slices.ContainsFunc(d.Placements.OwnedBy(hb.Group, hb.InstanceID), expectedToStop) {
+		p := *current
+		addReplaced(d, &p, hb.Incarnation)
+		d.PutPeer(&p)
+	}
 }
 
 // noteReplacedShutdown records that a replaced process has finished its drain.
@@ -82,7 +105,7 @@ func editReplaced(d *state.Draft, who model.PeerKey, incarnation string, change 
 	d.PutPeer(&p)
 }
 
-// followReplaced applies the transitions of a subscription whose owner was replaced while it was connected.
+// followReplaced applies the transitions of a subscription whose owner was replaced while it was reachable.
 func (o *ownership) followReplaced(p *state.Peer, replaced *state.Replaced) {
 	const cause = "a new process has the worker's id"
 	switch {
@@ -94,5 +117,7 @@ func (o *ownership) followReplaced(p *state.Peer, replaced *state.Replaced) {
 		o.loseOwner(p)
 	case replaced.Stopping && o.Phase != model.PhaseStopping:
 		o.revoke("", model.RunRestarted, cause)
+	case replaced.Stopping:
+		o.StoppedBy = time.Time{} // the process is reachable, so it will report its stop
 	}
 }

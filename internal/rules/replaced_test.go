@@ -55,6 +55,37 @@ func TestFollowReplaced_WaitsUntilTheOldProcessHasStopped(t *testing.T) {
 	}
 }
 
+func TestAwaitIfNotCutOff_WaitsForAProcessThatWasNotConnectedButAnswers(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*testing.T, *crew, model.Heartbeat){
+		"it stops": func(_ *testing.T, c *crew, old model.Heartbeat) {
+			old.Follows = int64(c.draft.Number)
+			old.Subscriptions = nil
+			c.beat(&old)
+		},
+		"it is cut off": func(t *testing.T, c *crew, old model.Heartbeat) {
+			t.Helper()
+			c.beat(&old)
+			c.wait(timeout)
+			c.wait(timeout + cutOffMargin - 1)
+			require.Equal(t, old.Incarnation, c.record("s").Owner.Incarnation)
+			c.wait(1)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c, old := replace(t, false, func(w *model.Workload) { w.StopWhenCutOff = true })
+			for range 10 {
+				c.beat(&old)
+				c.wait(timeout / 3)
+			}
+			require.Equal(t, old.Incarnation, c.record("s").Owner.Incarnation)
+			end(t, c, old)
+			assert.NotEqual(t, old.Incarnation, c.record("s").Owner.Incarnation)
+		})
+	}
+}
+
 func TestFollowReplaced_GivesUpOnASilentProcess(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]struct {
