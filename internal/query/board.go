@@ -52,6 +52,8 @@ type Seat struct {
 	TooLarge []string
 	// Preparing names the subscriptions that it loads while their owners still serve them.
 	Preparing []string
+	// Pinned names the subscriptions that an operator has moved to it, or is moving.
+	Pinned []string
 	// FailedHere names the subscriptions whose newest failure was on this worker.
 	FailedHere []string
 }
@@ -160,6 +162,7 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 	owned := map[string][]Square{}
 	failed := map[string][]string{}
 	preparing := map[string][]string{}
+	pinned := map[string][]string{}
 	for _, x := range v.Placements.All(group) {
 		square := Square{x.Subscription, stateOf(x, stalled[x.Subscription], now), x.StoredWeight}
 		if x.Owned() {
@@ -170,6 +173,9 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 		if id := x.Preparer(); id != "" {
 			preparing[id] = append(preparing[id], x.Subscription)
 		}
+		if x.PinnedTo != "" {
+			pinned[x.PinnedTo] = append(pinned[x.PinnedTo], x.Subscription)
+		}
 		if x.FailedOn != "" {
 			failed[x.FailedOn] = append(failed[x.FailedOn], x.Subscription)
 		}
@@ -178,6 +184,7 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 	for _, p := range v.Peers.All(group) {
 		seat := Seat{ID: p.ID, Version: p.Version(), Status: p.Status, Squares: owned[p.ID], FailedHere: failed[p.ID]}
 		seat.Preparing = preparing[p.ID]
+		seat.Pinned = pinned[p.ID]
 		seat.Cordoned = p.Cordoned()
 		works := !p.Gone() || p.Leaving()
 		if works && (p.Worker == nil || watchOnly) {

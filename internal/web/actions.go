@@ -75,7 +75,7 @@ func actions() map[string]func(*form) (*question, error) {
 		"pause": askRemedy(model.RemedyPause), "resume": askRemedy(model.RemedyResume),
 		"try-now": askRemedy(model.RemedyRetry), "restart": askRemedy(model.RemedyRestart),
 		"force-handover": askRemedy(model.RemedyForce), "hand-over": (*form).askHandOver,
-		"move": (*form).askMove, "cordon": (*form).askCordon, "uncordon": (*form).askUncordon,
+		"move": (*form).askMove, "unpin": (*form).askUnpin, "cordon": (*form).askCordon, "uncordon": (*form).askUncordon,
 		"test": (*form).askTest, "rotate-secret": (*form).askRotate, "enable": (*form).askEnable,
 		"disable": (*form).askDisable, "retry": (*form).askRetry, "retry-all": (*form).askRetryAll,
 		"silence": (*form).askSilence, "end-silence": (*form).askEndSilence,

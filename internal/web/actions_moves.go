@@ -11,23 +11,37 @@ import (
 // targetsOffered is how many workers the form of a move lists.
 const targetsOffered = 200
 
-func (p *screen) moveAction(x *query.Placement) []views.Link {
+func (p *screen) moveActions(x *query.Placement) []views.Link {
 	if !x.Placed || x.Pause != nil {
 		return nil
 	}
-	return p.action("Move", "move", paramSubscription, pairValue(x.Group, x.Subscription))
+	which := pairValue(x.Group, x.Subscription)
+	links := p.action("Move", "move", paramSubscription, which)
+	if x.PinnedTo != "" {
+		links = append(links, p.action("Unpin", "unpin", paramSubscription, which)...)
+	}
+	return links
+}
+
+func (f *form) chosenPlacement() (query.Placement, error) {
+	group, sub, valid := pairOf(f.values.Get(paramSubscription))
+	if !valid {
+		return query.Placement{}, model.Invalid("/"+paramSubscription, "must be group/name")
+	}
+	x, err := f.Reader.Placement(model.SubscriptionKey{Group: group, Subscription: sub})
+	if err != nil {
+		return x, missing(err, "declared subscription")
+	}
+	return x, nil
 }
 
 func (f *form) askMove() (*question, error) {
-	group, sub, valid := pairOf(f.values.Get(paramSubscription))
-	if !valid {
-		return nil, model.Invalid("/"+paramSubscription, "must be group/name")
-	}
-	key := model.SubscriptionKey{Group: group, Subscription: sub}
-	x, err := f.Reader.Placement(key)
+	x, err := f.chosenPlacement()
 	if err != nil {
-		return nil, missing(err, "declared subscription")
+		return nil, err
 	}
+	group, sub := x.Group, x.Subscription
+	key := model.SubscriptionKey{Group: group, Subscription: sub}
 	q := asking("Move", say("Move {} to another worker?", name(sub)), group, sub, x.Owner.ID)
 	q.Group = group
 	q.Facts = []views.Fact{
@@ -49,6 +63,25 @@ func (f *form) askMove() (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.Move(ctx, key, f.values.Get(paramTarget))
 		return done(sayOf("Moving %s", sub)), err
+	}
+	return q, nil
+}
+
+func (f *form) askUnpin() (*question, error) {
+	x, err := f.chosenPlacement()
+	if err != nil {
+		return nil, err
+	}
+	q := asking("Unpin", say("Unpin {}?", name(x.Subscription)), x.Group, x.Subscription, x.PinnedTo)
+	q.Group = x.Group
+	q.Facts = []views.Fact{fact("Pinned to", f.peerLink(x.Group, x.PinnedTo))}
+	q.Effects = nodes("Balancing may move it again.", "Its earlier failures and crashes no longer count.")
+	if x.PinnedTo == "" { // also if it is paused, so the remedy ends no pause
+		q.already = sayOf("%s is not pinned", x.Subscription)
+	}
+	q.do = func(ctx context.Context) (outcome, error) {
+		_, err := f.Service.Remedy(ctx, x.Group, []string{x.Subscription}, model.Remedy{Kind: model.RemedyResume})
+		return done(sayOf("%s is no longer pinned", x.Subscription)), err
 	}
 	return q, nil
 }

@@ -140,8 +140,8 @@ func eventfulFirst(seats []query.Seat) []query.Seat {
 	unusual := func(q query.Square) bool { return q.State != query.StateServed }
 	var eventful, calm []query.Seat
 	for _, s := range seats {
-		if s.Status == model.StatusHealthy && !s.Cordoned && len(s.FailedHere)+len(s.Preparing)+len(s.TooLarge) == 0 &&
-			!slices.ContainsFunc(s.Squares, unusual) {
+		named := len(s.FailedHere) + len(s.Preparing) + len(s.TooLarge) + len(s.Pinned)
+		if s.Status == model.StatusHealthy && !s.Cordoned && named == 0 && !slices.ContainsFunc(s.Squares, unusual) {
 			calm = append(calm, s)
 		} else {
 			eventful = append(eventful, s)
@@ -161,6 +161,7 @@ func (p *screen) seatNote(s *query.Seat) node {
 		when(s.TooLarge != nil, mark(amber, p.subscriptionLinks(p.group(), s.TooLarge, 1), "outweighs a fair share")),
 		when(s.Capacity > 0, dim(pick(roomOf(s) > 0, say("room for {}", roomOf(s)), say("full")))),
 		when(s.Preparing != nil, mark(blue, "prepares", p.subscriptionLinks(p.group(), s.Preparing, 2))),
+		say("{} pinned here", p.subscriptionLinks(p.group(), s.Pinned, 2)),
 		say("{} failed here", p.subscriptionLinks(p.group(), s.FailedHere, 1)),
 	))
 }

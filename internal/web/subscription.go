@@ -45,7 +45,7 @@ func (p *screen) subscription() []node {
 			span("", say("for {}", since)),
 			when(unplaced == nil, span("", p.cause(&x))),
 		),
-		when(unplaced == nil, views.Buttons(append(p.remediesOf(&x), p.moveAction(&x)...))),
+		when(unplaced == nil, views.Buttons(append(p.remediesOf(&x), p.moveActions(&x)...))),
 		views.Facts(
 			fact("Runs on", p.servedBy(&s)),
 			fact("Since", p.clock(ownedSince(&s, events))),

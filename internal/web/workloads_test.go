@@ -176,8 +176,13 @@ func TestSeats_ShowWeightsCordonsAndPins(t *testing.T) {
 		f.must(f.Cordon(t.Context(), model.PeerKey{Group: model.DefaultGroup, InstanceID: "c"}, "<b>heap</b>"))
 		f.must(f.Move(t.Context(), model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "big"}, "a"))
 		f.shows("/groups/default", "load 1.60× · big outweighs a fair share", "2 served · load 0.40×", "c cordoned")
-		f.shows("/subscriptions/big", "Pinned to a", "Weight 2.4× the average")
+		f.shows("/groups/default", "big pinned here")
+		f.shows("/subscriptions/big", "Pinned to a", "Weight 2.4× the average", "Unpin")
 		f.shows("/peers/c", "Uncordon", "<b>heap</b>")
 		f.shows("/actions/move?subscription=default%2Fbig", "No other healthy worker offers it")
+		f.shows("/actions/unpin?subscription=default%2Fbig", "Balancing may move it again.", "Pinned to a")
+		pause := model.Remedy{Kind: model.RemedyPause, Reason: "repair"}
+		f.must(f.Remedy(t.Context(), model.DefaultGroup, []string{"big"}, pause))
+		f.shows("/actions/unpin?subscription=default%2Fbig", "is not pinned")
 	})
 }

@@ -48,7 +48,8 @@ func (i *incident) mend() { require.NoError(i.t, os.RemoveAll(i.broken)) }
 // shownPlacement is a subscription of the group, as the API has it.
 type shownPlacement struct {
 	Subscription, State, Phase, Owner string
-	Token                             int64 `json:"fencing_token"`
+	Token                             int64  `json:"fencing_token"`
+	PinnedTo                          string `json:"pinned_to"`
 }
 
 // awaitPlacement waits until a subscription meets a condition.
@@ -246,6 +247,9 @@ func TestAnOperatorMovesASubscriptionAndCordonsAWorker(t *testing.T) {
 	ask("/subscriptions/stock", "move", "Move stock to another worker?")
 	i.awaitPlacement("stock", ownedBy("b"))
 	i.says("main", "Pinned to")
+	ask("/subscriptions/stock", "unpin", "Unpin stock?")
+	i.says("main", "stock is no longer pinned")
+	i.awaitPlacement("stock", func(p shownPlacement) bool { return p.Owner == "b" && p.PinnedTo == "" })
 	ask("/peers/b", "cordon", "Cordon b?")
 	i.awaitPlacement("stock", ownedBy("a"))
 	ask("/peers/b", "uncordon", "Let b get work again?")
