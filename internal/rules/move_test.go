@@ -41,6 +41,22 @@ func TestMove_BalancingMovesOthersAndLeavesThePinnedAlone(t *testing.T) {
 	assert.Equal(t, []string{"s3"}, c.list("a"))
 }
 
+func TestRemedy_UnpinEndsOnlyThePin(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	assert.False(t, c.edit(model.RemedyUnpin, "s"))
+	c.join("a", "s") // a crash
+	c.settle()
+	require.NoError(t, c.move("s", c.record("s").Owner.ID))
+	require.True(t, c.edit(model.RemedyUnpin, "s"))
+	assert.Empty(t, c.record("s").PinnedTo)
+	assert.Len(t, c.record("s").BadRuns, 1)
+
+	c.pause("s", time.Time{})
+	c.edit(model.RemedyUnpin, "s")
+	assert.NotNil(t, c.record("s").Pause)
+}
+
 func TestCheckPin_EndsWhenTheSubscriptionLosesItsOwner(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

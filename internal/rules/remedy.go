@@ -26,6 +26,8 @@ func applies(m model.Remedy, until time.Time, x *state.Placement) bool {
 		return x.Pause == nil && (x.Resting || !x.NotBefore.IsZero())
 	case model.RemedyRestart:
 		return x.Running()
+	case model.RemedyUnpin:
+		return x.PinnedTo != ""
 	case model.RemedyForce:
 		return x.Phase == model.PhaseStopping
 	}
@@ -88,6 +90,8 @@ func (o *ownership) remedy(m model.Remedy, until time.Time) {
 		o.AwaitsReturn = false
 	case model.RemedyRestart:
 		o.restart()
+	case model.RemedyUnpin:
+		o.PinnedTo = ""
 	case model.RemedyForce:
 		o.forceHandover()
 	}

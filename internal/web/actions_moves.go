@@ -75,12 +75,12 @@ func (f *form) askUnpin() (*question, error) {
 	q := asking("Unpin", say("Unpin {}?", name(x.Subscription)), x.Group, x.Subscription, x.PinnedTo)
 	q.Group = x.Group
 	q.Facts = []views.Fact{fact("Pinned to", f.peerLink(x.Group, x.PinnedTo))}
-	q.Effects = nodes("Balancing may move it again.", "Its earlier failures and crashes no longer count.")
-	if x.PinnedTo == "" { // also if it is paused, so the remedy ends no pause
+	q.Effects = nodes("Balancing may move it again.")
+	if x.PinnedTo == "" {
 		q.already = sayOf("%s is not pinned", x.Subscription)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		_, err := f.Service.Remedy(ctx, x.Group, []string{x.Subscription}, model.Remedy{Kind: model.RemedyResume})
+		_, err := f.Service.Remedy(ctx, x.Group, []string{x.Subscription}, model.Remedy{Kind: model.RemedyUnpin})
 		return done(sayOf("%s is no longer pinned", x.Subscription)), err
 	}
 	return q, nil
