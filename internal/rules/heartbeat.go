@@ -83,7 +83,7 @@ func (r *Rules) heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 		p.StartedAt = d.Now.UTC()
 		p.Transient = hb.Transient && departsInOrder(old) // after trouble, events must show the recovery
 		if seen.Connected {
-			awaitReplaced(d, old, &p)
+			awaitReplaced(d, &p, old.Incarnation)
 		}
 		seen = model.Seen{Newest: true}
 	} else if hb.CanServe != nil && p.Worker != nil && uint64(hb.Follows) < p.Worker.SeenRevision {

@@ -26,7 +26,7 @@ import (
 //	serving    stopping   its successor has prepared it: see prepare.go
 //	owned*     stopping   the owner drains, and a successor is available or none is needed
 //	owned*     stopping   the owner has drained for 3 s, and no healthy worker can serve the subscription
-//	owned*     stopping   the owner was replaced under its id, and is still connected: see replaced.go
+//	owned*     stopping   the owner was replaced under its id, and can still be reached: see replaced.go
 //	any        stopping   the owner is lost**, and may need time to stop by itself (when_cut_off: stop)
 //	owned*     free       the owner is lost**
 //	stopping   free       the owner has seen the revocation, and no longer reports the subscription

@@ -15,7 +15,7 @@ import (
 //	from       to         when
 //	---------  ---------  ------------------------------------------------------------------
 //	(none)     notified   a new process takes the id of a connected owner
-//	(none)     stopping   a process that counts as cut off sends a heartbeat, while it still owns a subscription
+//	(none)     stopping   a replaced owner that counts as cut off sends a heartbeat (when_cut_off: stop)
 //	notified   stopping   the old process sends a heartbeat
 //	any        stopped    the old process has seen its empty list and runs nothing, or has finished
 //
@@ -24,23 +24,22 @@ import (
 // answerWithin is how long a replaced process has for its first heartbeat. A connected one needs milliseconds.
 const answerWithin = 3 * time.Second
 
-// awaitReplaced makes the subscriptions of the old process wait for it. p is the record of the new process.
-func awaitReplaced(d *state.Draft, old, p *state.Peer) {
-	if owned, _ := d.Placements.ListSize(old.Group, old.ID); owned == 0 || !old.Placed() {
+// awaitReplaced makes the subscriptions of a replaced process wait for it, unless they already do. p is a copy of the
+// new process's record.
+func awaitReplaced(d *state.Draft, p *state.Peer, incarnation string) {
+	if p.FindReplaced(incarnation) != nil {
 		return
 	}
-	addReplaced(d, p, old.Incarnation)
-}
-
-func addReplaced(d *state.Draft, p *state.Peer, incarnation string) {
-	all := slices.DeleteFunc(slices.Clone(p.Replaced),
-		func(r state.Replaced) bool { return d.Now.After(deadlineOf(d, &r)) })
-	all = append(all, state.Replaced{
+	owns := map[string]bool{}
+	for _, x := range d.Placements.OwnedBy(p.Group, p.ID) {
+		owns[x.Owner.Incarnation] = true
+	}
+	all := append(slices.Clone(p.Replaced), state.Replaced{
 		Incarnation: incarnation, Revision: d.Number, Deadline: d.Now.Add(answerWithin).UTC(),
 	})
-	// If the list is too long, keep the oldest processes. A subscription that waits for one of them cannot have been
-	// granted to a later one.
-	p.Replaced = all[:min(len(all), maxEarlier)]
+	all = slices.DeleteFunc(all,
+		func(r state.Replaced) bool { return !owns[r.Incarnation] || d.Now.After(deadlineOf(d, &r)) })
+	p.Replaced = all[:min(len(all), maxEarlier)] // keeps those that have been awaited longest
 }
 
 // deadlineOf returns when a replaced process counts as crashed. After an outage of the service, that is no earlier than
@@ -51,7 +50,7 @@ func deadlineOf(d *state.Draft, r *state.Replaced) time.Time { return later(r.De
 func (r *Rules) NoteReplacedBreak(d *state.Draft, who model.PeerKey, incarnation string) {
 	within := r.DisconnectTimeout(who.Group)
 	if within > 0 && !d.Workloads.Of(who.Group).StopWhenCutOff {
-		editReplaced(d, who, incarnation, func(replaced *state.Replaced) {
+		editReplaced(d, d.Peers.Get(state.PeerName(who)), incarnation, func(replaced *state.Replaced) {
 			replaced.Deadline = earlier(replaced.Deadline, d.Now.Add(within)).UTC()
 		})
 	}
@@ -59,8 +58,12 @@ func (r *Rules) NoteReplacedBreak(d *state.Draft, who model.PeerKey, incarnation
 
 // noteReplacedHeartbeat records whether a replaced process has stopped its subscriptions, and extends its deadline.
 func (r *Rules) noteReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
-	awaitIfNotCutOff(d, hb)
-	editReplaced(d, hb.Key(), hb.Incarnation, func(replaced *state.Replaced) {
+	p := *d.Peers.Get(state.PeerName(hb.Key()))
+	// Its heartbeats get answers, so it is not cut off, and may need longer than StoppedBy.
+	if d.Workloads.Of(hb.Group).StopWhenCutOff {
+		awaitReplaced(d, &p, hb.Incarnation)
+	}
+	editReplaced(d, &p, hb.Incarnation, func(replaced *state.Replaced) {
 		informed := uint64(hb.Follows) >= replaced.Revision
 		replaced.Stopping = true
 		replaced.Stopped = informed && len(hb.Subscriptions)+len(hb.Pending) == 0
@@ -68,34 +71,16 @@ func (r *Rules) noteReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
 	})
 }
 
-// awaitIfNotCutOff begins to wait for a replaced process that was expected to stop by itself. Its heartbeats get
-// answers, so it is not cut off, and may take longer than StoppedBy.
-func awaitIfNotCutOff(d *state.Draft, hb *model.Heartbeat) {
-	current := d.Peers.Get(state.PeerName(hb.Key()))
-	if current.FindReplaced(hb.Incarnation) != nil {
-		return
-	}
-	expectedToStop := func(x *state.Placement) bool {
-		return x.Owner.Incarnation == hb.Incarnation && !x.StoppedBy.IsZero()
-	}
-	if slices.ContainsFunc(d.Placements.OwnedBy(hb.Group, hb.InstanceID), expectedToStop) {
-		p := *current
-		addReplaced(d, &p, hb.Incarnation)
-		d.PutPeer(&p)
-	}
-}
-
 // noteReplacedShutdown records that a replaced process has finished its drain.
 func noteReplacedShutdown(d *state.Draft, n *model.Shutdown) {
-	who := model.PeerKey{Group: n.Group, InstanceID: n.InstanceID}
 	if n.Finished {
-		editReplaced(d, who, n.Incarnation, func(replaced *state.Replaced) { replaced.Stopped = true })
+		p := d.Peers.Get(state.Name(n.Group, n.InstanceID))
+		editReplaced(d, p, n.Incarnation, func(replaced *state.Replaced) { replaced.Stopped = true })
 	}
 }
 
 // editReplaced changes the record of a replaced process, if the rules still wait for that process.
-func editReplaced(d *state.Draft, who model.PeerKey, incarnation string, change func(*state.Replaced)) {
-	old := d.Peers.Get(state.PeerName(who))
+func editReplaced(d *state.Draft, old *state.Peer, incarnation string, change func(*state.Replaced)) {
 	if replaced := old.FindReplaced(incarnation); replaced == nil || replaced.Stopped {
 		return
 	}

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -55,7 +56,7 @@ func TestFollowReplaced_WaitsUntilTheOldProcessHasStopped(t *testing.T) {
 	}
 }
 
-func TestAwaitIfNotCutOff_WaitsForAProcessThatWasNotConnectedButAnswers(t *testing.T) {
+func TestNoteReplacedHeartbeat_WaitsForAProcessThatWasNotConnectedButAnswers(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*testing.T, *crew, model.Heartbeat){
 		"it stops": func(_ *testing.T, c *crew, old model.Heartbeat) {
@@ -84,6 +85,31 @@ func TestAwaitIfNotCutOff_WaitsForAProcessThatWasNotConnectedButAnswers(t *testi
 			assert.NotEqual(t, old.Incarnation, c.record("s").Owner.Incarnation)
 		})
 	}
+}
+
+func TestAwaitReplaced_ListsOnlyProcessesThatOwnASubscription(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.presence.SetConnected(state.Name(model.DefaultGroup, "a"), true)
+	owners := map[string]string{"s": c.beating["a"].Incarnation}
+	for i := range maxEarlier {
+		c.join("a", "s") // gets nothing, because s waits
+		sub := fmt.Sprint("t", i)
+		owners[sub] = c.join("a", "s", sub).Incarnation
+		c.obey("a")
+	}
+	for sub, incarnation := range owners {
+		assert.Equal(t, incarnation, c.record(sub).Owner.Incarnation, sub)
+	}
+	assert.Len(t, c.peer("a").Replaced, maxEarlier)
+	c.join("a", "s")
+	c.obey("a")
+	assert.Len(t, c.peer("a").Replaced, maxEarlier, "the list is full")
+
+	c.wait(answerWithin)
+	require.Equal(t, "b", c.record("s").Owner.ID)
+	c.join("a", "s")
+	assert.Empty(t, c.peer("a").Replaced, "the silent ones own nothing any more")
 }
 
 func TestFollowReplaced_GivesUpOnASilentProcess(t *testing.T) {

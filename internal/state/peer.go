@@ -32,8 +32,8 @@ type Peer struct {
 	Incarnation string `json:"incarnation,omitempty"`
 	// Earlier lists the incarnations that the current one replaced, the newest last.
 	Earlier []string `json:"earlier,omitempty"`
-	// Replaced lists the earlier incarnations that were still connected, and owned subscriptions, when a new one took
-	// the id. The table of their transitions is at the top of rules/replaced.go.
+	// Replaced lists the earlier incarnations whose subscriptions have waited for them to stop. The table of their
+	// transitions is at the top of rules/replaced.go.
 	Replaced []Replaced `json:"replaced,omitempty"`
 	// RestartStamp is the sender's timestamp on the first heartbeat after a restart.
 	RestartStamp time.Time `json:"began,omitzero"`

@@ -225,7 +225,7 @@ func (s *State) WorkersByLoad(group string) iter.Seq[*Peer] {
 	}
 }
 
-// Replaced is a process that was still connected when a new one took its instance id.
+// Replaced is a process that still owned subscriptions, and could be reached, after a new one took its instance id.
 type Replaced struct {
 	Incarnation string `json:"incarnation"`
 	// Revision is the revision at which the replaced process's subscription list became empty.

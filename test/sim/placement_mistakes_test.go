@@ -24,7 +24,10 @@ var placementMistakes = []mistake{
 	{"what is revoked is free at once", ownership, "if informed && !p.Runs(o.Subscription) {", "{"},
 	{"a placement's tokens repeat", ownership, "o.Token = o.d.Number", "o.Token = max(o.Token, 1)"},
 	{"a replaced process is not told to stop", "rules/serve.go", " || p.Incarnation != incarnation", ""},
-	{"a replaced process that answers counts as cut off", "rules/replaced.go", "\tawaitIfNotCutOff(d, hb)\n", ""},
+	{
+		"a replaced process that answers counts as cut off", "rules/replaced.go",
+		"awaitReplaced(d, &p, hb.Incarnation)", "",
+	},
 	{"another process under the id is the owner", ownership, " || p.Process() != o.Owner", ""},
 	{
 		"a new leader takes everything for free", "state/placement_changes.go",
