@@ -164,6 +164,16 @@ func (rd *Reader) Peer(k model.PeerKey) (Peer, error) {
 	return Peer{}, model.NotFound("peer", k.Group+"/"+k.InstanceID)
 }
 
+// Pinned names the subscriptions that a worker owns by an operator's move.
+func (rd *Reader) Pinned(k model.PeerKey) (names []string) {
+	for _, x := range rd.view().Placements.OwnedBy(k.Group, k.InstanceID) {
+		if x.PinnedTo == k.InstanceID {
+			names = append(names, x.Subscription)
+		}
+	}
+	return names
+}
+
 // DescribeShutdown returns the shutdown notification of a peer, which must have a drain.
 func DescribeShutdown(p *state.Peer) *ShutdownView {
 	n := p.Drain

@@ -122,7 +122,19 @@ func (p *screen) judgement(b *query.Board) (key string, sentence node) {
 		return blue, all(mark(blue, say("{} is rolling out.", versionName(judged.Name))),
 			say("It has {} of {} subscriptions, and nothing fails.", judged.Subscriptions, b.Capacity.Used))
 	}
+	if large := tooLarge(b); large != nil {
+		return amber, all(mark(amber, "The load stays uneven."),
+			say("Consider splitting {}", p.subscriptionLinks(p.group(), large, 2)))
+	}
 	return key, mark(key, "Nothing needs attention.")
+}
+
+// tooLarge names the subscriptions that outweigh a worker's fair share.
+func tooLarge(b *query.Board) (names []string) {
+	for i := range b.Seats {
+		names = append(names, b.Seats[i].TooLarge...)
+	}
+	return names
 }
 
 // worse returns the more urgent of two keys.

@@ -36,6 +36,7 @@ func (p *screen) peer() []node {
 			span("", inFlightText(&x)), flags(&x)),
 		views.Buttons(p.peerActions(&x)), views.Facts(p.peerFacts(&x)...), intervals,
 		section("Subscriptions", cmp.Or(items("tags", subs), dim("None reported."))),
+		section("Pinned here", p.subscriptionLinks(x.Group, p.Reader.Pinned(key), namedInList)),
 		section("If it leaves", p.successors(key)), section("Labels", pairs(x.Labels)),
 		section("Shutdown metadata", code(n.Metadata)))
 	return columns([]node{detail}, p.orphans(p.id), p.events(eventsOf{instance: p.id}))

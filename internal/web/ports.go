@@ -50,6 +50,7 @@ type Reader interface {
 	Standing(group string) query.Standing
 	Rollout(group string) query.Rollout
 	Successors(key model.PeerKey) []query.Move
+	Pinned(key model.PeerKey) []string
 	MoveTargets(k model.SubscriptionKey, most int) []string
 	Orphans(q query.OrphanQuery) (model.List[query.Orphan], error)
 	PeerOrphans(key model.PeerKey, limit int) model.List[query.Orphan]

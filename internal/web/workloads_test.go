@@ -71,6 +71,7 @@ func (h *hooks) Failing() (n int) {
 
 func (s *stage) Lags(string, int) []query.Lag          { return s.lags }
 func (s *stage) Successors(model.PeerKey) []query.Move { return s.moves }
+func (s *stage) Pinned(model.PeerKey) []string         { return nil }
 
 // declaring is a rollout in which declared work is missing for every reason, and some is behind.
 func declaring() *stage {
@@ -176,7 +177,8 @@ func TestSeats_ShowWeightsCordonsAndPins(t *testing.T) {
 		f.must(f.Cordon(t.Context(), model.PeerKey{Group: model.DefaultGroup, InstanceID: "c"}, "<b>heap</b>"))
 		f.must(f.Move(t.Context(), model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "big"}, "a"))
 		f.shows("/groups/default", "load 1.60× · big outweighs a fair share", "2 served · load 0.40×", "c cordoned")
-		f.shows("/groups/default", "big pinned here")
+		f.shows("/groups/default", "big pinned here", "The load stays uneven. Consider splitting big")
+		f.shows("/peers/a", "Pinned here big")
 		f.shows("/subscriptions/big", "Pinned to a", "Weight 2.4× the average", "Unpin")
 		f.shows("/peers/c", "Uncordon", "<b>heap</b>")
 		f.shows("/actions/move?subscription=default%2Fbig", "No other healthy worker offers it")
