@@ -174,6 +174,14 @@
     return !(name === "checked" && el.classList.contains("pick"));
   };
 
+  // Idiomorph compares each node with all its later siblings, and a row has up to 20,000 squares. They hold no state,
+  // so a row that has changed gets new ones.
+  Idiomorph.defaults.callbacks.beforeNodeMorphed = (shown, next) => {
+    if (!shown.matches?.(".squares") || !next.matches(".squares")) return true;
+    if (!shown.isEqualNode(next)) shown.replaceChildren(...next.childNodes);
+    return false;
+  };
+
   // Fields left empty say nothing in the address.
   document.addEventListener("htmx:configRequest", (e) => {
     e.detail.asked = Date.now();
