@@ -108,6 +108,8 @@ func TestNginxConfigurationOfTheManualHoldsItsWorkers(t *testing.T) {
 		w, err := client.Start(context.WithoutCancel(t.Context()), client.Options{
 			Servers: []string{front}, CAFile: cert.File, Token: token, InstanceID: fmt.Sprint("w", i),
 			Handlers: map[string]client.Handler{"s": idle},
+			// Each request that times out costs a TLS handshake, so an nginx that is short of CPU would fall behind.
+			RequestTimeout: timeout,
 		})
 		require.NoError(t, err)
 		t.Cleanup(func() {
@@ -115,7 +117,7 @@ func TestNginxConfigurationOfTheManualHoldsItsWorkers(t *testing.T) {
 			<-w.Done()
 		})
 		all = append(all, w)
-		if i%100 == 99 { // thousands of TLS handshakes at once would time out on two cores
+		if i%20 == 19 { // the handshakes of those who join must not hold up the others' heartbeats
 			eventually(t, "it joins", func() bool { return !w.Snapshot().AnsweredAt.IsZero() })
 		}
 	}
