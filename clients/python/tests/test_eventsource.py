@@ -112,7 +112,8 @@ async def test_run_projections_misses_nothing_after_kill_and_sigterm(service, da
             print(f"{number.name}: {took:.2f} s")
             assert took < limit
     await database.check_each_event_once(NAMES)
-    assert (fleet.processes[leaving].wait(), fleet.processes[leaving].lines) == (0, [])
+    left = fleet.processes[leaving]
+    assert (left.wait(), left.lines) == (0, []), "\n".join(left.lines)
 
 
 @timeout_of("4s")
