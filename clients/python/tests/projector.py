@@ -48,7 +48,9 @@ async def main(database, instance_id):
         engine = create_async_engine(database)
         store = PostgreSQLEventStore(engine)
     else:
-        store, engine = SQLiteEventStore(database), create_async_engine(f"sqlite+aiosqlite:///{database}")
+        store = SQLiteEventStore(database)
+        # SQLite's writers do not queue, so one that catches up can keep the others out for longer than the default 5 s.
+        engine = create_async_engine(f"sqlite+aiosqlite:///{database}?timeout=30")
     try:
         await run_projections(dict.fromkeys(NAMES, Rows), store=store, checkpoints=engine, instance_id=instance_id)
     finally:
