@@ -47,6 +47,10 @@ func newCollector(t *testing.T) *collector {
 
 // ServeHTTP takes one export.
 func (c *collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if strings.HasPrefix(r.URL.Path, "/livez/") { // another test's replica looks for one that had this port before
+		http.NotFound(w, r)
+		return
+	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return // the service was killed while it sent
