@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net/http"
@@ -30,7 +31,8 @@ func (a *API) serveHeartbeat(w *recorder, r *http.Request) {
 // heldHeartbeat answers POST /v1/heartbeats/held. The request's context ends with its connection.
 func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string) error {
 	buf := a.bodies.take()
-	hb, err := a.readHeartbeat(w, r, buf)
+	var hb model.Heartbeat
+	err := a.readHeartbeat(w, r, buf, &hb)
 	a.bodies.put(buf)
 	if err != nil { // a request that waits keeps no buffer
 		return err
@@ -42,21 +44,21 @@ func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string)
 	return a.sendJSON(w, http.StatusOK, heartbeatReply(&reply))
 }
 
-func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, buf *bodyBuffer) (hb model.Heartbeat, err error) {
+func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, buf *bodyBuffer, hb *model.Heartbeat) (err error) {
 	if err := a.bodies.read(w, r, a.bodies.limit, buf); err != nil {
-		return hb, err
+		return err
 	}
-	if hb, err = wire.DecodeHeartbeat(buf.data); err != nil {
-		return hb, err
+	if *hb, err = wire.DecodeHeartbeat(buf.data); err != nil {
+		return err
 	}
-	return hb, a.mayBeat(r, hb.Group, hb.InstanceID)
+	return a.mayBeat(r, hb.Group, hb.InstanceID)
 }
 
 func (a *API) heartbeat(w http.ResponseWriter, r *http.Request) error {
 	buf := a.bodies.take()
 	defer a.bodies.put(buf)
-	hb, err := a.readHeartbeat(w, r, buf)
-	if err != nil {
+	var hb model.Heartbeat
+	if err := a.readHeartbeat(w, r, buf, &hb); err != nil {
 		return err
 	}
 	reply, err := a.service.Heartbeat(r.Context(), hb)
@@ -165,12 +167,16 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 	return append(dst, `"}`...), nil
 }
 
-// appendSeconds writes a duration as json.Marshal writes its seconds; intervals are neither tiny nor huge.
+// appendSeconds writes a duration that is not negative as a decimal number of seconds.
 func appendSeconds(dst []byte, d time.Duration) []byte {
+	dst = strconv.AppendInt(dst, int64(d/time.Second), 10)
 	if d%time.Second == 0 {
-		return strconv.AppendInt(dst, int64(d/time.Second), 10)
+		return dst
 	}
-	return strconv.AppendFloat(dst, d.Seconds(), 'f', -1, 64)
+	point := len(dst)
+	dst = strconv.AppendInt(dst, int64(time.Second+d%time.Second), 10) // its leading 1 keeps the zeros after the point
+	dst[point] = '.'
+	return bytes.TrimRight(dst, "0")
 }
 
 // plain tells whether a string needs no escapes in JSON.

@@ -265,6 +265,7 @@ func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testi
 		"an odd leader":   func(r *coordinator.HeartbeatReply) { r.Leader = "nöde \"<a>\" & \u2028" },
 		"a whole second":  func(r *coordinator.HeartbeatReply) { r.ReceivedAt = at.Truncate(time.Second) },
 		"a tiny timeout":  func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 50 * time.Millisecond },
+		"a round timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 10500 * time.Millisecond },
 		"a large timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 1000 * time.Hour },
 		"with a claim": func(r *coordinator.HeartbeatReply) {
 			r.Claims = []query.Claim{{Claim: state.Claim{

@@ -28,12 +28,18 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (Heartb
 func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat) (HeartbeatReply, error) {
 	reply, err := c.receive(ctx, *hb, model.EntranceHTTP)
 	if err == nil && c.opts.PublishHeartbeats {
-		if hb.Timestamp.IsZero() {
-			hb.Timestamp = reply.ReceivedAt
-		}
-		c.opts.Bus.PublishHeartbeat(ctx, *hb)
+		c.mirror(ctx, hb, reply.ReceivedAt)
 	}
 	return reply, err
+}
+
+// mirror publishes a heartbeat on the bus, where it needs a timestamp.
+func (c *Coordinator) mirror(ctx context.Context, hb *model.Heartbeat, received time.Time) {
+	stamped := *hb
+	if stamped.Timestamp.IsZero() {
+		stamped.Timestamp = received
+	}
+	c.opts.Bus.PublishHeartbeat(ctx, stamped)
 }
 
 func groupOf(hb *model.Heartbeat) string { return cmp.Or(hb.Group, model.DefaultGroup) }

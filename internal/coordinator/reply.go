@@ -42,17 +42,21 @@ type HeartbeatReply struct {
 	// ETag is a hash of the parts of this reply that the worker must act on. It is set only if the heartbeat is a long
 	// poll.
 	ETag string
-	// term identifies the leader's term in which the heartbeat was received.
+	// term identifies the leader's term in which the heartbeat was received. Only a subscription list needs it.
 	term uint64
 }
 
 // newReply returns the parts of a reply that do not depend on the peer's record.
 func (c *Coordinator) newReply(hb *model.Heartbeat, received time.Time) HeartbeatReply {
 	timeout := c.rules.Timeout(groupOf(hb))
-	return HeartbeatReply{
+	reply := HeartbeatReply{
 		ReceivedAt: received, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(hb, timeout),
-		Leader: c.opts.Elector.CurrentLeader(), term: c.View().Terms.LastSkipped(),
+		Leader: c.opts.Elector.CurrentLeader(),
 	}
+	if hb.CanServe != nil {
+		reply.term = c.View().Terms.LastSkipped()
+	}
+	return reply
 }
 
 // addOrders adds the worker's instructions to a heartbeat's reply: its claims, assignments, directives and subscription

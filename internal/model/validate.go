@@ -183,12 +183,12 @@ func (l Limits) incarnation(wrong *FieldErrors, value string) {
 }
 
 func (l Limits) id(wrong *FieldErrors, pointer, value string) {
-	if fault := l.idFault(value, l.IDBytes); fault != "" {
+	if fault := idFault(value, l.IDBytes); fault != "" {
 		wrong.Add(pointer, fault)
 	}
 }
 
-func (l Limits) idFault(value string, limit int) string {
+func idFault(value string, limit int) string {
 	if value == "" {
 		return fmt.Sprintf("is empty; it must have 1 to %d bytes", limit)
 	}
@@ -203,7 +203,7 @@ func (l Limits) subscriptions(wrong *FieldErrors, subscriptions []string) {
 	total := 0
 	for i, subscription := range subscriptions {
 		total += len(subscription)
-		if fault := l.idFault(subscription, l.IDBytes); fault != "" {
+		if fault := idFault(subscription, l.IDBytes); fault != "" {
 			wrong.Add("/subscriptions/"+strconv.Itoa(i), fault)
 		}
 	}
@@ -237,7 +237,7 @@ func (l Limits) labels(wrong *FieldErrors, labels map[string]string) {
 		wrong.Add("/labels", fmt.Sprintf("has %d labels; a peer may have %d", len(labels), l.Labels))
 	}
 	for key, value := range labels {
-		if fault := l.idFault(key, l.LabelKeyBytes); fault != "" {
+		if fault := idFault(key, l.LabelKeyBytes); fault != "" {
 			wrong.Add("/labels"+pointer(key), "has a key that "+fault)
 		}
 		if fault := textFault(value, l.LabelValueBytes); fault != "" {

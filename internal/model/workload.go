@@ -134,7 +134,7 @@ func (l Limits) patternsOf(
 	size := 0
 	for i, pattern := range patterns {
 		r, err := parse(pattern)
-		if fault := l.idFault(pattern, l.IDBytes); fault != "" {
+		if fault := idFault(pattern, l.IDBytes); fault != "" {
 			wrong.Add(pointer+"/"+strconv.Itoa(i), fault)
 		} else if err != nil {
 			wrong.Add(pointer+"/"+strconv.Itoa(i), err.Error())
@@ -171,7 +171,7 @@ func (l Limits) offer(wrong *FieldErrors, h *Heartbeat) {
 	}
 	size := 0
 	for name, reason := range h.Cannot {
-		if fault := l.idFault(name, l.IDBytes); fault != "" {
+		if fault := idFault(name, l.IDBytes); fault != "" {
 			wrong.Add("/cannot"+pointer(name), "has a key that "+fault)
 		}
 		size += len(name) + len(reason)

@@ -68,7 +68,8 @@ func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.H
 func (m *Monitor) timeProgress(name string, hb *model.Heartbeat, progressed bool) {
 	after := m.rules.StuckAfter(hb.Group)
 	switch {
-	case !hb.HasProgress || hb.InFlightCount == 0 || after <= 0:
+	case after <= 0:
+	case !hb.HasProgress || hb.InFlightCount == 0:
 		m.Progress.Remove(name)
 	case progressed:
 		m.Progress.Replace(name, after)

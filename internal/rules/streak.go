@@ -105,8 +105,9 @@ func (o *ownership) checkProof(owner *state.Peer) {
 
 // provesRun reports whether a heartbeat ends the streak of one of its sender's subscriptions.
 func provesRun(s *state.State, now time.Time, hb *model.Heartbeat) bool {
+	work := hb.Work // if the loop's body named hb, every heartbeat would move to the heap
 	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
-		if x.ProvedBy(now, hb.Work[x.Subscription]) {
+		if x.ProvedBy(now, work[x.Subscription]) {
 			return true
 		}
 	}

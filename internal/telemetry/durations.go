@@ -15,7 +15,13 @@ type durations struct {
 	commits, attemptTimes, firstAttempts prometheus.Observer
 	requests                             prometheus.ObserverVec
 	// byRequest caches the series of requests, so that a heartbeat formats no labels.
-	byRequest sync.Map
+	byRequest     map[requestKind]prometheus.Observer
+	byRequestLock sync.RWMutex
+}
+
+type requestKind struct {
+	route, method string
+	status        int
 }
 
 func (m *Metrics) instrumentDurations(scheme string) {
@@ -31,6 +37,7 @@ func (m *Metrics) instrumentDurations(scheme string) {
 		"Duration of webhook attempts, including timeouts.").With(nil)
 	m.firstAttempts = histogram("coordsvc_webhook_first_attempt_delay_seconds",
 		"From an event to the first attempt to deliver it.").With(nil)
+	m.byRequest = map[requestKind]prometheus.Observer{}
 	m.requests = histogram("http_server_request_duration_seconds",
 		"How long answering a request took, by route, method and status.", "http_route", "method", "status",
 		"http_request_method", "http_response_status_code", "url_scheme", // OpenTelemetry's names
@@ -58,16 +65,16 @@ func (m *Metrics) RequestTook(route, method string, status int, d time.Duration)
 	if !slices.Contains([]string{"POST", "GET", "HEAD", "PUT", "PATCH", "DELETE", "OPTIONS"}, method) {
 		method = "other" // or clients could make series
 	}
-	key := struct {
-		route, method string
-		status        int
-	}{route, method, status}
-	cached, _ := m.byRequest.Load(key)
-	h, known := cached.(prometheus.Observer)
+	kind := requestKind{route, method, status}
+	m.byRequestLock.RLock()
+	h, known := m.byRequest[kind]
+	m.byRequestLock.RUnlock()
 	if !known {
 		code := strconv.Itoa(status)
 		h = m.requests.WithLabelValues(route, method, code, strings.Replace(method, "other", "_OTHER", 1), code)
-		m.byRequest.Store(key, h)
+		m.byRequestLock.Lock()
+		m.byRequest[kind] = h
+		m.byRequestLock.Unlock()
 	}
 	h.Observe(d.Seconds())
 }

@@ -14,7 +14,7 @@ func decodePlain(data []byte) (hb model.Heartbeat, ok bool) {
 	p := plain{rest: data}
 	hb.Group = model.DefaultGroup
 	seen := make([][]byte, 0, 12)
-	for more := p.open("{", "}"); more; more = p.next("}") {
+	for more := p.open('{', '}'); more; more = p.next('}') {
 		key := p.key()
 		p.need(!slices.ContainsFunc(seen, func(earlier []byte) bool { return bytes.Equal(key, earlier) }))
 		seen = append(seen, key)
@@ -56,8 +56,9 @@ func (p *plain) field(key []byte, hb *model.Heartbeat) {
 	case "load_factor":
 		hb.LoadFactor, err = strconv.ParseFloat(string(p.number()), 64)
 	case "is_leader":
-		hb.IsLeader = p.take("true")
-		p.need(hb.IsLeader || p.take("false"))
+		word := string(p.while(func(c byte) bool { return c >= 'a' && c <= 'z' }))
+		hb.IsLeader = word == "true"
+		p.need(hb.IsLeader || word == "false")
 	default:
 		p.failed = true
 	}
@@ -66,30 +67,32 @@ func (p *plain) field(key []byte, hb *model.Heartbeat) {
 
 func (p *plain) need(holds bool) { p.failed = p.failed || !holds }
 
-func (p *plain) take(token string) bool {
-	found := len(p.rest) >= len(token) && string(p.rest[:len(token)]) == token
+func (p *plain) take(c byte) bool {
+	found := len(p.rest) > 0 && p.rest[0] == c
 	if found {
-		p.rest = p.rest[len(token):]
+		p.rest = p.rest[1:]
 	}
 	return found
 }
 
 // open enters an object or array, and reports whether it has elements.
-func (p *plain) open(opening, closing string) bool {
+func (p *plain) open(opening, closing byte) bool {
 	p.need(p.take(opening))
 	return !p.failed && !p.take(closing)
 }
 
 // next reports whether another element follows.
-func (p *plain) next(closing string) bool {
-	more := p.take(", ") || p.take(",")
+func (p *plain) next(closing byte) bool {
+	more := p.take(',')
 	p.need(more || p.take(closing))
+	p.take(' ')
 	return more && !p.failed
 }
 
 func (p *plain) key() []byte {
 	key := p.text()
-	p.need(p.take(": ") || p.take(":"))
+	p.need(p.take(':'))
+	p.take(' ')
 	return key
 }
 
@@ -104,9 +107,9 @@ func (p *plain) while(fits func(byte) bool) []byte {
 }
 
 func (p *plain) text() []byte {
-	p.need(p.take(`"`))
+	p.need(p.take('"'))
 	text := p.while(func(c byte) bool { return c >= ' ' && c <= '~' && c != '"' && c != '\\' })
-	p.need(p.take(`"`))
+	p.need(p.take('"'))
 	return text
 }
 
@@ -120,7 +123,7 @@ func (p *plain) number() []byte {
 
 func (p *plain) names() []string {
 	names := make([]string, 0, 4)
-	for more := p.open("[", "]"); more; more = p.next("]") {
+	for more := p.open('[', ']'); more; more = p.next(']') {
 		names = append(names, string(p.text()))
 	}
 	return model.FoldDuplicates(names)
@@ -129,7 +132,7 @@ func (p *plain) names() []string {
 func (p *plain) labels() map[string]string {
 	labels := map[string]string{}
 	n := 0
-	for more := p.open("{", "}"); more; more = p.next("}") {
+	for more := p.open('{', '}'); more; more = p.next('}') {
 		key := string(p.key())
 		labels[key] = string(p.text())
 		n++

@@ -21,17 +21,23 @@ func ParseTimestamp(s string) (time.Time, error) {
 	// The time package also takes hours of one digit, and offsets up to 24:60.
 	case s[12] < '0' || s[12] > '9', max(offset, -offset) >= 24*3600, hasSixtyInOffset(s):
 		err = errTimestamp
-	case min(t.Year(), t.UTC().Year()) < 1 || t.UTC().Year() > 9999:
+	case strings.HasPrefix(s, "0000"), t.Unix() < firstSecond, t.Unix() > lastSecond:
 		err = errors.New("lies outside the years 0001 to 9999; send a time near the present")
 	default:
-		return t.Truncate(time.Microsecond), nil
+		return t.Add(-time.Duration(t.Nanosecond()) % time.Microsecond), nil // Truncate is much slower
 	}
 	return time.Time{}, fmt.Errorf("%w, for example %q", err, timestampExample)
 }
 
 var errTimestamp = errors.New("must be an RFC 3339 timestamp with an offset")
 
+// The years 0001 to 9999 of UTC, in Unix time.
+const firstSecond, lastSecond = -62135596800, 253402300799
+
 func hasSixtyInOffset(s string) bool {
+	if !strings.Contains(s, "60") {
+		return false
+	}
 	zone := s[strings.LastIndexAny(s, "+-Zz"):]
 	return len(zone) > len("+00") && strings.Contains(zone[len("+00"):min(len(zone), len("+00:00:00"))], "60")
 }
