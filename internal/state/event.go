@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	jsonv1 "github.com/go-json-experiment/json/v1"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -33,7 +35,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 	var stored struct {
 		Event json.RawMessage `json:"event"`
 	}
-	if err := json.Unmarshal(text, &stored); err != nil {
+	if err := jsonv1.Unmarshal(text, &stored); err != nil {
 		return err
 	}
 	var fields struct {
@@ -45,7 +47,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 			InstanceID string `json:"instance_id"`
 		} `json:"data"`
 	}
-	if err := json.Unmarshal(stored.Event, &fields); err != nil {
+	if err := jsonv1.Unmarshal(stored.Event, &fields); err != nil {
 		return err
 	}
 	*e = Event{
