@@ -213,3 +213,15 @@ async def test_run_projections_retries_a_failed_event_and_rolls_a_second_commit_
     await soon(lambda: 2 in projection.seen)
     await database.check_each_event_once(["p"])
     assert projection.seen == [0, 1, 1, 2]
+
+
+async def test_run_projections_reports_why_catching_up_failed(projection, database):
+    async def broken(event):
+        raise OSError("the disk is full")
+
+    await database.append(1)
+    projection.write = broken
+    projection.gate.set()
+    projection.start()
+    await soon(lambda: projection.service.placement("p").get("failure"))
+    assert "the disk is full" in projection.service.placement("p")["failure"]

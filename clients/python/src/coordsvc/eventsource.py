@@ -10,7 +10,7 @@ from typing import Any
 from uuid import UUID
 
 from eventsource.adapters.sql.checkpoints import SQLCheckpointRepository
-from eventsource.application.subscriptions import SubscriptionConfig, SubscriptionManager
+from eventsource.application.subscriptions import SubscriptionConfig, SubscriptionManager, SubscriptionStateError
 from eventsource.domain.event import DomainEvent
 from eventsource.ports.envelopes import EventEnvelope, FeedReadOptions
 from eventsource.ports.positions import Position
@@ -102,6 +102,13 @@ async def transaction(event: DomainEvent) -> AsyncIterator[AsyncConnection]:
         yield writes
 
 
+def _cause_of(error: BaseException) -> BaseException:
+    """After a failed start, the library enters its error state twice. It then reports only that this is not allowed."""
+    if isinstance(error, SubscriptionStateError) and error.__context__:
+        return error.__context__
+    return error
+
+
 class _Projection:
     """The feed, the bus and the checkpoints of one SubscriptionManager, which lives as long as one Share.
 
@@ -129,7 +136,7 @@ class _Projection:
             for error in (await manager.start()).values():  # returns when it has caught up
                 if error:
                     self._share.check()
-                    raise error
+                    raise _cause_of(error)
             seen = None
             while not self._stopped.is_set():
                 if (newest := await self._feed.version()) != seen and self._wake:
