@@ -81,7 +81,7 @@ func (p *screen) successors(key model.PeerKey) node {
 	return items("named", each(slices.Sorted(maps.Keys(takes)), func(to string) node {
 		subs := p.subscriptionLinks(key.Group, takes[to], namedInList)
 		return span("", cmp.Or(say("{} takes {}", p.peerLink(key.Group, to), subs),
-			span("late", say("No worker has room for {}", subs))))
+			span("late", say("No worker can take {}", subs))))
 	}))
 }
 

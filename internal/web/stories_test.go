@@ -78,7 +78,7 @@ var stories = []story{
 		"No peer reports a subscription.",
 	},
 	{"subscriptions-declared", "/subscriptions", declaring, "<b>table</b> is locked"},
-	{"peer-successors", "/peers/orders-worker-85c6d-4mmzz?group=orders", declaring, "No worker has room for"},
+	{"peer-successors", "/peers/orders-worker-85c6d-4mmzz?group=orders", declaring, "No worker can take"},
 	{"subscription", "/subscriptions/orders.search?group=orders", declaring, ""},
 	{"subscription-orphaned", "/subscriptions/orders.invoices?group=orders", rollout, "Possible successors"},
 	{"subscription-paused", "/subscriptions/orders.tax?group=orders", declaring, "Paused for 1 h new tax table Resume"},

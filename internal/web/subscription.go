@@ -137,7 +137,7 @@ func (p *screen) standIns(s *query.Subscription, owner string) node {
 		if m.Subscription == s.Name {
 			return cmp.Or(
 				say("{} would get it.", p.peerLink(s.Group, m.To)),
-				span("late", "No other worker has room for it."),
+				span("late", "No other worker offers it and has room."),
 			)
 		}
 	}

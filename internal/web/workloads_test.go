@@ -133,7 +133,7 @@ func TestSuccessors_ThePageOfAWorkerSaysWhoWouldTakeOver(t *testing.T) {
 			}))
 		}
 		<-time.After(4 * time.Second)
-		f.shows("/peers/a", "If it leaves No worker has room for u b takes s")
+		f.shows("/peers/a", "If it leaves No worker can take u b takes s")
 	})
 }
 
