@@ -133,24 +133,29 @@ func (s *coordsvc) url(path string) string { return "http://" + s.address + path
 
 func (s *coordsvc) post(path string, body map[string]any) (answer map[string]any) {
 	s.t.Helper()
-	raw, err := json.Marshal(body)
-	require.NoError(s.t, err)
-	w, err := http.Post(s.url(path), "application/json", bytes.NewReader(raw)) //nolint:noctx // a test's own service
-	require.NoError(s.t, err)
-	defer w.Body.Close()
-	require.Less(s.t, w.StatusCode, 300, "POST %s", path)
-	_ = json.NewDecoder(w.Body).Decode(&answer) // some have none
-	return answer
+	return s.send(http.MethodPost, path, body)
 }
 
 func (s *coordsvc) delete(path string) {
 	s.t.Helper()
-	r, err := http.NewRequestWithContext(s.t.Context(), http.MethodDelete, s.url(path), http.NoBody)
+	s.send(http.MethodDelete, path, nil)
+}
+
+func (s *coordsvc) send(method, path string, body map[string]any) (answer map[string]any) {
+	s.t.Helper()
+	var text bytes.Buffer
+	if body != nil {
+		require.NoError(s.t, json.NewEncoder(&text).Encode(body))
+	}
+	r, err := http.NewRequestWithContext(context.WithoutCancel(s.t.Context()), method, s.url(path), &text)
 	require.NoError(s.t, err)
+	r.Header.Set("Content-Type", "application/json")
 	w, err := http.DefaultClient.Do(r)
 	require.NoError(s.t, err)
 	defer w.Body.Close()
-	require.Less(s.t, w.StatusCode, 300, "DELETE %s", path)
+	require.Less(s.t, w.StatusCode, 300, "%s %s", method, path)
+	_ = json.NewDecoder(w.Body).Decode(&answer) // some have none
+	return answer
 }
 
 func (s *coordsvc) beat(id string, more map[string]any) {

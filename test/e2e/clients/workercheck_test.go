@@ -42,12 +42,21 @@ func TestWorkerCheckPassesAWorkerOfWhichOnlyOneCopyCanRun(t *testing.T) {
 	passesWorkerCheck(t, "flock", "--nonblock", "--no-fork", lock, goWorker.path(t, "stories"), "reporting")
 }
 
-func TestWorkerCheckNamesAPreparationInPending(t *testing.T) {
+func TestWorkerCheckNamesWhatAPlacedWorkerGotWrong(t *testing.T) {
 	t.Parallel()
-	report, code := workerCheck(t, []string{"--strict", "--story", "prepare"},
-		[]string{program.SystemPython(t), "testdata/careless.py", "placed", "eager"})
-	assert.Equal(t, 1, code)
-	assert.Contains(t, report, `it reported "s" before it had a token`)
+	for story, c := range map[string]struct{ mistake, want string }{
+		"prepare": {"eager", `it reported "s" before it had a token`},
+		"members": {"restart-all", `it restarted "t-check-1" when another member came or went`},
+		"cordon":  {"exit-on-empty", "after an empty list"},
+	} {
+		t.Run(story, func(t *testing.T) {
+			t.Parallel()
+			report, code := workerCheck(t, []string{"--strict", "--story", story},
+				[]string{program.SystemPython(t), "testdata/careless.py", "placed", c.mistake})
+			assert.Equal(t, 1, code)
+			assert.Contains(t, report, c.want)
+		})
+	}
 }
 
 func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {

@@ -15,6 +15,8 @@ if "no-incarnation" not in wrong:
 state = {"subscriptions": [], "can_serve": ["s"], "follows": 0} if "placed" in wrong else {"subscriptions": ["s"]}
 if "eager" in wrong:
     state["prepared"] = []
+if "restart-all" in wrong:
+    state["can_serve"] = ["t-{..}"]
 
 
 def post(path, body):
@@ -44,7 +46,13 @@ while True:
     if reply.get("lost") and "no-lost" not in wrong:
         state["subscriptions"] = []
     if "serve" in reply and (reply["revision"] >= state["follows"] or "old-list" in wrong):
-        state |= {"subscriptions": [grant["subscription"] for grant in reply["serve"]], "follows": reply["revision"]}
+        names = [grant["subscription"] for grant in reply["serve"]]
+        if "exit-on-empty" in wrong and state["subscriptions"] and not names:
+            post("/v1/heartbeats", state | {"subscriptions": [], "follows": reply["revision"]})
+            leave()
+        if "restart-all" in wrong and names != state["subscriptions"]:
+            post("/v1/heartbeats", state | {"subscriptions": []})
+        state |= {"subscriptions": names, "follows": reply["revision"]}
     if "eager" in wrong:
         state["pending"] = state["prepared"] = [grant["subscription"] for grant in reply.get("prepare", [])]
     time.sleep(0.3)
