@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -346,7 +348,16 @@ func inUTC(m any) any {
 
 func FuzzDecodeHeartbeat(f *testing.F) {
 	fuzzSeeds(f, "heartbeat")
-	f.Fuzz(func(t *testing.T, data []byte) { fuzzMessage(t, data, DecodeHeartbeat, EncodeHeartbeat) })
+	f.Add([]byte(`{"instance_id":"a","timestamp":"2026-07-27T12:00:00Z","labels":{}}`))
+	f.Add([]byte(`{"instance_id":"a"}`))
+	f.Add([]byte(`{"timestamp":"2026-07-27T12:00:00Z"}`))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		fuzzMessage(t, data, DecodeHeartbeat, EncodeHeartbeat)
+		got, err := DecodeHeartbeat(data)
+		want, wantErr := decodeAnyHeartbeat(data)
+		require.Equal(t, wantErr, err)
+		require.Equal(t, want, got)
+	})
 }
 
 func FuzzDecodeShutdown(f *testing.F) {

@@ -74,7 +74,7 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 
 // DecodeHeartbeat reads the body of an HTTP request.
 func DecodeHeartbeat(data []byte) (model.Heartbeat, error) {
-	if hb, ok := decodePlain(data); ok {
+	if hb, ok := DecodePlain(data); ok {
 		return hb, nil
 	}
 	return decodeAny(data)

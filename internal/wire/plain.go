@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// decodePlain reads the usual heartbeat faster than the library: known keys, ASCII, no escapes and no nulls. It leaves
+// DecodePlain reads the usual heartbeat faster than the library: known keys, ASCII, no escapes and no nulls. It leaves
 // everything else, including every error, to the library. FuzzDecodePlain compares the two.
-func decodePlain(data []byte) (hb model.Heartbeat, ok bool) {
+func DecodePlain(data []byte) (hb model.Heartbeat, ok bool) {
 	p := plain{rest: data}
 	hb.Group = model.DefaultGroup
 	seen := make([][]byte, 0, 12)

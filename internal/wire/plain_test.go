@@ -13,7 +13,7 @@ const usual = `{"instance_id": "a", "group": "g", "incarnation":"1","timestamp":
 
 func agreesWithTheLibrary(t *testing.T, data []byte) {
 	t.Helper()
-	if got, ok := decodePlain(data); ok {
+	if got, ok := DecodePlain(data); ok {
 		want, err := decodeAny(data)
 		require.NoError(t, err, "%s", data)
 		require.Equal(t, want, got, "%s", data)
@@ -22,7 +22,7 @@ func agreesWithTheLibrary(t *testing.T, data []byte) {
 
 func TestDecodePlainAgreesAfterEveryEditOfOneByte(t *testing.T) {
 	t.Parallel()
-	_, ok := decodePlain([]byte(usual))
+	_, ok := DecodePlain([]byte(usual))
 	require.True(t, ok)
 	for i := range len(usual) {
 		agreesWithTheLibrary(t, []byte(usual[:i]+usual[i+1:]))

@@ -20,8 +20,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/wire"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -119,8 +119,8 @@ func (p process) metric(b *testing.B, pattern string) (sum int) {
 	return sum
 }
 
-// BenchmarkBuses lets 10,000 workers join at once. Then the service and a consumer that only decodes take turns at
-// their heartbeats. The publisher and the broker share the machine.
+// BenchmarkBuses lets 10,000 workers join at once. Then the service and a consumer that only decodes, with the JSON
+// library, take turns at their heartbeats. The publisher and the broker share the machine.
 func BenchmarkBuses(b *testing.B) {
 	b.Run("rabbitmq", func(b *testing.B) { measureBus(b, engine.StartRabbitMQ(b, 1).URL(1), consumeRabbitMQ) })
 	b.Run("redis", func(b *testing.B) { measureBus(b, engine.StartRedis(b, 1).URL(), consumeRedis) })
@@ -138,7 +138,8 @@ func measureBus(b *testing.B, url string, consume bareConsumer) {
 	handled := func() int { return service.metric(b, "coordsvc_heartbeats_total") }
 	var count atomic.Int64
 	consume(b, url, bare, func(body []byte) {
-		if _, err := bus.DecodeHeartbeat(body); err == nil {
+		var form wire.Heartbeat
+		if wire.Unmarshal(body, &form) == nil && form.Message(&wire.Fields{}).InstanceID != "" {
 			count.Add(1)
 		}
 	})
