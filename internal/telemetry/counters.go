@@ -24,8 +24,8 @@ type counters struct {
 	shutdowns, pauses, claims, acquires, events, attempts, silenced, forwarded, dropped Counter
 
 	heartbeats *prometheus.CounterVec
-	// acceptedHTTP spares the usual heartbeat a lookup.
-	acceptedHTTP prometheus.Counter
+	// accepted spares the usual heartbeat a slower lookup.
+	accepted map[model.Entrance]prometheus.Counter
 }
 
 func (m *Metrics) instrumentCounters(meter metric.Meter, o *Options) (faults error) {
@@ -79,14 +79,17 @@ func (m *Metrics) instrumentHeartbeats() error {
 		all.WithLabelValues(outcome, string(model.EntranceBus))
 	}
 	m.heartbeats = all
-	m.acceptedHTTP = all.WithLabelValues("accepted", "http")
+	m.accepted = map[model.Entrance]prometheus.Counter{}
+	for _, entrance := range []model.Entrance{model.EntranceHTTP, model.EntranceBus} {
+		m.accepted[entrance] = all.WithLabelValues(string(model.OutcomeAccepted), string(entrance))
+	}
 	return m.registry.Register(all)
 }
 
 // Heartbeat implements ports.Metrics.
 func (m *Metrics) Heartbeat(outcome model.Outcome, entrance model.Entrance) {
-	if outcome == model.OutcomeAccepted && entrance == model.EntranceHTTP {
-		m.acceptedHTTP.Inc()
+	if accepted := m.accepted[entrance]; accepted != nil && outcome == model.OutcomeAccepted {
+		accepted.Inc()
 		return
 	}
 	m.heartbeats.WithLabelValues(string(outcome), string(entrance)).Inc()
