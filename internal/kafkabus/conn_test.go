@@ -113,6 +113,48 @@ func TestOpen_StartsOneTimeoutBackAndThenAtThePosition(t *testing.T) {
 	assert.ElementsMatch(t, []string{"shutdown orders/added", "shutdown orders/gap"}, []string{l.Next(), l.Next()})
 }
 
+func TestOpen_IgnoresThePositionOfAnEarlierTopicOfTheSameName(t *testing.T) {
+	t.Parallel()
+	broker, name := engine.SharedKafka(t), rand.Text()
+	admin := kadm.NewClient(newClient(t, broker))
+	topic, group := name+".stream", "coordsvc."+name
+	fill := func(ids ...string) {
+		require.Eventually(t, func() bool {
+			_, err := admin.CreateTopic(t.Context(), 1, 1, nil, topic)
+			return err == nil
+		}, time.Minute, 100*time.Millisecond)
+		client := newClient(t, broker)
+		for _, id := range ids {
+			produce(t, client, kgo.Record{Topic: topic, Value: conformance.ShutdownOf(id)})
+		}
+	}
+	var stored kadm.OffsetResponses
+	awaitPosition := func(at int64) {
+		require.Eventually(t, func() bool {
+			stored, _ = admin.FetchOffsets(t.Context(), group)
+			return stored[topic][0].At == at
+		}, time.Minute, 20*time.Millisecond)
+	}
+	o := conformance.BusOptions(t, broker.URL(), name, "a")
+	o.HeartbeatTimeout = 10 * time.Minute
+	fill("old")
+	_, l := listen(t, o)
+	assert.Equal(t, "shutdown orders/old", l.Next())
+	awaitPosition(1)
+	l.Stop()
+
+	late := stored.Offsets()
+	_, err := admin.DeleteTopic(t.Context(), topic)
+	require.NoError(t, err)
+	awaitPosition(0) // Kafka deletes it with the topic
+	fill("first", "second")
+	require.Eventually(t, func() bool {
+		return kadm.NewClient(newClient(t, broker)).CommitAllOffsets(t.Context(), group, late) == nil
+	}, time.Minute, 100*time.Millisecond)
+	_, l = listen(t, o)
+	assert.ElementsMatch(t, []string{"shutdown orders/first", "shutdown orders/second"}, []string{l.Next(), l.Next()})
+}
+
 func TestCheck_ReconnectsForANewPartition(t *testing.T) {
 	t.Parallel()
 	broker, name := engine.SharedKafka(t), rand.Text()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -17,7 +18,8 @@ import (
 const (
 	readWait = 2 * time.Second
 	// noEpoch goes with every offset, because kadm.Offsets keeps an older offset that has a higher leader epoch.
-	noEpoch = -1
+	noEpoch    = -1
+	notePrefix = "topic id "
 )
 
 // cursor implements bus.Cursor.
@@ -50,7 +52,7 @@ func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error)
 		since := time.Now().Add(-c.options.HeartbeatTimeout)
 		recent, err := c.admin.ListOffsetsAfterMilli(ctx, since.UnixMilli(), topic)
 		var at kadm.Offsets
-		recent.Each(func(o kadm.ListedOffset) { at.AddOffset(topic, o.Partition, o.Offset, noEpoch) })
+		recent.Each(func(o kadm.ListedOffset) { at.Add(c.offset(topic, o.Partition, o.Offset)) })
 		return at, cmp.Or(err, recent.Error())
 	}
 	starts, err := c.admin.ListStartOffsets(ctx, topic)
@@ -65,12 +67,28 @@ func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error)
 	var at kadm.Offsets
 	for number, start := range starts[topic] {
 		offset := start.Offset
-		if s, found := stored[topic][number]; found && s.At <= ends[topic][number].Offset {
+		s, found := stored[topic][number]
+		if found && s.At <= ends[topic][number].Offset && !c.predatesTopic(s.Offset) {
 			offset = max(offset, s.At)
 		}
-		at.AddOffset(topic, number, offset, noEpoch)
+		at.Add(c.offset(topic, number, offset))
 	}
 	return at, nil
+}
+
+// offset notes the topic's id beside an offset. Kafka accepts a commit for a topic that was recreated meanwhile.
+func (c *conn) offset(topic string, partition int32, at int64) kadm.Offset {
+	return kadm.Offset{Topic: topic, Partition: partition, At: at, LeaderEpoch: noEpoch, Metadata: c.topicNote(topic)}
+}
+
+func (c *conn) topicNote(topic string) string {
+	return fmt.Sprintf("%s%x", notePrefix, c.layout[topic].TopicID)
+}
+
+// predatesTopic reports whether an offset belongs to an earlier topic of its name. One that an operator has set has no
+// note, and counts.
+func (c *conn) predatesTopic(stored kadm.Offset) bool {
+	return strings.HasPrefix(stored.Metadata, notePrefix) && stored.Metadata != c.topicNote(stored.Topic)
 }
 
 // storedOffsets waits for the group's coordinator. A broker needs a moment for it after a start, or at its first use.
@@ -99,7 +117,7 @@ func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) 
 		if !r.Attrs.IsControl() {
 			messages = append(messages, c.conn.message(r))
 		}
-		c.at.AddOffset(r.Topic, r.Partition, r.Offset+1, noEpoch)
+		c.at.Add(c.conn.offset(r.Topic, r.Partition, r.Offset+1))
 	}
 	return messages, nil
 }

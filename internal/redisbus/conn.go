@@ -166,8 +166,17 @@ func (c *conn) probeWrite(ctx context.Context, key string) error {
 	return err
 }
 
+// probeKey returns a key in the stream's slot of a Cluster. If a key has a hash tag, that alone decides its slot.
+func probeKey(stream string) string {
+	_, rest, _ := strings.Cut(stream, "{")
+	if tag, _, closed := strings.Cut(rest, "}"); closed && tag != "" {
+		return stream + ".probe"
+	}
+	return "{" + stream + "}.probe"
+}
+
 func (c *conn) checkStream(ctx context.Context, stream string) error {
-	if err := c.probeWrite(ctx, "{"+stream+"}.probe"); err != nil {
+	if err := c.probeWrite(ctx, probeKey(stream)); err != nil {
 		return fmt.Errorf("stream %s takes no writes: %w", stream, err)
 	}
 	last, err := c.lastID(ctx, stream)

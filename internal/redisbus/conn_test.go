@@ -260,6 +260,11 @@ func TestCheck_AnyFrozenMasterOfAClusterIsAnOutage(t *testing.T) {
 		return node.Do(ctx, append([]any{"ACL", "SETUSER", "coordsvc"}, rules...)...).Err()
 	}
 	require.NoError(t, client.(*redis.ClusterClient).ForEachMaster(t.Context(), allow))
+	for _, stream := range []string{"events:stream", "{shop}:events", "events:{shop}:{eu}"} {
+		want, err := client.ClusterKeySlot(t.Context(), stream).Result()
+		require.NoError(t, err)
+		assert.Equal(t, want, client.ClusterKeySlot(t.Context(), probeKey(stream)).Val(), "the slot of %s", stream)
+	}
 	_, nodes, _ := strings.Cut(cluster.URL(), "@")
 	_, l := listen(t, conformance.BusOptions(t, "redis+cluster://coordsvc:PASSWORD@"+nodes, "cluster", "a"))
 	checkAllWays(t, client, "cluster", l)
