@@ -112,6 +112,9 @@ func (r *runner) test(s stage, out io.Writer) (events []byte, err error) {
 	cmd.Stdout = out
 	cmd.Stderr = out
 	failure := cmd.Run()
+	if ended := cmd.ProcessState; ended != nil { // stages overlap, so their durations do not show which one is costly
+		_, _ = fmt.Fprintf(out, "processor time: %v\n", (ended.UserTime() + ended.SystemTime()).Round(time.Second))
+	}
 	if events, err = io.ReadAll(file); err != nil {
 		return nil, err
 	}
