@@ -50,11 +50,12 @@ func eachSeed(t *testing.T, oneIn uint64, run func(*testing.T, uint64) uint64) {
 	first, seeds := fromEnv("SIM_START", 1), max(1, fromEnv("SIM_SEEDS", usualSeeds)/oneIn)
 	collect := debug.SetGCPercent(400)
 	t.Cleanup(func() { debug.SetGCPercent(collect) }) // a third of the time was its own
-	cores := uint64(runtime.GOMAXPROCS(0))
-	for core := range cores {
+	var taken atomic.Uint64 // the slow seeds are all even, so a fixed share for each core would be uneven
+	next := func() uint64 { return first + taken.Add(1) - 1 }
+	for core := range runtime.GOMAXPROCS(0) {
 		t.Run(fmt.Sprint("core ", core), func(t *testing.T) {
 			t.Parallel()
-			for seed := first + core; seed < first+seeds; seed += cores {
+			for seed := next(); seed < first+seeds; seed = next() {
 				play := func() (trace uint64) {
 					synctest.Test(t, func(t *testing.T) { trace = run(t, seed) })
 					return trace
