@@ -52,7 +52,7 @@ func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error)
 		since := time.Now().Add(-c.options.HeartbeatTimeout)
 		recent, err := c.admin.ListOffsetsAfterMilli(ctx, since.UnixMilli(), topic)
 		var at kadm.Offsets
-		recent.Each(func(o kadm.ListedOffset) { at.Add(c.offset(topic, o.Partition, o.Offset)) })
+		recent.Each(func(o kadm.ListedOffset) { at.AddOffset(topic, o.Partition, o.Offset, noEpoch) })
 		return at, cmp.Or(err, recent.Error())
 	}
 	starts, err := c.admin.ListStartOffsets(ctx, topic)
@@ -71,16 +71,12 @@ func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error)
 		if found && s.At <= ends[topic][number].Offset && !c.predatesTopic(s.Offset) {
 			offset = max(offset, s.At)
 		}
-		at.Add(c.offset(topic, number, offset))
+		at.AddOffset(topic, number, offset, noEpoch)
 	}
 	return at, nil
 }
 
-// offset notes the topic's id beside an offset. Kafka accepts a commit for a topic that was recreated meanwhile.
-func (c *conn) offset(topic string, partition int32, at int64) kadm.Offset {
-	return kadm.Offset{Topic: topic, Partition: partition, At: at, LeaderEpoch: noEpoch, Metadata: c.topicNote(topic)}
-}
-
+// topicNote is stored with each offset, because Kafka accepts a commit for a topic that was recreated meanwhile.
 func (c *conn) topicNote(topic string) string {
 	return fmt.Sprintf("%s%x", notePrefix, c.layout[topic].TopicID)
 }
@@ -117,14 +113,19 @@ func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) 
 		if !r.Attrs.IsControl() {
 			messages = append(messages, c.conn.message(r))
 		}
-		c.at.Add(c.conn.offset(r.Topic, r.Partition, r.Offset+1))
+		c.at.AddOffset(r.Topic, r.Partition, r.Offset+1, noEpoch)
 	}
 	return messages, nil
 }
 
 // Store implements bus.Cursor.
 func (c *cursor) Store(ctx context.Context) error {
-	return c.conn.admin.CommitAllOffsets(ctx, c.conn.options.ConsumerGroup(), c.at)
+	var noted kadm.Offsets
+	c.at.Each(func(o kadm.Offset) {
+		o.Metadata = c.conn.topicNote(o.Topic)
+		noted.Add(o)
+	})
+	return c.conn.admin.CommitAllOffsets(ctx, c.conn.options.ConsumerGroup(), noted)
 }
 
 // Close implements bus.Cursor.
