@@ -108,7 +108,7 @@ func (a *API) sendJSON(w http.ResponseWriter, status int, body any) error {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	if _, err := w.Write(raw); err != nil { //nolint:gosec // G705: it is JSON, and declared so
+	if _, err := w.Write(raw); err != nil {
 		return fmt.Errorf("write the answer: %w", err)
 	}
 	return nil

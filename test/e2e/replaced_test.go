@@ -19,7 +19,8 @@ func TestANewProcessWaitsForTheOldOneOfItsIDThatStillSendsHeartbeats(t *testing.
 	t.Parallel()
 	const timeout, cutOffMargin = 8 * time.Second, 2 * time.Second
 	s, o := serve(t, t.TempDir(), "--heartbeat-timeout", timeout.String()), newOwners(t)
-	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default", object{"subscriptions": []string{"s"}, "when_cut_off": "stop"})
+	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default",
+		object{"subscriptions": []string{"s"}, "when_cut_off": "stop"})
 	mayStop := make(chan struct{})
 	slow := client.Options{DrainTimeout: time.Minute, Handlers: map[string]client.Handler{
 		"s": func(_ context.Context, share *client.Share) error {

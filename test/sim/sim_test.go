@@ -50,7 +50,9 @@ func eachSeed(t *testing.T, oneIn uint64, run func(*testing.T, uint64) uint64) {
 	first, seeds := fromEnv("SIM_START", 1), max(1, fromEnv("SIM_SEEDS", usualSeeds)/oneIn)
 	collect := debug.SetGCPercent(400)
 	t.Cleanup(func() { debug.SetGCPercent(collect) }) // a third of the time was its own
-	var taken atomic.Uint64 // the slow seeds are all even, so a fixed share for each core would be uneven
+
+	// The slow seeds are all even, so a fixed share for each core would leave one idle.
+	var taken atomic.Uint64
 	next := func() uint64 { return first + taken.Add(1) - 1 }
 	for core := range runtime.GOMAXPROCS(0) {
 		t.Run(fmt.Sprint("core ", core), func(t *testing.T) {
