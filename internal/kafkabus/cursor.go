@@ -48,19 +48,22 @@ func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error)
 	if err != nil {
 		return nil, fmt.Errorf("read the offsets of group %s: %w", c.options.ConsumerGroup(), err)
 	}
+	ends, err := c.admin.ListEndOffsets(ctx, topic)
+	if err := cmp.Or(err, ends.Error()); err != nil {
+		return nil, err
+	}
 	if len(stored[topic]) == 0 {
 		since := time.Now().Add(-c.options.HeartbeatTimeout)
 		recent, err := c.admin.ListOffsetsAfterMilli(ctx, since.UnixMilli(), topic)
 		var at kadm.Offsets
-		recent.Each(func(o kadm.ListedOffset) { at.AddOffset(topic, o.Partition, o.Offset, noEpoch) })
+		// Without a recent record, kadm asks for the end in a second request. A record may arrive between the two.
+		recent.Each(func(o kadm.ListedOffset) {
+			at.AddOffset(topic, o.Partition, min(o.Offset, ends[topic][o.Partition].Offset), noEpoch)
+		})
 		return at, cmp.Or(err, recent.Error())
 	}
 	starts, err := c.admin.ListStartOffsets(ctx, topic)
 	if err := cmp.Or(err, starts.Error()); err != nil {
-		return nil, err
-	}
-	ends, err := c.admin.ListEndOffsets(ctx, topic)
-	if err := cmp.Or(err, ends.Error()); err != nil {
 		return nil, err
 	}
 	// A partition that was added, or has lost the stored offset's record, is read from its start.
