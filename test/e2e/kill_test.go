@@ -81,6 +81,7 @@ func killLeaders(t *testing.T, store string) {
 		l.fresh = map[string]time.Time{}
 		l.rush(asked, c.replicas[old], rushTime(l.random, round))
 		killed := time.Now()
+		c.leader() // on a busy machine, that can take longer than a replica holds a request
 		l.verify(asked, l.facts[began:])
 		l.verifyPeers(asked, killed)
 		if t.Failed() {
