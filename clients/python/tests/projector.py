@@ -18,6 +18,8 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from coordsvc.eventsource import run_projections, transaction
 
 NAMES = [f"p{number}" for number in range(6)]
+# SQLite's writers do not queue, so one that catches up can keep the others out for longer than the default 5 s.
+LOCK_SECONDS = 30
 freezing = []
 
 
@@ -42,15 +44,18 @@ class Rows:
                 os.kill(os.getpid(), signal.SIGSTOP)
 
 
+def sqlite_store(path):
+    return SQLiteEventStore(path, busy_timeout=LOCK_SECONDS * 1000)
+
+
 async def main(database, instance_id):
     signal.signal(signal.SIGUSR1, lambda *_: freezing.append(True))
     if database.startswith("postgresql"):
         engine = create_async_engine(database)
         store = PostgreSQLEventStore(engine)
     else:
-        store = SQLiteEventStore(database)
-        # SQLite's writers do not queue, so one that catches up can keep the others out for longer than the default 5 s.
-        engine = create_async_engine(f"sqlite+aiosqlite:///{database}?timeout=30")
+        store = sqlite_store(database)
+        engine = create_async_engine(f"sqlite+aiosqlite:///{database}?timeout={LOCK_SECONDS}")
     try:
         await run_projections(dict.fromkeys(NAMES, Rows), store=store, checkpoints=engine, instance_id=instance_id)
     finally:

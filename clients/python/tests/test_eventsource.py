@@ -7,11 +7,10 @@ import uuid
 
 import pytest
 from conftest import PACKAGE, soon, timeout_of
-from eventsource.adapters.sqlite import SQLiteEventStore
 from eventsource.domain import StreamId
 from eventsource.ports import ExpectedVersion
 from eventsource.testing.conformance_ports import LeaderElectorConformance
-from projector import NAMES, Counted
+from projector import LOCK_SECONDS, NAMES, Counted, sqlite_store
 from sqlalchemy import text
 from sqlalchemy.ext.asyncio import create_async_engine
 
@@ -33,7 +32,7 @@ class TestElector(LeaderElectorConformance):
 
 class Database:
     def __init__(self, path):
-        self.path, self.store, self.count = str(path), SQLiteEventStore(str(path)), 0
+        self.path, self.store, self.count = str(path), sqlite_store(str(path)), 0
 
     async def append(self, count=1):
         stream, first = StreamId(uuid.uuid4(), "Counter"), self.count
@@ -57,7 +56,7 @@ class Database:
             await task
 
     def connect(self):
-        return contextlib.closing(sqlite3.connect(self.path, timeout=30, autocommit=True))
+        return contextlib.closing(sqlite3.connect(self.path, timeout=LOCK_SECONDS, autocommit=True))
 
     def query(self, sql, *args):
         with self.connect() as connection:
