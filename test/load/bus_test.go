@@ -112,7 +112,7 @@ func (p process) metric(b *testing.B, pattern string) (sum int) {
 	text, err := io.ReadAll(answer.Body)
 	require.NoError(b, err)
 	for _, line := range regexp.MustCompile(`(?m)^`+pattern+`.* (\S+)$`).FindAllSubmatch(text, -1) {
-		value, err := strconv.ParseFloat(string(line[1]), 64)
+		value, err := strconv.ParseFloat(string(line[len(line)-1]), 64) // the pattern may have groups too
 		require.NoError(b, err)
 		sum += int(value)
 	}
