@@ -134,6 +134,7 @@ func report(t *testing.T, what string, promise time.Duration, took []time.Durati
 func (c *cluster) assertEachEventOnce(peers int) {
 	c.t.Helper()
 	for _, s := range c.replicas {
+		c.acts(s, 0) // one that was isolated refuses until it has reached the store again
 		events := s.events("peer.draining")
 		ids := map[any]bool{}
 		for _, e := range events {
