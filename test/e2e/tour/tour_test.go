@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"os"
 	"os/exec"
 	"regexp"
@@ -82,13 +81,7 @@ func paste(t *testing.T, address, script string) string {
 	shell.WaitDelay = time.Second
 	var out bytes.Buffer
 	shell.Stdout, shell.Stderr = &out, &out
-	if err := shell.Start(); err != nil {
-		t.Fatal(err)
-	}
-	err := shell.Wait()
-	_ = shell.Cancel() // fails if nothing is left
-	// The sleep of a loop that was killed may still hold the output open.
-	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+	if err := shell.Run(); err != nil {
 		t.Fatalf("the script ended with %v:\n%s", err, out.String())
 	}
 	return out.String()
