@@ -1,6 +1,9 @@
 package presence
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // busState says whether the bus delivers heartbeats. Its clock runs only while it does.
 type busState struct {
@@ -8,11 +11,18 @@ type busState struct {
 	down bool
 	// connected is the clock's reading at its latest stop or start, and upAt the timers' reading at the latest start.
 	connected, upAt time.Duration
-	// listening began when this replica started to hear the bus's peers, or heard them again.
-	listening grace
+	// connections are those of the last heartbeat timeout of connected time, and one before them. The oldest is first.
+	connections []connection
 	// backlogUntil is a time shortly after the bus has reconnected. A heartbeat that arrives before it may have waited
 	// in the broker's queue.
 	backlogUntil time.Time
+}
+
+// connection is a moment from which this replica heard the bus's peers, or heard them again.
+type connection struct {
+	at time.Time
+	// reading is that of the bus's clock.
+	reading time.Duration
 }
 
 // grace is a period on the bus's clock. An outage interrupts it, and does not start it again.
@@ -55,9 +65,7 @@ func (p *Presence) BusUp(backlogUntil time.Time, longest time.Duration) {
 	defer p.mu.Unlock()
 	now := p.connectedTime()
 	p.bus.backlogUntil = backlogUntil
-	if !p.bus.listening.begun || now-p.bus.listening.from >= longest {
-		p.bus.listening = grace{begun: true, from: now}
-	}
+	p.bus.noteConnection(connection{p.now(), now}, longest)
 	if !p.bus.down {
 		return
 	}
@@ -79,14 +87,27 @@ func (p *Presence) BusUp(backlogUntil time.Time, longest time.Duration) {
 	}
 }
 
-// MayBeUnheard reports whether a peer may have sent a heartbeat since a time, before this replica listened to the bus.
-// It is false once the peer is heard, or has had time to be.
+func (b *busState) noteConnection(c connection, longest time.Duration) {
+	for len(b.connections) > 1 && c.reading-b.connections[1].reading >= longest {
+		b.connections = b.connections[1:]
+	}
+	// A connection that lasted no time says nothing more than its successor.
+	b.connections = slices.DeleteFunc(b.connections, func(old connection) bool { return old.reading == c.reading })
+	b.connections = append(b.connections, c)
+}
+
+// MayBeUnheard reports whether a peer may have sent a heartbeat since a time, while this replica did not listen to the
+// bus. It is false once the peer is heard, or has had time to be.
 func (p *Presence) MayBeUnheard(name string, timeout time.Duration, since time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if s := p.peers[name]; s != nil && !s.lastSeen.IsZero() && p.now().Sub(s.lastSeen) < timeout {
+	i := slices.IndexFunc(p.bus.connections, func(c connection) bool { return c.at.After(since) })
+	if i < 0 {
 		return false
 	}
-	listened := p.connectedTime() - p.bus.listening.from
-	return p.bus.listening.begun && listened < min(timeout*2/3, p.now().Sub(since))
+	next := p.bus.connections[i]
+	if s := p.peers[name]; s != nil && !s.lastSeen.Before(next.at) && p.now().Sub(s.lastSeen) < timeout {
+		return false
+	}
+	return p.connectedTime()-next.reading < timeout*2/3
 }

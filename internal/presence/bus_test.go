@@ -53,3 +53,41 @@ func TestMayBeUnheard_EndsWithAHeartbeatOrAfterTwoThirdsOfConnectedTime(t *testi
 		assert.False(t, p.MayBeUnheard("unknown", timeout, time.Time{}))
 	})
 }
+
+func TestMayBeUnheard_WaitsAnewForATimeWithinALaterOutage(t *testing.T) {
+	const timeout = 9 * time.Second
+	for _, connected := range []time.Duration{time.Second, 7 * time.Second, time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			p := New(time.Now)
+			p.BusUp(time.Now(), timeout)
+			pass(p, connected)
+			p.Record(time.Now(), "w", &model.Heartbeat{}, timeout, true)
+			p.BusDown()
+			sent := time.Now()
+			pass(p, 2*time.Second)
+			p.BusUp(time.Now(), timeout)
+			time.Sleep(time.Millisecond)
+			assert.False(t, p.MayBeUnheard("w", timeout, time.Now()), "sent after the connection began")
+			pass(p, 5*time.Second)
+			assert.True(t, p.MayBeUnheard("w", timeout, sent), "it was heard only before the outage")
+			p.Record(time.Now(), "w", &model.Heartbeat{}, timeout, true)
+			assert.False(t, p.MayBeUnheard("w", timeout, sent))
+		})
+	}
+}
+
+func TestMayBeUnheard_EndsAlthoughTheConnectionKeepsBreaking(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const timeout = 9 * time.Second
+		p := New(time.Now)
+		pass(p, time.Second)
+		for second := range 100 {
+			p.BusUp(time.Now(), timeout)
+			assert.Equal(t, second < 6, p.MayBeUnheard("w", timeout, time.Time{}), "after %d s", second)
+			pass(p, time.Second)
+			p.BusDown()
+			pass(p, time.Second)
+		}
+		assert.Len(t, p.bus.connections, 10)
+	})
+}

@@ -30,7 +30,7 @@ func (p *Presence) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	clear(p.peers)
-	p.bus.listening = grace{}
+	p.bus.connections = nil
 	p.timeouts.Reset()
 }
 
