@@ -9,6 +9,11 @@ import (
 	"testing"
 	"time"
 
+	amqp "github.com/rabbitmq/amqp091-go"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
@@ -112,6 +117,28 @@ func TestPublish_ThePublicationThatMeetsTheAlarmFailsAtOnce(t *testing.T) {
 	eventually(t, "publishing is possible again", func() bool {
 		return r.PublishShutdown(t.Context(), fullShutdown()) == nil
 	})
+}
+
+func TestFollowBlocks_ABlockOutlastsItsConnection(t *testing.T) {
+	r := newRecorder()
+	b, err := New(Options{Options: bus.Options{URL: "amqp://127.0.0.1:1/", Cluster: "c", Identity: "a"}})
+	require.NoError(t, err)
+	require.NoError(t, b.RunOnce(r, func(outages *bus.Outages) {
+		outages.Consuming()
+		await(t, "BusUp", r.up)
+		blocked := make(chan amqp.Blocking, 1)
+		blocked <- amqp.Blocking{Active: true}
+		close(blocked)
+		(&publishing{blocking: make(chan struct{})}).followBlocks(b, outages, blocked)
+		await(t, "BusDown", r.down)
+		assert.Empty(t, r.up)
+
+		next, quiet := &publishing{probed: make(chan struct{})}, make(chan amqp.Blocking)
+		defer close(quiet)
+		go next.followBlocks(b, outages, quiet)
+		close(next.probed)
+		await(t, "BusUp", r.up)
+	}))
 }
 
 func TestRun_AStopDoesNotWaitForABrokerThatBlocks(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
@@ -22,6 +23,8 @@ type publishing struct {
 	beats, messages *amqp.Channel
 	// probes is a queue of this connection, which discards what it gets.
 	probes string
+	// probed is closed when the first probe has come back.
+	probed chan struct{}
 	// blocked is why the broker takes nothing, nil while it does; blocking is closed when it begins to. Under Bus.mu.
 	blocked  error
 	blocking chan struct{}
@@ -46,7 +49,7 @@ func (b *Bus) publishOnce(ctx context.Context, outages *bus.Outages) (worked boo
 }
 
 func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
-	p := &publishing{blocking: make(chan struct{})}
+	p := &publishing{blocking: make(chan struct{}), probed: make(chan struct{})}
 	var err error
 	p.conn, err = b.open(ctx, "publish", func(conn *amqp.Connection) error {
 		err := b.declareExchange(conn, b.options.Prefix)
@@ -54,7 +57,7 @@ func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
 			p.beats, err = conn.Channel()
 		}
 		if err == nil {
-			p.probes, err = discarding(p.beats)
+			p.probes, err = discarding(p.beats, sync.OnceFunc(func() { close(p.probed) }))
 		}
 		if err == nil {
 			p.messages, err = confirming(conn)
@@ -66,7 +69,7 @@ func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
 
 // discarding declares a queue, and consumes it until the channel ends. RabbitMQ counts a message without a queue as
 // unroutable, which common alert rules report.
-func discarding(ch *amqp.Channel) (string, error) {
+func discarding(ch *amqp.Channel, received func()) (string, error) {
 	queue, err := ch.QueueDeclare("", false, true, true, false, nil)
 	if err != nil {
 		return "", fmt.Errorf("declare the queue for probes: %w", err)
@@ -76,7 +79,8 @@ func discarding(ch *amqp.Channel) (string, error) {
 		return "", fmt.Errorf("consume the queue for probes: %w", err)
 	}
 	go func() {
-		for range probes { //nolint:revive // until the channel ends
+		for range probes {
+			received()
 		}
 	}()
 	return queue.Name, nil
@@ -128,19 +132,28 @@ func (p *publishing) watch(b *Bus, outages *bus.Outages) <-chan error {
 	} {
 		go func() { ended <- lost(<-closed) }()
 	}
-	blocked := p.conn.NotifyBlocked(make(chan amqp.Blocking, 1))
-	go func() {
-		for state := range blocked {
-			var reason error
+	go p.followBlocks(b, outages, p.conn.NotifyBlocked(make(chan amqp.Blocking, 1)))
+	return ended
+}
+
+// followBlocks leaves a block in force when the connection ends: workers may still be blocked. The next connection's
+// first probe ends it.
+func (p *publishing) followBlocks(b *Bus, outages *bus.Outages, blocked <-chan amqp.Blocking) {
+	for probed := p.probed; ; probed = nil {
+		var reason error
+		select {
+		case <-probed:
+		case state, open := <-blocked:
+			if !open {
+				return
+			}
 			if state.Active {
 				reason = blockedFor(cmp.Or(state.Reason, "no reason given"))
 			}
-			b.setBlocked(p, reason)
-			outages.Blocked(reason)
 		}
-		outages.Blocked(nil) // this connection's word is worth nothing any more
-	}()
-	return ended
+		b.setBlocked(p, reason)
+		outages.Blocked(reason)
+	}
 }
 
 // publishUntil sends heartbeats until the connection ends, but none while the broker blocks publishers.
