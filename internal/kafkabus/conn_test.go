@@ -171,16 +171,21 @@ func TestCheck_ReconnectsForANewPartition(t *testing.T) {
 	assert.Equal(t, "heartbeat default/w", l.Next())
 }
 
-func TestCheck_ReachesTheEndOfATransaction(t *testing.T) {
-	t.Parallel()
-	broker, name := engine.SharedKafka(t), rand.Text()
+func connect(t *testing.T, broker *engine.Kafka, name string) (c bus.Conn) {
+	t.Helper()
 	k, err := newCluster(conformance.BusOptions(t, broker.URL(), name, "a"))
 	require.NoError(t, err)
-	var c bus.Conn
 	require.Eventually(t, func() bool {
 		c, err = k.dial(t.Context())
 		return err == nil
 	}, time.Minute, 100*time.Millisecond)
+	return c
+}
+
+func TestCheck_ReachesTheEndOfATransaction(t *testing.T) {
+	t.Parallel()
+	broker, name := engine.SharedKafka(t), rand.Text()
+	c := connect(t, broker, name)
 	var live sync.WaitGroup
 	defer live.Wait()
 	defer c.Close()
@@ -199,6 +204,21 @@ func TestCheck_ReachesTheEndOfATransaction(t *testing.T) {
 	defer cancel()
 	require.NoError(t, c.Check(ctx))
 	assert.EqualValues(t, 1, taken.Load())
+}
+
+func TestOpen_StartsAtAnOldTransactionThatIsStillOpen(t *testing.T) {
+	t.Parallel()
+	broker, name := engine.SharedKafka(t), rand.Text()
+	c := connect(t, broker, name)
+	defer c.Close()
+	client := newClient(t, broker, kgo.TransactionalID(name))
+	topic := name + ".shutdown"
+	require.NoError(t, client.BeginTransaction())
+	produce(t, client, kgo.Record{Topic: topic, Value: conformance.ShutdownOf("w"), Timestamp: time.Now().Add(-time.Hour)})
+	at, err := c.(*conn).firstPosition(t.Context(), topic)
+	require.NoError(t, err)
+	require.Len(t, at[topic], 1)
+	assert.Zero(t, at[topic][0].At)
 }
 
 func TestOpen_SkipsAnAbortedShutdown(t *testing.T) {

@@ -48,19 +48,12 @@ func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error)
 	if err != nil {
 		return nil, fmt.Errorf("read the offsets of group %s: %w", c.options.ConsumerGroup(), err)
 	}
+	if len(stored[topic]) == 0 {
+		return c.firstPosition(ctx, topic)
+	}
 	ends, err := c.admin.ListEndOffsets(ctx, topic)
 	if err := cmp.Or(err, ends.Error()); err != nil {
 		return nil, err
-	}
-	if len(stored[topic]) == 0 {
-		since := time.Now().Add(-c.options.HeartbeatTimeout)
-		recent, err := c.admin.ListOffsetsAfterMilli(ctx, since.UnixMilli(), topic)
-		var at kadm.Offsets
-		// Without a recent record, kadm asks for the end in a second request. A record may arrive between the two.
-		recent.Each(func(o kadm.ListedOffset) {
-			at.AddOffset(topic, o.Partition, min(o.Offset, ends[topic][o.Partition].Offset), noEpoch)
-		})
-		return at, cmp.Or(err, recent.Error())
 	}
 	starts, err := c.admin.ListStartOffsets(ctx, topic)
 	if err := cmp.Or(err, starts.Error()); err != nil {
@@ -77,6 +70,22 @@ func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error)
 		at.AddOffset(topic, number, offset, noEpoch)
 	}
 	return at, nil
+}
+
+// firstPosition is one timeout back, or the start of a transaction that is still open.
+func (c *conn) firstPosition(ctx context.Context, topic string) (kadm.Offsets, error) {
+	stable, err := c.admin.ListCommittedOffsets(ctx, topic)
+	if err := cmp.Or(err, stable.Error()); err != nil {
+		return nil, err
+	}
+	since := time.Now().Add(-c.options.HeartbeatTimeout)
+	recent, err := c.admin.ListOffsetsAfterMilli(ctx, since.UnixMilli(), topic)
+	var at kadm.Offsets
+	// Without a recent record, kadm asks for the end in a second request. A record may arrive between the two.
+	recent.Each(func(o kadm.ListedOffset) {
+		at.AddOffset(topic, o.Partition, min(o.Offset, stable[topic][o.Partition].Offset), noEpoch)
+	})
+	return at, cmp.Or(err, recent.Error())
 }
 
 // topicNote is stored with each offset, because Kafka accepts a commit for a topic that was recreated meanwhile.
