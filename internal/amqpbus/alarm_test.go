@@ -130,7 +130,7 @@ func TestFollowBlocks_ABlockOutlastsItsConnection(t *testing.T) {
 		blocked <- amqp.Blocking{Active: true}
 		close(blocked)
 		(&publishing{blocking: make(chan struct{})}).followBlocks(b, outages, blocked)
-		await(t, "BusDown", r.down)
+		require.ErrorContains(t, await(t, "BusDown", r.down), "blocks publishers")
 		assert.Empty(t, r.up)
 
 		next, quiet := &publishing{probed: make(chan struct{})}, make(chan amqp.Blocking)

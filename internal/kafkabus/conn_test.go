@@ -214,7 +214,8 @@ func TestOpen_StartsAtAnOldTransactionThatIsStillOpen(t *testing.T) {
 	client := newClient(t, broker, kgo.TransactionalID(name))
 	topic := name + ".shutdown"
 	require.NoError(t, client.BeginTransaction())
-	produce(t, client, kgo.Record{Topic: topic, Value: conformance.ShutdownOf("w"), Timestamp: time.Now().Add(-time.Hour)})
+	longAgo := time.Now().Add(-time.Hour)
+	produce(t, client, kgo.Record{Topic: topic, Value: conformance.ShutdownOf("w"), Timestamp: longAgo})
 	at, err := c.(*conn).firstPosition(t.Context(), topic)
 	require.NoError(t, err)
 	require.Len(t, at[topic], 1)
