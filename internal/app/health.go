@@ -18,7 +18,8 @@ func (p *parts) health() []model.PartHealth {
 	}
 	if p.replica.HasTwin() {
 		elector.Ready = false
-		elector.Reason = fmt.Sprintf("another process runs under the identity %q: give each its own --identity",
+		elector.Reason = fmt.Sprintf(
+			"another process runs under the identity %q: give each installation its own --cluster, and each replica its own --identity",
 			p.options.Identity)
 	}
 	return append([]model.PartHealth{bus, elector}, p.files()...)

@@ -118,7 +118,7 @@ func (r *Replica) seemsAlone(ctx context.Context, named *leader) bool {
 	return slices.Contains(answers, hasLeader) || storeAway && noneAnswers
 }
 
-// unreachableLeaderRenews needs no third replica, but only PostgreSQL shows renewals.
+// unreachableLeaderRenews needs no third replica, but Consul shows no renewals.
 func (r *Replica) unreachableLeaderRenews() bool {
 	elector, shows := r.opts.Elector.(interface{ LeaderRenewedAt() time.Time })
 	since := r.unreachableSince.Load()

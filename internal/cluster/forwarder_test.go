@@ -288,12 +288,13 @@ func TestPauses_WhatIsReadRightAfterAPauseMayBeOld(t *testing.T) {
 
 func TestReadyFailsWhileTheLeaderIsUnreachable(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
+		r.opts.Clustered = true
 		reasons := func() []string { _, why := r.Ready(); return why }
 		r.pass(time.Minute + time.Second)
 		assert.Equal(t, []string{"starting: no leader has answered yet"}, reasons())
 		r.leads("a")
 		r.pass(replicaTimeout)
-		assert.Empty(t, reasons())
+		assert.Equal(t, []string{"starting: no leader has answered yet"}, reasons(), "it may have a twin")
 		r.pass(time.Second)
 		assert.Equal(t, []string{"the leader has not been reached for 16s"}, reasons())
 		r.set("a", answers("ok"))

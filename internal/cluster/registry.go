@@ -25,6 +25,8 @@ type Status struct {
 	ReplicaURL string `json:"replica_url,omitempty"`
 	// Refused is true if it has refused a caller at one of its limits since its last accepted status.
 	Refused bool `json:"refused,omitempty"`
+	// Barred is true while it yields its identity to a twin.
+	Barred bool `json:"barred,omitempty"`
 	// SentAt is by its own clock.
 	SentAt time.Time `json:"said_at"`
 }
@@ -36,11 +38,16 @@ type statusReply struct {
 	URLs []string `json:"urls,omitempty"`
 	// Twin is where another process answers to the same identity; nil: there is none.
 	Twin *string `json:"twin,omitempty"`
+	// Contested is true if a process at another address has just reported under that identity. Without Twin, that may
+	// be a dead predecessor.
+	Contested bool `json:"contested,omitempty"`
 }
 
 const (
 	// replicaTimeout is how long a replica may be out of contact with the leader.
 	replicaTimeout = 15 * time.Second
+	// livingWithin is the silence after which a process no longer contests its identity.
+	livingWithin = statusEvery + statusTimeout
 	// maxSkew is the difference of clocks that is logged.
 	maxSkew = time.Second
 )
@@ -53,9 +60,12 @@ type registry struct {
 	mu sync.Mutex
 	// others are keyed by Run.
 	others map[string]received
-	// reply is what the leader said last, at.
+	// reply is what the leader said last.
 	reply statusReply
-	at    time.Time
+	// barredUntil outlasts a change of leader: the next one does not know the twin at once.
+	barredUntil time.Time
+	// admitted stays true from the first reply that left this replica's identity to it.
+	admitted bool
 	// urls are those of the newest reply that this replica sent or received. They outlast its term.
 	urls    []string
 	logSkew rate.Sometimes
@@ -63,7 +73,8 @@ type registry struct {
 
 type received struct {
 	Status
-	at time.Time
+	// since and at are when its first and its newest status arrived.
+	since, at time.Time
 }
 
 func newRegistry(self Status, log *slog.Logger) *registry {
@@ -83,23 +94,35 @@ func (r *registry) receive(w Status) statusReply {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if w.Run == self.Run { // the leader reports to itself too
-		return r.list(now)
-	}
-	if _, known := r.others[w.Run]; !known {
-		r.log.Info("replica joined", "replica", w.Identity, "its_url", w.URL)
-	}
-	r.others[w.Run] = received{w, now}
-	a := r.list(now)
-	if w.Identity == self.Identity {
-		a.Twin = &self.URL
-	}
-	for run, other := range r.others {
-		if run != w.Run && other.Identity == w.Identity {
-			a.Twin = &other.URL
+	sender := received{Status: w, at: now}
+	if w.Run != self.Run { // the leader reports to itself too
+		earlier, known := r.others[w.Run]
+		if !known {
+			r.log.Info("replica joined", "replica", w.Identity, "its_url", w.URL)
 		}
+		sender.since = cmp.Or(earlier.since, now)
+		r.others[w.Run] = sender
+	}
+	a := r.list(now)
+	a.compare(&sender, &received{Status: self, at: now})
+	for _, other := range r.others {
+		a.compare(&sender, &other)
 	}
 	return a
+}
+
+// compare notes in the reply if another process has the sender's identity.
+func (a *statusReply) compare(sender, other *received) {
+	if other.Run == sender.Run || other.Identity != sender.Identity {
+		return
+	}
+	if !other.at.Before(sender.since) { // both have run at the same time
+		a.Twin = new(other.URL)
+	}
+	// Beside a barred twin, the first installation can still restart its replicas.
+	if !other.Barred && other.ReplicaURL != sender.ReplicaURL && sender.at.Sub(other.at) <= livingWithin {
+		a.Contested = true
+	}
 }
 
 // list counts and names the replicas that have reported lately.
@@ -134,11 +157,17 @@ func (r *registry) recordReply(a statusReply) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if a.Twin != nil && r.reply.Twin == nil {
-		r.log.Error("another process runs under this replica's identity: give each its own --identity",
+		r.log.Error("another process runs under this replica's identity: give each installation its own --cluster, and each replica its own --identity",
 			"identity", r.self.Identity, "its_url", *a.Twin)
 	}
+	now := time.Now()
+	if a.Twin != nil && a.Contested && !r.admitted {
+		r.barredUntil = now.Add(replicaTimeout)
+	}
+	if !a.Contested && now.After(r.barredUntil) {
+		r.admitted = true
+	}
 	r.reply = a
-	r.at = time.Now()
 	r.urls = a.URLs
 }
 
@@ -152,20 +181,35 @@ func (r *registry) reset() {
 
 // HasTwin reports whether another process answers to this replica's identity.
 func (r *registry) HasTwin() bool {
-	self := r.self
-	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.reply.Twin != nil && now.Sub(r.at) <= replicaTimeout {
-		return true
-	}
-	for _, other := range r.others {
-		if other.Identity == self.Identity && now.Sub(other.at) <= replicaTimeout {
-			return true
-		}
-	}
-	return false
+	return r.reply.Twin != nil || !time.Now().After(r.barredUntil)
 }
+
+// barred returns until when this replica yields its identity to a twin, and whether that is now.
+func (r *registry) barred() (until time.Time, now bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.barredUntil, !time.Now().After(r.barredUntil)
+}
+
+// notAdmitted says why this replica has not been ready yet, or is "". A replica that came first stays ready beside its
+// twin, so that a second installation cannot take the first one down.
+func (r *registry) notAdmitted() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch {
+	case r.admitted:
+		return ""
+	case !time.Now().After(r.barredUntil):
+		return "another replica has this identity; if two installations share the store, give each its own --cluster"
+	case r.reply.Contested:
+		return "starting: a process with this identity has just reported from another address"
+	}
+	return noLeaderYet
+}
+
+const noLeaderYet = "starting: no leader has answered yet"
 
 // Views are the replicas in the order of their names, the leader being this one.
 func (r *registry) Views() []model.ReplicaView {

@@ -12,7 +12,7 @@ import (
 )
 
 func statusOf(identity, run string) Status {
-	return Status{Identity: identity, Run: run, URL: "http://" + run, SentAt: time.Now()}
+	return Status{Identity: identity, Run: run, URL: "http://" + run, ReplicaURL: "http://" + run, SentAt: time.Now()}
 }
 
 func names(views []model.ReplicaView) (list []string) {
@@ -38,17 +38,64 @@ func TestReceive_WhoTellsOfItselfIsListedUntilItFallsSilent(t *testing.T) {
 	})
 }
 
-func TestHasTwin_ATwinIsToldToBoth(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		leader, standby := newRegistry(statusOf("a", "1"), slog.New(slog.DiscardHandler)),
-			newRegistry(statusOf("a", "2"), slog.New(slog.DiscardHandler))
-		standby.recordReply(leader.receive(statusOf("a", "2")))
-		assert.True(t, leader.HasTwin())
-		assert.True(t, standby.HasTwin())
-		assert.Nil(t, leader.receive(statusOf("b", "3")).Twin)
-		assert.NotNil(t, leader.receive(statusOf("b", "4")).Twin, "two others may have one name as well")
-		time.Sleep(replicaTimeout + 1)
-		assert.False(t, leader.HasTwin())
-		assert.False(t, standby.HasTwin())
-	})
+// process is a replica that reports to a leader's registry.
+type process struct{ *registry }
+
+func newProcess(identity, run string) process {
+	return process{newRegistry(statusOf(identity, run), slog.New(slog.DiscardHandler))}
+}
+
+// report lets each of them report once a second, for a time.
+func report(d time.Duration, leader process, all ...process) {
+	for range d / statusEvery {
+		time.Sleep(statusEvery)
+		synctest.Wait()
+		for _, p := range all {
+			status := p.self
+			_, status.Barred = p.barred()
+			p.recordReply(leader.receive(status))
+		}
+	}
+}
+
+func TestNotAdmitted_OnlyTheLaterOfTwoLivingTwins(t *testing.T) {
+	for _, identity := range []string{"leader", "standby"} {
+		synctest.Test(t, func(t *testing.T) {
+			leader, standby := newProcess("leader", "1"), newProcess("standby", "2")
+			first := map[string]process{"leader": leader, "standby": standby}[identity]
+			report(time.Second, leader, leader, standby)
+			twin := newProcess(identity, "3")
+			for range 60 {
+				report(time.Second, leader, twin, leader, standby)
+				assert.NotEmpty(t, twin.notAdmitted())
+			}
+			assert.Contains(t, twin.notAdmitted(), "--cluster")
+			assert.Empty(t, first.notAdmitted())
+			assert.True(t, twin.HasTwin())
+			assert.True(t, first.HasTwin())
+
+			restarted, next := newProcess(identity, "4"), newProcess("next leader", "5")
+			report(time.Second, next, twin, restarted)
+			assert.Contains(t, twin.notAdmitted(), "--cluster", "although it was the first to report")
+			assert.Empty(t, restarted.notAdmitted())
+			report(2*replicaTimeout, next, twin)
+			assert.Empty(t, twin.notAdmitted(), "the other installation is gone")
+			assert.False(t, twin.HasTwin())
+		})
+	}
+}
+
+func TestNotAdmitted_ARestartIsNoTwin(t *testing.T) {
+	for address, wait := range map[string]time.Duration{"http://2": 0, "http://3": livingWithin} {
+		synctest.Test(t, func(t *testing.T) {
+			leader, successor := newProcess("leader", "1"), newProcess("standby", "3")
+			successor.self.ReplicaURL = address
+			report(time.Second, leader, newProcess("standby", "2"))
+			report(wait, leader, successor)
+			assert.Contains(t, successor.notAdmitted(), "starting")
+			assert.False(t, successor.HasTwin())
+			report(time.Second, leader, successor)
+			assert.Empty(t, successor.notAdmitted())
+		})
+	}
 }

@@ -181,17 +181,20 @@ func (r *Replica) trackUntil(ctx context.Context, done func() bool) {
 // Ready reports whether this replica should get traffic. It stays ready if all replicas lose the store. Without any
 // ready replica, callers would get no Retry-After and operators no dashboard.
 func (r *Replica) Ready() (bool, []string) {
+	notAdmitted := r.notAdmitted()
 	switch since := r.unreachableSince.Load(); {
 	case r.stopping.Err() != nil:
 		return false, []string{"stopping"}
 	case r.opts.Coordinator.Loading():
 		return false, []string{"starting: the store is not loaded yet"}
 	case r.last.Load() == nil:
-		return false, []string{"starting: no leader has answered yet"}
+		return false, []string{noLeaderYet}
 	case r.isolated():
 		return false, []string{errIsolated.Error()}
 	case since != nil && time.Since(*since) > replicaTimeout:
 		return false, []string{"the leader has not been reached for " + time.Since(*since).Round(time.Second).String()}
+	case r.opts.Clustered && notAdmitted != "":
+		return false, []string{notAdmitted}
 	}
 	return true, nil
 }

@@ -24,6 +24,7 @@ func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err
 	status.ReplicaURL = r.ownURL(ctx)
 	status.Parts = r.opts.Coordinator.Health()
 	status.SentAt = time.Now()
+	_, status.Barred = r.barred()
 	status.Refused = r.refused.Swap(false)
 	defer func() {
 		if status.Refused && !accepted {
@@ -48,8 +49,17 @@ func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err
 	accepted = err == nil && resp.StatusCode == http.StatusOK && json.Unmarshal(text, &reply) == nil
 	if accepted {
 		r.recordReply(reply)
+		r.barFromElections()
 	}
 	return accepted, nil
+}
+
+// barFromElections keeps a second installation from leading the first one's workers, with its own token file.
+func (r *Replica) barFromElections() {
+	elector, competes := r.opts.Elector.(interface{ Bar(until time.Time) })
+	if until, barred := r.barred(); competes && barred {
+		elector.Bar(until)
+	}
 }
 
 // ownURL asks only once, because that can take a request to the engine.

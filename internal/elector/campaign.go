@@ -131,7 +131,7 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 func (e *Elector) abstains() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return time.Until(e.abstainUntil)
+	return max(time.Until(e.abstainUntil), time.Until(e.barredUntil))
 }
 
 // observe notes what a follower read.

@@ -1,4 +1,4 @@
-// Package elector elects one leader among replicas on a Lock, which Consul or PostgreSQL keeps.
+// Package elector elects one leader among replicas on a Lock, which Consul, PostgreSQL or Kubernetes keeps.
 //
 //	           lock free, taken,
 //	           epoch taken                     window passed without a renewal

@@ -48,6 +48,8 @@ type Elector struct {
 	cancelAttempt context.CancelCauseFunc
 	// abstainUntil is when Run may compete again after a release.
 	abstainUntil time.Time
+	// barredUntil is when Run may compete again after Bar. A new leader does not end it.
+	barredUntil time.Time
 }
 
 var _ ports.Elector = (*Elector)(nil)
@@ -190,6 +192,13 @@ func (e *Elector) Release(ctx context.Context) error {
 		return fmt.Errorf("release leadership: %w", err)
 	}
 	return nil
+}
+
+// Bar keeps Run from competing until a time. It does not end a term.
+func (e *Elector) Bar(until time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.barredUntil = until
 }
 
 // Health implements ports.Elector.
