@@ -109,7 +109,7 @@ max_metadata: 4096
 max_peers: 5_000
 journal_size: 500
 webhook_retry_schedule: [1s, 1m]
-webhook_proxy: http://user:secret@proxy:3128
+webhook_proxy: http://user:hunter2@proxy:3128
 webhook_deny_networks: "10.1.2.3/8, fd00::/8"
 log_level: WARN
 groups:
@@ -202,7 +202,7 @@ func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 			flags: map[string]string{"webhook-retry-schedule": "1s,soon"},
 			want:  []string{`--webhook-retry-schedule`, `"soon" is not a duration`},
 		},
-		"proxy": {flags: map[string]string{"webhook-proxy": "ftp://u:secret@x"}, want: []string{"--webhook-proxy: ftp://u:xxxxx@x is not a proxy's URL"}}, //nolint:gosec // a password that must not be shown
+		"proxy": {flags: map[string]string{"webhook-proxy": "ftp://u:hunter2@x"}, want: []string{"--webhook-proxy: ftp://u:xxxxx@x is not a proxy's URL"}}, //nolint:gosec // a password that must not be shown
 		"listen": {
 			flags: map[string]string{"listen": "8080"}, want: []string{`--listen: "8080" is not HOST:PORT`},
 		},
@@ -223,7 +223,7 @@ func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 			flags: map[string]string{"identity": "a\nb"}, want: []string{"--identity: must be 1 to 255 bytes"},
 		},
 		"rabbitmq": {
-			environ: []string{"COORDSVC_AMQP_URL=http://u:secret@h"},
+			environ: []string{"COORDSVC_AMQP_URL=http://u:hunter2@h"},
 			want:    []string{"COORDSVC_AMQP_URL: must begin with amqp://, redis://"},
 		},
 		"binding": {
@@ -289,7 +289,7 @@ func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 			for _, want := range c.want {
 				assert.ErrorContains(t, err, want)
 			}
-			assert.NotContains(t, err.Error(), "secret")
+			assert.NotContains(t, err.Error(), "hunter2")
 			assert.Equal(t, exitUsage, exitCode(err))
 		})
 	}
@@ -308,7 +308,7 @@ func TestLoad_OtherVariablesWithOurPrefixAreLeftAlone(t *testing.T) {
 
 func TestConfigCheckShowsWhatIsInForceAndItIsAConfiguration(t *testing.T) {
 	file := writeFile(t,
-		"webhook_proxy: http://u:secret@proxy:3128\ngroups:\n  my orders:\n    shared_subscriptions: true\n    heartbeat_timeout: 2s\n")
+		"webhook_proxy: http://u:hunter2@proxy:3128\ngroups:\n  my orders:\n    shared_subscriptions: true\n    heartbeat_timeout: 2s\n")
 	code, out, errOut := execute(t, []string{"COORDSVC_DATA_DIR=/data"}, "config", "check", "--config", file,
 		"--identity", "a: b # c")
 	require.Equal(t, exitOK, code, errOut)
@@ -318,7 +318,7 @@ func TestConfigCheckShowsWhatIsInForceAndItIsAConfiguration(t *testing.T) {
 	} {
 		assert.Contains(t, out, want)
 	}
-	assert.NotContains(t, out, "secret")
+	assert.NotContains(t, out, "hunter2")
 
 	again := writeFile(t, strings.ReplaceAll(out, `amqp_url: ""`, "#"))
 	code, second, errOut := execute(t, nil, "config", "check", "--config", again)
@@ -336,8 +336,8 @@ func TestConfigCheckShowsWhatIsInForceAndItIsAConfiguration(t *testing.T) {
 func TestShownSettings_TheDashboardShowsSettingsWithoutSecretsAndWithTheirOrigin(t *testing.T) {
 	config, err := load(t, "groups:\n  my orders:\n    heartbeat_timeout: 2s\n",
 		[]string{
-			"COORDSVC_AMQP_URL=amqp://u:secret@rabbit:5672/", "COORDSVC_WEBHOOK_PROXY=http://u:secret@proxy:3128",
-			"COORDSVC_CONSUL_ADDR=http://u:secret@consul:8500",
+			"COORDSVC_AMQP_URL=amqp://u:hunter2@rabbit:5672/", "COORDSVC_WEBHOOK_PROXY=http://u:hunter2@proxy:3128",
+			"COORDSVC_CONSUL_ADDR=http://u:hunter2@consul:8500",
 		},
 		map[string]string{"identity": "a"})
 	require.NoError(t, err)
@@ -345,7 +345,7 @@ func TestShownSettings_TheDashboardShowsSettingsWithoutSecretsAndWithTheirOrigin
 	shown := shownSettings(all, &config)
 	assert.Len(t, shown, len(all)+2, "every setting, and those of the group")
 	for _, s := range shown {
-		assert.NotContains(t, s.Value, "secret", s.Name)
+		assert.NotContains(t, s.Value, "hunter2", s.Name)
 	}
 	proxy := slices.IndexFunc(shown, func(s model.Setting) bool { return s.Name == "webhook-proxy" })
 	assert.Equal(t, "environment COORDSVC_WEBHOOK_PROXY", shown[proxy].Origin)

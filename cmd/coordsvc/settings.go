@@ -54,16 +54,17 @@ const envPrefix = "COORDSVC_"
 
 // The sections of the help, in its order.
 const (
-	sectionServing  = "Serving"
-	sectionIdentity = "Identity and storage"
-	sectionLiveness = "Liveness"
-	sectionLimits   = "Limits"
-	sectionEvents   = "Events and webhooks"
-	sectionLogs     = "Logs"
-	sectionPostgres = "PostgreSQL, for several replicas"
-	sectionConsul   = "Consul, for several replicas"
-	sectionBus      = "Message bus: RabbitMQ, Redis or Kafka"
-	sectionRabbitMQ = "Other names of the bus's settings"
+	sectionServing    = "Serving"
+	sectionIdentity   = "Identity and storage"
+	sectionLiveness   = "Liveness"
+	sectionLimits     = "Limits"
+	sectionEvents     = "Events and webhooks"
+	sectionLogs       = "Logs"
+	sectionPostgres   = "PostgreSQL, for several replicas"
+	sectionConsul     = "Consul, for several replicas"
+	sectionKubernetes = "Kubernetes, for several replicas and for ServiceAccount tokens"
+	sectionBus        = "Message bus: RabbitMQ, Redis or Kafka"
+	sectionRabbitMQ   = "Other names of the bus's settings"
 )
 
 // settings is the one list that flags, environment, file, help and `config check` are made from.
@@ -151,6 +152,7 @@ func settings() []*setting {
 	)
 	in(sectionPostgres, postgresSettings()...)
 	in(sectionConsul, consulSettings()...)
+	in(sectionKubernetes, kubernetesSettings()...)
 	in(sectionBus, busSettings()...)
 	in(sectionRabbitMQ, amqpSettings()...)
 	return all
@@ -202,6 +204,21 @@ func consulSettings() []*setting {
 			func(o *app.Options) *string { return &o.Consul.CheckListen }),
 		text("consul-check-address", "<host:port>", "Address that Consul's agent calls. Default: --consul-check-listen.",
 			func(o *app.Options) *string { return &o.Consul.CheckAddress }),
+	}
+}
+
+func kubernetesSettings() []*setting {
+	return []*setting{
+		text("kubernetes-namespace", "<name>", "Namespace whose Secrets store the data. Turns that store on.",
+			func(o *app.Options) *string { return &o.Kubernetes.Namespace }),
+		duration("kubernetes-lease", "Time without the leader's renewal until a standby takes over.",
+			func(o *app.Options) *time.Duration { return &o.Kubernetes.Lease }),
+		secretURL("kubernetes-url", "The API server, or the http:// URL of `kubectl proxy`.",
+			func(o *app.Options) *string { return &o.Kubernetes.URL }),
+		text("kubernetes-account-dir", "<directory>", "Directory with this replica's token and ca.crt.",
+			func(o *app.Options) *string { return &o.Kubernetes.AccountDir }),
+		text("kubernetes-audience", "<name>", "Audience that the tokens of service_accounts must have.",
+			func(o *app.Options) *string { return &o.Kubernetes.Audience }),
 	}
 }
 

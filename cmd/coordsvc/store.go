@@ -59,8 +59,8 @@ func storeCopyCommand(s *streams) *cobra.Command {
 The source keeps its data. After an interruption, run the command again.
 
 Set both stores' addresses as for serve: see coordsvc serve --help.`)
-	cmd.Flags().StringVar(&copying.From, "from", "", "the source: embedded, postgres or consul")
-	cmd.Flags().StringVar(&copying.To, "to", "", "the target: embedded, postgres or consul")
+	cmd.Flags().StringVar(&copying.From, "from", "", "the source: embedded, postgres, consul or kubernetes")
+	cmd.Flags().StringVar(&copying.To, "to", "", "the target: embedded, postgres, consul or kubernetes")
 	cmd.Flags().StringVar(&copying.ToCluster, "to-cluster", "", "the target's cluster, if it differs from --cluster")
 	cmd.Flags().BoolVar(&copying.Replace, "replace", false, "delete what the target holds for this cluster")
 	return cmd

@@ -97,7 +97,7 @@ func tokenListCommand(s *streams) *cobra.Command {
 			for _, warning := range tokens.Warnings() {
 				_, _ = fmt.Fprintln(s.err, "coordsvc: warning:", warning)
 			}
-			return listTokens(s, tokens.Entries(), output)
+			return listTokens(s, tokens, output)
 		},
 	}
 	output.register(cmd)
@@ -105,17 +105,32 @@ func tokenListCommand(s *streams) *cobra.Command {
 	return cmd
 }
 
-func listTokens(s *streams, entries []auth.Entry, output outputFormat) error {
+func listTokens(s *streams, tokens *auth.Tokens, output outputFormat) error {
 	rows := table{{"NAME", "SCOPE", "GROUPS", "INSTANCES", "CREATED"}}
 	items := []map[string]any{}
-	for _, e := range entries {
+	for _, e := range tokens.Entries() {
 		rows = append(rows, []any{e.Name, e.Scope, orAll(e.Groups), orAll(e.Instances), timestamp(&e.CreatedAt)})
 		items = append(items, map[string]any{
 			"name": e.Name, "scope": e.Scope, "groups": e.Groups, "instances": e.Instances, "created_at": e.CreatedAt,
 		})
 	}
+	answer := map[string]any{"items": items}
+	var accounts []map[string]any
+	for _, a := range tokens.Accounts() {
+		instances := orAll(nil)
+		if a.BindToPod {
+			instances = "(its pod)"
+		}
+		rows = append(rows, []any{a.Name, a.Scope, orAll(a.Groups), instances, "(ServiceAccount)"})
+		accounts = append(accounts, map[string]any{
+			"name": a.Name, "scope": a.Scope, "groups": a.Groups, "bind_to_pod": a.BindToPod,
+		})
+	}
+	if accounts != nil {
+		answer["service_accounts"] = accounts
+	}
 	if output.json {
-		return s.printJSON(map[string]any{"items": items})
+		return s.printJSON(answer)
 	}
 	s.printf("%s", rows)
 	return nil

@@ -14,10 +14,9 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
-	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
 )
 
-// Copying says what CopyStore copies. From and To are StoreEmbedded, StorePostgres or StoreConsul.
+// Copying says what CopyStore copies. From and To name stores, such as StoreEmbedded.
 type Copying struct {
 	From, To string
 	// ToCluster is the target's cluster; "" for the source's.
@@ -82,8 +81,10 @@ func (c Copying) check(from, to *Options) error {
 			v.fault(side.flag, "needs postgres-url or postgres-url-file")
 		case StoreConsul:
 			v.fault(side.flag, "needs consul-addr")
+		case StoreKubernetes:
+			v.fault(side.flag, "needs kubernetes-namespace")
 		default:
-			v.fault(side.flag, "%q is not a store; use embedded, postgres or consul", side.want)
+			v.fault(side.flag, "%q is not a store; use embedded, postgres, consul or kubernetes", side.want)
 		}
 	}
 	if len(v.faults) == 0 && c.From == c.To && (c.From == StoreEmbedded || from.Cluster == to.Cluster) {
@@ -103,7 +104,15 @@ func (o *Options) only(store string) Options {
 		kept.Postgres.URL = ""
 		kept.Postgres.URLFile = ""
 	}
+	if store != StoreKubernetes {
+		kept.Kubernetes.Namespace = ""
+	}
 	return kept
+}
+
+// leased is a store whose followers time the leader's lease.
+type leased interface {
+	HoldersLease(ctx context.Context) time.Duration
 }
 
 // occupyWithin is longer than a killed leader keeps its Consul session by default.
@@ -129,8 +138,8 @@ func occupy(ctx context.Context, o *Options) (_ ledger.Term, release func(), err
 	electing.Go(func() { _ = e.elector.Run(ctx) }) // without a check it cannot fail
 	release = func() { cancel(); electing.Wait(); _ = e.closeStore() }
 	wait := occupyWithin
-	if db, is := e.ledger.(*postgres.Database); is { // a lease ends only while somebody watches it
-		wait += db.HoldersLease(ctx)
+	if store, is := e.ledger.(leased); is { // a lease ends only while a replica watches it
+		wait += store.HoldersLease(ctx)
 	}
 	select {
 	case session := <-won:

@@ -68,6 +68,8 @@ func (e *engines) openStore(ctx context.Context, o *Options, listen net.Addr, lo
 		return e.openConsul(ctx, o, listen, log)
 	case StorePostgres:
 		return e.openPostgres(ctx, o, listen, log)
+	case StoreKubernetes:
+		return e.openKubernetes(o, listen, log)
 	}
 	return e.openEmbedded(ctx, o, listen, log)
 }

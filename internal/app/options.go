@@ -70,9 +70,10 @@ type Options struct {
 	LogFormat string
 
 	// AMQP has the settings --amqp-*. They count where Bus has its defaults.
-	Bus, AMQP BusOptions
-	Consul    ConsulOptions
-	Postgres  PostgresOptions
+	Bus, AMQP  BusOptions
+	Consul     ConsulOptions
+	Postgres   PostgresOptions
+	Kubernetes KubernetesOptions
 
 	// The rest is not configuration: it is what the caller brings along.
 
@@ -124,11 +125,24 @@ type PostgresOptions struct {
 	Lease time.Duration
 }
 
+// KubernetesOptions are for store and elector on the API server, and for ServiceAccount tokens.
+type KubernetesOptions struct {
+	// Namespace has the store's Secrets and Lease; "" for another store.
+	Namespace string
+	// Lease is how long followers wait for a renewal before one of them takes over.
+	Lease time.Duration
+	// URL is the API server's. AccountDir has this replica's own token and the server's CA.
+	URL, AccountDir string
+	// Audience is what the workers' tokens must name.
+	Audience string
+}
+
 // The stores.
 const (
-	StoreEmbedded = "embedded"
-	StorePostgres = "postgres"
-	StoreConsul   = "consul"
+	StoreEmbedded   = "embedded"
+	StorePostgres   = "postgres"
+	StoreConsul     = "consul"
+	StoreKubernetes = "kubernetes"
 )
 
 // store is the one that the settings choose.
@@ -138,6 +152,8 @@ func (o *Options) store() string {
 		return StoreConsul
 	case o.Postgres.URL != "" || o.Postgres.URLFile != "":
 		return StorePostgres
+	case o.Kubernetes.Namespace != "":
+		return StoreKubernetes
 	}
 	return StoreEmbedded
 }
@@ -234,6 +250,10 @@ func Defaults() Options {
 		Bus:       BusOptions{Prefix: model.TopicPrefix},
 		AMQP:      BusOptions{Prefix: model.TopicPrefix},
 		Postgres:  PostgresOptions{Schema: "coordsvc", Lease: 2 * time.Second},
+		Kubernetes: KubernetesOptions{
+			Lease: 5 * time.Second, URL: "https://kubernetes.default.svc", Audience: "coordsvc",
+			AccountDir: "/var/run/secrets/kubernetes.io/serviceaccount",
+		},
 		Consul: ConsulOptions{
 			SessionTTL: 10 * time.Second, RenewInterval: 250 * time.Millisecond, TrustWindow: time.Second,
 			LockDelay: 1200 * time.Millisecond, CheckListen: "127.0.0.1:0",

@@ -12,6 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc"
 	"github.com/coordsvc/coordsvc/internal/api"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/auth/pods"
 	"github.com/coordsvc/coordsvc/internal/certs"
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/contract"
@@ -47,7 +48,7 @@ type access struct {
 	// dialTLS connects to other replicas, where certificate is set.
 	dialTLS certs.Dial
 	// tokens and gate are nil where nobody is asked for credentials.
-	tokens *auth.File
+	tokens *pods.Source
 	gate   *auth.Gate
 }
 
@@ -149,11 +150,13 @@ func (p *parts) buildAccess(context.Context) (err error) {
 	if p.options.AuthFile == "" {
 		return nil
 	}
-	if p.tokens, err = auth.Open(auth.Options{
-		Path: p.options.AuthFile, Logger: p.log.With("component", "auth"),
-	}); err != nil {
+	log := p.log.With("component", "auth")
+	file, err := auth.Open(auth.Options{Path: p.options.AuthFile, Logger: log})
+	if err != nil {
 		return err
 	}
+	issuer := &p.options.Kubernetes
+	p.tokens = pods.New(pods.Options{File: file, Audience: issuer.Audience, Get: issuer.get, Logger: log})
 	p.gate, err = auth.NewGate(auth.GateOptions{
 		Tokens: p.tokens,
 		Key: func(ctx context.Context) ([]byte, error) {

@@ -293,6 +293,7 @@ func (v *validator) engines(o *Options) {
 	v.bus(o)
 	v.consul(&o.Consul)
 	v.postgres(o)
+	v.kubernetes(o)
 }
 
 func (v *validator) consul(o *ConsulOptions) {

@@ -63,7 +63,7 @@ func appended(path string, old []byte, added entry) ([]byte, error) {
 	if err := invalid(path, faults); err != nil {
 		return nil, err
 	}
-	content := bytes.Clone(old)
+	content, rest := cutBefore(old, doc.afterList)
 	if len(content) == 0 {
 		content = []byte(header)
 	}
@@ -84,6 +84,7 @@ func appended(path string, old []byte, added entry) ([]byte, error) {
 	for line := range strings.Lines(text) {
 		content = append(content, strings.Repeat(" ", indent)+line...)
 	}
+	content = append(content, rest...)
 	// The file may be written in a way that nothing can be added to its end; what would be written tells.
 	if after, faults := decode(content); len(faults) > 0 || !isAppended(after.entries, doc.entries, added) {
 		return nil, invalid(path, []fault{
@@ -93,6 +94,19 @@ func appended(path string, old []byte, added entry) ([]byte, error) {
 		})
 	}
 	return content, nil
+}
+
+// cutBefore cuts a copy of the content before a top-level key and the comments above it. Without a key, rest is empty.
+func cutBefore(content []byte, key *yaml.Node) (before, rest []byte) {
+	lines := slices.Collect(bytes.Lines(content))
+	n := len(lines)
+	if key != nil {
+		n = min(n, key.Line-1)
+	}
+	for key != nil && n > 0 && bytes.HasPrefix(lines[n-1], []byte("#")) {
+		n--
+	}
+	return slices.Concat(lines[:n]...), slices.Concat(lines[n:]...)
 }
 
 // isAppended tells whether entries are the earlier ones and the added one.

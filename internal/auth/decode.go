@@ -57,6 +57,9 @@ type entry struct {
 type document struct {
 	entries []entry
 	list    *yaml.Node
+	// afterList is the key that follows the list, or nil.
+	afterList *yaml.Node
+	accounts  []Account
 }
 
 // decoder walks over the nodes of one file, so that every fault can name its line.
@@ -86,15 +89,22 @@ func decode(content []byte) (document, []fault) {
 	d := &decoder{}
 	var pairs []pair
 	if !isNull(root.Content[0]) {
-		pairs = d.mapping(root.Content[0], "the file must be a mapping with the one key `tokens`")
+		pairs = d.mapping(root.Content[0], "the file must be a mapping with the key `tokens`")
 	}
 	for _, p := range pairs {
-		if p.key.Value != "tokens" {
-			d.fault(p.key, "%s is not a key of a token file; the only one is tokens", quoted(p.key.Value))
-			continue
+		switch p.key.Value {
+		case "tokens":
+			doc.list = p.value
+			doc.entries = d.entries(p.value)
+		case "service_accounts":
+			doc.accounts = d.accounts(p.value)
+			if doc.list != nil {
+				doc.afterList = p.key
+			}
+		default:
+			d.fault(p.key, "%s is not a key of a token file; the keys are tokens and service_accounts",
+				quoted(p.key.Value))
 		}
-		doc.list = p.value
-		doc.entries = d.entries(p.value)
 	}
 	if len(d.faults) == 0 {
 		d.faults = disagreements(doc.entries)
@@ -132,12 +142,17 @@ func (d *decoder) entry(node *yaml.Node) entry {
 			d.fault(node, "%s is missing; `coordsvc token new` writes whole entries", key)
 		}
 	}
-	for _, f := range e.flaws() {
+	d.flaws(e.Principal, fields)
+	return e
+}
+
+// flaws reports those of a principal at the lines of its fields.
+func (d *decoder) flaws(p Principal, fields map[string]*yaml.Node) {
+	for _, f := range p.flaws() {
 		if at := fields[f.key]; at != nil && !d.faulty(at) {
 			d.fault(at, "%s: %s", f.key, f.detail)
 		}
 	}
-	return e
 }
 
 // faulty tells whether something is known to be wrong with a line, so that the same is not told twice.

@@ -21,6 +21,10 @@
 // It does not decide which scope a call needs, and limits no rate. Tokens do not expire: removing an entry revokes
 // its token.
 //
+// # ServiceAccounts
+//
+// The file may also name Kubernetes ServiceAccounts. The package pods checks their tokens, which begin no session.
+//
 // # Sessions
 //
 // A session is a cookie that says which token was shown, when, and when it was last used, signed with a key that all

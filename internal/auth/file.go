@@ -140,5 +140,5 @@ func (f *File) adopt(content []byte, tokens *Tokens) {
 	f.digest = sha256.Sum256(content)
 	f.current.Store(&state{tokens: tokens, since: f.options.Now()})
 	f.options.Logger.Info("token file loaded", "path", f.options.Path, "tokens", len(tokens.entries),
-		"names", tokens.names())
+		"names", tokens.names(), "service_accounts", len(tokens.accounts))
 }

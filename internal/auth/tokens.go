@@ -25,9 +25,11 @@ type Entry struct {
 
 // Tokens are those of one version of a token file. They never change.
 type Tokens struct {
-	entries  []entry
-	byID     map[string]entry
-	warnings []string
+	entries   []entry
+	byID      map[string]entry
+	accounts  []Account
+	byAccount map[string]Account
+	warnings  []string
 }
 
 // Load reads a token file. An *InvalidError tells what is wrong with its content; one without a token is refused,
@@ -66,7 +68,7 @@ func read(path string) ([]byte, os.FileInfo, error) {
 
 func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 	doc, faults := decode(content)
-	if len(faults) == 0 && len(doc.entries) == 0 {
+	if len(faults) == 0 && len(doc.entries)+len(doc.accounts) == 0 {
 		faults = []fault{
 			{
 				detail: "holds no token, so every caller would be refused; add one with `coordsvc token new --auth-file " +
@@ -79,6 +81,10 @@ func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 	}
 	t := &Tokens{
 		entries: doc.entries, byID: make(map[string]entry, len(doc.entries)), warnings: modeWarnings(path, info.Mode()),
+		accounts: doc.accounts, byAccount: make(map[string]Account, len(doc.accounts)),
+	}
+	for _, a := range doc.accounts {
+		t.byAccount[a.Name] = a
 	}
 	for _, e := range doc.entries {
 		t.byID[e.id] = e
@@ -124,6 +130,9 @@ func (t *Tokens) Entries() []Entry {
 	}
 	return entries
 }
+
+// Accounts are the ServiceAccounts in the file's order.
+func (t *Tokens) Accounts() []Account { return slices.Clone(t.accounts) }
 
 // names counts the principals: several tokens may belong to one.
 func (t *Tokens) names() int {

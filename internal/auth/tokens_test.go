@@ -88,11 +88,11 @@ func TestLoad_WhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testin
 			list([2]string{}) + "---\n" + list([2]string{}), []string{"more than one document; keep one"},
 		},
 		"a list": {
-			"- a\n", []string{"tokens.yaml:1: the file must be a mapping with the one key `tokens`"},
+			"- a\n", []string{"tokens.yaml:1: the file must be a mapping with the key `tokens`"},
 		},
 		"a text": {"hello\n", []string{"the file must be a mapping"}},
 		"another key": {
-			"token:\n", []string{`tokens.yaml:1: "token" is not a key of a token file; the only one is tokens`},
+			"token:\n", []string{`tokens.yaml:1: "token" is not a key of a token file; the keys are tokens and service_accounts`},
 		},
 		"the key twice":       {list([2]string{}) + "tokens: []\n", []string{`tokens.yaml:9: "tokens" appears twice`}},
 		"no list":             {"tokens: abc\n", []string{"tokens must be a list; `coordsvc token new` adds"}},
@@ -322,6 +322,7 @@ func FuzzTokenFile(f *testing.F) {
 		"tokens: &a [*a]", list([2]string{"orders-worker", "coordsvc_ab12cd34_0123456789abcdef"}),
 		list([2]string{"[orders]", "&g [orders]"}) + "...\n", "%YAML 1.1\n---\ntokens: ~", "? [a]\n: b",
 		"tokens:\n  - <<: {name: a}", list([2]string{}) + "# the end", "\ufefftokens:", "a: !!binary x",
+		list([2]string{}) + goodAccount, goodAccount + list([2]string{}),
 	} {
 		f.Add([]byte(seed))
 	}
@@ -348,7 +349,10 @@ func FuzzTokenFile(f *testing.F) {
 			require.ErrorAs(t, err, &refused)
 			return
 		}
-		require.True(t, strings.HasPrefix(string(after), string(content)))
+		before, rest := cutBefore(content, doc.afterList)
+		require.Equal(t, string(content), string(before)+string(rest))
+		require.True(t, strings.HasPrefix(string(after), string(before)))
+		require.True(t, strings.HasSuffix(string(after), string(rest)))
 		again, faults := decode(after)
 		require.Empty(t, faults)
 		require.True(t, isAppended(again.entries, doc.entries, added))

@@ -14,7 +14,7 @@ type Fence struct {
 type PartHealth struct {
 	// Name is store, bus, elector, or one of Options.Parts.
 	Name string
-	// Kind names the engine: bbolt, in-memory, postgres or consul; in-process or rabbitmq.
+	// Kind names the engine: bbolt, in-memory, postgres, consul or kubernetes; in-process or rabbitmq.
 	Kind  string
 	Ready bool
 	// Reason says what is wrong and what would help; "" while ready.

@@ -32,7 +32,7 @@ var stores = map[string]func(*testing.T) string{
 type cluster struct {
 	t        *testing.T
 	name     string
-	store    string // the address of Consul's agent, or PostgreSQL's URL
+	store    string // the address of Consul's agent, or the URL of PostgreSQL or of the API server
 	program  string // of the replicas that start from now on; "": this build
 	args     []string
 	env      []string
@@ -44,7 +44,7 @@ var clusters atomic.Int64
 // newCluster has no replicas yet. args are given to each.
 func newCluster(t *testing.T, store string, args ...string) *cluster {
 	t.Helper()
-	test, _, _ := strings.Cut(t.Name(), "/")
+	test, _, _ := strings.Cut(strings.ToLower(t.Name()), "/")
 	return &cluster{t: t, name: fmt.Sprintf("%s-%d", test, clusters.Add(1)), store: store, args: args}
 }
 
@@ -64,8 +64,11 @@ func identity(i int) string { return string(rune('a' + i)) }
 func (c *cluster) start(i int, args ...string) *service {
 	c.t.Helper()
 	flag := "--consul-addr"
-	if strings.HasPrefix(c.store, "postgres://") {
+	switch {
+	case strings.HasPrefix(c.store, "postgres://"):
 		flag = "--postgres-url"
+	case slices.Contains(c.args, "--kubernetes-namespace"):
+		flag = "--kubernetes-url"
 	}
 	s, err := tryServeWith(c.t, cmp.Or(c.program, binary), c.env, c.t.TempDir(),
 		slices.Concat([]string{"--cluster", c.name, "--identity", identity(i), flag, c.store}, c.args,
@@ -207,9 +210,19 @@ func TestReplicasAreListedAndATwinIsNamed(t *testing.T) {
 	}
 	twin := serve(t, t.TempDir(),
 		slices.Concat([]string{"--cluster", c.name, "--identity", "a", "--consul-addr", c.store}, c.args)...)
-	eventually(t, "two under one name are named", func() bool {
-		return strings.Contains(c.replicas[0].reasons()+twin.reasons(), "another process runs under the identity")
+	eventually(t, "both name the other", func() bool {
+		status, answer, err := twin.try(http.MethodGet, "/readyz", nil)
+		assert.Equal(t, http.StatusServiceUnavailable, status, "the twin never gets ready: %v", err)
+		return strings.Contains(fmt.Sprint(answer["reasons"]), "give each its own --cluster") &&
+			strings.Contains(c.replicas[0].reasons(), "another process runs under the identity")
 	})
+	c.replicas[0].get("/readyz")
+	for range 4 {
+		old := c.leader()
+		c.replicas[old].takes("/v1/leader/handoff", nil)
+		eventually(t, "the other replica leads", func() bool { return leads(c.replicas[1-old]) })
+	}
+	assert.NotContains(t, twin.logged(), "leadership gained")
 }
 
 // A wildcard is no address: the others are told the one that Consul's agent advertises, or one of the machine's.

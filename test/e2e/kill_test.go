@@ -64,16 +64,16 @@ func TestKilledLeadersLoseNothingThatWasAcknowledged(t *testing.T) {
 	for name, store := range stores {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			killLeaders(t, store(t))
+			killLeaders(t, (killsOr(t, 4)+1)/2, store(t))
 		})
 	}
 }
 
-func killLeaders(t *testing.T, store string) {
+func killLeaders(t *testing.T, kills int, store string, args ...string) {
 	t.Helper()
-	kills, l := (killsOr(t, 4)+1)/2, newLoad(t)
+	l := newLoad(t)
 	l.clustered = true
-	c, hook := startCluster(t, store, 3), newReceiver(t)
+	c, hook := startCluster(t, store, 3, args...), newReceiver(t)
 	hook.register(c.replicas[0], "peer.draining")
 	for round := range kills {
 		old, began := c.leader(), len(l.facts)

@@ -1,6 +1,6 @@
-// Package engine gives a test a PostgreSQL, Consul, RabbitMQ, Redis or Kafka of its own: real servers on loopback, one
-// node or three, which can be killed and started again. It also has a TCP proxy that breaks the way to them, and the
-// shipped HAProxy. Tests import it; the service does not.
+// Package engine gives a test a PostgreSQL, Consul, RabbitMQ, Redis, Kafka or Kubernetes API server of its own: real
+// servers on loopback, which can be killed and started again. It also has a TCP proxy that breaks the way to them, and
+// the shipped HAProxy. Tests import it; the service does not.
 //
 // The servers are those of scripts/services, called with a SERVICES_DIR of their own, so that neither two tests nor two
 // packages that run side by side disturb each other. They are gone when the test ends, with all they wrote. A test

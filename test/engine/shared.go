@@ -15,7 +15,7 @@ type sharing struct {
 }
 
 //nolint:gochecknoglobals // one of each for a process is what is meant
-var sharedConsul, sharedPostgres, sharedRabbitMQ, sharedRedis, sharedKafka sharing
+var sharedConsul, sharedPostgres, sharedRabbitMQ, sharedRedis, sharedKafka, sharedKubernetes sharing
 
 func (s *sharing) get(tb testing.TB, name string) *instance {
 	tb.Helper()
@@ -54,13 +54,20 @@ func SharedKafka(tb testing.TB) *Kafka {
 	return &Kafka{sharedKafka.get(tb, "kafka")}
 }
 
+// SharedKubernetes returns the process's one API server. TestMain must use Main.
+func SharedKubernetes(tb testing.TB) *Kubernetes {
+	tb.Helper()
+	return &Kubernetes{sharedKubernetes.get(tb, "kubernetes")}
+}
+
 // Main runs a package's tests, and then removes the shared engines. goleak.VerifyTestMain accepts it.
 type Main struct{ *testing.M }
 
 // Run returns the exit code.
 func (m Main) Run() int {
 	code := m.M.Run()
-	for _, s := range []*sharing{&sharedConsul, &sharedPostgres, &sharedRabbitMQ, &sharedRedis, &sharedKafka} {
+	all := []*sharing{&sharedConsul, &sharedPostgres, &sharedRabbitMQ, &sharedRedis, &sharedKafka, &sharedKubernetes}
+	for _, s := range all {
 		if s.engine == nil {
 			continue
 		}

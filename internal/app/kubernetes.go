@@ -1,0 +1,74 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
+	"github.com/coordsvc/coordsvc/internal/kube"
+	"github.com/coordsvc/coordsvc/internal/ledger/kubernetes"
+)
+
+func (e *engines) openKubernetes(o *Options, listen net.Addr, log *slog.Logger) error {
+	api, err := o.Kubernetes.open()
+	if err != nil {
+		return fmt.Errorf("open the store: %w", err)
+	}
+	store := kubernetes.New(kubernetes.Options{
+		API: api, Namespace: o.Kubernetes.Namespace, Cluster: o.Cluster, Lease: o.Kubernetes.Lease,
+		Logger: log.With("component", "store"),
+	})
+	e.ledger = store
+	e.storeKind = StoreKubernetes
+	e.closeStore = store.Close
+	e.replicaURL = func(context.Context) string {
+		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, api.LocalIP()))
+	}
+	e.elector = store.Elector(elector.Options{Identity: o.Identity, Epoch: e.epoch, Logger: log, URL: e.replicaURL})
+	return nil
+}
+
+func (o *KubernetesOptions) open() (*kube.Client, error) {
+	return kube.Open(bracketed(o.URL), o.AccountDir)
+}
+
+// get reads one path over a connection of its own.
+func (o *KubernetesOptions) get(ctx context.Context, path string, into any) error {
+	api, err := o.open()
+	if err != nil {
+		return err
+	}
+	return errors.Join(api.Do(ctx, http.MethodGet, path, nil, into), api.Close())
+}
+
+func (v *validator) kubernetes(all *Options) {
+	o := &all.Kubernetes
+	v.link("kubernetes-url", bracketed(o.URL), "https://kubernetes.default.svc")
+	v.between("kubernetes-lease", o.Lease, time.Second, time.Minute)
+	if o.Lease%time.Second != 0 {
+		v.fault("kubernetes-lease", "%s is not a whole number of seconds", o.Lease)
+	}
+	if o.URL == "" {
+		v.fault("kubernetes-url", "must name the API server")
+	}
+	if o.Audience == "" {
+		v.fault("kubernetes-audience", "must name the audience of the workers' tokens")
+	}
+	switch {
+	case o.Namespace == "":
+	case all.store() != StoreKubernetes:
+		v.fault("kubernetes-namespace",
+			"contradicts the settings of %s: a cluster has one store. `coordsvc store copy` moves it", all.store())
+	case !kubernetes.ValidNamespace(o.Namespace):
+		v.fault("kubernetes-namespace", "%q is not a namespace; use lower-case letters, digits and -", o.Namespace)
+	case !kubernetes.ValidCluster(all.Cluster):
+		v.fault("cluster", "%q cannot be a part of a Secret's name; use up to 200 lower-case letters, digits, - and .",
+			all.Cluster)
+	}
+}

@@ -1,0 +1,148 @@
+// Package kube calls a Kubernetes API server with JSON. It has no retries, caches or object types.
+package kube
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/certs"
+)
+
+// The API server's answers 404 and 409.
+var (
+	ErrNotFound = errors.New("not found")
+	ErrConflict = errors.New("conflict")
+)
+
+const (
+	requestTimeout = 10 * time.Second
+	// silenceLimit ends a connection to a dead server. HTTP/2 would otherwise send every retry on it.
+	silenceLimit = time.Second
+	// maxAnswer is above the largest Secret.
+	maxAnswer = 4 << 20
+)
+
+// Client is safe for concurrent use.
+type Client struct {
+	url string
+	// tokenFile is "" without TLS.
+	tokenFile string
+	transport *http.Transport
+	localIP   atomic.Pointer[net.IP]
+}
+
+// Open does not connect yet. With https://, accountDir has a ServiceAccount's files ca.crt and token. With http://, as
+// through `kubectl proxy`, the client sends no token.
+func Open(url, accountDir string) (*Client, error) {
+	c := &Client{url: strings.TrimSuffix(url, "/")}
+	c.transport = &http.Transport{
+		DialContext: c.dial, ForceAttemptHTTP2: true, TLSHandshakeTimeout: 3 * time.Second,
+		HTTP2: &http.HTTP2Config{SendPingTimeout: silenceLimit, PingTimeout: silenceLimit},
+	}
+	if strings.HasPrefix(url, "http://") {
+		return c, nil
+	}
+	roots, err := certs.Authorities(filepath.Join(accountDir, "ca.crt"))
+	if err != nil {
+		return nil, fmt.Errorf("read the ServiceAccount's files; the pod needs automountServiceAccountToken: %w", err)
+	}
+	c.transport.TLSClientConfig = &tls.Config{RootCAs: roots}
+	c.tokenFile = filepath.Join(accountDir, "token")
+	return c, nil
+}
+
+func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	if tcp, is := conn.LocalAddr().(*net.TCPAddr); is {
+		c.localIP.Store(&tcp.IP)
+	}
+	return conn, nil
+}
+
+// LocalIP is the address from which this machine reached the server last, or nil.
+func (c *Client) LocalIP() net.IP {
+	if ip := c.localIP.Load(); ip != nil {
+		return *ip
+	}
+	return nil
+}
+
+// Close ends the idle connections.
+func (c *Client) Close() error {
+	c.transport.CloseIdleConnections()
+	return nil
+}
+
+// Do sends in, unless it is nil, and reads the answer's first JSON value into out. So a watch ends at its first event.
+func (c *Client) Do(ctx context.Context, method, path string, in, out any) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	request, err := c.request(ctx, method, path, in)
+	if err != nil {
+		return err
+	}
+	response, err := c.transport.RoundTrip(request)
+	if err != nil {
+		return fmt.Errorf("no answer from the API server at %s: %w", c.url, err)
+	}
+	defer response.Body.Close()
+	answer := json.NewDecoder(io.LimitReader(response.Body, maxAnswer))
+	if response.StatusCode >= http.StatusMultipleChoices {
+		return refusal(response, answer)
+	}
+	if err := answer.Decode(out); err != nil {
+		return fmt.Errorf("read the API server's answer: %w", err)
+	}
+	return nil
+}
+
+func (c *Client) request(ctx context.Context, method, path string, in any) (*http.Request, error) {
+	var body bytes.Buffer
+	if in != nil {
+		if err := json.NewEncoder(&body).Encode(in); err != nil {
+			return nil, err
+		}
+	}
+	request, err := http.NewRequestWithContext(ctx, method, c.url+path, &body)
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("User-Agent", "coordsvc")
+	if c.tokenFile == "" {
+		return request, nil
+	}
+	token, err := os.ReadFile(c.tokenFile) // the kubelet replaces it before it expires
+	if err != nil {
+		return nil, fmt.Errorf("read the ServiceAccount's token: %w", err)
+	}
+	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	return request, nil
+}
+
+func refusal(response *http.Response, answer *json.Decoder) error {
+	var status struct{ Message string }
+	_ = answer.Decode(&status) // a proxy's page has no message
+	switch response.StatusCode {
+	case http.StatusNotFound:
+		return fmt.Errorf("%w: %s", ErrNotFound, status.Message)
+	case http.StatusConflict:
+		return fmt.Errorf("%w: %s", ErrConflict, status.Message)
+	}
+	return fmt.Errorf("the API server answered %s: %s", response.Status, status.Message)
+}

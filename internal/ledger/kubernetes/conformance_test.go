@@ -1,0 +1,45 @@
+//go:build integration
+
+package kubernetes
+
+import (
+	"testing"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/conformance"
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/ports"
+)
+
+func TestConformanceOfTheLedger(t *testing.T) {
+	t.Parallel()
+	conformance.Ledger(t, func(t *testing.T) conformance.LedgerBackend {
+		t.Helper()
+		p := newPlace(t)
+		return conformance.LedgerBackend{
+			Open: func(*testing.T) ledger.Store { return p.open() },
+			Term: func(*testing.T) string { return term(t, p.open()) },
+		}
+	})
+}
+
+func TestConformanceOfTheElector(t *testing.T) {
+	t.Parallel()
+	conformance.Elector(t, func(t *testing.T) conformance.ElectorBackend {
+		t.Helper()
+		t.Parallel()
+		p := newPlace(t)
+		epochs, admin := counter(), p.open()
+		return conformance.ElectorBackend{
+			New: func(_ *testing.T, identity string, epoch ports.EpochSource) conformance.Candidate {
+				if epoch == nil {
+					epoch = epochs
+				}
+				return p.elector(identity, epoch)
+			},
+			ForceLose: func(t *testing.T, _ conformance.Candidate) { t.Helper(); term(t, admin) },
+			Within:    time.Minute,
+			Rounds:    6,
+		}
+	})
+}

@@ -1,0 +1,15 @@
+// Package kubernetes keeps the ledger in Secrets, and elects the leader on a Lease.
+//
+//	the head, a Secret ──names──▶ parts: immutable Secrets, oldest first
+//	  term, newest number           a snapshot, then the entries since
+//	  the newest entries
+//
+// The API server has no transactions, so only the head ever changes. A part is written first, and counts once a head
+// names it. Each write of the head is conditional on its resourceVersion, and Load writes it: that is the fence.
+//
+// Beside the writer, a compaction folds the parts into a snapshot. The next entry's head names that instead, and the
+// older parts are deleted.
+//
+// The Lease says who may load. Followers time it on their own clocks. The secret that signs forwarded requests is in a
+// Secret of its own, because more roles may read Leases.
+package kubernetes

@@ -1,0 +1,229 @@
+package kubernetes
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
+)
+
+const (
+	annotationSession = "coordsvc-session"
+	annotationHolder  = "coordsvc-holder"
+	// microTime is the only form that the API server accepts in a Lease.
+	microTime = "2006-01-02T15:04:05.000000Z07:00"
+	// pollEvery is the pause between reads while watching fails.
+	pollEvery = 250 * time.Millisecond
+)
+
+type leaseSpec struct {
+	HolderIdentity       string `json:"holderIdentity,omitempty"`
+	LeaseDurationSeconds int    `json:"leaseDurationSeconds,omitempty"`
+	RenewTime            string `json:"renewTime,omitempty"`
+}
+
+// holding is the content of the Lease.
+type holding struct {
+	// session is "" while the Lease is free.
+	session string
+	// holder has no Secret.
+	holder elector.Holder
+	// length is the holder's, so replicas may have different settings.
+	length time.Duration
+	// renewal changes with each write of a holder. No replica compares it with its clock.
+	renewal string
+	version version
+}
+
+func (s *Store) readLease(ctx context.Context) (holding, error) {
+	o, err := s.leases.get(ctx, "leader")
+	h := holding{
+		session: o.Metadata.Annotations[annotationSession], renewal: o.Spec.RenewTime,
+		length: time.Duration(o.Spec.LeaseDurationSeconds) * time.Second, version: o.Metadata.version,
+	}
+	// A holder that was edited by hand has no address. The Lease still expires.
+	_ = json.Unmarshal([]byte(o.Metadata.Annotations[annotationHolder]), &h.holder)
+	return h, err
+}
+
+// writeLease replaces h.version by a renewed h.
+func (s *Store) writeLease(ctx context.Context, h holding) error {
+	h.holder.Secret = ""
+	holder, err := json.Marshal(h.holder)
+	if err != nil {
+		return err
+	}
+	o := s.leases.object("leader", h.version)
+	o.Metadata.Annotations = map[string]string{annotationSession: h.session, annotationHolder: string(holder)}
+	o.Spec = leaseSpec{
+		LeaseDurationSeconds: int(s.opts.Lease / time.Second), RenewTime: time.Now().UTC().Format(microTime),
+	}
+	if h.session != "" {
+		o.Spec.HolderIdentity = h.holder.Identity
+	}
+	_, err = s.leases.put(ctx, o)
+	return err
+}
+
+// Elector returns an elector whose lock is the Lease. It sets the lock and the timing in o.
+func (s *Store) Elector(o elector.Options) *elector.Elector {
+	o.Lock = &lease{store: s}
+	o.Kind = "kubernetes"
+	o.RenewEvery = s.opts.Lease / 5
+	o.TrustWindow = s.opts.Lease * 4 / 5
+	o.Abstain = elector.DefaultAbstain
+	return elector.New(o)
+}
+
+// HoldersLease is the length of the lease that its last holder chose; 0 if it cannot be read.
+func (s *Store) HoldersLease(ctx context.Context) time.Duration {
+	h, _ := s.readLease(ctx)
+	return h.length
+}
+
+// lease implements elector.Lock.
+type lease struct {
+	store *Store
+
+	mu sync.Mutex
+	// seen was read last. Unless it is renewed, it is free from freeAt, on the clock of elector.Elapsed.
+	seen   holding
+	freeAt time.Duration
+	// free is the verdict of that read, and failed says that a later read had an error.
+	free, failed bool
+	// secret is the newest one that was read.
+	secret sessionSecret
+}
+
+// Read implements elector.Lock.
+func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (elector.Sight, error) {
+	if index != 0 {
+		l.awaitChange(ctx, wait)
+	}
+	asked := elector.Elapsed()
+	h, err := l.store.readLease(ctx)
+	if err != nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.failed = true
+		l.free = false
+		return elector.Sight{}, err
+	}
+	sight := l.judge(h, asked)
+	if sight.Session != "" && sight.Holder.Epoch != 0 {
+		sight.Holder.Secret, err = l.secretOf(ctx, sight.Session)
+	}
+	return sight, err
+}
+
+// judge decides whether the Lease was free when it was asked for.
+func (l *lease) judge(h holding, asked time.Duration) elector.Sight {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if h.version == (version{}) && l.seen.session != "" { // its holder does not know of the deletion yet
+		h.session = l.seen.session
+		h.length = l.seen.length
+	}
+	// After an outage, the holder gets a whole lease to renew.
+	if l.failed || h.renewal != l.seen.renewal || h.session != l.seen.session {
+		l.freeAt = elector.Elapsed() + h.length
+	}
+	l.seen = h
+	l.failed = false
+	l.free = h.session == "" || asked >= l.freeAt
+	sight := elector.Sight{Session: h.session, Holder: h.holder, Renewal: h.renewal, Index: 1}
+	if l.free {
+		sight.Session = ""
+	}
+	return sight
+}
+
+// awaitChange returns when the Lease has changed or expired, and at the latest after wait.
+func (l *lease) awaitChange(ctx context.Context, wait time.Duration) {
+	l.mu.Lock()
+	if !l.free {
+		wait = min(wait, l.freeAt-elector.Elapsed())
+	}
+	query := url.Values{
+		"watch": {"true"}, "fieldSelector": {"metadata.name=" + l.store.leases.name("leader")},
+		"resourceVersion": {l.seen.version.ResourceVersion},
+	}
+	l.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	var event struct{ Type string }
+	err := l.store.leases.api.Do(ctx, http.MethodGet, l.store.leases.path+"?"+query.Encode(), nil, &event)
+	if err != nil || event.Type == "ERROR" {
+		elector.Pause(ctx, pollEvery)
+	}
+}
+
+// Take implements elector.Lock.
+func (l *lease) Take(ctx context.Context, h elector.Holder) (session string, taken bool, err error) {
+	l.mu.Lock()
+	free := l.free
+	replaces := l.seen.version
+	l.mu.Unlock()
+	if !free {
+		return "", false, nil
+	}
+	session = rand.Text()
+	err = l.store.writeLease(ctx, holding{session: session, holder: h, version: replaces})
+	if errors.Is(err, errOutdated) {
+		return "", false, nil
+	}
+	return session, err == nil, err
+}
+
+// Announce implements elector.Lock.
+func (l *lease) Announce(ctx context.Context, session string, h elector.Holder) error {
+	if err := l.store.writeSecret(ctx, sessionSecret{session, h.Secret}); err != nil {
+		return err
+	}
+	return l.change(ctx, session, func(held *holding) { held.holder = h })
+}
+
+// Renew implements elector.Lock.
+func (l *lease) Renew(ctx context.Context, session string) error {
+	return l.change(ctx, session, func(*holding) {})
+}
+
+// Free implements elector.Lock.
+func (l *lease) Free(ctx context.Context, session string, h elector.Holder) error {
+	err := l.change(ctx, session, func(held *holding) {
+		held.session = ""
+		held.holder = h
+	})
+	if err != nil && !errors.Is(err, elector.ErrLost) {
+		return err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.seen.session == session { // or judge would keep it alive after a deletion
+		l.seen.session = ""
+	}
+	return nil
+}
+
+// change renews the Lease with an edit, if the session holds it.
+func (l *lease) change(ctx context.Context, session string, edit func(*holding)) error {
+	for {
+		held, err := l.store.readLease(ctx)
+		switch {
+		case err != nil:
+			return err
+		case held.session != session:
+			return elector.ErrLost
+		}
+		edit(&held)
+		if err := l.store.writeLease(ctx, held); !errors.Is(err, errOutdated) {
+			return err
+		}
+	}
+}
