@@ -37,15 +37,42 @@ func (r *runner) runOnce(chosen []stage) (ok bool) {
 			}
 		}
 	})
+	var together []stage
 	for _, s := range chosen {
-		if !s.background {
-			all.add(r.run(s, r.out))
+		if s.background {
+			continue
+		}
+		together = append(together, s)
+		if !s.besideNext {
+			all.add(r.runTogether(together))
+			together = nil
 		}
 	}
+	all.add(r.runTogether(together))
 	background.Wait()
 	_, _ = printedBehind.WriteTo(r.out)
 	all.add(behind)
 	return r.report(all, time.Since(began))
+}
+
+// runTogether prints the last stage's output at once, and that of the others after it.
+func (r *runner) runTogether(stages []stage) (all results) {
+	found := make([]results, len(stages))
+	printed := make([]bytes.Buffer, len(stages))
+	var running sync.WaitGroup
+	for i, s := range stages {
+		out := r.out
+		if i < len(stages)-1 {
+			out = &printed[i]
+		}
+		running.Go(func() { found[i] = r.run(s, out) })
+	}
+	running.Wait()
+	for i := range stages {
+		_, _ = printed[i].WriteTo(r.out)
+		all.add(found[i])
+	}
+	return all
 }
 
 // precompile fills the build cache with the time that earlier stages leave idle. The stage itself reports errors.

@@ -22,6 +22,8 @@ type stage struct {
 	repeat bool
 	// background stages have no time limits. They run beside the others, with the lowest priority.
 	background bool
+	// besideNext stages start together with the following one.
+	besideNext bool
 }
 
 func stages() []stage {
@@ -38,14 +40,18 @@ func stages() []stage {
 		"TestPeers_SearchStopsAtItsLimitAndResumes",
 		"TestServeHTTP_NoExtremeValueInAnyFieldBreaksTheService",
 	}, "|") + ")$"
+	const buses = "^TestEveryBusCarriesTheLibraryAndSurvivesItsFaults$"
 	return []stage{
 		{name: "lint", packages: []string{"./test/lint"}, tag: "lint"},
-		{name: "pure", packages: pure},
 		{name: "scale", packages: []string{"./internal/api", "./internal/coordinator"}, flags: []string{"-run", scale}},
-		{name: "tools", dir: "internal/tools", packages: []string{"./..."}},
+		// It waits for two minutes. Among the shuffled tests of the next stage, it could start last.
+		{
+			name: "buses", besideNext: true, repeat: true, tag: "e2e", flags: []string{"-run", buses},
+			packages: []string{"./test/e2e"},
+		},
 		// The program under test is another process, so the race detector would watch only the tests.
 		{
-			name: "e2e", repeat: true, tag: "e2e", flags: []string{"-p", "3", "-parallel", "10"},
+			name: "e2e", repeat: true, tag: "e2e", flags: []string{"-p", "3", "-parallel", "9", "-skip", buses},
 			packages: []string{"./test/e2e", "./test/e2e/faults", "./test/e2e/tour"},
 		},
 		// The browser keeps two cores busy. Beside it, the workers of the stage "e2e" would run much longer.
@@ -64,13 +70,16 @@ func stages() []stage {
 			name: "integration", race: true, repeat: true, tag: "integration", flags: []string{"-p", "4"},
 			packages: []string{
 				"./internal/amqpbus", "./internal/ledger/postgres", "./internal/consulelector", "./internal/kafkabus",
-				"./test/observability", "./internal/ledger/consul", "./internal/redisbus", "./test/engine",
+				"./internal/ledger/kubernetes", "./test/observability", "./internal/ledger/consul",
+				"./internal/redisbus", "./test/engine",
 			},
 		},
 		{
 			name: "unit", race: true, flags: []string{"-skip", scale},
 			packages: []string{"./..."}, except: slices.Concat(pure, sim),
 		},
+		{name: "pure", background: true, packages: pure},
+		{name: "tools", background: true, dir: "internal/tools", packages: []string{"./..."}},
 		{name: "sim", background: true, packages: sim},
 		// The race detector makes a seed ten times slower, so this stage runs fewer.
 		{name: "sim-race", background: true, race: true, packages: sim},
