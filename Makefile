@@ -105,7 +105,7 @@ integration: test-deps $(SUITE) ## Tests on a real PostgreSQL, Consul, RabbitMQ 
 
 .PHONY: e2e
 e2e: test-deps $(SUITE) ## End-to-end tests: the real binary, a real browser, a real Prometheus
-	$(BIN)/suite e2e browser clients compat
+	$(BIN)/suite buses e2e browser clients compat
 
 .PHONY: compat
 compat: test-deps ## Compare with the releases in testdata/released: contract, packages, settings, chart, metrics, events, stores, upgrades
@@ -122,7 +122,7 @@ postgres-versions: test-deps ## The tests of PostgreSQL on conda-forge's oldest 
 
 .PHONY: stress
 stress: test-deps $(SUITE) ## Repeat the tests on engines and in the browser for STRESS_TIME under CPU load, and count the failures
-	$(BIN)/suite -stress $(STRESS_TIME) integration e2e browser
+	$(BIN)/suite -stress $(STRESS_TIME) integration buses e2e browser
 
 .PHONY: pictures
 pictures: test-deps ## A picture of every state of every page, wide and light, narrow and dark, into artefacts/pictures
@@ -134,9 +134,11 @@ compose-check: test-deps $(BIN)/golangci-lint ## Check docker-compose.yml, the b
 	$(GO) -C $(TOOLS)/compose test -shuffle=on -timeout 20m ./...
 
 .PHONY: kubernetes-check
-kubernetes-check: $(BIN)/golangci-lint ## Render and check the Kustomize and Helm manifests, and run their examples
+kubernetes-check: test-packages $(BIN)/golangci-lint ## The manifests, the guide, rollouts and failovers on a real control plane; needs micromamba
+	scripts/services call kubernetes tools
 	cd $(TOOLS)/kubernetes && $(CURDIR)/$(BIN)/golangci-lint run ./...
-	$(GO) -C $(TOOLS)/kubernetes test -shuffle=on -timeout 20m ./...
+	$(GO) -C $(TOOLS)/kubernetes test -shuffle=on -count=1 -parallel 3 -timeout 30m ./...
+	COORDSVC_FULL=1 $(GO) test -tags e2e,kubernetes -count=1 -v -timeout 30m -run OnKubernetes ./test/e2e
 
 .PHONY: dist-test
 dist-test: $(BIN)/golangci-lint ## Build one platform's archive twice, compare and run it, and check the systemd unit
@@ -199,7 +201,7 @@ bench-parts: ## Benchmark the coordinator, the store and the API separately
 lint: lint-go lint-contract lint-python lint-shell ## golangci-lint, the OpenAPI document, ruff and mypy, shell scripts
 
 lint-go: $(BIN)/golangci-lint
-	$(BIN)/golangci-lint run --build-tags chaos,e2e,faults,integration,lint,load,mistakes,reference ./...
+	$(BIN)/golangci-lint run --build-tags chaos,e2e,faults,integration,kubernetes,lint,load,mistakes,reference ./...
 	cd $(TOOLS) && $(CURDIR)/$(BIN)/golangci-lint run ./...
 
 lint-contract: $(BIN)/openapilint
@@ -240,7 +242,7 @@ test-deps: test-packages test-deps-built ## Install what the tests need (a brows
 
 .PHONY: test-packages
 test-packages:
-	scripts/install-test-deps || failed=1; scripts/services install rabbitmq kafka; exit $${failed:-0}
+	scripts/install-test-deps || failed=1; scripts/services install rabbitmq kafka $$(command -v micromamba >/dev/null && echo kubernetes); exit $${failed:-0}
 
 .PHONY: test-deps-built
 test-deps-built: test-consul test-python $(RELEASED) $(BIN)/oasdiff $(BIN)/apidiff

@@ -1,6 +1,11 @@
-# The pods share sixteen subscriptions. Each pod's agent runs an unchanged program once for each subscription that it
-# gets. docs/guides/rollouts.md explains the settings for a rollout.
-#
+# The pods share 24 subscriptions. Each pod's agent runs an unchanged program once for each subscription that it gets.
+# docs/guides/kubernetes.md installs it, and docs/guides/rollouts.md explains the settings for a rollout.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: invoices-worker
+automountServiceAccountToken: false
+---
 # The agent must be the program's parent, to forward signals and to see it exit. A sidecar would keep sending
 # heartbeats for a dead worker. So an init container puts the agent on a volume, and it becomes the command of the
 # program's container.
@@ -12,7 +17,10 @@ metadata:
     app.kubernetes.io/name: invoices-worker
 spec:
   replicas: 3
+  # The time in which a bad version shows itself.
   minReadySeconds: 30
+  # After this time without progress, `kubectl rollout status` fails.
+  progressDeadlineSeconds: 180
   selector:
     matchLabels:
       app.kubernetes.io/name: invoices-worker
@@ -25,8 +33,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: invoices-worker
-        app.kubernetes.io/version: 1.4.0
     spec:
+      serviceAccountName: invoices-worker
       automountServiceAccountToken: false
       enableServiceLinks: false
       # The drain window is 45 s; at its end the agent kills the program, and needs up to two seconds for its final notification.
@@ -40,7 +48,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: agent
-          image: registry.example.com/coordsvc:unversioned
+          image: registry.example.com/coordsvc:v1
           args: [install, /agent/coordsvc]
           resources:
             requests:
@@ -64,7 +72,7 @@ spec:
             - /agent/coordsvc
             - agent
             - --group=orders
-            - --each=invoices-{0..15}
+            - --each=invoices-{0..23}
             - --probe-listen=:8081
             - --instance-id=$(INSTANCE_ID)
             - --label=version=$(VERSION)
@@ -88,10 +96,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            # It changes with every rollout, also with one that changes only a setting.
             - name: VERSION
               valueFrom:
                 fieldRef:
-                  fieldPath: metadata.labels['app.kubernetes.io/version']
+                  fieldPath: metadata.labels['pod-template-hash']
             # Kubernetes copies it from the node since 1.35; before that it is empty.
             - name: ZONE
               valueFrom:
@@ -119,10 +128,84 @@ spec:
         - name: agent
           emptyDir:
             sizeLimit: 128Mi
+        # The kubelet renews it after four fifths of its time.
         - name: token
-          secret:
-            secretName: orders-worker-coordsvc
-            defaultMode: 0440
-            items:
-              - key: token
-                path: token
+          projected:
+            sources:
+              - serviceAccountToken:
+                  audience: coordsvc
+                  expirationSeconds: 7200
+                  path: token
+---
+# The workload raises an alarm even if no worker starts, or the last one leaves.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: orders-workload
+data:
+  workload.yaml: |
+    group: orders
+    subscriptions: ["invoices-{0..23}"]
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: orders-workload
+automountServiceAccountToken: false
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: orders-workload
+spec:
+  # A Job cannot be changed. Once it is gone, the next `kubectl apply` runs it again.
+  ttlSecondsAfterFinished: 0
+  template:
+    spec:
+      restartPolicy: OnFailure
+      serviceAccountName: orders-workload
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: apply
+          image: registry.example.com/coordsvc:v1
+          args: [workload, apply, --file=/etc/workload/workload.yaml, --token-file=/etc/coordsvc/token]
+          env:
+            - name: COORDSVC_SERVER
+              value: http://coordsvc.coordsvc.svc:8080
+          resources:
+            requests:
+              cpu: 10m
+              memory: 32Mi
+            limits:
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: workload
+              mountPath: /etc/workload
+              readOnly: true
+            - name: token
+              mountPath: /etc/coordsvc
+              readOnly: true
+      volumes:
+        - name: workload
+          configMap:
+            name: orders-workload
+        - name: token
+          projected:
+            sources:
+              - serviceAccountToken:
+                  audience: coordsvc
+                  expirationSeconds: 600
+                  path: token

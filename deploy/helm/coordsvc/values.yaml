@@ -1,22 +1,41 @@
-# Two Secrets must exist, or the replicas wait for them: coordsvc-engines (amqp-url) and coordsvc-auth (tokens.yaml).
-# The guide docs/guides/kubernetes.md makes them.
+# Where the data lives: embedded (a volume), kubernetes (Secrets), postgres or consul. See docs/guides/kubernetes.md.
+# If it is empty, postgres.existingSecret chooses between PostgreSQL and Consul, and two Secrets must exist:
+# coordsvc-engines (amqp-url) and coordsvc-auth (tokens.yaml).
+store: ""
 
-# How many replicas. They share a PostgreSQL database or a Consul.
+# Installations with the same name on one store are one cluster, and another name shows no data.
+# The default is NAMESPACE.RELEASE if store is set, and otherwise settings.COORDSVC_CLUSTER.
+clusterName: ""
+
+# The embedded store has one replica instead.
 replicas: 3
+
+# The embedded store's volume. It outlasts `helm uninstall`. Neither value can be changed by an upgrade.
+persistence:
+  size: 1Gi
+  # Empty: the cluster's default.
+  storageClass: ""
+
+fullnameOverride: ""
 
 image:
   repository: registry.example.com/coordsvc
   # Empty: the chart's appVersion.
   tag: ""
+  # Such as sha256:…. It takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 # Secrets with the credentials of a registry, such as [{name: registry}].
 imagePullSecrets: []
 
-# Authentication. Set exactly one of the two.
 auth:
-  # The Secret whose key tokens.yaml is the token file.
+  # The Secret whose key tokens.yaml is the token file. If store is set and there is no Secret coordsvc-auth, the chart
+  # creates a token file with an admin's token. Any other name must exist.
   existingSecret: coordsvc-auth
-  # Turns authentication off, for a trusted network. existingSecret must then be empty.
+  # Entries for the chart's own token file, such as
+  # [{namespace: orders, name: worker, scope: worker, groups: [orders], bind_to_pod: true}]. A change rolls the replicas.
+  serviceAccounts: []
+  # Turns authentication off, for a trusted network. Without store, existingSecret must then be empty.
   insecureNoAuth: false
 
 # HTTPS, between the replicas too. The Secret is one of the type kubernetes.io/tls; "" is HTTP.
@@ -26,7 +45,7 @@ tls:
   serverName: ""
 
 postgres:
-  # The Secret whose key url is postgres://user:password@host:5432/database. If it is set, Consul is not used.
+  # The Secret whose key url is postgres://user:password@host:5432/database. With store=postgres, the default is coordsvc-postgres.
   existingSecret: ""
 
 consul:
@@ -37,7 +56,8 @@ consul:
   tokenSecret: ""
 
 rabbitmq:
-  # The Secret whose key amqp-url is amqp://user:password@host:5672/vhost, or the URL of another bus. Without a bus, leave that key empty.
+  # The Secret whose key amqp-url is amqp://user:password@host:5672/vhost, or the URL of another bus. "" for no bus.
+  # If store is set, coordsvc-engines may be absent.
   existingSecret: coordsvc-engines
 
 # Any further setting of `coordsvc serve --help`, by the name of its variable. A change rolls the replicas.
@@ -102,6 +122,15 @@ networkPolicy:
     - ipBlock:
         cidr: ::/0
         except: [fe80::/10]
+  # Where the API server is, on 443 and 6443. The policy sees its real address, not that of its Service.
+  apiServerTo:
+    - namespaceSelector: {}
+    - ipBlock:
+        cidr: 0.0.0.0/0
+        except: [169.254.0.0/16]
+    - ipBlock:
+        cidr: ::/0
+        except: [fe80::/10]
   rabbitmqTo:
     - namespaceSelector:
         matchLabels:
@@ -128,6 +157,44 @@ serviceMonitor:
   # The Secret whose key token is a viewer's token, with which Prometheus scrapes.
   tokenSecret: coordsvc-metrics
 
+service:
+  type: ClusterIP
+  annotations: {}
+
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  # Such as [{host: coordsvc.example.com}]. Each may have paths: [{path: /, pathType: Prefix}].
+  hosts: []
+  # Such as [{secretName: coordsvc-ingress, hosts: [coordsvc.example.com]}].
+  tls: []
+
+serviceAccount:
+  annotations: {}
+  # Mounts the replicas' own token, with which they read the keys for service_accounts. It is on if store is set.
+  automount: false
+
+# OpenShift chooses the user itself: set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  seccompProfile:
+    type: RuntimeDefault
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+
+# As in a pod's spec.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+affinity: {}
+podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

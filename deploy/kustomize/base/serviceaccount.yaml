@@ -1,4 +1,3 @@
-# Nothing here asks the API server for anything.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,5 +1,5 @@
-# A StatefulSet, although nothing is stored in the pods: a replica's identity has to be stable and unique, and a StatefulSet
-# is what gives a pod the same name again and never runs two of one name.
+# A replica's identity has to be stable and unique. A StatefulSet gives a pod the same name again, and never runs two of
+# one name.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

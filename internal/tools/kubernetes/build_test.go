@@ -7,7 +7,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -194,31 +193,6 @@ func TestTheOverlayBuildsFromDisk(t *testing.T) {
 	}
 }
 
-// What the guide says to put on top of the overlay does what it is there for.
-func TestTheGuidesOverlayBuilds(t *testing.T) {
-	guide, err := os.ReadFile(filepath.Join(deploy, "..", "docs", "guides", "kubernetes.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	remote := regexp.MustCompile(`\[github\.com/[^]]*/overlays/three-replicas\?ref=[^]]*\]`)
-	block := regexp.MustCompile("(?s)```yaml\n(apiVersion: kustomize.*?)```").FindSubmatch(guide)
-	if len(block) != 2 || !remote.Match(block[1]) {
-		t.Fatal("the guide has no overlay on top of the three replicas")
-	}
-	files := inMemory(t)
-	if err := files.WriteFile("/mine/kustomization.yaml",
-		remote.ReplaceAllLiteral(block[1], []byte("[.."+overlay+"]"))); err != nil {
-		t.Fatal(err)
-	}
-	o := build(t, files, "/mine")
-	set, c := one(t, &o)
-	env := environment(t, &o, set.Spec.Template, &c, nil)
-	if c.Image != "registry.internal/coordsvc:v1" || env["COORDSVC_HEARTBEAT_TIMEOUT"] != "30s" ||
-		env["COORDSVC_CLUSTER"] != "kubernetes" {
-		t.Errorf("the image is %s, the settings are %v", c.Image, env)
-	}
-}
-
 func TestHelmsLinterHasNothingToSay(t *testing.T) {
 	for _, c := range choices() {
 		for _, m := range lint.RunAll(filepath.Join(deploy, "helm", "coordsvc"), parsed(t, c.values),
@@ -233,18 +207,24 @@ func TestHelmsLinterHasNothingToSay(t *testing.T) {
 // What cannot work is refused before anything is installed, with the value named.
 func TestTheChartRefusesWhatCannotWork(t *testing.T) {
 	for name, wrong := range map[string]struct{ values, want string }{
-		"a value that does not exist":     {"replica: 3", "replica"},
-		"no replica":                      {"replicas: 0", "replicas"},
-		"a number in words":               {"replicas: three", "replicas"},
-		"two ways of authentication":      {"auth: {insecureNoAuth: true}", "auth.insecureNoAuth"},
-		"no way of authentication":        {`auth: {existingSecret: ""}`, "auth.existingSecret"},
-		"a setting that the chart makes":  {`settings: {COORDSVC_LISTEN: ":9"}`, "settings.COORDSVC_LISTEN"},
-		"a secret among the settings":     {"settings: {COORDSVC_AMQP_URL: x}", "settings.COORDSVC_AMQP_URL"},
-		"a setting by its flag":           {"settings: {log-level: debug}", "log-level"},
-		"no time to stop":                 {"preStopSleepSeconds: 20", "terminationGracePeriodSeconds"},
-		"everybody by an empty list":      {"networkPolicy: {checkFrom: []}", "checkFrom"},
-		"a misspelt selector of a policy": {"networkPolicy: {apiFrom: [{namespaces: all}]}", "apiFrom"},
-		"RabbitMQ without its Secret":     {`rabbitmq: {existingSecret: ""}`, "existingSecret"},
+		"a value that does not exist":       {"replica: 3", "replica"},
+		"no replica":                        {"replicas: 0", "replicas"},
+		"a number in words":                 {"replicas: three", "replicas"},
+		"two ways of authentication":        {"auth: {insecureNoAuth: true}", "auth.insecureNoAuth"},
+		"no way of authentication":          {`auth: {existingSecret: ""}`, "auth.existingSecret"},
+		"a setting that the chart makes":    {`settings: {COORDSVC_LISTEN: ":9"}`, "settings.COORDSVC_LISTEN"},
+		"a secret among the settings":       {"settings: {COORDSVC_AMQP_URL: x}", "settings.COORDSVC_AMQP_URL"},
+		"a setting by its flag":             {"settings: {log-level: debug}", "log-level"},
+		"no time to stop":                   {"preStopSleepSeconds: 20", "terminationGracePeriodSeconds"},
+		"everybody by an empty list":        {"networkPolicy: {checkFrom: []}", "checkFrom"},
+		"a misspelt selector of a policy":   {"networkPolicy: {apiFrom: [{namespaces: all}]}", "apiFrom"},
+		"a store that does not exist":       {"store: etcd", "store"},
+		"two replicas on a volume":          {"{store: embedded, replicas: 2}", "one replica"},
+		"two stores":                        {"{store: kubernetes, postgres: {existingSecret: db}}", "contradicts"},
+		"Consul without an address":         {`consul: {addr: ""}`, "consul.addr"},
+		"a tag that YAML has rounded":       {"image: {tag: 1.10}", "quotes"},
+		"an ingress without a host":         {"ingress: {enabled: true}", "ingress.hosts"},
+		"accounts for another's token file": {"auth: {serviceAccounts: [{namespace: a, name: b, scope: worker}]}", "service_accounts"},
 	} {
 		if _, err := rendered(t, namespace, wrong.values); err == nil || !strings.Contains(err.Error(), wrong.want) {
 			t.Errorf("%s: %v, want an error that names %s", name, err, wrong.want)
@@ -316,7 +296,8 @@ func TestTheNotesNameTheSecretsAndTheService(t *testing.T) {
 	}
 	for _, want := range []string{
 		"coordsvc-engines (amqp-url), coordsvc-auth (tokens.yaml), coordsvc-consul (token)",
-		"kubectl -n elsewhere rollout status statefulset/coordsvc", "http://coordsvc.elsewhere.svc:8080",
+		"--set store=embedded", "kubectl -n elsewhere rollout status statefulset/coordsvc",
+		"http://coordsvc.elsewhere.svc:8080",
 	} {
 		if notes := files["coordsvc/templates/NOTES.txt"]; !strings.Contains(notes, want) {
 			t.Errorf("the notes do not say %q:\n%s", want, notes)

@@ -1,5 +1,7 @@
-// Package kubernetes checks what lies in deploy for Kubernetes, as far as that goes without a cluster: Kustomize and
-// Helm build it in this process, every object is decoded as strictly as the API server does it, and what the objects
-// say of one another and of the program is compared. What the examples run is run, against the real program. It has
-// tests only, and is a module of its own so that what they need is not the product's.
+// Package kubernetes checks what deploy has for Kubernetes. It has tests only, and is a module of its own so that their
+// dependencies are not the product's.
+//
+// Most tests need no cluster: Kustomize and Helm build in this process, and the objects are compared with one another
+// and with the program. The tests named OnACluster start a control plane with the nodes of the package standin, and run
+// the guide's commands.
 package kubernetes

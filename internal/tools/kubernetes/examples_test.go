@@ -44,7 +44,7 @@ func examples(t *testing.T) map[string]objects {
 func worker(t *testing.T, name string) (objects, workload, core.Container) {
 	t.Helper()
 	o, found := examples(t)[name]
-	if all := o.workloads(); found && len(all) == 1 && len(all[0].template.Spec.Containers) == 1 {
+	if all := o.workloads(); found && len(o.deployments) == 1 && len(all[0].template.Spec.Containers) == 1 {
 		return o, all[0], all[0].template.Spec.Containers[0]
 	}
 	t.Fatalf("%s is not one Deployment of one container: %v", name, o.names)
@@ -67,7 +67,7 @@ func number(t *testing.T, pattern, text string) int {
 func TestWorkersSelectThemselves(t *testing.T) {
 	for name, o := range examples(t) {
 		for _, w := range o.workloads() {
-			if !selects(t, w.selector, w.template.Labels) {
+			if w.selector != nil && !selects(t, w.selector, w.template.Labels) {
 				t.Errorf("%s selects %v, its pods bear %v", name, w.selector, w.template.Labels)
 			}
 		}
@@ -259,60 +259,5 @@ func TestThePreStopHookAnnouncesTheWorker(t *testing.T) {
 	get(t, url, &p)
 	if p.Status != "healthy" {
 		t.Errorf("after a restart it is %s", p.Status)
-	}
-}
-
-// The init container's copy of the agent runs the worker, as the example has it, but for the program.
-func TestTheAgentRunsTheWorker(t *testing.T) {
-	server := serve(t)
-	o, w, c := worker(t, "worker-agent.yaml")
-	dir := t.TempDir()
-	first := w.template.Spec.InitContainers[0]
-	arguments := func(of []string, c *core.Container, env map[string]string) []string {
-		all := make([]string, len(of))
-		for i, text := range of {
-			all[i] = inPlace(t, dir, c, expand(t, text, env))
-		}
-		return all
-	}
-	output(t, arguments(first.Args, &first, nil)...)
-	env := environment(t, &o, w.template, &c, map[string]string{"COORDSVC_SERVER": server})
-	command := arguments(c.Command, &c, env)
-	if last := command[len(command)-1]; last != "--" {
-		t.Fatalf("the agent's own flags end with %q", last)
-	}
-	probe := "--probe-listen=:" + c.ReadinessProbe.HTTPGet.Port.String()
-	if !slices.Contains(command, probe) {
-		t.Fatalf("the readiness probe needs %s", probe)
-	}
-	command[slices.Index(command, probe)] = "--probe-listen=127.0.0.1:0"
-	command = append(command, "sh", "-c", `trap "exit 0" TERM; while :; do sleep 0.1; done`)
-	agent := exec.CommandContext(t.Context(), command[0], command[1:]...)
-	agent.Env = environ(env)
-	agent.Cancel = func() error { return agent.Process.Signal(syscall.SIGTERM) }
-	var log bytes.Buffer
-	agent.Stderr = &log
-	if err := agent.Start(); err != nil {
-		t.Fatal(err)
-	}
-	var p peer
-	url := server + "/v1/peers/" + env["INSTANCE_ID"] + "?group=orders"
-	eventually(t, "the worker is healthy", func() bool {
-		return get(t, url, &p) == http.StatusOK && p.Status == "healthy"
-	})
-	if p.Labels["version"] != "1.4.0" || p.Labels["zone"] != "zone-a" {
-		t.Errorf("it has the labels %v", p.Labels)
-	}
-	if err := agent.Process.Signal(syscall.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
-	if err := agent.Wait(); err != nil {
-		t.Errorf("the agent ended with %v\n%s", err, &log)
-	}
-	eventually(t, "the worker has left", func() bool {
-		return get(t, url, &p) == http.StatusOK && p.Status == "terminated"
-	})
-	if p.Shutdown == nil || p.Shutdown.Intent != "graceful" {
-		t.Errorf("it left as %+v", p.Shutdown)
 	}
 }

@@ -11,9 +11,11 @@ import (
 
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	apps "k8s.io/api/apps/v1"
+	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
 	policy "k8s.io/api/policy/v1"
+	rbac "k8s.io/api/rbac/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
@@ -30,6 +32,11 @@ type objects struct {
 	budgets     []*policy.PodDisruptionBudget
 	policies    []*networking.NetworkPolicy
 	monitors    []*monitoring.ServiceMonitor
+	secrets     []*core.Secret
+	jobs        []*batch.Job
+	roles       []*rbac.Role
+	bindings    []*rbac.RoleBinding
+	ingresses   []*networking.Ingress
 	names       []string // kind and name, sorted
 }
 
@@ -40,6 +47,7 @@ func decode(t *testing.T, text []byte) objects {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		apps.AddToScheme, core.AddToScheme, networking.AddToScheme, policy.AddToScheme, monitoring.AddToScheme,
+		batch.AddToScheme, rbac.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			t.Fatal(err)
@@ -91,6 +99,16 @@ func (o *objects) add(object runtime.Object) error {
 		o.policies = append(o.policies, x)
 	case *monitoring.ServiceMonitor:
 		o.monitors = append(o.monitors, x)
+	case *core.Secret:
+		o.secrets = append(o.secrets, x)
+	case *batch.Job:
+		o.jobs = append(o.jobs, x)
+	case *rbac.Role:
+		o.roles = append(o.roles, x)
+	case *rbac.RoleBinding:
+		o.bindings = append(o.bindings, x)
+	case *networking.Ingress:
+		o.ingresses = append(o.ingresses, x)
 	default:
 		return fmt.Errorf("no test looks at a %T", object)
 	}

@@ -51,21 +51,30 @@ func TestFilesAreMounted(t *testing.T) {
 	}
 }
 
-// mounted tells whether a file is an item of a Secret that the container mounts.
+// mounted tells whether a file is in a Secret or a projected volume that the container mounts.
 func mounted(pod core.PodSpec, c *core.Container, file string) bool {
 	for _, m := range c.VolumeMounts {
 		for _, v := range pod.Volumes {
-			if v.Name != m.Name || v.Secret == nil || !m.ReadOnly {
-				continue
-			}
-			for _, item := range v.Secret.Items {
-				if m.MountPath+"/"+item.Path == file {
-					return true
-				}
+			if v.Name == m.Name && m.ReadOnly && slices.Contains(files(&v), strings.TrimPrefix(file, m.MountPath+"/")) {
+				return true
 			}
 		}
 	}
 	return false
+}
+
+func files(v *core.Volume) (paths []string) {
+	switch {
+	case v.Secret != nil:
+		for _, item := range v.Secret.Items {
+			paths = append(paths, item.Path)
+		}
+	case v.Projected != nil:
+		for _, source := range v.Projected.Sources {
+			paths = append(paths, source.ServiceAccountToken.Path)
+		}
+	}
+	return paths
 }
 
 func TestNobodyIsPrivileged(t *testing.T) {

@@ -37,6 +37,9 @@ func (o *objects) workloads() []workload {
 	for _, d := range o.deployments {
 		all = append(all, workload{d.Name, d.Spec.Selector, d.Spec.Template})
 	}
+	for _, j := range o.jobs {
+		all = append(all, workload{j.Name, nil, j.Spec.Template})
+	}
 	return all
 }
 

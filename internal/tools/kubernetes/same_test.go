@@ -13,21 +13,44 @@ import (
 // Kustomize and Helm differ in nothing but the labels and names that are their own.
 func TestBothFormsMakeTheSame(t *testing.T) {
 	for _, c := range choices() {
-		a, b := kustomized(t, c.components), templated(t, c.values)
-		a.normalise()
-		b.normalise()
-		if !slices.Equal(a.names, b.names) {
-			t.Errorf("%s: by Kustomize %v, by Helm %v", c.name, a.names, b.names)
-		}
-		for name, pair := range map[string][2]any{
-			"settings": {a.configs, b.configs}, "accounts": {a.accounts, b.accounts},
-			"services": {a.services, b.services}, "replicas": {a.sets, b.sets}, "budget": {a.budgets, b.budgets},
-			"policy": {a.policies, b.policies}, "monitor": {a.monitors, b.monitors},
-		} {
-			if !equality.Semantic.DeepEqual(pair[0], pair[1]) {
-				t.Errorf("%s: the %s differ: by Kustomize\n%s\nby Helm\n%s", c.name, name, dump(t, pair[0]),
-					dump(t, pair[1]))
+		same(t, c.name, kustomized(t, c.components), templated(t, c.values))
+	}
+	for _, store := range []string{"embedded", "kubernetes", "postgres", "consul"} {
+		// Only the chart can create a token file.
+		a, b := build(t, inMemory(t), "/overlays/"+store), templated(t, "auth: {existingSecret: own}\nstore: "+store)
+		for _, v := range b.sets[0].Spec.Template.Spec.Volumes {
+			if v.Name == "auth" {
+				v.Secret.SecretName = "coordsvc-auth"
 			}
+		}
+		// Kustomize knows the namespace only in the pod.
+		set, c := one(t, &a)
+		a.configs[0].Data["COORDSVC_CLUSTER"] = environment(t, &a, set.Spec.Template, &c, nil)["COORDSVC_CLUSTER"]
+		set.Spec.Template.Spec.Containers[0].Env = slices.DeleteFunc(c.Env, func(e core.EnvVar) bool {
+			return e.Name == "COORDSVC_CLUSTER"
+		})
+		same(t, store, a, b)
+	}
+	same(t, "no-auth on top of auth-file", kustomized(t, []string{"auth-file", "no-auth"}),
+		templated(t, `auth: {existingSecret: "", insecureNoAuth: true}`))
+}
+
+func same(t *testing.T, name string, a, b objects) {
+	t.Helper()
+	a.normalise()
+	b.normalise()
+	if !slices.Equal(a.names, b.names) {
+		t.Errorf("%s: by Kustomize %v, by Helm %v", name, a.names, b.names)
+	}
+	for kind, pair := range map[string][2]any{
+		"settings": {a.configs, b.configs}, "accounts": {a.accounts, b.accounts},
+		"services": {a.services, b.services}, "replicas": {a.sets, b.sets}, "budget": {a.budgets, b.budgets},
+		"policy": {a.policies, b.policies}, "monitor": {a.monitors, b.monitors}, "roles": {a.roles, b.roles},
+		"bindings": {a.bindings, b.bindings},
+	} {
+		if !equality.Semantic.DeepEqual(pair[0], pair[1]) {
+			t.Errorf("%s: the %s differ: by Kustomize\n%s\nby Helm\n%s", name, kind, dump(t, pair[0]),
+				dump(t, pair[1]))
 		}
 	}
 }
@@ -78,6 +101,12 @@ func (o *objects) normalise() {
 	}
 	for _, m := range o.monitors {
 		plain(&m.ObjectMeta)
+	}
+	for _, r := range o.roles {
+		plain(&r.ObjectMeta)
+	}
+	for _, b := range o.bindings {
+		plain(&b.ObjectMeta)
 	}
 	slices.SortFunc(o.services, func(a, b *core.Service) int { return strings.Compare(a.Name, b.Name) })
 }

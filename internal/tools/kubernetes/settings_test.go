@@ -139,7 +139,7 @@ func environment(
 	t *testing.T, o *objects, pod core.PodTemplateSpec, c *core.Container, override map[string]string,
 ) map[string]string {
 	t.Helper()
-	env := map[string]string{}
+	env := map[string]string{"KUBERNETES_SERVICE_HOST": "10.96.0.1", "KUBERNETES_SERVICE_PORT": "443"}
 	for _, from := range c.EnvFrom {
 		i := slices.IndexFunc(o.configs, func(m *core.ConfigMap) bool {
 			return from.ConfigMapRef != nil && m.Name == from.ConfigMapRef.Name
@@ -187,6 +187,9 @@ func field(t *testing.T, path string, pod core.PodTemplateSpec) string {
 		key = strings.TrimSuffix(key, "']")
 		if key == core.LabelTopologyZone {
 			return "zone-a" // not the template's: the API server copies it from the node
+		}
+		if key == "pod-template-hash" {
+			return "5d9c7b6f4" // the Deployment's controller adds it
 		}
 		if pod.Labels[key] == "" {
 			t.Errorf("the pod has no label %s", key)

@@ -1,5 +1,7 @@
 {{- define "coordsvc.fullname" -}}
-{{- if contains .Chart.Name .Release.Name -}}
+{{- if .Values.fullnameOverride -}}
+{{- .Values.fullnameOverride | trunc 50 | trimSuffix "-" -}}
+{{- else if contains .Chart.Name .Release.Name -}}
 {{- .Release.Name | trunc 50 | trimSuffix "-" -}}
 {{- else -}}
 {{- printf "%s-%s" .Release.Name .Chart.Name | trunc 50 | trimSuffix "-" -}}
@@ -13,28 +15,93 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- define "coordsvc.labels" -}}
 {{ include "coordsvc.selectorLabels" . }}
-app.kubernetes.io/version: {{ .Values.image.tag | default .Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ include "coordsvc.tag" . | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 
-{{- /* The Secret with PostgreSQL's URL, or nothing. `helm upgrade --reuse-values` may lack the whole key. */ -}}
+{{- define "coordsvc.tag" -}}
+{{- $tag := .Values.image.tag | default .Chart.AppVersion -}}
+{{- if not (has (kindOf $tag) (list "string" "int64")) -}}
+{{- fail (printf "image.tag: put it in quotes. YAML has read it as %v" $tag) -}}
+{{- end -}}
+{{- $tag -}}
+{{- end -}}
+
+{{- /* `helm upgrade --reuse-values` ignores new defaults. So a newer value may be absent, with its whole section. */ -}}
+
+{{- define "coordsvc.store" -}}
+{{- .Values.store | default (ternary "consul" "postgres" (empty (.Values.postgres).existingSecret)) -}}
+{{- end -}}
+
+{{- define "coordsvc.replicas" -}}
+{{- ternary 1 .Values.replicas (eq (include "coordsvc.store" .) "embedded") -}}
+{{- end -}}
+
+{{- /* The Secret with PostgreSQL's URL, or nothing. */ -}}
 {{- define "coordsvc.postgres" -}}
-{{- (.Values.postgres).existingSecret | default "" -}}
+{{- if eq (include "coordsvc.store" .) "postgres" -}}
+{{- (.Values.postgres).existingSecret | default "coordsvc-postgres" -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* The released default of the setting stays in values.yaml. With a store, it counts as not chosen. */ -}}
+{{- define "coordsvc.cluster" -}}
+{{- $setting := get .Values.settings "COORDSVC_CLUSTER" | toString -}}
+{{- if .Values.clusterName -}}
+{{- .Values.clusterName -}}
+{{- else if and .Values.store (eq $setting "kubernetes") -}}
+{{- printf "%s.%s" .Release.Namespace .Release.Name -}}
+{{- else -}}
+{{- $setting -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* "true" if the chart creates the token file, or nothing. */ -}}
+{{- define "coordsvc.createsToken" -}}
+{{- $auth := .Values.auth -}}
+{{- if and .Values.store (not $auth.insecureNoAuth) -}}
+{{- if not $auth.existingSecret -}}
+true
+{{- else if and (eq $auth.existingSecret "coordsvc-auth") (not (lookup "v1" "Secret" .Release.Namespace "coordsvc-auth")) -}}
+true
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* The Secret with the token file, or nothing. */ -}}
+{{- define "coordsvc.authSecret" -}}
+{{- if include "coordsvc.createsToken" . -}}
+{{- include "coordsvc.fullname" . }}-token
+{{- else if not .Values.auth.insecureNoAuth -}}
+{{- .Values.auth.existingSecret -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* "true" if the replicas may call the API server, or nothing. */ -}}
+{{- define "coordsvc.usesAPIServer" -}}
+{{- if or .Values.store (.Values.serviceAccount).automount -}}
+true
+{{- end -}}
 {{- end -}}
 
 {{- /* The settings that other parts of the chart depend on, and those that the values name. */ -}}
 {{- define "coordsvc.settings" -}}
 {{- $fixed := dict "COORDSVC_LISTEN" "0.0.0.0:8080" -}}
-{{- if not (include "coordsvc.postgres" .) -}}
+{{- if eq (include "coordsvc.store" .) "consul" -}}
 {{- $_ := set $fixed "COORDSVC_CONSUL_CHECK_LISTEN" "0.0.0.0:8089" -}}
 {{- end -}}
 {{- range $name, $_ := .Values.settings -}}
-{{- if or (hasKey $fixed $name) (has $name (list "COORDSVC_IDENTITY" "COORDSVC_ADVERTISE_URL" "COORDSVC_REPLICA_URL" "COORDSVC_CONSUL_ADDR" "COORDSVC_CONSUL_CHECK_ADDRESS" "COORDSVC_AMQP_URL" "COORDSVC_POSTGRES_URL" "COORDSVC_POSTGRES_URL_FILE" "COORDSVC_CONSUL_TOKEN_FILE" "COORDSVC_AUTH_FILE" "COORDSVC_INSECURE_NO_AUTH")) -}}
+{{- if or (hasKey $fixed $name) (has $name (list "COORDSVC_IDENTITY" "COORDSVC_ADVERTISE_URL" "COORDSVC_REPLICA_URL" "COORDSVC_CONSUL_ADDR" "COORDSVC_CONSUL_CHECK_ADDRESS" "COORDSVC_AMQP_URL" "COORDSVC_POSTGRES_URL" "COORDSVC_POSTGRES_URL_FILE" "COORDSVC_CONSUL_TOKEN_FILE" "COORDSVC_AUTH_FILE" "COORDSVC_INSECURE_NO_AUTH" "COORDSVC_KUBERNETES_NAMESPACE" "COORDSVC_KUBERNETES_URL")) -}}
 {{- fail (printf "settings.%s: the chart sets it by itself, or by another value" $name) -}}
 {{- end -}}
 {{- end -}}
-{{- range $name, $value := merge (dict) .Values.settings $fixed }}
+{{- if or .Values.store .Values.clusterName -}}
+{{- with include "coordsvc.cluster" . -}}
+{{- $_ := set $fixed "COORDSVC_CLUSTER" . -}}
+{{- end -}}
+{{- end -}}
+{{- range $name, $value := merge (dict) $fixed .Values.settings }}
 {{- /* Numbers come as fractions, and 5000000 would be written 5e+06. */ -}}
 {{- if and (kindIs "float64" $value) (eq $value (floor $value)) }}
 {{ $name }}: {{ $value | int64 | quote }}

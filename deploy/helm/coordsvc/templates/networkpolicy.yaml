@@ -21,7 +21,7 @@ spec:
               {{- include "coordsvc.selectorLabels" $ | nindent 14 }}
       ports:
         - port: http
-    {{- if not (include "coordsvc.postgres" $) }}
+    {{- if eq (include "coordsvc.store" $) "consul" }}
     - from:
         {{- toYaml .checkFrom | nindent 8 }}
       ports:
@@ -47,7 +47,7 @@ spec:
       ports:
         - port: 5432
         - port: 6432
-    {{- else }}
+    {{- else if eq (include "coordsvc.store" $) "consul" }}
     - to:
         {{- toYaml .consulTo | nindent 8 }}
       ports:
@@ -66,6 +66,13 @@ spec:
         - port: 80
         - port: 8443
         - port: 8080
+    {{- if include "coordsvc.usesAPIServer" $ }}
+    - to:
+        {{- toYaml (.apiServerTo | default .webhooksTo) | nindent 8 }}
+      ports:
+        - port: 443
+        - port: 6443
+    {{- end }}
     {{- with .extraEgress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

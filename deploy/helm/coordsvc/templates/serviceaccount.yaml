@@ -1,4 +1,3 @@
-# Nothing here asks the API server for anything.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -6,4 +5,8 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "coordsvc.labels" . | nindent 4 }}
+  {{- with (.Values.serviceAccount).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 automountServiceAccountToken: false

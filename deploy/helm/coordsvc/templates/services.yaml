@@ -7,7 +7,14 @@ metadata:
   labels:
     {{- include "coordsvc.labels" . | nindent 4 }}
     app.kubernetes.io/component: api
+  {{- with (.Values.service).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- if ne ((.Values.service).type | default "ClusterIP") "ClusterIP" }}
+  type: {{ .Values.service.type }}
+  {{- end }}
   selector:
     {{- include "coordsvc.selectorLabels" . | nindent 4 }}
   ports:

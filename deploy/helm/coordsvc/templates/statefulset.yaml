@@ -1,15 +1,12 @@
 {{- $name := include "coordsvc.fullname" . }}
 {{- $auth := .Values.auth }}
+{{- $authSecret := include "coordsvc.authSecret" . }}
+{{- $store := include "coordsvc.store" . }}
 {{- $postgres := include "coordsvc.postgres" . }}
 {{- $scheme := ternary "http" "https" (empty .Values.tls.existingSecret) }}
-{{- if eq (empty $auth.existingSecret) (not $auth.insecureNoAuth) }}
-{{- fail "auth: set exactly one of auth.existingSecret (a Secret with the key tokens.yaml) and auth.insecureNoAuth" }}
-{{- end }}
-{{- if le (int .Values.terminationGracePeriodSeconds) (add .Values.preStopSleepSeconds 10) }}
-{{- fail (printf "terminationGracePeriodSeconds: %v leaves no time to stop: more than preStopSleepSeconds (%v) and 10 are needed" .Values.terminationGracePeriodSeconds .Values.preStopSleepSeconds) }}
-{{- end }}
-# A StatefulSet, although nothing is stored in the pods: a replica's identity has to be stable and unique, and a StatefulSet
-# is what gives a pod the same name again and never runs two of one name.
+{{- include "coordsvc.checks" . }}
+# A replica's identity has to be stable and unique. A StatefulSet gives a pod the same name again, and never runs two of
+# one name.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -18,7 +15,7 @@ metadata:
   labels:
     {{- include "coordsvc.labels" . | nindent 4 }}
 spec:
-  replicas: {{ .Values.replicas }}
+  replicas: {{ include "coordsvc.replicas" . }}
   serviceName: {{ $name }}-replicas
   podManagementPolicy: Parallel
   minReadySeconds: 5
@@ -32,15 +29,21 @@ spec:
     metadata:
       labels:
         {{- include "coordsvc.selectorLabels" . | nindent 8 }}
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       annotations:
         # A change of the settings rolls the replicas.
         checksum/settings: {{ include "coordsvc.settings" . | sha256sum }}
+        {{- with $auth.serviceAccounts }}
+        checksum/accounts: {{ toJson . | sha256sum }}
+        {{- end }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
       serviceAccountName: {{ $name }}
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ include "coordsvc.usesAPIServer" . | default "false" }}
       # The links to a Service called coordsvc would be variables that begin with COORDSVC_.
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
@@ -59,13 +62,21 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- with .Values.affinity }}
+      affinity:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       securityContext:
+        {{- if hasKey .Values "podSecurityContext" }}
+        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       topologySpreadConstraints:
         {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
         - maxSkew: 1
@@ -77,7 +88,11 @@ spec:
         {{- end }}
       containers:
         - name: coordsvc
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          {{- if .Values.image.digest }}
+          image: {{ printf "%s@%s" .Values.image.repository .Values.image.digest | quote }}
+          {{- else }}
+          image: {{ printf "%s:%s" .Values.image.repository (include "coordsvc.tag" .) | quote }}
+          {{- end }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [serve]
           envFrom:
@@ -107,17 +122,31 @@ spec:
             {{- if $postgres }}
             - name: COORDSVC_POSTGRES_URL_FILE
               value: /etc/coordsvc/postgres/url
-            {{- else }}
+            {{- else if eq $store "kubernetes" }}
+            - name: COORDSVC_KUBERNETES_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            {{- else if eq $store "consul" }}
             - name: COORDSVC_CONSUL_ADDR
-              value: {{ .Values.consul.addr | quote }}
+              value: {{ required "consul.addr is empty: name Consul's agent, or set store" .Values.consul.addr | quote }}
             - name: COORDSVC_CONSUL_CHECK_ADDRESS
               value: $(POD_IP):8089
             {{- end }}
+            {{- if include "coordsvc.usesAPIServer" . }}
+            - name: COORDSVC_KUBERNETES_URL
+              value: https://$(KUBERNETES_SERVICE_HOST):$(KUBERNETES_SERVICE_PORT)
+            {{- end }}
+            {{- if .Values.rabbitmq.existingSecret }}
             - name: COORDSVC_AMQP_URL
               valueFrom:
                 secretKeyRef:
                   name: {{ .Values.rabbitmq.existingSecret }}
                   key: amqp-url
+                  {{- if and .Values.store (eq .Values.rabbitmq.existingSecret "coordsvc-engines") }}
+                  optional: true
+                  {{- end }}
+            {{- end }}
             {{- if $auth.insecureNoAuth }}
             - name: COORDSVC_INSECURE_NO_AUTH
               value: "true"
@@ -135,10 +164,13 @@ spec:
             - name: COORDSVC_CONSUL_TOKEN_FILE
               value: /etc/coordsvc/consul/token
             {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - name: http
               containerPort: 8080
-            {{- if not $postgres }}
+            {{- if eq $store "consul" }}
             - name: check
               containerPort: 8089
             {{- end }}
@@ -173,25 +205,37 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 3
             failureThreshold: 2
+          {{- /* A single replica has no other to which the nodes could route meanwhile. */}}
+          {{- if ne $store "embedded" }}
           lifecycle:
             preStop:
               sleep:
                 seconds: {{ .Values.preStopSleepSeconds }}
+          {{- end }}
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
+            {{- if hasKey .Values "securityContext" }}
+            {{- toYaml .Values.securityContext | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          {{- if or $auth.existingSecret $postgres .Values.consul.tokenSecret .Values.tls.existingSecret }}
+            {{- end }}
+          {{- $secrets := or $authSecret $postgres .Values.consul.tokenSecret .Values.tls.existingSecret }}
+          {{- if or $secrets .Values.extraVolumeMounts (eq $store "embedded") }}
           volumeMounts:
+            {{- if eq $store "embedded" }}
+            - name: data
+              mountPath: /data
+            {{- end }}
             {{- if $postgres }}
             - name: postgres
               mountPath: /etc/coordsvc/postgres
               readOnly: true
             {{- end }}
-            {{- if $auth.existingSecret }}
+            {{- if $authSecret }}
             # The directory and not the file (subPath), or a changed Secret would not show.
             - name: auth
               mountPath: /etc/coordsvc/auth
@@ -207,8 +251,11 @@ spec:
               mountPath: /etc/coordsvc/consul
               readOnly: true
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           {{- end }}
-      {{- if or $auth.existingSecret $postgres .Values.consul.tokenSecret .Values.tls.existingSecret }}
+      {{- if or $secrets .Values.extraVolumes }}
       volumes:
         {{- with $postgres }}
         - name: postgres
@@ -219,10 +266,10 @@ spec:
               - key: url
                 path: url
         {{- end }}
-        {{- if $auth.existingSecret }}
+        {{- if $authSecret }}
         - name: auth
           secret:
-            secretName: {{ $auth.existingSecret }}
+            secretName: {{ $authSecret }}
             defaultMode: 0440
             items:
               - key: tokens.yaml
@@ -248,4 +295,20 @@ spec:
               - key: token
                 path: token
         {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       {{- end }}
+  {{- if eq $store "embedded" }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with (.Values.persistence).storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ (.Values.persistence).size | default "1Gi" }}
+  {{- end }}

@@ -1,4 +1,4 @@
-# Turns authentication off, for a trusted network. Use it instead of ../auth-file.
+# Turns authentication off, for a trusted network. It also undoes ../auth-file.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -15,3 +15,11 @@ patches:
                 env:
                   - name: COORDSVC_INSECURE_NO_AUTH
                     value: "true"
+                  - name: COORDSVC_AUTH_FILE
+                    $patch: delete
+                volumeMounts:
+                  - mountPath: /etc/coordsvc/auth
+                    $patch: delete
+            volumes:
+              - name: auth
+                $patch: delete

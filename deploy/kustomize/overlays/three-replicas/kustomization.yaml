@@ -1,4 +1,5 @@
-# Three replicas. Copy this directory, or name it as a base of your own, and say where your image, Consul and RabbitMQ are.
+# The same as the chart without `store`: three replicas on Consul, with the cluster name "kubernetes".
+# For a new installation, take one of the other overlays.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: coordsvc
