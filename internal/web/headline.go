@@ -101,7 +101,7 @@ func banner(id, tone string, title, text node) node { return views.Banner("b-"+i
 
 // whileDown says what goes on and what waits while a part is unavailable.
 func whileDown(part string) string {
-	return map[string]string{
+	return map[string]string{ //nolint:gosec // sentences, not credentials
 		"bus":         "HTTP still works. Peers that send heartbeats over the bus do not turn stale until it is back.",
 		"store":       "Changes such as shutdowns and claims get 503 until it is back.",
 		"elector":     "No leader can be elected until it is back.",
