@@ -213,7 +213,7 @@ func kubernetesSettings() []*setting {
 			func(o *app.Options) *string { return &o.Kubernetes.Namespace }),
 		duration("kubernetes-lease", "Time without the leader's renewal until a standby takes over.",
 			func(o *app.Options) *time.Duration { return &o.Kubernetes.Lease }),
-		secretURL("kubernetes-url", "The API server, or the http:// URL of `kubectl proxy`.",
+		text("kubernetes-url", "<url>", "The API server, or the http:// URL of `kubectl proxy`.",
 			func(o *app.Options) *string { return &o.Kubernetes.URL }),
 		text("kubernetes-account-dir", "<directory>", "Directory with this replica's token and ca.crt.",
 			func(o *app.Options) *string { return &o.Kubernetes.AccountDir }),

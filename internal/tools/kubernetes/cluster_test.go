@@ -102,13 +102,15 @@ func (c *cluster) images() map[string]standin.Image {
 		return standin.Image{Paths: map[string]string{"/app/worker": file}}
 	}
 	const accountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
+	coordsvc := standin.Image{
+		Entrypoint: []string{program(c.t)},
+		// Without a mount, these paths lead nowhere.
+		Paths: map[string]string{"/data": "/dev/null/data", accountDir: "/dev/null/account"},
+		Env:   map[string]string{"COORDSVC_DATA_DIR": "/data", "COORDSVC_KUBERNETES_ACCOUNT_DIR": accountDir},
+	}
 	return map[string]standin.Image{
-		"registry.example.com/coordsvc:v1": {
-			Entrypoint: []string{program(c.t)},
-			// Without a mount, these paths lead nowhere.
-			Paths: map[string]string{"/data": "/dev/null/data", accountDir: "/dev/null/account"},
-			Env:   map[string]string{"COORDSVC_DATA_DIR": "/data", "COORDSVC_KUBERNETES_ACCOUNT_DIR": accountDir},
-		},
+		"registry.example.com/coordsvc:v1": coordsvc,
+		"registry.example.com/coordsvc:v2": coordsvc,
 		"registry.example.com/invoices-worker:1.4.0": worker(`
 			name=$COORDSVC_SUBSCRIPTION
 			if [ -s "$name" ] && kill -0 "$(cat "$name")" 2>/dev/null; then echo "$name" >>overlaps; fi
@@ -156,6 +158,13 @@ func (c *cluster) run(scripts ...string) string {
 	out, err := c.try(script)
 	require.NoError(c.t, err, "%s\n%s", script, out)
 	return out
+}
+
+func (c *cluster) refuses(script, reason string) {
+	c.t.Helper()
+	out, err := c.try(script)
+	require.Error(c.t, err, script)
+	require.Contains(c.t, out, reason, script)
 }
 
 func (c *cluster) eventually(what string, holds func() bool) {

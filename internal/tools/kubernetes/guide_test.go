@@ -22,6 +22,7 @@ const (
 	move       = "Move from the volume to the cluster's store"
 	ownSecrets = "Your own Secrets"
 	kustomize  = "With Kustomize"
+	upgrade    = "Upgrade"
 	uninstall  = "Uninstall"
 )
 
@@ -59,13 +60,13 @@ func guide(t *testing.T, store string) map[string]string {
 
 func TestTheGuideHasNoCommandsButThoseThatTestsRun(t *testing.T) {
 	assert.ElementsMatch(t,
-		[]string{install, dashboard, workers, badVersion, postgres, move, ownSecrets, kustomize, uninstall},
+		[]string{install, dashboard, workers, badVersion, postgres, move, ownSecrets, kustomize, upgrade, uninstall},
 		slices.Collect(maps.Keys(blocks(t, "sh"))))
 }
 
 func TestOnACluster(t *testing.T) {
 	for store, story := range map[string]func(*cluster, map[string]string){
-		"embedded":   dataOutlastsARestartAndAMove,
+		"embedded":   dataOutlastsAnUpgradeAndAMove,
 		"kubernetes": badVersionsStallTheirRollouts,
 		"postgres":   twoInstallationsDoNotMerge,
 	} {
@@ -97,12 +98,13 @@ func (c *cluster) assertKEDAsValue() {
 	assert.EqualValues(c.t, subscriptions, answer[recipe[2]].(map[string]any)[recipe[3]])
 }
 
-func dataOutlastsARestartAndAMove(c *cluster, commands map[string]string) {
+func dataOutlastsAnUpgradeAndAMove(c *cluster, commands map[string]string) {
 	processes := c.processes()
 	c.run(commands[dashboard], "coordsvc workload pause orders invoices-0 --reason 'before the move'")
 	delete(processes, "invoices-0")
 	token := c.token()
-	c.run("kubectl -n coordsvc delete pod coordsvc-0", "kubectl -n coordsvc rollout status statefulset/coordsvc")
+	c.refuses("helm upgrade coordsvc deploy/helm/coordsvc -n coordsvc --set image.tag=v2", "--reuse-values")
+	c.run(commands[upgrade])
 	c.run(commands[dashboard], commands[move])
 	assert.Equal(c.t, token, c.token(), "an upgrade keeps the token")
 	assert.Contains(c.t, c.run("kubectl -n coordsvc get lease"), "coordsvc-coordsvc.coordsvc-leader")
@@ -119,17 +121,16 @@ func twoInstallationsDoNotMerge(c *cluster, commands map[string]string) {
 			Replace(commands[postgres] + "kubectl -n coordsvc create secret generic coordsvc-engines --from-literal=amqp-url=")
 	}
 	c.run(in("first"), "helm install coordsvc released/deploy/helm/coordsvc -n first --wait"+values)
-	const upgrade = "helm upgrade coordsvc deploy/helm/coordsvc -n first --reuse-values"
+	const reuse = "helm upgrade coordsvc deploy/helm/coordsvc -n first --reuse-values"
 	revision := func() string {
 		return c.run("kubectl -n first get statefulset coordsvc -o jsonpath='{.metadata.generation}'")
 	}
 	before := revision()
-	c.run(upgrade)
+	c.run(reuse)
 	assert.Equal(c.t, before, revision(), "without a store, the chart changes no pod")
-	out, err := c.try(upgrade + " --set store=postgres")
-	require.Error(c.t, err)
-	assert.Contains(c.t, out, "set clusterName=kubernetes")
-	c.run(upgrade+" --set store=postgres,clusterName=kubernetes",
+	c.refuses(reuse+" --set store=postgres", "set clusterName=kubernetes")
+	c.refuses(reuse+" --set store=postgres,fullnameOverride=other", "set clusterName=kubernetes")
+	c.run(reuse+" --set store=postgres,clusterName=kubernetes,podSecurityContext.fsGroup=1,securityContext.runAsUser=1",
 		"kubectl -n first rollout status statefulset/coordsvc")
 
 	c.run(in("second"), "helm install coordsvc deploy/helm/coordsvc -n second"+values)

@@ -124,11 +124,7 @@ func badVersionsStallTheirRollouts(c *cluster, commands map[string]string) {
 		name, script string
 		gap          time.Duration
 	}{{"a crashing program", stall, 10 * time.Second}, {"a wrong URL", wrongURL + wait, time.Second}} {
-		gap := c.longestGap(func() {
-			out, err := c.try(bad.script)
-			require.Error(c.t, err, bad.name)
-			require.Contains(c.t, out, "exceeded its progress deadline", bad.name)
-		})
+		gap := c.longestGap(func() { c.refuses(bad.script, "exceeded its progress deadline") })
 		assert.Len(c.t, c.processes(), subscriptions, bad.name)
 		assert.Less(c.t, gap, bad.gap, bad.name)
 

@@ -29,6 +29,7 @@ func TestBothFormsMakeTheSame(t *testing.T) {
 		set.Spec.Template.Spec.Containers[0].Env = slices.DeleteFunc(c.Env, func(e core.EnvVar) bool {
 			return e.Name == "COORDSVC_CLUSTER"
 		})
+		b.sets[0].Spec.Template.Spec.Containers[0].Image = "coordsvc" // the user's overlay names it
 		same(t, store, a, b)
 	}
 	same(t, "no-auth on top of auth-file", kustomized(t, []string{"auth-file", "no-auth"}),
@@ -80,6 +81,7 @@ func (o *objects) normalise() {
 	for _, c := range o.configs {
 		plain(&c.ObjectMeta)
 		c.Name = withoutHash(c.Name)
+		c.Annotations = nil
 	}
 	for i, name := range o.names {
 		if strings.HasPrefix(name, "ConfigMap ") {

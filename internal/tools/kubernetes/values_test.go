@@ -89,3 +89,13 @@ func TestTheNotesNameTheTokenAndTheScheme(t *testing.T) {
 	assert.NotContains(t, notes, "http://")
 	assert.NotContains(t, notes, "wait until")
 }
+
+func TestANamespaceMayBeANumber(t *testing.T) {
+	files, err := rendered(t, "14434", "{enabled: true, store: kubernetes, serviceMonitor: {enabled: true}}")
+	require.NoError(t, err)
+	for name, text := range files {
+		if filepath.Ext(name) == ".yaml" {
+			decode(t, []byte(text))
+		}
+	}
+}

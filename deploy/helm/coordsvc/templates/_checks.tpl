@@ -10,7 +10,15 @@
 {{- fail "auth.insecureNoAuth contradicts auth.existingSecret: set one of them" -}}
 {{- end -}}
 {{- if and $auth.serviceAccounts (not (include "coordsvc.createsToken" .)) -}}
-{{- fail "auth.serviceAccounts needs the chart's own token file: set store and auth.existingSecret=\"\", or list them under service_accounts in your own file" -}}
+{{- fail "auth.serviceAccounts is only for the token file that the chart creates. Copy the entries to service_accounts in your own file, and set auth.serviceAccounts=null" -}}
+{{- end -}}
+{{- $accounts := list -}}
+{{- range $auth.serviceAccounts -}}
+{{- $account := print .namespace "/" .name -}}
+{{- if has $account $accounts -}}
+{{- fail (printf "auth.serviceAccounts has %s twice: keep one" $account) -}}
+{{- end -}}
+{{- $accounts = append $accounts $account -}}
 {{- end -}}
 
 {{- if le (int .Values.terminationGracePeriodSeconds) (add .Values.preStopSleepSeconds 10) -}}
@@ -25,12 +33,25 @@
 {{- fail (printf "postgres.existingSecret contradicts store=%s: set one of them" $store) -}}
 {{- end -}}
 
-{{- if and .Values.store (ne $store "embedded") (not .Values.clusterName) -}}
-{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (include "coordsvc.fullname" .) -}}
-{{- $was := dig "data" "COORDSVC_CLUSTER" "" $installed -}}
-{{- $is := include "coordsvc.cluster" . -}}
-{{- if and $was (ne $was $is) -}}
-{{- fail (printf "this upgrade would rename the cluster from %q to %q, which hides its data. To keep the data, set clusterName=%s" $was $is $was) -}}
+{{- $cluster := include "coordsvc.cluster" . -}}
+{{- $setting := get .Values.settings "COORDSVC_CLUSTER" | toString -}}
+{{- if not (has $setting (list "" "kubernetes" $cluster)) -}}
+{{- fail (printf "clusterName contradicts settings.COORDSVC_CLUSTER=%s: set one of them" $setting) -}}
 {{- end -}}
+{{- if and (eq $store "kubernetes") (not (regexMatch "^[a-z0-9]([-a-z0-9.]{0,198}[a-z0-9])?$" (default "coordsvc" $cluster))) -}}
+{{- fail (printf "clusterName: %q cannot be a part of a Secret's name; use lower-case letters, digits, - and ." $cluster) -}}
+{{- end -}}
+
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (include "coordsvc.fullname" .) -}}
+{{- if and (not $installed) .Release.IsUpgrade -}}
+{{- $installed = lookup "v1" "ConfigMap" .Release.Namespace (include "coordsvc.defaultName" .) -}}
+{{- end -}}
+{{- $wasStore := dig "metadata" "annotations" "coordsvc-store" "" $installed -}}
+{{- if and $wasStore (not .Values.store) -}}
+{{- fail (printf "this installation has store=%s, and the upgrade has no store. Repeat your values, or add --reuse-values" $wasStore) -}}
+{{- end -}}
+{{- $was := dig "data" "COORDSVC_CLUSTER" "" $installed -}}
+{{- if and .Values.store (ne $store "embedded") (not .Values.clusterName) $was (ne $was $cluster) -}}
+{{- fail (printf "this upgrade would rename the cluster from %q to %q, which hides its data. To keep the data, set clusterName=%s" $was $cluster $was) -}}
 {{- end -}}
 {{- end -}}

@@ -1,7 +1,13 @@
 {{- define "coordsvc.fullname" -}}
 {{- if .Values.fullnameOverride -}}
 {{- .Values.fullnameOverride | trunc 50 | trimSuffix "-" -}}
-{{- else if contains .Chart.Name .Release.Name -}}
+{{- else -}}
+{{- include "coordsvc.defaultName" . -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "coordsvc.defaultName" -}}
+{{- if contains .Chart.Name .Release.Name -}}
 {{- .Release.Name | trunc 50 | trimSuffix "-" -}}
 {{- else -}}
 {{- printf "%s-%s" .Release.Name .Chart.Name | trunc 50 | trimSuffix "-" -}}
@@ -10,7 +16,7 @@
 
 {{- define "coordsvc.selectorLabels" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ quote .Release.Name }}
 {{- end -}}
 
 {{- define "coordsvc.labels" -}}
@@ -52,6 +58,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- .Values.clusterName -}}
 {{- else if and .Values.store (eq $setting "kubernetes") -}}
 {{- printf "%s.%s" .Release.Namespace .Release.Name -}}
+{{- /* One release can have the chart twice, under two aliases. */ -}}
+{{- if ne .Chart.Name "coordsvc" }}.{{ .Chart.Name }}{{ end -}}
 {{- else -}}
 {{- $setting -}}
 {{- end -}}

@@ -2,8 +2,13 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "coordsvc.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels:
     {{- include "coordsvc.labels" . | nindent 4 }}
+  {{- with .Values.store }}
+  annotations:
+    # The next upgrade checks it.
+    coordsvc-store: {{ . }}
+  {{- end }}
 data:
   {{- include "coordsvc.settings" . | nindent 2 }}

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "coordsvc.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels:
     {{- include "coordsvc.labels" . | nindent 4 }}
     app.kubernetes.io/component: api
@@ -27,7 +27,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "coordsvc.fullname" . }}-replicas
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels:
     {{- include "coordsvc.labels" . | nindent 4 }}
     app.kubernetes.io/component: replicas

@@ -11,7 +11,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels:
     {{- include "coordsvc.labels" . | nindent 4 }}
 spec:
@@ -67,16 +67,10 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext:
-        {{- if hasKey .Values "podSecurityContext" }}
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- /* --reuse-values ignores these defaults of values.yaml. */}}
+        {{- $restricted := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
+        {{- $user := dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 }}
+        {{- dig "podSecurityContext" $user .Values.AsMap | mergeOverwrite $restricted | toYaml | nindent 8 }}
       topologySpreadConstraints:
         {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
         - maxSkew: 1
@@ -215,14 +209,8 @@ spec:
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
-            {{- if hasKey .Values "securityContext" }}
-            {{- toYaml .Values.securityContext | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-            {{- end }}
+            {{- $restricted = dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+            {{- .Values.securityContext | default dict | mergeOverwrite $restricted | toYaml | nindent 12 }}
           {{- $secrets := or $authSecret $postgres .Values.consul.tokenSecret .Values.tls.existingSecret }}
           {{- if or $secrets .Values.extraVolumeMounts (eq $store "embedded") }}
           volumeMounts:

@@ -8,7 +8,3 @@ components:
   - ../../components/auth-file
   - ../../components/embedded
   - ../../components/defaults
-images:
-  - name: coordsvc
-    newName: registry.example.com/coordsvc
-    newTag: unversioned

@@ -11,7 +11,3 @@ components:
 replicas:
   - name: coordsvc
     count: 3
-images:
-  - name: coordsvc
-    newName: registry.example.com/coordsvc
-    newTag: unversioned
