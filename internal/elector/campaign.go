@@ -218,7 +218,7 @@ func (e *Elector) enter(ctx context.Context, fence *model.Fence, h Holder) error
 	}
 	fence.Epoch = epoch
 	h.Epoch = epoch
-	ctx, cancel := Within(ctx, defaultAcquireTimeout)
+	ctx, cancel := Within(ctx, max(defaultAcquireTimeout, e.options.TrustWindow))
 	defer cancel()
 	seen := Elapsed()
 	if err := e.options.Lock.Announce(ctx, fence.Session, h); err != nil {

@@ -20,9 +20,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/certs"
 )
 
-// The API server's answers 404 and 409.
+// The reasons of the API server's refusals. ErrConflict can also be about another object, such as a ResourceQuota.
 var (
 	ErrNotFound = errors.New("not found")
+	ErrExists   = errors.New("exists already")
 	ErrConflict = errors.New("conflict")
 )
 
@@ -136,12 +137,14 @@ func (c *Client) request(ctx context.Context, method, path string, in any) (*htt
 }
 
 func refusal(response *http.Response, answer *json.Decoder) error {
-	var status struct{ Message string }
-	_ = answer.Decode(&status) // a proxy's page has no message
-	switch response.StatusCode {
-	case http.StatusNotFound:
+	var status struct{ Reason, Message string }
+	_ = answer.Decode(&status) // a proxy's page has neither, and says nothing about the object
+	switch status.Reason {
+	case "NotFound":
 		return fmt.Errorf("%w: %s", ErrNotFound, status.Message)
-	case http.StatusConflict:
+	case "AlreadyExists":
+		return fmt.Errorf("%w: %s", ErrExists, status.Message)
+	case "Conflict":
 		return fmt.Errorf("%w: %s", ErrConflict, status.Message)
 	}
 	return fmt.Errorf("the API server answered %s: %s", response.Status, status.Message)

@@ -23,7 +23,7 @@ type compaction struct {
 }
 
 // needsCompaction lets the log grow with the snapshot, so that compactions cost a constant share of the writes.
-func (h *head) needsCompaction() bool { return len(h.Parts) >= 32+3*h.SnapshotParts }
+func (h *head) needsCompaction() bool { return len(h.Parts) >= 32+2*h.SnapshotParts }
 
 // apply returns the head with the snapshot, if that is written.
 func (c *compaction) apply(h head) head {
@@ -45,7 +45,10 @@ func (s *Store) advanceCompaction(ctx context.Context) {
 		s.startCompaction(ctx)
 	case c != nil && c.floor == s.head.Floor:
 		s.stopCompaction()
-		s.background.Go(func() { s.deleteBelow(ctx, c.floor) })
+	}
+	if floor := s.head.Floor; floor != s.swept { // also after a leader that was killed before it deleted them
+		s.swept = floor
+		s.background.Go(func() { s.deleteBelow(ctx, floor) })
 	}
 }
 

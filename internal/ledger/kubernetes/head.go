@@ -45,6 +45,16 @@ func (s *Store) readHead(ctx context.Context) (head, error) {
 	return h, err
 }
 
+// checkUnused tells a new store from one that has lost its head. A leader writes its own Secret only after the head.
+func (s *Store) checkUnused(ctx context.Context) error {
+	leader, err := s.secrets.get(ctx, "leader")
+	if err != nil || leader.absent() {
+		return err
+	}
+	return fmt.Errorf("%w: the Secret %s is missing; to restore or to start empty, delete those with the label %s=%s",
+		ledger.ErrCorrupt, s.secrets.name("head"), labelCluster, s.secrets.clusterLabel())
+}
+
 // commit replaces s.head, or returns ledger.ErrDeposed if another writer has.
 func (s *Store) commit(ctx context.Context, next head) error {
 	for {

@@ -101,7 +101,8 @@ func (c collection) put(ctx context.Context, o *object) (version, error) {
 	var stored struct{ Metadata version }
 	err := c.api.Do(ctx, method, path, o, &stored)
 	switch {
-	case errors.Is(err, kube.ErrConflict), errors.Is(err, kube.ErrNotFound) && !o.absent():
+	case errors.Is(err, kube.ErrExists),
+		!o.absent() && (errors.Is(err, kube.ErrConflict) || errors.Is(err, kube.ErrNotFound)):
 		return version{}, errOutdated
 	case err != nil:
 		return version{}, unavailable(err)

@@ -47,6 +47,8 @@ type Store struct {
 	head       head
 	resumed    uint64
 	compaction *compaction
+	// swept is the floor below which this replica has deleted the parts.
+	swept uint64
 }
 
 var _ interface {
@@ -100,6 +102,11 @@ func (s *Store) fence(ctx context.Context, session string) (err error) {
 			return err
 		case session == "" || held.session != session:
 			return ledger.ErrDeposed
+		}
+		if s.head.version == (version{}) {
+			if err := s.checkUnused(ctx); err != nil {
+				return err
+			}
 		}
 		next := s.head
 		next.Term = session

@@ -104,6 +104,17 @@ func TestLoadNamesAMissingPart(t *testing.T) {
 	assert.ErrorContains(t, err, w.secrets.name(w.head.Parts[0]))
 }
 
+func TestLoadNamesAMissingHead(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	w := lead(t, p.open())
+	require.NoError(t, w.writeSecret(t.Context(), sessionSecret{w.session, "secret"}))
+	p.admin(http.MethodDelete, w.secrets, "head", nil)
+	_, _, err := w.Load(t.Context(), term(t, w.Store))
+	require.ErrorIs(t, err, ledger.ErrCorrupt)
+	assert.ErrorContains(t, err, w.secrets.name("head"))
+}
+
 func TestLoadNamesAMissingPermission(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
