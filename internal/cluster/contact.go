@@ -55,6 +55,7 @@ func (r *Replica) keepContact(ctx context.Context) {
 			pause = searchEvery
 		}
 		r.setIsolation(suspected)
+		r.barFromElections()
 		select {
 		case <-ctx.Done():
 		case <-time.After(pause):

@@ -38,9 +38,10 @@ type statusReply struct {
 	URLs []string `json:"urls,omitempty"`
 	// Twin is where another process answers to the same identity; nil: there is none.
 	Twin *string `json:"twin,omitempty"`
-	// Contested is true if a process at another address has just reported under that identity. Without Twin, that may
-	// be a dead predecessor.
+	// Contested is true if a process at another address has just reported under that identity. That may be a dead
+	// predecessor, unless Rival is true too.
 	Contested bool `json:"contested,omitempty"`
+	Rival     bool `json:"rival,omitempty"`
 }
 
 const (
@@ -116,12 +117,14 @@ func (a *statusReply) compare(sender, other *received) {
 	if other.Run == sender.Run || other.Identity != sender.Identity {
 		return
 	}
-	if !other.at.Before(sender.since) { // both have run at the same time
+	overlap := !other.at.Before(sender.since) // both have run at the same time
+	if overlap {
 		a.Twin = new(other.URL)
 	}
 	// Beside a barred twin, the first installation can still restart its replicas.
 	if !other.Barred && other.ReplicaURL != sender.ReplicaURL && sender.at.Sub(other.at) <= livingWithin {
 		a.Contested = true
+		a.Rival = a.Rival || overlap
 	}
 }
 
@@ -161,7 +164,7 @@ func (r *registry) recordReply(a statusReply) {
 			"identity", r.self.Identity, "its_url", *a.Twin)
 	}
 	now := time.Now()
-	if a.Twin != nil && a.Contested && !r.admitted {
+	if a.Rival && !r.admitted {
 		r.barredUntil = now.Add(replicaTimeout)
 	}
 	if !a.Contested && now.After(r.barredUntil) {
@@ -191,6 +194,15 @@ func (r *registry) barred() (until time.Time, now bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.barredUntil, !time.Now().After(r.barredUntil)
+}
+
+// prolongBar starts a bar's time again, if one is in force.
+func (r *registry) prolongBar() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now := time.Now(); !now.After(r.barredUntil) {
+		r.barredUntil = now.Add(replicaTimeout)
+	}
 }
 
 // notAdmitted says why this replica has not been ready yet, or is "". A replica that came first stays ready beside its

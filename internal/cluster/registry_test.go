@@ -99,3 +99,26 @@ func TestNotAdmitted_ARestartIsNoTwin(t *testing.T) {
 		})
 	}
 }
+
+func TestNotAdmitted_ARestartBesideABarredTwinIsNotBarred(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leader, first := newProcess("leader", "1"), newProcess("standby", "2")
+		twin, restarted := newProcess("standby", "3"), newProcess("standby", "4")
+		report(3*time.Second, leader, first, twin)
+		report(livingWithin+time.Second, leader, restarted, twin)
+		assert.Empty(t, restarted.notAdmitted())
+		assert.Contains(t, twin.notAdmitted(), "--cluster")
+	})
+}
+
+func TestBarFromElections_ABarOutlastsAnOutageOfTheStore(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		r.recordReply(statusReply{Contested: true, Rival: true})
+		r.losesStore()
+		r.pass(time.Minute)
+		assert.Contains(t, r.notAdmitted(), "--cluster")
+		r.elector.setHealth(nil)
+		r.pass(replicaTimeout + time.Second)
+		assert.NotContains(t, r.notAdmitted(), "--cluster")
+	})
+}

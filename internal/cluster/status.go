@@ -49,13 +49,15 @@ func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err
 	accepted = err == nil && resp.StatusCode == http.StatusOK && json.Unmarshal(text, &reply) == nil
 	if accepted {
 		r.recordReply(reply)
-		r.barFromElections()
 	}
 	return accepted, nil
 }
 
 // barFromElections keeps a second installation from leading the first one's workers, with its own token file.
 func (r *Replica) barFromElections() {
+	if !r.opts.Elector.Health().Ready { // without the store, no leader can say whether the twin lives
+		r.prolongBar()
+	}
 	elector, competes := r.opts.Elector.(interface{ Bar(until time.Time) })
 	if until, barred := r.barred(); competes && barred {
 		elector.Bar(until)
