@@ -43,6 +43,7 @@ func (b *Bus) publishOnce(ctx context.Context, outages *bus.Outages) (worked boo
 		stop()
 		p.close()
 	}()
+	b.DropHeartbeats()
 	b.setPublishing(p)
 	b.setPublishes(nil)
 	return true, b.publishUntil(ctx, p, ended)

@@ -90,6 +90,7 @@ func (b *Checked) consume(ctx context.Context, r Receiver, outages *Outages, los
 	err = b.check(ctx, conn)
 	worked := err == nil
 	if worked {
+		b.DropHeartbeats()
 		outages.Consuming()
 		b.setConn(conn, nil)
 		tasks.Go(func() { b.publishHeartbeats(ctx, conn) })

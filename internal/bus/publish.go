@@ -28,6 +28,18 @@ func (c *Core) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 // Heartbeats has the messages that wait to be published.
 func (c *Core) Heartbeats() <-chan *Message { return c.heartbeats }
 
+// DropHeartbeats discards those that the last connection left. Call it before a new one takes heartbeats.
+func (c *Core) DropHeartbeats() {
+	for {
+		select {
+		case <-c.heartbeats:
+			c.Counts.Dropped.Add(1)
+		default:
+			return
+		}
+	}
+}
+
 // PublishShutdown implements ports.Bus; nil means that the broker has it.
 func (c *Core) PublishShutdown(ctx context.Context, n model.Shutdown) error {
 	if err := c.publish(ctx, c.outgoing(model.TopicShutdown, n.Key(), EncodeShutdown(n))); err != nil {
