@@ -94,7 +94,9 @@ func TestNoProcessOutlivesAKilledKeeper(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			program.Need(t, "setsid")
-			job := `trap "" HUP; ` + c.first + `; trap "kill -STOP ` + c.victims + `; kill -9 ` + c.victims + `" USR1; ` +
+			// With a trap, the keeper's last SIGTERM cannot end the shell in the middle of its kill.
+			job := `trap "" HUP; trap exit TERM; ` + c.first + `; ` +
+				`trap "kill -STOP ` + c.victims + `; kill -9 ` + c.victims + `" USR1; ` +
 				`echo up; while :; do sleep 0.05; done`
 			w := wrap(t, serve(t, t.TempDir()).url, "a", job)
 			w.awaitLine("up")

@@ -206,7 +206,7 @@ func TestReplicasAreListedAndATwinIsNamed(t *testing.T) {
 	c := startCluster(t, consulOf(t).Addr(1), 2)
 	for _, s := range c.replicas {
 		eventually(t, "both are listed", func() bool { return len(asList(s.get("/v1/summary")["replicas"])) == 2 })
-		assert.Equal(t, "[]", s.reasons())
+		eventually(t, "it is ready", func() bool { return s.reasons() == "[]" })
 	}
 	twin := serve(t, t.TempDir(),
 		slices.Concat([]string{"--cluster", c.name, "--identity", "a", "--consul-addr", c.store}, c.args)...)

@@ -301,7 +301,7 @@ func TestTheDocumentedPolicySuffices(t *testing.T) {
 	for _, s := range c.replicas {
 		eventually(t, "the fact shows everywhere",
 			func() bool { return s.get("/v1/peers?status=draining")["total"] == 1.0 })
-		assert.Equal(t, "[]", s.reasons(), "Consul refuses nothing")
+		eventually(t, "Consul refuses nothing", func() bool { return s.reasons() == "[]" })
 		eventually(t, "the check is allowed, too", func() bool {
 			return strings.Contains(s.logged(), "Consul's check reaches this replica")
 		})

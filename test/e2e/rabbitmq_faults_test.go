@@ -49,7 +49,9 @@ func startOnBoth(t *testing.T, c *cluster, broker string, replicas int) *cluster
 // reasons are those of readiness, as text.
 func (s *service) reasons() string {
 	s.t.Helper()
-	return fmt.Sprint(s.get("/readyz")["reasons"])
+	_, answer, err := s.try(http.MethodGet, "/readyz", nil) // 503 until the leader has answered it
+	require.NoError(s.t, err)
+	return fmt.Sprint(answer["reasons"])
 }
 
 // worker speaks RabbitMQ alone.
