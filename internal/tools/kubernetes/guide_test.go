@@ -88,6 +88,22 @@ func TestOnACluster(t *testing.T) {
 	}
 }
 
+// These commands restart replicas and workers, which the stories above must not see.
+func TestOnAClusterTheUpgradeAndTheUndoWorkAsPasted(t *testing.T) {
+	for _, store := range []string{"embedded", "kubernetes", "postgres"} {
+		t.Run(store, func(t *testing.T) {
+			t.Parallel()
+			c, commands := startCluster(t, store), guide(t, store)
+			c.run(commands[postgres], commands[install], commands[workers])
+			c.awaitAllWell()
+			c.run(commands[upgrade])
+			assert.Contains(t, c.run(shortenDeadline, commands[badVersion]), "rolled back")
+			c.awaitAllWell()
+			assert.NoFileExists(t, c.work+"/overlaps", "two processes ran one subscription")
+		})
+	}
+}
+
 // assertKEDAsValue asks what the recipe asks.
 func (c *cluster) assertKEDAsValue() {
 	recipe := regexp.MustCompile(`url: http://coordsvc.coordsvc.svc:8080(\S+)\s+valueLocation: (\w+)\.(\w+)`).

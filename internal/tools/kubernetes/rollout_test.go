@@ -21,6 +21,9 @@ import (
 // subscriptions is how many the example has.
 const subscriptions = 24
 
+// shortenDeadline spares the tests the example's three minutes.
+const shortenDeadline = `kubectl -n orders patch deployment invoices-worker -p '{"spec": {"progressDeadlineSeconds": 45}}'`
+
 // processes are those that run a subscription now, as the machine knows.
 func (c *cluster) processes() map[string]int {
 	running := map[string]int{}
@@ -115,7 +118,7 @@ func (c *cluster) longestGap(during func()) (longest time.Duration) {
 
 func badVersionsStallTheirRollouts(c *cluster, commands map[string]string) {
 	const kubectl = "kubectl -n orders "
-	c.run(kubectl + `patch deployment invoices-worker -p '{"spec": {"progressDeadlineSeconds": 45}}'`) // not three minutes
+	c.run(shortenDeadline)
 	stall, undo, found := strings.Cut(commands[badVersion], "||")
 	require.True(c.t, found)
 	_, wait, _ := strings.Cut(stall, "\n")
