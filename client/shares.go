@@ -5,14 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/client/rest"
-	"github.com/coordsvc/coordsvc/internal/ranges"
 )
 
 // The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered.
@@ -23,10 +21,7 @@ const cutOffMargin = 2 * time.Second
 
 // shares makes the running handlers follow the service's list. The worker's lock guards it.
 type shares struct {
-	canServe []string
-	offered  map[string]offered
-	// open has the handlers of the open ranges, by prefix.
-	open map[string]Handler
+	*offer
 	// configs has the config of each listed token. The service stops sending it once the subscription runs.
 	configs map[string]grantedConfig
 	// listed has the tokens of the list that has the revision follows.
@@ -46,11 +41,6 @@ type shares struct {
 	changed chan struct{}
 }
 
-type offered struct {
-	handler Handler
-	index   string
-}
-
 type grantedConfig struct {
 	token int64
 	json  string
@@ -68,49 +58,10 @@ type failure struct {
 }
 
 func newShares(handlers map[string]Handler) (*shares, error) {
-	if len(handlers) == 0 {
-		return nil, errors.New("client: there is no handler; give one for each name or range")
-	}
-	s := &shares{
-		canServe: slices.Sorted(maps.Keys(handlers)), offered: map[string]offered{}, running: map[string]*running{},
-		failed: map[string]failure{}, changed: make(chan struct{}, 1), open: map[string]Handler{},
-	}
-	for _, pattern := range s.canServe {
-		if prefix, isOpen := ranges.Open(pattern); isOpen && handlers[pattern] != nil {
-			s.open[prefix] = handlers[pattern]
-			continue
-		}
-		r, err := ranges.Parse(pattern)
-		switch {
-		case pattern == "" || handlers[pattern] == nil:
-			return nil, fmt.Errorf("client: the subscription %q needs a name and a handler", pattern)
-		case err != nil:
-			return nil, fmt.Errorf("client: the subscription %q %w", pattern, err)
-		case len(s.offered)+r.Len() > ranges.MaxNames:
-			return nil, fmt.Errorf("client: the handlers have more than %d subscriptions", ranges.MaxNames)
-		}
-		for i := range r.Len() {
-			name, index := r.Member(i)
-			if _, twice := s.offered[name]; twice {
-				return nil, fmt.Errorf("client: the subscription %q has two handlers", name)
-			}
-			s.offered[name] = offered{handlers[pattern], index}
-		}
-	}
-	return s, nil
-}
-
-// handlerOf prefers a name or a closed range, and then the open range with the longest prefix.
-func (s *shares) handlerOf(name string) (offered, bool) {
-	if of, known := s.offered[name]; known {
-		return of, true
-	}
-	for end := len(name); end >= 0; end-- {
-		if handler := s.open[name[:end]]; handler != nil {
-			return offered{handler: handler}, true
-		}
-	}
-	return offered{}, false
+	offer, err := newOffer(handlers)
+	return &shares{
+		offer: offer, running: map[string]*running{}, failed: map[string]failure{}, changed: make(chan struct{}, 1),
+	}, err
 }
 
 func (s *shares) keepConfigs(grants []rest.Grant) {
@@ -273,13 +224,13 @@ func (w *Worker) followList() {
 
 func (w *Worker) startHandler(name string, token int64) {
 	s := w.shares
-	of, known := s.handlerOf(name)
-	if !known {
+	handler, index := s.handlerOf(name)
+	if handler == nil {
 		s.failed[name] = failure{token, "the worker has no handler for it"}
 		return
 	}
 	ctx, stop := context.WithCancel(w.beating)
-	r := &running{Share: &Share{Subscription: name, Index: of.index, granted: token, w: w}, stop: stop}
+	r := &running{Share: &Share{Subscription: name, Index: index, granted: token, w: w}, stop: stop}
 	r.Config = s.configOf(name)
 	r.ownable = make(chan struct{})
 	if token != 0 {
@@ -293,7 +244,7 @@ func (w *Worker) startHandler(name string, token int64) {
 	w.hurry()
 	w.running.Go(func() {
 		defer stop()
-		err := w.contained(name, func() error { return of.handler(ctx, r.Share) })
+		err := w.contained(name, func() error { return handler(ctx, r.Share) })
 		w.edit(func(*state) {
 			delete(s.running, name)
 			if ctx.Err() == nil && w.staying.Err() == nil {

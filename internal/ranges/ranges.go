@@ -11,11 +11,8 @@ import (
 // MaxNames is how many names one list may stand for.
 const MaxNames = 10_000
 
-var (
-	exact = regexp.MustCompile(`^\{(\d{1,9})\.\.(\d{1,9})\}$`)
-	// meant also matches mistyped ranges. Other braces are ordinary characters.
-	meant = regexp.MustCompile(`\{[\d\s-]*(\.\.+|…|-|–)[\d\s.-]*\}`)
-)
+// meant matches ranges, and mistyped ones. Other braces are ordinary characters.
+var meant = regexp.MustCompile(`\{[\d\s-]*(\.\.+|…|-|–)[\d\s.-]*\}`)
 
 // Range is one entry of a list. A plain name has one member.
 type Range struct {
@@ -25,33 +22,53 @@ type Range struct {
 
 // Parse reads a name with at most one range.
 func Parse(pattern string) (Range, error) {
-	var found [][]int
-	if strings.Contains(pattern, "{") {
-		found = meant.FindAllStringIndex(pattern, 2)
+	prefix, rest, braced := strings.Cut(pattern, "{")
+	if !braced {
+		return Range{prefix: pattern}, nil
 	}
+	ends, suffix, closed := strings.Cut(rest, "}")
+	if _, _, exact := cutEnds(ends); exact && closed && !strings.Contains(suffix, "{") {
+		return newRange(prefix, ends, suffix) // every heartbeat repeats its patterns, and the search below is slow
+	}
+	found := meant.FindAllStringIndex(pattern, 2)
 	switch len(found) {
 	case 0:
 		return Range{prefix: pattern}, nil
 	case 2:
 		return Range{}, errors.New("has two ranges; a name may have one")
 	}
-	text := pattern[found[0][0]:found[0][1]]
-	ends := exact.FindStringSubmatch(text)
-	if text == open {
+	from, to := found[0][0], found[0][1]
+	return newRange(pattern[:from], pattern[from+1:to-1], pattern[to:])
+}
+
+// cutEnds splits the text between a range's braces into its two numbers.
+func cutEnds(ends string) (first, last string, exact bool) {
+	first, last, _ = strings.Cut(ends, "..")
+	return first, last, isNumber(first) && isNumber(last)
+}
+
+func isNumber(text string) bool {
+	const mostDigits = 9
+	return text != "" && len(text) <= mostDigits && strings.Trim(text, "0123456789") == ""
+}
+
+func newRange(prefix, ends, suffix string) (Range, error) {
+	first, last, exact := cutEnds(ends)
+	switch {
+	case ends == "..":
 		return Range{}, errors.New("has the open range {..}, which only a worker can offer, at the end of a name")
+	case !exact:
+		return Range{}, fmt.Errorf("has the range {%s}; write it like {0..15}", ends)
 	}
-	if ends == nil {
-		return Range{}, fmt.Errorf("has the range %s; write it like {0..15}", text)
-	}
-	r := Range{prefix: pattern[:found[0][0]], suffix: pattern[found[0][1]:], width: 1}
-	r.first, _ = strconv.Atoi(ends[1]) // nine digits fit
-	r.last, _ = strconv.Atoi(ends[2])
+	r := Range{prefix: prefix, suffix: suffix, width: 1}
+	r.first, _ = strconv.Atoi(first) // nine digits fit
+	r.last, _ = strconv.Atoi(last)
 	if r.last < r.first {
-		return Range{}, fmt.Errorf("has the range %s; put the smaller number first", text)
+		return Range{}, fmt.Errorf("has the range {%s}; put the smaller number first", ends)
 	}
-	for _, end := range ends[1:] {
+	for _, end := range []string{first, last} {
 		if len(end) > 1 && end[0] == '0' {
-			r.width = max(len(ends[1]), len(ends[2]))
+			r.width = max(len(first), len(last))
 		}
 	}
 	return r, nil
@@ -63,9 +80,46 @@ func (r Range) Len() int { return r.last - r.first + 1 }
 // Member returns the name at a place, and its number as the name has it. A plain name has the number "".
 func (r Range) Member(i int) (name, number string) {
 	if r.width > 0 {
-		number = fmt.Sprintf("%0*d", r.width, r.first+i)
+		number = strconv.Itoa(r.first + i)
+		number = strings.Repeat("0", max(r.width-len(number), 0)) + number
 	}
 	return r.prefix + number + r.suffix, number
+}
+
+// Find reports whether a name is a member, and returns its number as Member does.
+func (r Range) Find(name string) (number string, found bool) {
+	number, begins := strings.CutPrefix(name, r.prefix)
+	number, ends := strings.CutSuffix(number, r.suffix)
+	switch {
+	case !begins || !ends:
+		return "", false
+	case r.width == 0:
+		return "", number == ""
+	case !isNumber(number):
+		return "", false
+	}
+	n, _ := strconv.Atoi(number) // nine digits fit
+	if member, _ := r.Member(n - r.first); n < r.first || n > r.last || member != name {
+		return "", false
+	}
+	return number, true
+}
+
+// Common returns a name that both ranges have.
+func Common(a, b Range) (name string, found bool) {
+	if a.Len() > b.Len() {
+		a, b = b, a
+	}
+	if !strings.HasPrefix(a.prefix, b.prefix) && !strings.HasPrefix(b.prefix, a.prefix) {
+		return "", false
+	}
+	for i := range a.Len() {
+		name, _ = a.Member(i)
+		if _, found = b.Find(name); found {
+			return name, true
+		}
+	}
+	return "", false
 }
 
 // Expand lists the names of checked patterns, each once.

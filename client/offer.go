@@ -1,0 +1,68 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/ranges"
+)
+
+// offer finds the handler of a subscription. It expands no range, so its size does not depend on theirs.
+type offer struct {
+	canServe []string
+	// ranges has the names and the closed ranges.
+	ranges []handledRange
+	// open has the handlers of the open ranges, by prefix.
+	open map[string]Handler
+}
+
+type handledRange struct {
+	ranges.Range
+	handler Handler
+}
+
+func newOffer(handlers map[string]Handler) (*offer, error) {
+	if len(handlers) == 0 {
+		return nil, errors.New("client: there is no handler; give one for each name or range")
+	}
+	o := &offer{canServe: slices.Sorted(maps.Keys(handlers)), open: map[string]Handler{}}
+	names := 0
+	for _, pattern := range o.canServe {
+		if prefix, isOpen := ranges.Open(pattern); isOpen && handlers[pattern] != nil {
+			o.open[prefix] = handlers[pattern]
+			continue
+		}
+		r, err := ranges.Parse(pattern)
+		names += r.Len()
+		switch {
+		case pattern == "" || handlers[pattern] == nil:
+			return nil, fmt.Errorf("client: the subscription %q needs a name and a handler", pattern)
+		case err != nil:
+			return nil, fmt.Errorf("client: the subscription %q %w", pattern, err)
+		case names > ranges.MaxNames:
+			return nil, fmt.Errorf("client: the handlers have more than %d subscriptions", ranges.MaxNames)
+		}
+		for _, earlier := range o.ranges {
+			if name, twice := ranges.Common(earlier.Range, r); twice {
+				return nil, fmt.Errorf("client: the subscription %q has two handlers", name)
+			}
+		}
+		o.ranges = append(o.ranges, handledRange{r, handlers[pattern]})
+	}
+	return o, nil
+}
+
+// handlerOf prefers a name or a closed range, and then the open range with the longest prefix. It may return nil.
+func (o *offer) handlerOf(name string) (handler Handler, index string) {
+	for _, r := range o.ranges {
+		if index, found := r.Find(name); found {
+			return r.handler, index
+		}
+	}
+	for end := len(name); end >= 0 && handler == nil; end-- {
+		handler = o.open[name[:end]]
+	}
+	return handler, ""
+}
