@@ -23,6 +23,7 @@ func newConsulTransport(local *localAddress) *http.Transport {
 			Timeout: 2 * time.Second, KeepAlive: 5 * time.Second,
 		}).DialContext),
 		TLSHandshakeTimeout:   2 * time.Second,
+		DisableCompression:    true, // it takes longer than a local network does to carry the store
 		MaxIdleConnsPerHost:   16,
 		IdleConnTimeout:       time.Minute,
 		ExpectContinueTimeout: time.Second,

@@ -15,6 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // beat is a heartbeat of worker i, which runs three subscriptions of its own.
@@ -49,6 +50,9 @@ type roomy struct {
 
 	t testing.TB
 }
+
+// EntrySize implements ledger.Sizer.
+func (roomy) EntrySize() ledger.EntrySize { return state.UsualEntries }
 
 // Append implements ledger.Store.
 func (s roomy) Append(ctx context.Context, term string, e ledger.Entry) error {

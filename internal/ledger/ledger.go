@@ -39,6 +39,7 @@ type Ledger struct {
 	view     atomic.Pointer[view]
 	queue    queue
 	draft    state.Draft
+	size     state.EntrySize
 	session  string
 	onStored []func(*state.Draft)
 	// behind: commands left no room for conclusions in the last entry, so the next one takes no commands.
@@ -81,7 +82,7 @@ func (l *Ledger) store(ctx context.Context, e Entry) error {
 	err := l.awaitStore(func() error { return l.opts.Store.Append(ctx, l.session, e) })
 	l.opts.Appended(time.Since(began), err)
 	if errors.Is(err, ErrTooLarge) {
-		l.draft.Small = true
+		l.size = state.SmallEntries
 	}
 	return l.note(err)
 }
@@ -124,6 +125,9 @@ func New(o Options) *Ledger {
 	l := &Ledger{opts: o, queue: queue{
 		limit: o.Waiting, filled: make(chan struct{}, 1), lanes: map[string][]command{},
 	}}
+	if store, sized := o.Store.(Sizer); sized {
+		l.size = store.EntrySize()
+	}
 	empty := state.New()
 	l.view.Store(&view{&empty, make(chan struct{})})
 	return l
@@ -174,14 +178,13 @@ func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err e
 	if err = cmp.Or(l.note(err), complete(records)); err != nil {
 		return 0, fmt.Errorf("load the ledger: %w", err)
 	}
-	small := l.draft.Small
 	l.session = session
 	l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}
 	if err := l.draft.Load(records); err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	l.draft.Number = newest
-	l.draft.Small = small
+	l.draft.Size = l.size
 	l.draft.Epoch = newest + 1
 	gap := state.Gap{LastStored: newest, LastSkipped: newest}
 	if store, skips := l.opts.Store.(Resumer); skips {
@@ -203,7 +206,8 @@ func (l *Ledger) Lead(
 	defer clock.Stop()
 	err = l.Turn(ctx, now()) // a new leader has something to say
 	for err == nil {
-		if !l.draft.Full() && l.queue.idle() { // the rest of a full entry does not wait for the clock
+		unfinished := l.draft.Full() || l.draft.PlacementsPending()
+		if !unfinished && l.queue.idle() {
 			clock.Reset(untilDue(l.View()))
 			select {
 			case <-ctx.Done():

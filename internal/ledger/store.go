@@ -48,6 +48,17 @@ type Resumer interface {
 	Resumed() uint64
 }
 
+// Sizer is a Store that takes other than the usual entries.
+type Sizer interface {
+	EntrySize() EntrySize
+}
+
+// EntrySize is how large entries get.
+type EntrySize = state.EntrySize
+
+// LargeEntries is the size for a store without limits of its own.
+const LargeEntries = state.LargeEntries
+
 // Verifier is a Store that an operator can restore while the leader runs.
 type Verifier interface {
 	// Verify returns ErrDeposed if the newest entry is not this writer's. It writes nothing.
@@ -67,7 +78,7 @@ type Rollback struct {
 	Since *time.Time
 }
 
-// What an entry holds at the most, keys included.
+// What a usual entry holds at the most, keys included.
 const (
 	MostRecords = state.MostRecords
 	MostBytes   = state.MostBytes

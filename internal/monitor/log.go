@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"context"
+	"log/slog"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -9,11 +11,11 @@ import (
 )
 
 // logEvent counts an event in the metrics, and logs it with its main fields.
-func (m *Monitor) logEvent(stored *state.Event) {
-	m.opts.Metrics.Event(stored.Type)
-	e := stored.Decode()
+func (m *Monitor) logEvent(e *model.Event) {
+	m.opts.Metrics.Event(e.Type)
 	d := &e.Data
-	attrs := []any{"type", e.Type, "event_id", e.ID, "epoch", d.Epoch}
+	attrs := make([]slog.Attr, 0, 10)
+	attrs = append(attrs, slog.String("type", string(e.Type)), slog.String("event_id", e.ID), slog.Uint64("epoch", d.Epoch))
 	for _, a := range []struct{ name, value string }{
 		{"group", d.Group},
 		{"instance_id", d.InstanceID},
@@ -32,30 +34,30 @@ func (m *Monitor) logEvent(stored *state.Event) {
 		{"detail", d.Detail},
 	} {
 		if a.value != "" {
-			attrs = append(attrs, a.name, a.value)
+			attrs = append(attrs, slog.String(a.name, a.value))
 		}
 	}
 	aboutWork := strings.HasPrefix(string(e.Type), "subscription.") || e.Type == model.EventRunFailed
 	if aboutWork && len(d.Subscriptions) > 0 {
-		attrs = append(attrs, "subscriptions", d.Subscriptions)
+		attrs = append(attrs, slog.Any("subscriptions", d.Subscriptions))
 	}
 	if len(d.Uncovered) > 0 {
-		attrs = append(attrs, "uncovered", d.Uncovered)
+		attrs = append(attrs, slog.Any("uncovered", d.Uncovered))
 	}
 	if d.Deadline != nil {
-		attrs = append(attrs, "deadline", *d.Deadline)
+		attrs = append(attrs, slog.Time("deadline", *d.Deadline))
 	}
 	if _, rest, traced := strings.Cut(e.Traceparent, "-"); traced { // version-traceid-spanid-flags
 		traceID, _, _ := strings.Cut(rest, "-")
-		attrs = append(attrs, "trace_id", traceID)
+		attrs = append(attrs, slog.String("trace_id", traceID))
 	}
-	m.opts.Logger.Info("event", attrs...)
+	m.opts.Logger.LogAttrs(context.Background(), slog.LevelInfo, "event", attrs...)
 }
 
 // logEntry writes the log lines and metrics for a stored ledger entry.
 func (m *Monitor) logEntry(d *state.Draft) {
-	for _, e := range d.Emitted() {
-		m.logEvent(&e)
+	for _, e := range d.Decoded() {
+		m.logEvent(e)
 	}
 	for _, group := range d.Restored {
 		m.opts.Logger.Warn("store was restored: the group's subscriptions restart with new fencing tokens", "group", group)

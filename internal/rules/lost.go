@@ -89,8 +89,13 @@ func (r *Rules) LostSubscriptions(s *state.State, p *state.Peer, hb *model.Heart
 	if p == nil || !earlier && !p.Gone() && len(p.YieldRanks) == 0 || r.Shared(p.Group) {
 		return nil
 	}
+	onlyDrains := !earlier && len(p.YieldRanks) == 0 && p.Status != model.StatusTerminated
 	for _, sub := range hb.Subscriptions {
 		c := s.Claims.Get(state.Name(p.Group, sub))
+		x := placedElsewhere(s, p, sub)
+		if onlyDrains && c == nil && x == nil { // without a token, no other holder counts
+			continue
+		}
 		holder := ""
 		if by := rightfulOwner(s, p.Group, sub, ""); by != nil {
 			holder = by.ID
@@ -101,7 +106,7 @@ func (r *Rules) LostSubscriptions(s *state.State, p *state.Peer, hb *model.Heart
 			holder = stillDraining(s, p, sub)
 		}
 		token := tokenOf(c, holder)
-		if x := placedElsewhere(s, p, sub); x != nil {
+		if x != nil {
 			holder = x.Owner.ID
 			token = x.Token
 		}

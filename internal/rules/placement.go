@@ -32,6 +32,7 @@ func (r *Rules) Place(d *state.Draft) {
 		}
 		return true
 	}
+	d.QueueDrains()
 	if !r.reconcileFleets(d) || !reconcile() {
 		return
 	}

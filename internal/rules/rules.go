@@ -70,7 +70,9 @@ func (r *Rules) reconcilePeers(d *state.Draft) {
 		forgetWithheld(d, m.Name)
 		endAnsweredDirectives(d, m.Name, p)
 		endLeftStalls(d, m.Name, p)
-		r.updateConflicts(d, state.GroupOf(m.Name), m.Changed)
+		if p == nil || !p.Gone() || d.Conflicts.Len() > 0 { // a peer that is gone can only end a conflict
+			r.updateConflicts(d, state.GroupOf(m.Name), m.Changed)
+		}
 		if d.Full() {
 			return
 		}

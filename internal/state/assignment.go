@@ -46,42 +46,42 @@ type Assignments struct {
 
 func newAssignments() Assignments {
 	t := Assignments{Table: newTable[Assignment]("assignment")}
-	t.byTarget = t.addIndex(func(a *Assignment, list func(key ...string)) {
+	t.byTarget = t.addIndex(func(a *Assignment, keys *keyList) {
 		if a.Open() {
-			list(a.Group, a.Target)
+			keys.add(a.Group, a.Target)
 		}
 	})
-	t.byDeadline = t.addIndex(func(a *Assignment, list func(key ...string)) {
+	t.byDeadline = t.addIndex(func(a *Assignment, keys *keyList) {
 		if a.Open() {
-			list(timeKey(a.ExpiresAt))
+			keys.add(timeKey(a.ExpiresAt))
 		}
 	})
-	t.byEnd = t.addIndex(func(a *Assignment, list func(key ...string)) {
+	t.byEnd = t.addIndex(func(a *Assignment, keys *keyList) {
 		if !a.Open() {
-			list(timeKey(a.EndedAt))
+			keys.add(timeKey(a.EndedAt))
 		}
 	})
-	t.byScope = t.addIndex(func(a *Assignment, list func(key ...string)) {
+	t.byScope = t.addIndex(func(a *Assignment, keys *keyList) {
 		for _, scope := range scopes(a.Group, a.Target) {
-			list(string(scope), string(a.State), SortKey(a.ID))
+			keys.add(string(scope), string(a.State), SortKey(a.ID))
 		}
 	})
-	t.bySubscription = t.addIndex(func(a *Assignment, list func(key ...string)) {
+	t.bySubscription = t.addIndex(func(a *Assignment, keys *keyList) {
 		if a.Open() || a.State == model.AssignmentAcknowledged {
 			for _, sub := range a.Subscriptions {
-				list(a.Group, sub)
+				keys.add(a.Group, sub)
 			}
 		}
 	})
-	t.endedCounts = t.addTally(func(a *Assignment, count func(n int, of ...string)) {
+	t.endedCounts = t.addTally(func(a *Assignment, keys *keyList) {
 		if !a.Open() {
-			count(1)
-			count(len(a.Subscriptions), "subscriptions")
+			keys.count(1)
+			keys.count(len(a.Subscriptions), "subscriptions")
 		}
 	})
-	t.plannedCounts = t.addTally(func(a *Assignment, count func(n int, of ...string)) {
+	t.plannedCounts = t.addTally(func(a *Assignment, keys *keyList) {
 		for _, sub := range a.plannedSubscriptions() {
-			count(1, a.Group, sub)
+			keys.count(1, a.Group, sub)
 		}
 	})
 	t.updateJoined = (*State).indexAssignment

@@ -44,30 +44,30 @@ type Claims struct {
 
 func newClaims() Claims {
 	t := Claims{Table: newTable[Claim]("claim")}
-	t.byHolder = t.addIndex(func(c *Claim, list func(key ...string)) {
+	t.byHolder = t.addIndex(func(c *Claim, keys *keyList) {
 		if c.Active() {
-			list(c.Group, c.Holder)
+			keys.add(c.Group, c.Holder)
 		}
 	})
-	t.byDeadline = t.addIndex(func(c *Claim, list func(key ...string)) {
+	t.byDeadline = t.addIndex(func(c *Claim, keys *keyList) {
 		if c.Active() && !c.HeartbeatDeadline.IsZero() {
-			list(timeKey(c.HeartbeatDeadline))
+			keys.add(timeKey(c.HeartbeatDeadline))
 		}
 	})
-	t.byEnd = t.addIndex(func(c *Claim, list func(key ...string)) {
+	t.byEnd = t.addIndex(func(c *Claim, keys *keyList) {
 		if !c.Active() {
-			list(timeKey(c.EndedAt))
+			keys.add(timeKey(c.EndedAt))
 		}
 	})
-	t.byScope = t.addIndex(func(c *Claim, list func(key ...string)) {
+	t.byScope = t.addIndex(func(c *Claim, keys *keyList) {
 		for _, scope := range scopes(c.Group, c.Holder, c.Subscription) {
-			list(string(scope), string(c.State), SortKey(c.ID))
+			keys.add(string(scope), string(c.State), SortKey(c.ID))
 		}
 	})
-	t.activeCounts = t.addTally(func(c *Claim, count func(n int, of ...string)) {
+	t.activeCounts = t.addTally(func(c *Claim, keys *keyList) {
 		if c.Active() {
-			count(1)
-			count(1, c.Group)
+			keys.count(1)
+			keys.count(1, c.Group)
 		}
 	})
 	t.updateJoined = (*State).indexClaim

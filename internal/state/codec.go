@@ -2,9 +2,9 @@ package state
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 
+	jsonv1 "github.com/go-json-experiment/json/v1"
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -31,11 +31,19 @@ func newCodec() *codec {
 	return &codec{packer, unpacker}
 }
 
-func (c *codec) pack(record any) []byte {
-	value, err := json.Marshal(record)
+func marshal(record any) []byte {
+	if events, is := record.(*EntryEvents); is {
+		return events.marshal()
+	}
+	value, err := jsonv1.Marshal(record) // writes like encoding/json, and faster
 	if err != nil {
 		panic(fmt.Sprintf("encode %T: %v", record, err)) // a bug in the rule that built the record
 	}
+	return value
+}
+
+func (c *codec) pack(record any) []byte {
+	value := marshal(record)
 	if _, repetitive := record.(*EntryRuns); len(value) <= packAbove && !repetitive {
 		return value
 	}

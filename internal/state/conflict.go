@@ -28,14 +28,14 @@ type Conflicts struct {
 
 func newConflicts() Conflicts {
 	t := Conflicts{Table: newTable[Conflict]("conflict")}
-	t.byDeadline = t.addIndex(func(c *Conflict, list func(key ...string)) {
+	t.byDeadline = t.addIndex(func(c *Conflict, keys *keyList) {
 		if !c.Announced {
-			list(timeKey(c.AnnounceAt))
+			keys.add(timeKey(c.AnnounceAt))
 		}
 	})
-	t.announced = t.addIndex(func(c *Conflict, list func(key ...string)) {
+	t.announced = t.addIndex(func(c *Conflict, keys *keyList) {
 		if c.Announced {
-			list()
+			keys.add()
 		}
 	})
 	return t

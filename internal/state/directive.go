@@ -31,7 +31,7 @@ type Directives struct {
 
 func newDirectives() Directives {
 	t := Directives{Table: newTable[Directive]("directive")}
-	t.byDeadline = t.addIndex(func(r *Directive, list func(key ...string)) { list(timeKey(r.ExpiresAt)) })
+	t.byDeadline = t.addIndex(func(r *Directive, keys *keyList) { keys.add(timeKey(r.ExpiresAt)) })
 	return t
 }
 

@@ -11,26 +11,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Every store accepts a ledger entry of MostRecords records and MostBytes bytes.
-const (
-	MostRecords = 126
-	MostBytes   = 360 << 10
-)
-
-// A ledger entry counts as full at this size. That is well below the store's limits, so a rule that is already running
-// can still finish its writes.
-const (
-	fullRecords = 100
-	fullBytes   = 110 << 10
-)
-
-// A ledger entry accepts commands until it has this many records or bytes. The remaining space is kept for background
-// writes, such as marking a peer stale. Otherwise a flood of commands would delay those writes.
-const (
-	commandRecords = 50
-	commandBytes   = 48 << 10
-)
-
 // Draft is the ledger's next entry while it is being built. Its State already includes the entry's changes.
 type Draft struct {
 	State
@@ -45,9 +25,8 @@ type Draft struct {
 	QuietUntil time.Time
 	// Epoch is the epoch of the leader that writes the ledger entry.
 	Epoch uint64
-	// Small limits ledger entries to a quarter of the usual size, for a store with lower limits, such as Consul before
-	// 1.14.
-	Small bool
+	// Size is how much the store takes in one ledger entry.
+	Size EntrySize
 	// Cause is the W3C traceparent of the request that is being applied, or "". Emit copies it into events.
 	Cause string
 	// Actor is the name of the operator who sent the request that is being applied, or "". Emit copies it into events.
@@ -72,9 +51,12 @@ type entryChanges struct {
 
 // sideEffects collects the work to do after a ledger entry is stored, such as logging its events and waking long polls.
 type sideEffects struct {
-	bytes int
+	// bytes is the size of the entry's records. eventBytes and runBytes are those of the two that Close adds.
+	bytes, eventBytes, runBytes int
 	// emitted are the ledger entry's events.
 	emitted []Event
+	// decoded[i] is what emitted[i] was encoded from.
+	decoded []*model.Event
 	// recipients[i] has the ids of the webhooks that must receive emitted[i].
 	recipients [][]string
 	// writtenPeers and writtenElections name the records that the ledger entry wrote or deleted.
@@ -245,21 +227,6 @@ func (d *Draft) Open(now time.Time) {
 	d.entryChanges = entryChanges{writes: map[string][]byte{}}
 }
 
-// Full reports whether the ledger entry is full. The rules then leave their remaining work for the next entry.
-func (d *Draft) Full() bool { return d.reaches(fullRecords, fullBytes) }
-
-// HalfFull reports whether the ledger entry has used up its space for commands. The remaining space is kept for
-// background writes, such as marking a peer stale.
-func (d *Draft) HalfFull() bool { return d.reaches(commandRecords, commandBytes) }
-
-func (d *Draft) reaches(records, bytes int) bool {
-	if d.Small {
-		records /= 4
-		bytes /= 4
-	}
-	return len(d.writes) >= records || d.bytes >= bytes
-}
-
 // Close ends the ledger entry and returns its writes. If there are none, the next entry reuses its number.
 func (d *Draft) Close() map[string][]byte {
 	if len(d.emitted) > 0 {
@@ -326,3 +293,6 @@ func write[R any](d *Draft, t *Table[R], name string, r *R) {
 
 // Emitted returns the events of the ledger entry.
 func (d *Draft) Emitted() []Event { return d.emitted }
+
+// Decoded returns the same events with all their fields.
+func (d *Draft) Decoded() []*model.Event { return d.decoded }

@@ -44,9 +44,9 @@ type Elections struct {
 
 func newElections() Elections {
 	t := Elections{Table: newTable[Election]("election")}
-	t.byState = t.addIndex(func(e *Election, list func(key ...string)) {
-		list("", string(e.State))
-		list(e.Group, string(e.State))
+	t.byState = t.addIndex(func(e *Election, keys *keyList) {
+		keys.add("", string(e.State))
+		keys.add(e.Group, string(e.State))
 	})
 	return t
 }

@@ -1,8 +1,10 @@
 package state
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,6 +18,15 @@ import (
 // so none is lost or repeated.
 type EntryEvents struct {
 	Events []Event `json:"events"`
+}
+
+// marshal joins the events' texts. An encoder would parse each of them again.
+func (r *EntryEvents) marshal() []byte {
+	texts := make([][]byte, len(r.Events))
+	for i := range r.Events {
+		texts[i] = r.Events[i].JSON
+	}
+	return slices.Concat([]byte(`{"events":[{"event":`), bytes.Join(texts, []byte(`},{"event":`)), []byte(`}]}`))
 }
 
 // Event is a stored event. Its JSON field holds the exact text that webhooks and streams receive.
@@ -78,17 +89,15 @@ type Events struct {
 func newEvents() Events {
 	t := Events{Table: newTable[EntryEvents]("event")}
 	t.byFilter = t.addIndex((*EntryEvents).filterKeys)
-	t.totals = t.addTally(func(r *EntryEvents, count func(n int, of ...string)) {
+	t.totals = t.addTally(func(r *EntryEvents, keys *keyList) {
 		size := 0
 		for i := range r.Events {
 			size += len(r.Events[i].JSON)
 		}
-		count(len(r.Events))
-		count(size, "bytes")
+		keys.count(len(r.Events))
+		keys.count(size, "bytes")
 	})
-	t.filterCounts = t.addTally(func(r *EntryEvents, count func(n int, of ...string)) {
-		r.filterKeys(func(key ...string) { count(1, key...) })
-	})
+	t.filterCounts = t.addTally((*EntryEvents).filterKeys)
 	return t
 }
 
@@ -136,7 +145,7 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 		// The stored JSON has only microseconds. Truncating here keeps the time the same after a reload.
 		Timestamp: d.Now.UTC().Truncate(time.Microsecond),
 	}
-	text, err := json.Marshal(e)
+	text, err := e.MarshalJSON()
 	if err != nil {
 		panic(fmt.Sprintf("encode %s: %v", t, err)) // a bug in the rule that emits the event
 	}
@@ -144,12 +153,13 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 	d.emitted = append(d.emitted, Event{
 		JSON: text, ID: e.ID, Type: t, Group: data.Group, InstanceID: data.InstanceID, Timestamp: e.Timestamp,
 	})
+	d.decoded = append(d.decoded, &e)
 	var to []string
 	if d.Recipients != nil {
 		to = d.Recipients(d, &e, text, eventKey)
 	}
 	d.recipients = append(d.recipients, to)
-	d.bytes += len(text) + 32*len(to)
+	d.eventBytes += len(text) + 32*len(to)
 }
 
 // recordEvents adds the emitted events to the journal.

@@ -12,12 +12,12 @@ import (
 
 // filterKeys generates the index keys of each event from its group, instance id and type. Each event is also indexed
 // with an empty group and an empty id, for queries without those filters.
-func (r *EntryEvents) filterKeys(list func(key ...string)) {
+func (r *EntryEvents) filterKeys(keys *keyList) {
 	for i := range r.Events {
 		e := &r.Events[i]
 		for _, group := range slices.Compact([]string{"", e.Group}) {
 			for _, id := range slices.Compact([]string{"", e.InstanceID}) {
-				list(group, id, string(e.Type))
+				keys.add(group, id, string(e.Type))
 			}
 		}
 	}

@@ -43,9 +43,9 @@ type Fleets struct {
 
 func newFleets() Fleets {
 	t := Fleets{Table: newTable[Fleet](extension + "fleet")}
-	t.byDue = t.addIndex(func(f *Fleet, list func(key ...string)) {
+	t.byDue = t.addIndex(func(f *Fleet, keys *keyList) {
 		if !f.Due.IsZero() {
-			list(timeKey(f.Due))
+			keys.add(timeKey(f.Due))
 		}
 	})
 	return t

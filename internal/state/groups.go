@@ -10,7 +10,7 @@ func (s *State) indexGroup(group string) {
 
 // Groups lists the groups that have peers, or subscriptions that should run.
 func (s *State) Groups() List[string] {
-	return listOf(span{keys: s.groups}, func(group string) (string, string) { return group, group })
+	return listOf(spanOf(s.groups), func(group string) (string, string) { return group, group })
 }
 
 // HasGroup reports whether a group has peers, or subscriptions that should run.

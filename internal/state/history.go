@@ -29,10 +29,10 @@ type StaleGroups struct {
 
 func newStaleGroups() StaleGroups {
 	t := StaleGroups{Table: newTable[StaleGroup]("stale-group")}
-	t.byEnd = t.addIndex(func(w *StaleGroup, list func(key ...string)) { list(timeKey(w.Until)) })
-	t.delayed = t.addIndex(func(w *StaleGroup, list func(key ...string)) {
+	t.byEnd = t.addIndex(func(w *StaleGroup, keys *keyList) { keys.add(timeKey(w.Until)) })
+	t.delayed = t.addIndex(func(w *StaleGroup, keys *keyList) {
 		if !w.DelayedUntil.IsZero() {
-			list()
+			keys.add()
 		}
 	})
 	return t
@@ -70,8 +70,8 @@ type PastEpisodes struct {
 
 func newPastEpisodes() PastEpisodes {
 	t := PastEpisodes{Table: newTable[PastEpisode]("past")}
-	t.byPeer = t.addIndex(func(p *PastEpisode, list func(key ...string)) { list(p.ID, p.Group) })
-	t.orphanCount = t.addTally(func(p *PastEpisode, count func(n int, of ...string)) { count(len(p.Episode.Orphans)) })
+	t.byPeer = t.addIndex(func(p *PastEpisode, keys *keyList) { keys.add(p.ID, p.Group) })
+	t.orphanCount = t.addTally(func(p *PastEpisode, keys *keyList) { keys.count(len(p.Episode.Orphans)) })
 	t.updateJoined = func(s *State, name string, old, p *PastEpisode) { s.indexEpisode(name, old.origin(), p.origin()) }
 	return t
 }

@@ -20,7 +20,7 @@ type Members struct {
 
 func newMembers() Members {
 	t := Members{Table: newTable[Member](extension + "member")}
-	t.byName = t.addIndex(func(_ *Member, list func(key ...string)) { list() })
+	t.byName = t.addIndex(func(_ *Member, keys *keyList) { keys.add() })
 	return t
 }
 

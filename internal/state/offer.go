@@ -46,9 +46,9 @@ type Offers struct {
 func newOffers() Offers {
 	closed := func(o *Offer) (string, []string) { return o.Group, o.CanServe }
 	t := Offers{namesTable: newNamesTable("offer", closed)}
-	t.byPrefix = t.addIndex(func(o *Offer, list func(key ...string)) {
+	t.byPrefix = t.addIndex(func(o *Offer, keys *keyList) {
 		for _, prefix := range o.Prefixes {
-			list(o.Group, strconv.Itoa(len(prefix)), prefix)
+			keys.add(o.Group, strconv.Itoa(len(prefix)), prefix)
 		}
 	})
 	return t
@@ -106,10 +106,10 @@ func (s *State) offersWith(group, sub string) iter.Seq[string] {
 
 // AnyOffer reports whether any of a group's offers includes a subscription.
 func (s *State) AnyOffer(group, sub string) bool {
-	for range s.offersWith(group, sub) {
+	if _, found := s.Offers.span(s.Offers.bySubscription, group, sub).first(""); found {
 		return true
 	}
-	return false
+	return s.InOpenRange(group, sub) && s.Declared(group, sub)
 }
 
 // PutOffer writes an offer's record.

@@ -96,7 +96,7 @@ func (o OrphanRef) indexKeys(name string, i int, taken string, list func(string)
 // orphansIn returns the range of index keys that has the orphans of the given subscription and group. An empty
 // subscription matches every subscription. If the group is empty too, the range has all orphans.
 func (s *State) orphansIn(subscription, group string) span {
-	return span{keys: s.orphans}.under(subscription, group)
+	return spanOf(s.orphans).under(subscription, group)
 }
 
 // readOrphan returns a function that looks up the orphan for an index key.
@@ -254,7 +254,7 @@ func (s *State) OrphansOfSubscription(group, sub string, keep func(OrphanRef) bo
 		return s.selectOrphans(s.orphansIn(sub, group), keep, listOf)
 	}
 	var lists []List[OrphanRef]
-	for _, classes := range (span{keys: s.orphans}).under(sub).branches() {
+	for _, classes := range spanOf(s.orphans).under(sub).branches() {
 		lists = append(lists, s.selectOrphans(classes, keep, listOf))
 	}
 	return Union(lists...)

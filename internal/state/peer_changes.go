@@ -28,7 +28,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	if old.origin().Episode != nil || p.origin().Episode != nil {
 		d.takeoverGroups = append(d.takeoverGroups, group)
 	}
-	for _, sub := range slices.Concat(changed, old.orphaned(), p.orphaned()) {
+	for _, sub := range distinct(changed, old.orphaned(), p.orphaned()) {
 		if by := d.Peers.OrphanOwner(group, sub); by != nil {
 			d.dirtyOrphans.Insert(Name(by.Group, by.ID, sub))
 		}

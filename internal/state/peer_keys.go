@@ -16,8 +16,8 @@ const (
 	served  = "-"
 )
 
-func (p *Peer) servedKeys(list func(key ...string)) {
-	p.eachListed(func(sub, as string) { list(sub, as) })
+func (p *Peer) servedKeys(keys *keyList) {
+	p.eachListed(func(sub, as string) { keys.add(sub, as) })
 }
 
 // eachListed calls list for each of the peer's subscriptions. The second argument marks the peer as a current or a
@@ -37,18 +37,18 @@ func (p *Peer) eachListed(list func(sub, as string)) {
 	}
 }
 
-func (p *Peer) orphanKeys(list func(key ...string)) {
+func (p *Peer) orphanKeys(keys *keyList) {
 	if p.Episode == nil {
 		return
 	}
 	for i := range p.Episode.Orphans {
 		o := &p.Episode.Orphans[i]
-		list(o.Subscription, p.Group, o.rank())
+		keys.add(o.Subscription, p.Group, o.rank())
 	}
 }
 
 // leavingKeys generates an index key for each subscription that a draining or terminated peer may still run.
-func (p *Peer) leavingKeys(list func(key ...string)) {
+func (p *Peer) leavingKeys(keys *keyList) {
 	if p.Status == model.StatusStale || p.WorkFinished || p.Drain == nil {
 		return
 	}
@@ -58,117 +58,117 @@ func (p *Peer) leavingKeys(list func(key ...string)) {
 	}
 	latestFirst := EventName(math.MaxUint64 - unixNano(end))
 	for _, sub := range p.mayRun() {
-		list(p.Group, sub, string(p.Status), latestFirst)
+		keys.add(p.Group, sub, string(p.Status), latestFirst)
 	}
 }
 
 // runKeys generates an index key for each subscription that a peer is starting or stopping, or still runs while it
 // drains.
-func (p *Peer) runKeys(list func(key ...string)) {
+func (p *Peer) runKeys(keys *keyList) {
 	if p.Placed() && p.Gone() {
 		for _, sub := range p.Reported {
-			list(p.Group, sub)
+			keys.add(p.Group, sub)
 		}
 	}
 	if p.Placed() || !p.Gone() {
 		for _, sub := range p.Pending {
-			list(p.Group, sub)
+			keys.add(p.Group, sub)
 		}
 	}
 }
 
-func (p *Peer) dropKeys(list func(key ...string)) {
+func (p *Peer) dropKeys(keys *keyList) {
 	for _, drop := range p.Drops {
-		list(p.Group, drop.Subscription)
+		keys.add(p.Group, drop.Subscription)
 	}
 }
 
-func (p *Peer) deadlineKeys(list func(key ...string)) {
+func (p *Peer) deadlineKeys(keys *keyList) {
 	if p.Status == model.StatusDraining {
-		list(timeKey(p.Drain.Deadline))
+		keys.add(timeKey(p.Drain.Deadline))
 	}
 }
 
 // removableKeys generates index keys only for a peer whose record may be deleted: it has stopped, and has no unresolved
 // orphan.
-func (p *Peer) removableKeys(list func(key ...string)) {
+func (p *Peer) removableKeys(keys *keyList) {
 	if !p.nextDrop().IsZero() {
 		return
 	}
 	stopped := p.Status == model.StatusStale || p.WorkFinished
 	if (p.Episode == nil && p.Gone()) || (p.Episode.allResolved() && stopped) {
-		list("", timeKey(p.Since))
-		list(p.Group, timeKey(p.Since))
+		keys.add("", timeKey(p.Since))
+		keys.add(p.Group, timeKey(p.Since))
 	}
 }
 
-func (p *Peer) transientEndKeys(list func(key ...string)) {
+func (p *Peer) transientEndKeys(keys *keyList) {
 	if p.Transient && p.WorkFinished && len(p.Drops) == 0 && !p.HasOrphans() {
-		list(timeKey(p.Since))
+		keys.add(timeKey(p.Since))
 	}
 }
 
-func (p *Peer) delayEndKeys(list func(key ...string)) {
+func (p *Peer) delayEndKeys(keys *keyList) {
 	for o := range p.Episode.Open() {
 		if o.State == model.OrphanDelayed {
-			list(timeKey(p.Episode.DelayedUntil))
+			keys.add(timeKey(p.Episode.DelayedUntil))
 			return
 		}
 	}
 }
 
-func (p *Peer) flappingEndKeys(list func(key ...string)) {
+func (p *Peer) flappingEndKeys(keys *keyList) {
 	if p.Flapping {
-		list(timeKey(p.RecoveryTimes[len(p.RecoveryTimes)-1].Add(model.FlappingWindow)))
+		keys.add(timeKey(p.RecoveryTimes[len(p.RecoveryTimes)-1].Add(model.FlappingWindow)))
 	}
 }
 
-func (p *Peer) dropDueKeys(list func(key ...string)) {
+func (p *Peer) dropDueKeys(keys *keyList) {
 	if at := p.nextDrop(); !at.IsZero() {
-		list(timeKey(at))
+		keys.add(timeKey(at))
 	}
 }
 
-func (p *Peer) episodeKeys(list func(key ...string)) {
+func (p *Peer) episodeKeys(keys *keyList) {
 	if p.Episode != nil {
-		list(p.ID)
+		keys.add(p.ID)
 	}
 }
 
-func (p *Peer) countStatus(count func(n int, of ...string)) {
-	count(1, p.Group, string(p.Status))
-	count(1, "", string(p.Status))
-	count(1, "", "")
-	count(1, p.Group, "")
+func (p *Peer) countStatus(keys *keyList) {
+	keys.count(1, p.Group, string(p.Status))
+	keys.count(1, "", string(p.Status))
+	keys.count(1, "", "")
+	keys.count(1, p.Group, "")
 }
 
-func (p *Peer) countSubscriptions(count func(n int, of ...string)) {
-	p.eachListed(func(sub, _ string) { count(1, p.Group, sub) })
+func (p *Peer) countSubscriptions(keys *keyList) {
+	p.eachListed(func(sub, _ string) { keys.count(1, p.Group, sub) })
 }
 
-func (p *Peer) countConditions(count func(n int, of ...string)) {
+func (p *Peer) countConditions(keys *keyList) {
 	open := 0
 	for range p.Episode.Open() {
 		open++
 	}
 	if p.hasDismissed() {
-		count(1, p.Group, dismissed)
+		keys.count(1, p.Group, dismissed)
 	}
 	for _, group := range []string{p.Group, ""} {
 		if p.Overdue {
-			count(1, group, overdue)
+			keys.count(1, group, overdue)
 		}
 		if p.EndUncertain() {
-			count(1, group, endUncertain)
+			keys.count(1, group, endUncertain)
 		}
 		if p.Flapping {
-			count(1, group, flapping)
+			keys.count(1, group, flapping)
 		}
 		if p.Stuck != nil {
-			count(1, group, stuck)
+			keys.count(1, group, stuck)
 		}
 		if open > 0 {
-			count(open, group, orphaned)
+			keys.count(open, group, orphaned)
 		}
 	}
 }
@@ -193,21 +193,21 @@ const (
 	versions = "version"
 )
 
-func (p *Peer) countWorkers(count func(n int, of ...string)) {
+func (p *Peer) countWorkers(keys *keyList) {
 	if !p.Placed() {
 		return
 	}
-	count(1, p.Group, living)
-	count(1, p.Group, versions, p.Version(), "")
+	keys.count(1, p.Group, living)
+	keys.count(1, p.Group, versions, p.Version(), "")
 	if p.Gone() {
 		return
 	}
-	count(1, p.Group, healthy)
-	count(1, p.Group, offering, p.Worker.OfferID)
+	keys.count(1, p.Group, healthy)
+	keys.count(1, p.Group, offering, p.Worker.OfferID)
 	if p.Cordoned() {
-		count(1, p.Group, cordoned)
+		keys.count(1, p.Group, cordoned)
 	} else {
-		count(p.Worker.Capacity, p.Group, places)
+		keys.count(p.Worker.Capacity, p.Group, places)
 	}
 }
 

@@ -15,11 +15,11 @@ func (p *Peer) class() string {
 
 // classKeys indexes a peer by its status and flags. It generates one key for each of the peer's labels, and one for
 // queries without a label filter.
-func (p *Peer) classKeys(list func(key ...string)) {
+func (p *Peer) classKeys(keys *keyList) {
 	class := p.class()
-	list("", "", class)
+	keys.add("", "", class)
 	for label, value := range p.Labels {
-		list(label, value, class)
+		keys.add(label, value, class)
 	}
 }
 
@@ -81,10 +81,10 @@ func (p *Peer) Urgency() (rank, since string) {
 	return rankHealthy, ""
 }
 
-func (p *Peer) urgencyKeys(list func(key ...string)) {
+func (p *Peer) urgencyKeys(keys *keyList) {
 	if _, since := p.Urgency(); since != "" {
-		list("", p.class(), since)
-		list(p.Group, p.class(), since)
+		keys.add("", p.class(), since)
+		keys.add(p.Group, p.class(), since)
 	}
 }
 

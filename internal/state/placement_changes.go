@@ -15,6 +15,10 @@ import (
 // placementQueues has the subscriptions, workers and groups that placement must evaluate again after a change.
 type placementQueues struct {
 	dirtyPlacements, dirtyBalance, dirtyOffers btree.Set[string]
+	// dirtyHandovers has those of dirtyPlacements that are between two owners. Within a group, they come first.
+	dirtyHandovers btree.Set[string]
+	// dirtyLeavers names the draining workers whose running subscriptions are yet to be queued: see QueueDrains.
+	dirtyLeavers btree.Set[string]
 	// dirtyWorkers names the workers that may have room for more subscriptions now.
 	dirtyWorkers btree.Set[string]
 	// dirtyRuns names the records of ended runs to check for deletion, because newer runs may have replaced those runs.
@@ -61,20 +65,17 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 		return
 	}
 	d.markReserved(name)
+	changed = slices.Concat(changed, old.unsettledSubscriptions(), p.unsettledSubscriptions())
 	if onlyReportChanged(old, p) {
 		d.markUnsettled(p)
-		changed = slices.Concat(changed, difference(old.Reported, p.Reported))
+		changed = append(changed, difference(old.Reported, p.Reported)...)
 	} else {
 		for placement := range d.Placements.keysUnder(d.Placements.byOwner, Parts(name)...) {
-			d.dirtyPlacements.Insert(placement)
+			changed = append(changed, LastPart(placement))
 		}
 		changed = slices.Concat(changed, old.reportedForPlacement(), p.reportedForPlacement())
 	}
-	for _, sub := range slices.Concat(changed, old.unsettledSubscriptions(), p.unsettledSubscriptions()) {
-		if on := Name(group, sub); d.Placements.Get(on) != nil {
-			d.dirtyPlacements.Insert(on)
-		}
-	}
+	d.markSubscriptions(group, changed, p)
 }
 
 // onlyReportChanged is true if a healthy worker has only started or stopped subscriptions, or has followed a newer
@@ -214,7 +215,7 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	}
 	put(d, &d.Placements.Table, name, x)
 	group := cmp.Or(x, old).Group
-	d.dirtyPlacements.Insert(name)
+	d.markHandover(name, x)
 	d.dirtyBalance.Insert(group)
 	if d.Claims.Get(name).Active() {
 		d.dirtyClaims.Insert(name)
@@ -242,51 +243,6 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	}
 }
 
-// MarkPlacement queues a subscription's placement for the rules.
-func (d *Draft) MarkPlacement(name string) { d.dirtyPlacements.Insert(name) }
-
-// DirtyPlacements yields the names of the placements to evaluate: first the queued ones, and then those whose deadline
-// has passed. Writing a placement queues it again, so the caller must limit the loop.
-func (d *Draft) DirtyPlacements() iter.Seq[string] {
-	return func(yield func(string) bool) {
-		popAll := func() bool {
-			for name, some := d.popPlacement(); some; name, some = d.popPlacement() {
-				if !yield(name) {
-					return false
-				}
-			}
-			return true
-		}
-		if !popAll() {
-			return
-		}
-		for x := range due(&d.Placements.Table, d.Placements.byDue, d.Now) {
-			if !yield(x.Name()) || !popAll() {
-				return
-			}
-		}
-	}
-}
-
-// popPlacement dequeues placements round-robin by group. So 10,000 new subscriptions in one group do not delay a
-// takeover in another.
-func (d *Draft) popPlacement() (name string, found bool) {
-	const turn = 50
-	all := span{keys: &d.dirtyPlacements}
-	name, found = all.inGroup(d.turnOf).first("")
-	if !found || d.turnLeft == 0 {
-		name, found = all.first(keyAfter(d.turnOf))
-		if !found { // after the last group comes the first
-			name, found = all.first("")
-		}
-		d.turnOf = GroupOf(name)
-		d.turnLeft = turn
-	}
-	d.turnLeft--
-	d.dirtyPlacements.Delete(name)
-	return name, found
-}
-
 // MarkOrphans makes the rules check a subscription's orphan again. That includes an orphan that is about to open,
 // because a peer has just dropped the subscription. It reports whether there was any.
 func (d *Draft) MarkOrphans(group, sub string) (found bool) {
@@ -300,6 +256,3 @@ func (d *Draft) MarkOrphans(group, sub string) (found bool) {
 	}
 	return found
 }
-
-// PlacementsPending reports whether placements are still queued for the rules.
-func (d *Draft) PlacementsPending() bool { return d.dirtyPlacements.Len() > 0 }

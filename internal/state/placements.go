@@ -29,63 +29,64 @@ const (
 
 func newPlacements() Placements {
 	t := Placements{Table: newTable[Placement](extension + "placement")}
-	t.byOwner = t.addIndex(func(x *Placement, list func(key ...string)) {
+	t.hashed = map[string]any{}
+	t.byOwner = t.addIndex(func(x *Placement, keys *keyList) {
 		if x.Owned() {
-			list(x.Group, x.Owner.ID)
+			keys.add(x.Group, x.Owner.ID)
 		}
 	})
-	t.byReservation = t.addIndex(func(x *Placement, list func(key ...string)) {
+	t.byReservation = t.addIndex(func(x *Placement, keys *keyList) {
 		if !x.Owned() && x.Next != "" || x.Preparation != nil {
-			list(x.Group, x.Next)
+			keys.add(x.Group, x.Next)
 		}
 	})
-	t.byUnconfirmed = t.addIndex(func(x *Placement, list func(key ...string)) {
+	t.byUnconfirmed = t.addIndex(func(x *Placement, keys *keyList) {
 		if x.Owned() && x.Phase != model.PhaseServing {
-			list(x.Group, x.Owner.ID, EventName(x.ListRevision))
+			keys.add(x.Group, x.Owner.ID, EventName(x.ListRevision))
 		}
 	})
-	t.waiting = t.addIndex(func(x *Placement, list func(key ...string)) {
+	t.waiting = t.addIndex(func(x *Placement, keys *keyList) {
 		if x.Waiting {
-			list()
+			keys.add()
 		}
 	})
-	t.byDue = t.addIndex(func(x *Placement, list func(key ...string)) {
+	t.byDue = t.addIndex(func(x *Placement, keys *keyList) {
 		if !x.Due.IsZero() {
-			list(timeKey(x.Due))
+			keys.add(timeKey(x.Due))
 		}
 	})
-	t.byCondition = t.addIndex(func(x *Placement, list func(key ...string)) {
-		list(string(x.Condition()))
+	t.byCondition = t.addIndex(func(x *Placement, keys *keyList) {
+		keys.add(string(x.Condition()))
 	})
-	t.conditionCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
+	t.conditionCounts = t.addTally(func(x *Placement, keys *keyList) {
 		for _, group := range []string{x.Group, ""} {
-			count(1, group, "")
-			count(1, group, string(x.Condition()))
+			keys.count(1, group, "")
+			keys.count(1, group, string(x.Condition()))
 			if x.Owned() {
-				count(1, group, owned)
+				keys.count(1, group, owned)
 			}
 		}
 		if x.Owned() && (x.Phase != model.PhaseServing || x.Preparation != nil) {
-			count(1, x.Group, inTransition)
+			keys.count(1, x.Group, inTransition)
 		}
-		count(x.Weight(), x.Group, weight)
+		keys.count(x.Weight(), x.Group, weight)
 		if x.Owned() {
-			count(x.Weight(), x.Group, ownedWeight)
+			keys.count(x.Weight(), x.Group, ownedWeight)
 		}
 		if x.StoredWeight != 0 {
-			count(1, x.Group, weighed)
+			keys.count(1, x.Group, weighed)
 		}
 	})
-	t.loadCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
+	t.loadCounts = t.addTally(func(x *Placement, keys *keyList) {
 		if id := x.ChargedTo(); id != "" {
-			count(1, x.Group, id)
-			count(x.Weight(), x.Group, id, weight)
-			count(1, x.Group, id, ofKind, x.Kind())
+			keys.count(1, x.Group, id)
+			keys.count(x.Weight(), x.Group, id, weight)
+			keys.count(1, x.Group, id, ofKind, x.Kind())
 		}
 		for _, id := range []string{x.Owner.ID, x.Preparer()} {
 			if id != "" {
-				count(1, x.Group, id, listedNames)
-				count(len(x.Subscription), x.Group, id, listedBytes)
+				keys.count(1, x.Group, id, listedNames)
+				keys.count(len(x.Subscription), x.Group, id, listedBytes)
 			}
 		}
 	})

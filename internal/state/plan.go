@@ -38,10 +38,10 @@ type Plans struct {
 
 func newPlans() Plans {
 	t := Plans{Table: newTable[Plan]("plan")}
-	t.newestFirst = t.addIndex(func(p *Plan, list func(key ...string)) { list(SortKey(p.ID)) })
-	t.toAssign = t.addIndex(func(p *Plan, list func(key ...string)) {
+	t.newestFirst = t.addIndex(func(p *Plan, keys *keyList) { keys.add(SortKey(p.ID)) })
+	t.toAssign = t.addIndex(func(p *Plan, keys *keyList) {
 		if p.Assigned < len(p.AssignmentIDs) {
-			list()
+			keys.add()
 		}
 	})
 	return t

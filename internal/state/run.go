@@ -95,13 +95,13 @@ const RunsKept = 20
 
 func newRuns() Runs {
 	t := Runs{Table: newTable[EntryRuns](extension + "runs")}
-	t.bySubscription = t.addIndex(func(r *EntryRuns, list func(key ...string)) {
+	t.bySubscription = t.addIndex(func(r *EntryRuns, keys *keyList) {
 		for i := range r.Runs {
 			run := &r.Runs[i]
-			list(run.Group, run.Subscription, descending(run.Token))
+			keys.add(run.Group, run.Subscription, descending(run.Token))
 		}
 	})
-	t.total = t.addTally(func(r *EntryRuns, count func(n int, of ...string)) { count(len(r.Runs)) })
+	t.total = t.addTally(func(r *EntryRuns, keys *keyList) { keys.count(len(r.Runs)) })
 	return t
 }
 
@@ -171,7 +171,7 @@ func (t *Runs) Superseded(r *EntryRuns) bool {
 func (d *Draft) EndRun(run *Run) {
 	const fixedBytes = 250
 	d.endedRuns = append(d.endedRuns, *run)
-	d.bytes += fixedBytes + len(run.Group) + len(run.Subscription) + len(run.ID) + len(run.Incarnation) +
+	d.runBytes += fixedBytes + len(run.Group) + len(run.Subscription) + len(run.ID) + len(run.Incarnation) +
 		len(run.Version) + len(run.Detail)
 }
 

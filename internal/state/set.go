@@ -13,6 +13,13 @@ func Set[S ~string](lists ...[]S) map[S]bool {
 	return set
 }
 
+// distinct returns the union of the given lists, sorted.
+func distinct(lists ...[]string) []string {
+	all := slices.Concat(lists...)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
 // difference returns the strings that are in exactly one of the two lists.
 func difference(a, b []string) (only []string) {
 	if slices.Equal(a, b) {

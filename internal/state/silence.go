@@ -44,14 +44,14 @@ type Silences struct {
 
 func newSilences() Silences {
 	t := Silences{Table: newTable[Silence]("silence")}
-	t.runningByEnd = t.addIndex(func(s *Silence, list func(key ...string)) {
+	t.runningByEnd = t.addIndex(func(s *Silence, keys *keyList) {
 		if !s.Over {
-			list(timeKey(s.End()))
+			keys.add(timeKey(s.End()))
 		}
 	})
-	t.overByEnd = t.addIndex(func(s *Silence, list func(key ...string)) {
+	t.overByEnd = t.addIndex(func(s *Silence, keys *keyList) {
 		if s.Over {
-			list(timeKey(s.End()))
+			keys.add(timeKey(s.End()))
 		}
 	})
 	return t
@@ -106,9 +106,9 @@ type WithheldEvents struct {
 
 func newWithheld() WithheldEvents {
 	t := WithheldEvents{Table: newTable[Withheld]("withheld")}
-	t.byPeer = t.addIndex(func(w *Withheld, list func(key ...string)) {
+	t.byPeer = t.addIndex(func(w *Withheld, keys *keyList) {
 		if len(w.PendingWebhooks) == 0 {
-			list(w.Peer())
+			keys.add(w.Peer())
 		}
 	})
 	return t

@@ -9,26 +9,42 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// sortedKeys is a sorted set of strings. It lets the same code iterate over an index and over the names of a table's
-// counters.
-type sortedKeys interface {
-	Len() int
-	GetAt(i int) (string, bool)
-	Ascend(from string, yield func(string) bool)
+// sortedKeys is an index, or the names of a table's counters. The zero value has no keys. It is not an interface,
+// because every loop over a span would then allocate its body.
+type sortedKeys struct {
+	set *btree.Set[string]
+	// counts has no entry for a counter that is zero.
+	counts *btree.Map[string, int]
 }
 
-// tallyKeys adapts a map of counters to sortedKeys. The map has no entry for a counter that is zero.
-type tallyKeys struct{ *btree.Map[string, int] }
-
-// GetAt implements sortedKeys.
-func (t tallyKeys) GetAt(i int) (string, bool) {
-	key, _, found := t.Map.GetAt(i)
-	return key, found
+func (k sortedKeys) len() int {
+	switch {
+	case k.set != nil:
+		return k.set.Len()
+	case k.counts != nil:
+		return k.counts.Len()
+	}
+	return 0
 }
 
-// Ascend implements sortedKeys.
-func (t tallyKeys) Ascend(from string, yield func(string) bool) {
-	t.Map.Ascend(from, func(key string, _ int) bool { return yield(key) })
+func (k sortedKeys) at(i int) (key string) {
+	if k.set != nil {
+		key, _ = k.set.GetAt(i)
+	} else {
+		key, _, _ = k.counts.GetAt(i)
+	}
+	return key
+}
+
+// ascend starts at the key prefix + from.
+func (k sortedKeys) ascend(prefix, from string, yield func(string) bool) {
+	switch {
+	case k.len() == 0:
+	case k.set != nil:
+		k.set.Ascend(prefix+from, yield)
+	default:
+		k.counts.Ascend(prefix+from, func(key string, _ int) bool { return yield(key) })
+	}
 }
 
 // span selects all keys of an index that start with prefix + keptPrefix. Its iterators return each key without prefix,
@@ -38,21 +54,23 @@ type span struct {
 	prefix, keptPrefix string
 }
 
+func spanOf(set *btree.Set[string]) span { return span{keys: sortedKeys{set: set}} }
+
 func (t *Table[R]) span(index indexID, parts ...string) span {
-	return span{keys: t.indexes[index].set}.under(parts...)
+	return spanOf(t.indexes[index].set).under(parts...)
 }
 
 func (t *Table[R]) countedKeys(tally tallyID) span {
-	return span{keys: tallyKeys{t.tallies[tally].counts}}
+	return span{keys: sortedKeys{counts: t.tallies[tally].counts}}
 }
 
 // under extends a span's prefix by the given key parts.
 func (s span) under(parts ...string) span {
 	// The parts may be unvalidated filters from a request. A part that contains the separator must match nothing.
 	if slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(part, sep) }) {
-		s.keys = new(btree.Set[string])
+		s.keys = sortedKeys{}
 	}
-	s.prefix += prefixOf(parts)
+	s.prefix = extended(s.prefix, parts)
 	return s
 }
 
@@ -69,14 +87,13 @@ func (s span) inGroup(group string) span {
 // count returns the number of keys in the span. It takes logarithmic time, because the trees know their nodes' sizes.
 func (s span) count() int {
 	prefix := s.prefix + s.keptPrefix
-	at := func(i int) string { key, _ := s.keys.GetAt(i); return key }
-	first := sort.Search(s.keys.Len(), func(i int) bool { return at(i) >= prefix })
-	return sort.Search(s.keys.Len()-first, func(i int) bool { return !strings.HasPrefix(at(first+i), prefix) })
+	first := sort.Search(s.keys.len(), func(i int) bool { return s.keys.at(i) >= prefix })
+	return sort.Search(s.keys.len()-first, func(i int) bool { return !strings.HasPrefix(s.keys.at(first+i), prefix) })
 }
 
 func (s span) from(from string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		s.keys.Ascend(s.prefix+max(from, s.keptPrefix), func(key string) bool {
+		s.keys.ascend(s.prefix, max(from, s.keptPrefix), func(key string) bool {
 			rest, in := strings.CutPrefix(key, s.prefix)
 			return in && strings.HasPrefix(rest, s.keptPrefix) && yield(rest)
 		})

@@ -26,9 +26,9 @@ type Stalls struct {
 
 func newStalls() Stalls {
 	t := Stalls{Table: newTable[Stall](extension + "stall")}
-	t.counts = t.addTally(func(s *Stall, count func(n int, of ...string)) {
-		count(1, s.Group)
-		count(1, "")
+	t.counts = t.addTally(func(s *Stall, keys *keyList) {
+		keys.count(1, s.Group)
+		keys.count(1, "")
 	})
 	return t
 }

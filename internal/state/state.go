@@ -34,6 +34,8 @@ type State struct {
 	// groups has the groups with peers, or with subscriptions that should run.
 	groups *btree.Set[string]
 	codec  *codec
+	// keyBuffer is used again for each write.
+	keyBuffer *keyChange
 }
 
 // PlacementTables say which subscriptions should run, and on which workers.
@@ -73,7 +75,7 @@ func New() State {
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
-		Terms: newTermLog(),
+		Terms: newTermLog(), keyBuffer: new(keyChange),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(),
@@ -169,6 +171,7 @@ func (s *State) Records() iter.Seq2[string, []byte] {
 // View returns a snapshot for readers. It is cheap, because the trees are copied on write.
 func (s *State) View() *State {
 	v := *s
+	v.keyBuffer = new(keyChange)
 	v.orphans = s.orphans.Copy()
 	v.unattended = s.unattended.Copy()
 	v.workersByLoad = s.workersByLoad.Copy()

@@ -24,12 +24,12 @@ type sample struct {
 
 func samples() Table[sample] {
 	t := newTable[sample]("sample")
-	t.addIndex(func(r *sample, list func(key ...string)) {
+	t.addIndex(func(r *sample, keys *keyList) {
 		for _, tag := range r.Tags {
-			list(tag, strconv.Itoa(r.Size))
+			keys.add(tag, strconv.Itoa(r.Size))
 		}
 	})
-	t.addTally(func(r *sample, count func(n int, of ...string)) { count(r.Size, "size"); count(1, "number") })
+	t.addTally(func(r *sample, keys *keyList) { keys.count(r.Size, "size"); keys.count(1, "number") })
 	return t
 }
 
@@ -75,7 +75,7 @@ func TestTable_IndexesAndTalliesMatchTheRecords(t *testing.T) {
 			"": func(t *rapid.T) {
 				fresh := samples()
 				for name, r := range table.All() {
-					fresh.set(nil, name, r)
+					fresh.set(new(New()), name, r)
 				}
 				assert.Equal(t, fresh.indexes[0].set.Keys(), table.indexes[0].set.Keys())
 				assert.Equal(t, fresh.tallies[0].counts.Keys(), table.tallies[0].counts.Keys())

@@ -159,66 +159,66 @@ const (
 )
 
 func (t *Placements) addStreakIndexes() {
-	t.unproved = t.addIndex(func(x *Placement, list func(key ...string)) {
+	t.unproved = t.addIndex(func(x *Placement, keys *keyList) {
 		if x.Unproved() {
-			list(x.Group, x.Owner.ID)
+			keys.add(x.Group, x.Owner.ID)
 		}
 	})
-	t.backingOff = t.addIndex(func(x *Placement, list func(key ...string)) {
+	t.backingOff = t.addIndex(func(x *Placement, keys *keyList) {
 		if x.BacksOff() {
-			list()
+			keys.add()
 		}
 	})
-	t.byCrashTime = t.addIndex(func(x *Placement, list func(key ...string)) {
+	t.byCrashTime = t.addIndex(func(x *Placement, keys *keyList) {
 		for _, run := range x.BadRuns {
 			if !run.Failed {
-				list(x.Group, timeKey(run.At))
+				keys.add(x.Group, timeKey(run.At))
 			}
 		}
 	})
-	t.byFailure = t.addIndex(func(x *Placement, list func(key ...string)) {
+	t.byFailure = t.addIndex(func(x *Placement, keys *keyList) {
 		for _, run := range x.BadRuns {
 			if run.Failed {
-				list(x.Group, run.ID, timeKey(run.At))
+				keys.add(x.Group, run.ID, timeKey(run.At))
 			}
 		}
 	})
 	t.byFailingVersion = t.addIndex((*Placement).failingVersionKeys)
 	t.blameCounts = t.addTally((*Placement).countBlame)
 	t.suspectCounts = t.addTally((*Placement).countSuspect)
-	t.crashCounts = t.addTally(func(x *Placement, count func(n int, of ...string)) {
+	t.crashCounts = t.addTally(func(x *Placement, keys *keyList) {
 		for _, run := range x.BadRuns {
 			if !run.Failed {
-				count(1, x.Group, run.ID, run.Incarnation)
+				keys.count(1, x.Group, run.ID, run.Incarnation)
 			}
 		}
 	})
 }
 
-func (x *Placement) countBlame(count func(n int, of ...string)) {
+func (x *Placement) countBlame(keys *keyList) {
 	id := x.ChargedTo()
 	if id == "" || x.Blame() == 0 {
 		return
 	}
-	count(x.Blame(), x.Group, id, allBlame)
+	keys.count(x.Blame(), x.Group, id, allBlame)
 	if x.OnTrial() {
-		count(x.Blame(), x.Group, id, trialBlame)
+		keys.count(x.Blame(), x.Group, id, trialBlame)
 	}
 }
 
 // countSuspect adds the subscription to the tally that Suspects reads. The key is a process, and the number of crashes
 // in the streak including a crash of that process. The rules record a crash one subscription at a time. The
 // subscription's count under that key is the same before and after its turn, so the order does not matter.
-func (x *Placement) countSuspect(count func(n int, of ...string)) {
+func (x *Placement) countSuspect(keys *keyList) {
 	crashes := x.Crashes()
 	if crashes == 0 {
 		return
 	}
 	if x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing {
-		count(1, x.Group, x.Owner.ID, x.Owner.Incarnation, descending(uint64(crashes+1)))
+		keys.count(1, x.Group, x.Owner.ID, x.Owner.Incarnation, descending(uint64(crashes+1)))
 	}
 	if last := x.LastOfStreak(); !last.Failed && crashes > 1 {
-		count(1, x.Group, last.ID, last.Incarnation, descending(uint64(crashes)))
+		keys.count(1, x.Group, last.ID, last.Incarnation, descending(uint64(crashes)))
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 // UnattendedOrphans lists the dismissed orphans of a group ("" for all) whose subscriptions no peer works on.
 func (s *State) UnattendedOrphans(group string) List[OrphanRef] {
-	return listOf(span{keys: s.unattended}.inGroup(group), func(name string) (string, OrphanRef) {
+	return listOf(spanOf(s.unattended).inGroup(group), func(name string) (string, OrphanRef) {
 		in, sub, _ := strings.Cut(name, sep)
 		p := s.Peers.OrphanOwner(in, sub)
 		return name, p.RefTo(p.Episode.Find(sub))

@@ -27,18 +27,18 @@ type UnsentEvents struct {
 
 func newUnsentEvents() UnsentEvents {
 	t := UnsentEvents{Table: newTable[Unsent]("due")}
-	t.byWebhook = t.addIndex(func(r *Unsent, list func(key ...string)) {
+	t.byWebhook = t.addIndex(func(r *Unsent, keys *keyList) {
 		for i, to := range r.To {
 			for _, webhook := range to {
-				list(webhook, EventKey(r.Number, i))
+				keys.add(webhook, EventKey(r.Number, i))
 			}
 		}
 	})
-	t.counts = t.addTally(func(r *Unsent, count func(n int, of ...string)) {
+	t.counts = t.addTally(func(r *Unsent, keys *keyList) {
 		for _, to := range r.To {
-			count(len(to))
+			keys.count(len(to))
 			for _, webhook := range to {
-				count(1, webhook)
+				keys.count(1, webhook)
 			}
 		}
 	})
@@ -125,10 +125,10 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 	}
 	pair := &Unsent{Number: old.Number, To: map[int][]string{at: {webhook}}}
 	t.rows.Set(number, r)
-	t.update(number, pair, nil)
+	t.update(d.keyBuffer, number, pair, nil)
 	d.undo = append(d.undo, func() {
 		t.rows.Set(number, old)
-		t.update(number, nil, pair)
+		t.update(d.keyBuffer, number, nil, pair)
 	})
 }
 

@@ -35,7 +35,7 @@ func (x *Placement) FailedBefore(version string) bool {
 }
 
 // failingVersionKeys lists the subscription under each version that it makes failing, with the time when that began.
-func (x *Placement) failingVersionKeys(list func(key ...string)) {
+func (x *Placement) failingVersionKeys(keys *keyList) {
 	if x.Pause != nil || len(x.BadRuns) < convictingRuns {
 		return
 	}
@@ -46,7 +46,7 @@ func (x *Placement) failingVersionKeys(list func(key ...string)) {
 		}
 		byVersion[run.Version] = append(byVersion[run.Version], run.At)
 		if times := byVersion[run.Version]; len(times) == convictingRuns {
-			list(x.Group, run.Version, timeKey(times[0]))
+			keys.add(x.Group, run.Version, timeKey(times[0]))
 		}
 	}
 }

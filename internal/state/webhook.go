@@ -59,9 +59,9 @@ type Webhooks struct {
 
 func newWebhooks() Webhooks {
 	t := Webhooks{Table: newTable[Webhook]("webhook")}
-	t.deleted = t.addIndex(func(w *Webhook, list func(key ...string)) {
+	t.deleted = t.addIndex(func(w *Webhook, keys *keyList) {
 		if w.Deleted {
-			list()
+			keys.add()
 		}
 	})
 	return t
@@ -131,22 +131,22 @@ const (
 
 func newDeliveries() Deliveries {
 	t := Deliveries{Table: newTable[Delivery]("delivery")}
-	t.byTurn = t.addIndex(func(r *Delivery, list func(key ...string)) {
+	t.byTurn = t.addIndex(func(r *Delivery, keys *keyList) {
 		rank := rankScheduled
 		if r.Manual {
 			rank = rankManual
 		}
 		if r.Pending() {
-			list(r.WebhookID, rank, timeKey(r.NextAttemptAt))
+			keys.add(r.WebhookID, rank, timeKey(r.NextAttemptAt))
 		}
 	})
-	t.byAge = t.addIndex(func(r *Delivery, list func(key ...string)) {
-		list(r.WebhookID, r.Status(), r.ageKey())
+	t.byAge = t.addIndex(func(r *Delivery, keys *keyList) {
+		keys.add(r.WebhookID, r.Status(), r.ageKey())
 	})
-	t.counts = t.addTally(func(r *Delivery, count func(n int, of ...string)) {
-		count(1, r.WebhookID, r.Status())
-		count(1, r.Status())
-		count(len(r.Event), r.WebhookID, r.Status(), "bytes")
+	t.counts = t.addTally(func(r *Delivery, keys *keyList) {
+		keys.count(1, r.WebhookID, r.Status())
+		keys.count(1, r.Status())
+		keys.count(len(r.Event), r.WebhookID, r.Status(), "bytes")
 	})
 	return t
 }

@@ -187,7 +187,7 @@ func (s *State) workerAt(group, key string) *Peer {
 func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 	return func(yield func(iter.Seq[*Peer]) bool) {
 		for offer := range s.offersWith(group, sub) {
-			for _, run := range (span{keys: s.workersByLoad}).under(group, offer).branches() {
+			for _, run := range spanOf(s.workersByLoad).under(group, offer).branches() {
 				if !yield(func(yield func(*Peer) bool) {
 					run.from("")(func(key string) bool { return yield(s.workerAt(group, key)) })
 				}) {
@@ -201,7 +201,7 @@ func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 // FullWorkers yields a group's eligible workers that have no free capacity.
 func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		for key := range (span{keys: s.workersByLoad}).under(group, full).from("") {
+		for key := range spanOf(s.workersByLoad).under(group, full).from("") {
 			if !yield(s.workerAt(group, key)) {
 				return
 			}
@@ -211,14 +211,14 @@ func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 
 // LeastLoad returns the load of a group's least loaded eligible worker, or 0.
 func (s *State) LeastLoad(group string) int {
-	lightest, _ := span{keys: s.workersByLoad}.under(group, "").first("")
+	lightest, _ := spanOf(s.workersByLoad).under(group, "").first("")
 	return s.Placements.Load(group, LastPart(lightest))
 }
 
 // WorkersByLoad yields a group's eligible workers. The most loaded one is first.
 func (s *State) WorkersByLoad(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		all := span{keys: s.workersByLoad}.under(group, "")
+		all := spanOf(s.workersByLoad).under(group, "")
 		s.workersByLoad.Descend(all.prefix+"~", func(key string) bool {
 			return key >= all.prefix && yield(s.workerAt(group, key))
 		})

@@ -30,16 +30,16 @@ type namesTable[R any] struct {
 
 func newNamesTable[R any](family string, of func(*R) (group string, patterns []string)) namesTable[R] {
 	t := namesTable[R]{Table: newTable[R](extension + family)}
-	t.bySubscription = t.addIndex(func(r *R, list func(key ...string)) {
+	t.bySubscription = t.addIndex(func(r *R, keys *keyList) {
 		group, patterns := of(r)
 		for _, name := range ranges.Expand(patterns) {
-			list(group, name)
+			keys.add(group, name)
 		}
 	})
-	t.nameCounts = t.addTally(func(r *R, count func(n int, of ...string)) {
+	t.nameCounts = t.addTally(func(r *R, keys *keyList) {
 		group, patterns := of(r)
-		count(ranges.Count(patterns), group)
-		count(ranges.Count(patterns), "")
+		keys.count(ranges.Count(patterns), group)
+		keys.count(ranges.Count(patterns), "")
 	})
 	return t
 }

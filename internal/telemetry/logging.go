@@ -18,7 +18,7 @@ const (
 // NewLogger writes records of at least level to w. Times are UTC, so that the logs of several machines sort. Records of
 // a traced request or message name its trace.
 func NewLogger(w io.Writer, format string, level slog.Leveler) (*slog.Logger, error) {
-	options := &slog.HandlerOptions{Level: level, ReplaceAttr: utcTime}
+	options := &slog.HandlerOptions{Level: level}
 	switch format {
 	case LogFormatText:
 		return slog.New(traceHandler{slog.NewTextHandler(w, options)}), nil
@@ -28,18 +28,12 @@ func NewLogger(w io.Writer, format string, level slog.Leveler) (*slog.Logger, er
 	return nil, fmt.Errorf("log format %q is unknown, use %q or %q", format, LogFormatText, LogFormatJSON)
 }
 
-func utcTime(groups []string, a slog.Attr) slog.Attr {
-	if len(groups) == 0 && a.Key == slog.TimeKey && a.Value.Kind() == slog.KindTime {
-		return slog.Time(a.Key, a.Value.Time().UTC())
-	}
-	return a
-}
-
-// traceHandler adds trace_id and span_id.
+// traceHandler adds trace_id and span_id, and converts the time to UTC.
 type traceHandler struct{ slog.Handler }
 
 // Handle implements slog.Handler.
 func (h traceHandler) Handle(ctx context.Context, r slog.Record) error {
+	r.Time = r.Time.UTC()
 	if sc := trace.SpanContextFromContext(ctx); sc.IsValid() {
 		r.AddAttrs(slog.String("trace_id", sc.TraceID().String()), slog.String("span_id", sc.SpanID().String()))
 	}

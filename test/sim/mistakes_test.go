@@ -82,7 +82,7 @@ var mistakes = []mistake{
 	},
 	{"tokens repeat", "rules/claim.go", "max(c.Token, old.Token+1)", "old.Token"},
 	{"epochs repeat", "rules/election.go", "max(e.Epoch, old.Epoch+1)", "old.Epoch"},
-	{"an index keeps what is over", "state/table.go", "		ix.set.Delete(key)", "		_ = key"},
+	{"an index keeps what is over", "state/table.go", "ix.set.Delete(string(key) + name)", "_ = key"},
 	{
 		"what is forgotten stays stored", "state/draft.go", "	d.writes[stored] = value\n	d.bytes",
 		"	if r != nil {\n		d.writes[stored] = value\n	}\n	d.bytes",

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -131,6 +133,9 @@ func (s *Store) Load(_ context.Context, session string) (records map[string][]by
 	return records, found.number, nil
 }
 
+// EntrySize implements ledger.Sizer.
+func (*Store) EntrySize() ledger.EntrySize { return ledger.LargeEntries }
+
 // Resumed implements ledger.Resumer.
 func (s *Store) Resumed() uint64 { return s.resumed }
 
@@ -179,8 +184,9 @@ func (s *Store) Append(_ context.Context, session string, e ledger.Entry) (err e
 			return ledger.ErrDeposed
 		}
 		bucket := tx.Bucket(recordsBucket)
-		for key, value := range e.Writes {
+		for _, key := range slices.Sorted(maps.Keys(e.Writes)) { // bbolt inserts sorted keys faster
 			name := []byte(key)
+			value := e.Writes[key]
 			if old := bucket.Get(name); old != nil {
 				number, _, err := decode(name, old)
 				if err != nil {

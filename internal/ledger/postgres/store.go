@@ -14,6 +14,7 @@ import (
 var _ interface {
 	ledger.Store
 	ledger.Resumer
+	ledger.Sizer
 	ledger.Verifier
 	ledger.Witness
 } = (*Database)(nil)
@@ -140,6 +141,9 @@ func (d *Database) Append(ctx context.Context, session string, e ledger.Entry) e
 	d.with(func() { d.newest = max(d.newest, e.Number) })
 	return nil
 }
+
+// EntrySize implements ledger.Sizer.
+func (*Database) EntrySize() ledger.EntrySize { return ledger.LargeEntries }
 
 // Verify implements ledger.Verifier.
 func (d *Database) Verify(ctx context.Context) error {

@@ -1,0 +1,105 @@
+package state
+
+import "iter"
+
+// The queue of placements serves the groups in turn. Within a group, the subscriptions that stand still come first, and
+// those that still run on a draining worker come last.
+
+// markSubscriptions queues the placements that a change of the peer p affects. p may be nil.
+func (d *Draft) markSubscriptions(group string, subs []string, p *Peer) {
+	var stillRuns map[string]bool
+	if p.Placed() && p.Gone() {
+		stillRuns = Set(p.Reported)
+	}
+	for _, sub := range distinct(subs) {
+		name := Name(group, sub)
+		switch x := d.Placements.Get(name); {
+		case x == nil:
+		case stillRuns[sub] && x.ServingOn() == p.ID && x.Owner == p.Process():
+			d.dirtyLeavers.Insert(p.Name())
+		default:
+			d.markHandover(name, x)
+		}
+	}
+}
+
+// QueueDrains queues the running subscriptions of draining workers. A stopped subscription stands still until the writer
+// gets to its next owner. So while the writer is behind, each group gets only one more worker for each ledger entry.
+func (d *Draft) QueueDrains() {
+	for group := range spanOf(&d.dirtyLeavers).parts() {
+		leavers := spanOf(&d.dirtyLeavers).inGroup(group)
+		for worker, found := leavers.first(""); found; worker, found = leavers.first("") {
+			d.dirtyLeavers.Delete(worker)
+			for name := range d.Placements.keysUnder(d.Placements.byOwner, Parts(worker)...) {
+				d.dirtyPlacements.Insert(name)
+			}
+			if d.behindIn(group) {
+				break
+			}
+		}
+	}
+}
+
+func (d *Draft) behindIn(group string) bool {
+	return d.HalfFull() || spanOf(&d.dirtyPlacements).inGroup(group).count() >= d.Size.limits().backlog
+}
+
+// markHandover queues a placement, ahead of the others if it has no owner, or its owner was told to stop it.
+func (d *Draft) markHandover(name string, x *Placement) {
+	d.dirtyPlacements.Insert(name)
+	if x != nil && !x.Running() {
+		d.dirtyHandovers.Insert(name)
+	}
+}
+
+// MarkPlacement queues a subscription's placement for the rules.
+func (d *Draft) MarkPlacement(name string) { d.markHandover(name, d.Placements.Get(name)) }
+
+// DirtyPlacements yields the names of the placements to evaluate: first the queued ones, and then those whose deadline
+// has passed. Writing a placement queues it again, so the caller must limit the loop.
+func (d *Draft) DirtyPlacements() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		popAll := func() bool {
+			for name, some := d.popPlacement(); some; name, some = d.popPlacement() {
+				if !yield(name) {
+					return false
+				}
+			}
+			return true
+		}
+		if !popAll() {
+			return
+		}
+		for x := range due(&d.Placements.Table, d.Placements.byDue, d.Now) {
+			if !yield(x.Name()) || !popAll() {
+				return
+			}
+		}
+	}
+}
+
+// popPlacement dequeues placements round-robin by group. So 10,000 new subscriptions in one group do not delay a
+// takeover in another.
+func (d *Draft) popPlacement() (name string, found bool) {
+	const turn = 50
+	all := spanOf(&d.dirtyPlacements)
+	name, found = all.inGroup(d.turnOf).first("")
+	if !found || d.turnLeft == 0 {
+		name, found = all.first(keyAfter(d.turnOf))
+		if !found { // after the last group comes the first
+			name, found = all.first("")
+		}
+		d.turnOf = GroupOf(name)
+		d.turnLeft = turn
+	}
+	d.turnLeft--
+	if handover, urgent := spanOf(&d.dirtyHandovers).inGroup(d.turnOf).first(""); found && urgent {
+		name = handover
+		d.dirtyHandovers.Delete(name)
+	}
+	d.dirtyPlacements.Delete(name)
+	return name, found
+}
+
+// PlacementsPending reports whether placements are still queued for the rules.
+func (d *Draft) PlacementsPending() bool { return d.dirtyPlacements.Len()+d.dirtyLeavers.Len() > 0 }

@@ -1,0 +1,59 @@
+package state
+
+// A store accepts a usual ledger entry of MostRecords records and MostBytes bytes.
+const (
+	MostRecords = 126
+	MostBytes   = 360 << 10
+)
+
+// EntrySize is how large ledger entries get. In a mass change, larger entries write each peer less often, and wake its
+// held heartbeat less often.
+type EntrySize int
+
+// SmallEntries are for a store with lower limits, such as Consul before 1.14. LargeEntries are for one without limits.
+const (
+	UsualEntries EntrySize = iota
+	SmallEntries
+	LargeEntries
+)
+
+// level is an amount of records and bytes in a ledger entry.
+type level struct {
+	records, bytes int
+	// recordBytes applies to the record of the events, and to that of the runs. Each must fit into a usual entry, or the
+	// store could not be copied to every other kind.
+	recordBytes int
+}
+
+// limits says when a ledger entry stops taking something.
+type limits struct {
+	// full is well below the store's limits, so a rule that is already running can still finish its writes.
+	full level
+	// commands leaves space for background writes, such as marking a peer stale. Otherwise a flood of commands would
+	// delay those writes.
+	commands level
+	// backlog is how many queued placements of a group count as being behind.
+	backlog int
+}
+
+func (s EntrySize) limits() limits {
+	const kib = 1 << 10
+	switch s {
+	case SmallEntries:
+		return limits{full: level{25, 27 * kib, 27 * kib}, commands: level{12, 12 * kib, 12 * kib}, backlog: 12}
+	case LargeEntries:
+		return limits{full: level{1000, 1100 * kib, 110 * kib}, commands: level{200, 480 * kib, 48 * kib}, backlog: 250}
+	}
+	return limits{full: level{100, 110 * kib, 110 * kib}, commands: level{50, 48 * kib, 48 * kib}, backlog: 50}
+}
+
+// Full reports whether the ledger entry is full. The rules then leave their remaining work for the next entry.
+func (d *Draft) Full() bool { return d.reaches(d.Size.limits().full) }
+
+// HalfFull reports whether the ledger entry has used up its space for commands.
+func (d *Draft) HalfFull() bool { return d.reaches(d.Size.limits().commands) }
+
+func (d *Draft) reaches(l level) bool {
+	return len(d.writes) >= l.records || d.bytes+d.eventBytes+d.runBytes >= l.bytes ||
+		max(d.eventBytes, d.runBytes) >= l.recordBytes
+}
